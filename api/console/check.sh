@@ -52,7 +52,7 @@ cluster=$!
 
 echo "installing the tools"
 cp -r "$here" "$work/console"
-cp -r "$here/../src" "$work/src"
+cp -r "$here/../src" "$here/../files" "$work/"
 cd "$work/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts
 npm run --silent check

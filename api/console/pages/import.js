@@ -16,9 +16,9 @@ import { Card, Figure, Meter, Page } from '../components/page.js';
 import { Empty, Fault, Loading, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
+import { issueColumns, IssueTable } from './import-problems.js';
 
 /** @typedef {import('../types').ImportPreview} Preview */
-/** @typedef {import('../types').ImportIssue} Issue */
 /** @typedef {import('../types').Import} Import */
 
 const SHOWN = 20;
@@ -287,29 +287,6 @@ const duration = ({ took_ms: ms }) =>
     ? t('{n} s', { n: Math.ceil(ms / 1_000) })
     : t('{min} min {s} s', { min: Math.floor(ms / 60_000), s: Math.round((ms % 60_000) / 1_000) });
 
-/** @returns {import('../components/table.js').Column[]} */
-const issueColumns = () => [
-  { id: 'row', label: t('Row'), phone: 'end', tight: true, end: true, cell: issue => (issue.row ? number(issue.row) : '–') },
-  { id: 'column', label: t('Column'), phone: 'title', tight: true, cell: issue => issue.column },
-  {
-    id: 'value',
-    label: t('Value'),
-    phone: 'sub',
-    cut: true,
-    width: '18%',
-    cell: issue => html`<span class="mono tiny">${issue.value}</span>`,
-  },
-  { id: 'problem', label: t('Problem'), phone: 'state', cell: issue => html`<${Words} of=${issue} />` },
-];
-
-/** @param {{ of: Issue }} props */
-const Words = ({ of }) => html`
-  <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
-    <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-    <span>${of.message}</span>
-  </span>
-`;
-
 /** @param {{ busy: boolean, problem: any, onPick: (file: File) => void }} props */
 function Pick({ busy, problem, onPick }) {
   const [over, setOver] = useState(false);
@@ -412,36 +389,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
 
     ${issues.length > 0 && html`
       <${Card} title=${t('Problems')} note=${t('by row, as in the spreadsheet')} flush>
-        <div class="table-box">
-          <table class="table as-cards">
-            <thead>
-              <tr>
-                <th class="end tight">${t('Row')}</th>
-                <th class="tight">${t('Column')}</th>
-                <th style=${{ width: '18%' }}>${t('Value')}</th>
-                <th>${t('Problem')}</th>
-              </tr>
-            </thead>
-            <tbody>
-              ${issues.slice(0, 200).map((issue, n) => html`
-                <tr key=${n}>
-                  <td data-phone="end" class="end tight">
-                    ${number(issue.row)}
-                  </td>
-                  <td data-phone="title" class="tight">
-                    ${issue.column}
-                  </td>
-                  <td data-phone="sub" class="tight mono tiny cut">
-                    ${issue.value}
-                  </td>
-                  <td data-phone="state" class="wrap">
-                    <${Words} of=${issue} />
-                  </td>
-                </tr>
-              `)}
-            </tbody>
-          </table>
-        </div>
+        <${IssueTable} issues=${issues.slice(0, 200)} />
         ${issues.length + preview.issues_left_out > 200 && html`
           <p class="card-foot">${t('{n} more problems are not shown.', { n: issues.length + preview.issues_left_out - 200 })}</p>
         `}

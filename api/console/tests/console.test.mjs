@@ -444,6 +444,24 @@ test('a file is checked row by row, and imported while the page may be closed', 
     .waitFor();
 });
 
+test('an import explains problems in Chinese, and writes sale prices to a price list', async () => {
+  await page.evaluate(() => localStorage.setItem('agora.lang', 'zh-CN'));
+  await page.reload();
+  await open('/import');
+  const rows = [
+    'ID,Type,SKU,Name,Published,Regular price,Sale price,Stock',
+    `1${Date.now()},simple,BOWL-${run},Bowl ${run},1,20.00,15.00,3`,
+    `2${Date.now()},simple,JUG-${run},Jug ${run},1,很贵,,3`,
+  ];
+  await page.setInputFiles('input[type=file]', { name: 'woo.csv', mimeType: 'text/csv', buffer: Buffer.from(rows.join('\n')) });
+  await page.getByLabel(/币种|货币/).selectOption('CNY');
+  await page.getByRole('row', { name: /很贵/ }).getByText('这不是有效的价格。此行不会导入。').waitFor();
+  await page.getByRole('button', { name: /^导入 ?\d/ }).click();
+  await page.locator('h1 + .badge').getByText('已完成').waitFor();
+  const { id } = await api('GET', `/skus/by-code/BOWL-${run}`);
+  assert.equal((await api('GET', `/prices/resolve?sku_id=${id}`)).price.amount, 1500);
+});
+
 const everyPage = () => [
   '/',
   '/orders',

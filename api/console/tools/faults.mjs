@@ -1,5 +1,6 @@
-// Checks that every error which the API reports about a field has a translation in `lib/faults.js`. The
-// messages are read from the source of the API, next to this folder.
+// Checks that every error which the API reports about a field has a translation in `lib/faults.js`, and
+// every problem of an imported row one in `pages/import-problems.js`. Both are read from the source of
+// the API, next to this folder.
 //
 //   node tools/faults.mjs
 
@@ -41,4 +42,13 @@ const missing = messages.filter(
 );
 for (const { file, text } of missing) console.log(`missing  ${JSON.stringify(text)}   ${file}`);
 console.log(`${messages.length - missing.length} errors of fields passed, ${missing.length} failed`);
-process.exitCode = missing.length || !messages.length ? 1 : 0;
+
+const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
+const codes = /enum ProblemCode \{([^}]*)/
+  .exec(read('../../files/src/problem.rs'))[1]
+  .match(/\w+/g)
+  .map(name => name.replace(/\B[A-Z]/g, '_$&').toUpperCase());
+const untranslated = codes.filter(code => !read('../pages/import-problems.js').includes(` ${code}: t(`));
+for (const code of untranslated) console.log(`missing  ${code}   pages/import-problems.js`);
+console.log(`${codes.length - untranslated.length} problems of rows passed, ${untranslated.length} failed`);
+process.exitCode = missing.length || untranslated.length || !messages.length ? 1 : 0;

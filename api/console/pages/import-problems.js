@@ -1,0 +1,116 @@
+// The problems of an import's rows, in the person's language. The API describes them in English, with
+// a code and an effect; other languages are built from these two. `tools/faults.mjs` checks that every
+// code has a line here.
+
+import { number } from '../lib/format.js';
+import { lang, t } from '../lib/i18n.js';
+import { html } from '../lib/ui.js';
+import { Icon } from '../components/basic.js';
+
+/** @typedef {import('../types').ImportIssue} Issue */
+
+/** @returns {Record<string, string>} */
+const causes = () => ({
+  AMOUNT_TOO_PRECISE: t('The price has more decimals than its currency.'),
+  ANY_OPTION: t('Each value of an option needs its own SKU.'),
+  BARCODE_DAMAGED: t('A spreadsheet has rounded the barcode. Save this column as text.'),
+  CODE_CHANGED: t('The code is too long or has several lines.'),
+  CODE_DAMAGED: t('A spreadsheet may have rounded this code.'),
+  CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
+  DUPLICATE_HANDLE: t('An earlier product has the same handle.'),
+  DUPLICATE_SKU: t('An earlier row has the same SKU.'),
+  ENDED: t('The sale has ended already.'),
+  INVALID_AMOUNT: t('This is not a valid price.'),
+  INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
+  INVALID_NUMBER: t('This is not a valid quantity or weight.'),
+  IN_USE: t('The SKU belongs to another product.'),
+  LIMIT_EXCEEDED: t('A limit would be exceeded.'),
+  MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
+  MISSING_PRICE: t('The variant has no price.'),
+  MISSING_SKU: t('The row has no SKU.'),
+  MISSING_TITLE: t('The product has no title.'),
+  NEGATIVE_STOCK: t('Stock cannot be negative.'),
+  NOT_SUPPORTED: t('This kind of row or value cannot be imported.'),
+  OPTIONS_DIFFER: t('The product exists with other options. Add its new variants on its page.'),
+  ORPHAN_ROW: t('The row belongs to no product.'),
+  PICTURE_MISSING: t('The picture could not be downloaded.'),
+  STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
+  TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
+  TEXT_TOO_LONG: t('The text is too long.'),
+  TOO_MANY_CELLS: t('The row has more cells than the header. Put texts with the delimiter in quotation marks.'),
+  TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
+  UNKNOWN_PARENT: t('The product of this variant is not in the file.'),
+  UNKNOWN_SKU: t('There is no such SKU.'),
+});
+
+/** @returns {Record<string, string>} */
+const effects = () => ({
+  SKIPPED: t('The row is left out.'),
+  CHANGED: t('The value is corrected or left out.'),
+  KEPT: t('The row is imported as it is.'),
+});
+
+/** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue }} props */
+const Words = ({ of }) => html`
+  <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
+    <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
+    <span>
+      ${lang.value === 'en' ? of.message : (causes()[of.code] ?? t('The shop has rejected this row.')) + effects()[of.effect]}
+    </span>
+  </span>
+  ${lang.value !== 'en' && html`
+    <details class="tiny dim">
+      <summary>${t('Details in English')}</summary>
+      <span lang="en">${of.message}</span>
+    </details>
+  `}
+`;
+
+/** @returns {import('../components/table.js').Column[]} */
+export const issueColumns = () => [
+  { id: 'row', label: t('Row'), phone: 'end', tight: true, end: true, cell: issue => (issue.row ? number(issue.row) : '–') },
+  { id: 'column', label: t('Column'), phone: 'title', tight: true, cell: issue => issue.column },
+  {
+    id: 'value',
+    label: t('Value'),
+    phone: 'sub',
+    cut: true,
+    width: '18%',
+    cell: issue => html`<span class="mono tiny">${issue.value}</span>`,
+  },
+  { id: 'problem', label: t('Problem'), phone: 'state', cell: issue => html`<${Words} of=${issue} />` },
+];
+
+/** The problems that a dry run has found. @param {{ issues: Issue[] }} props */
+export const IssueTable = ({ issues }) => html`
+  <div class="table-box">
+    <table class="table as-cards">
+      <thead>
+        <tr>
+          <th class="end tight">${t('Row')}</th>
+          <th class="tight">${t('Column')}</th>
+          <th style=${{ width: '18%' }}>${t('Value')}</th>
+          <th>${t('Problem')}</th>
+        </tr>
+      </thead>
+      <tbody>
+        ${issues.map((issue, n) => html`
+          <tr key=${n}>
+            <td data-phone="end" class="end tight">
+              ${number(issue.row)}
+            </td>
+            <td data-phone="title" class="tight">
+              ${issue.column}
+            </td>
+            <td data-phone="sub" class="tight mono tiny cut">
+              ${issue.value}
+            </td>
+            <td data-phone="state" class="wrap">
+              <${Words} of=${issue} />
+            </td>
+          </tr>
+        `)}
+      </tbody>
+    </table>
+  </div>
+`;
