@@ -11,7 +11,8 @@
 use std::sync::Arc;
 
 use agora_domain::{
-    Account, Change, Claim, Document, Entity, Kind, Order, Rejection, Sku, SkuId, ledger::Leg, transaction::Outcome,
+    Account, Change, Claim, Document, Entity, Kind, Order, Quota, Rejection, Sku, SkuId, ledger::Leg,
+    transaction::Outcome,
 };
 use agora_raft::BoxFuture;
 use agora_storage::rows::Rows;
@@ -64,6 +65,7 @@ pub struct Grants {
     pub(crate) accounts: Vec<Grant<Account>>,
     pub(crate) claims: Vec<Grant<Claim>>,
     pub(crate) documents: Vec<Grant<Document>>,
+    pub(crate) quotas: Vec<Grant<Quota>>,
 }
 
 impl Grants {
@@ -74,6 +76,7 @@ impl Grants {
         self.accounts.into_iter().for_each(Grant::keep);
         self.claims.into_iter().for_each(Grant::keep);
         self.documents.into_iter().for_each(Grant::keep);
+        self.quotas.into_iter().for_each(Grant::keep);
     }
 }
 

@@ -117,6 +117,11 @@ impl<E: Entity> Grant<E> {
     }
 }
 
+/// Returns the numbers of those grants that the entity `id` has given.
+pub(crate) fn numbers_of<E: Entity>(grants: &[Grant<E>], id: u128) -> Vec<u64> {
+    grants.iter().filter(|grant| grant.id == id).map(Grant::number).collect()
+}
+
 impl<E: Entity> Drop for Grant<E> {
     fn drop(&mut self) {
         if let Some(host) = self.host.take() {

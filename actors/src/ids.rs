@@ -18,10 +18,7 @@ impl IdMaker {
     }
 }
 
-/// Returns the id of a name in a realm: the first 128 bits of the BLAKE3 hash of `realm:name`.
+/// Returns the id of a name in a realm: the hash of `realm:name`.
 pub fn claim_id(realm: &str, name: &str) -> ClaimId {
-    let hash = blake3::hash(format!("{realm}:{name}").as_bytes());
-    let mut first = [0; 16];
-    first.copy_from_slice(&hash.as_bytes()[..16]);
-    ClaimId(Uid(u128::from_be_bytes(first)))
+    ClaimId(Uid::hash_of(format!("{realm}:{name}").as_bytes()))
 }

@@ -58,6 +58,7 @@ mod own_account;
 mod page;
 mod passwords;
 mod permissions;
+mod postal_address;
 mod price_lists;
 mod prices;
 mod problem;

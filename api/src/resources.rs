@@ -9,8 +9,8 @@ use crate::{
     console, cors, customers, documents,
     endpoint::{self, Endpoint},
     exports, files, health, imports, items, locations, media, metrics, money, openapi, order_status, orders,
-    price_lists, prices, problem, product_list, product_search, products, reports, schema, search, sessions, settings,
-    sign_in, skus, staff,
+    postal_address, price_lists, prices, problem, product_list, product_search, products, reports, schema, search,
+    sessions, settings, sign_in, skus, staff,
     state::ApiState,
     stock, stock_levels, storefront, upgrade, wallets,
 };
@@ -25,6 +25,7 @@ const RESOURCES: &[Resource] = &[
     (accounts::endpoints, accounts::schemas),
     (customers::endpoints, customers::schemas),
     (wallets::endpoints, wallets::schemas),
+    (orders::place::endpoints, orders::place::schemas),
     (orders::endpoints, orders::schemas),
     (reports::endpoints, reports::schemas),
     (search::endpoints, search::schemas),
@@ -53,8 +54,15 @@ const RESOURCES: &[Resource] = &[
 ];
 
 /// Schemas that are used by several resources.
-const SHARED_SCHEMAS: &[fn() -> Value] =
-    &[body::schemas, documents::schemas, items::schemas, money::schemas, order_status::schemas, problem::schemas];
+const SHARED_SCHEMAS: &[fn() -> Value] = &[
+    body::schemas,
+    documents::schemas,
+    items::schemas,
+    money::schemas,
+    order_status::schemas,
+    postal_address::schemas,
+    problem::schemas,
+];
 
 /// Returns the table of all endpoints.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -39,7 +39,8 @@ use crate::{
 /// | 2 | 0.2 | shipment details in separate fields; a jump of log time deletes no responses |
 /// | 3 | 0.3 | documents and quotas; claims can be released |
 /// | 4 | 0.4 | imports; orders keep the pictures of their lines |
-pub const FEATURE_LEVEL: u32 = 4;
+/// | 5 | 0.5 | pricing rules, coupons, customers and carts; orders with bills, addresses and more statuses |
+pub const FEATURE_LEVEL: u32 = 5;
 
 /// Feature level from which stored responses are deleted by the number of newer buckets instead of
 /// by age.

@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     account::AccountKind,
-    document::{DocumentRequest, kinds::required_level},
+    document::{DocumentRequest, SELLING_LEVEL, kinds::required_level},
     id::{AccountId, OrderId, SkuId},
     money::Money,
-    order::{Provider, ShippingDetails},
+    order::{PaymentMethod, Provider, ShippingDetails},
+    purchase::{Purchase, PurchaseRequest},
 };
 
 /// Maximum number of orders in one batch.
@@ -29,7 +30,7 @@ pub const COUPONS_MAX: usize = 20;
 /// separate fields.
 const SHIPPING_DETAILS_LEVEL: u32 = 2;
 
-/// A request to place one order.
+/// A request to place one order, with the fields of the first release. See [`Purchase`] for all.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlaceOrder {
     /// The buyer's account.
@@ -41,6 +42,38 @@ pub struct PlaceOrder {
     /// Hold the total in the wallet immediately, so that the payment cannot fail for lack of money.
     pub hold_balance: bool,
     pub note: String,
+}
+
+impl From<PlaceOrder> for Purchase {
+    fn from(PlaceOrder { account, items, coupon_codes, hold_balance, note }: PlaceOrder) -> Self {
+        let payment_method = hold_balance.then_some(PaymentMethod::Balance);
+        Self { account: Some(account), items, coupon_codes, payment_method, note, ..Self::default() }
+    }
+}
+
+impl TryFrom<Purchase> for PlaceOrder {
+    /// The unchanged purchase, if it uses a field that the first release did not have.
+    type Error = Box<Purchase>;
+
+    fn try_from(purchase: Purchase) -> Result<Self, Box<Purchase>> {
+        match purchase {
+            Purchase {
+                account: Some(account),
+                items,
+                coupon_codes,
+                destination: None,
+                shipping_method: None,
+                currency: None,
+                expected_total: None,
+                payment_method: method @ (None | Some(PaymentMethod::Balance)),
+                queue_passes,
+                note,
+            } if queue_passes.is_empty() => {
+                Ok(Self { account, items, coupon_codes, hold_balance: method.is_some(), note })
+            }
+            other => Err(Box::new(other)),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -124,9 +157,23 @@ pub enum Command {
     },
     /// Creates, changes or removes a document.
     Document(DocumentRequest),
+    /// Places or edits orders. Created by [`Command::place`] and [`Command::place_many`].
+    Purchase(PurchaseRequest),
 }
 
 impl Command {
+    /// Creates the oldest command that can place this order, so that its fingerprint is the same in
+    /// every release.
+    pub fn place(purchase: Purchase) -> Self {
+        purchase.try_into().map_or_else(|purchase| Self::Purchase(PurchaseRequest::Place(purchase)), Self::PlaceOrder)
+    }
+
+    /// Creates the oldest command that can place all these orders.
+    pub fn place_many(purchases: Vec<Purchase>) -> Self {
+        let orders: Result<Vec<PlaceOrder>, _> = purchases.iter().cloned().map(PlaceOrder::try_from).collect();
+        orders.map_or(Self::Purchase(PurchaseRequest::PlaceMany(purchases)), Self::PlaceOrders)
+    }
+
     /// Creates the command that ships an order. With only a note, it is the command of release 0.1.
     pub fn ship(order: OrderId, details: ShippingDetails) -> Self {
         if details.is_note_only() {
@@ -141,6 +188,7 @@ impl Command {
     pub fn required_level(&self) -> u32 {
         match self {
             Self::Document(request) => required_level(request),
+            Self::Purchase(_) => SELLING_LEVEL,
             // All others can be decided at the first level, see [`Self::at_level`].
             _ => 1,
         }

@@ -28,6 +28,14 @@ impl Uid {
         Self(time << (REIGN_BITS + SEQUENCE_BITS) | u128::from(reign) << SEQUENCE_BITS | u128::from(sequence))
     }
 
+    /// Returns the id of an entity that is identified by a name: the first 128 bits of its BLAKE3
+    /// hash.
+    pub fn hash_of(name: &[u8]) -> Self {
+        let mut first = [0; 16];
+        first.copy_from_slice(&blake3::hash(name).as_bytes()[..16]);
+        Self(u128::from_be_bytes(first))
+    }
+
     /// The log time in the id, in milliseconds since the Unix epoch.
     pub fn time_ms(self) -> i64 {
         (self.0 >> (REIGN_BITS + SEQUENCE_BITS)) as i64

@@ -10,6 +10,7 @@
 //! per kind of documents.
 
 pub mod account;
+pub mod address;
 pub mod catalogue;
 pub mod claim;
 pub mod command;
@@ -23,6 +24,7 @@ pub mod media;
 pub mod money;
 pub mod order;
 pub mod people;
+pub mod purchase;
 pub mod quota;
 pub mod rejection;
 pub mod shop;
@@ -34,7 +36,7 @@ pub mod transaction;
 pub use account::{Account, AccountCommand, AccountEvent, AccountKind};
 pub use claim::{Claim, ClaimCommand, ClaimEvent};
 pub use command::{Command, PlaceOrder};
-pub use document::{Document, DocumentCommand, DocumentEvent};
+pub use document::{Document, DocumentCommand, DocumentEvent, SELLING_LEVEL};
 pub use entity::{At, Entity, Impossible, Kind};
 pub use escrow::{Decision, Live};
 pub use id::{AccountId, ClaimId, OrderId, SkuId, Uid};

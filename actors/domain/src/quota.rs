@@ -14,8 +14,56 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     entity::{At, Entity, Impossible, Kind},
-    id::Uid,
+    id::{AccountId, SkuId, Uid},
 };
+
+/// Names a quota. A [`Uid`] in it is the id of the rule that sets the limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum QuotaKey {
+    /// Orders that use a promotion, units of a flash sale, or coupons claimed from a batch.
+    Uses(Uid),
+    /// One customer's part of [`Self::Uses`].
+    CustomerUses(Uid, AccountId),
+    /// Discounts that a promotion has given, in minor units.
+    Budget(Uid),
+    /// Units of a SKU that a customer has ordered.
+    Purchased(SkuId, AccountId),
+    /// Units of a SKU that open orders wait for.
+    Backordered(SkuId),
+    /// Units of a SKU that were sold in presales.
+    Presold(SkuId),
+    /// Growth points of a customer.
+    Growth(AccountId),
+}
+
+impl QuotaKey {
+    /// Returns the id of the quota's row. Never change or reuse a tag.
+    pub fn id(self) -> Uid {
+        let none = Uid(0);
+        let (tag, first, second) = match self {
+            Self::Uses(rule) => (1, rule, none),
+            Self::CustomerUses(rule, account) => (2, rule, account.0),
+            Self::Budget(rule) => (3, rule, none),
+            Self::Purchased(sku, account) => (4, sku.0, account.0),
+            Self::Backordered(sku) => (5, sku.0, none),
+            Self::Presold(sku) => (6, sku.0, none),
+            Self::Growth(account) => (7, account.0, none),
+        };
+        let mut bytes = [tag; 33];
+        bytes[1..17].copy_from_slice(&first.0.to_be_bytes());
+        bytes[17..].copy_from_slice(&second.0.to_be_bytes());
+        Uid::hash_of(&bytes)
+    }
+}
+
+/// The amount of a quota that a request needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct QuotaUse {
+    pub quota: QuotaKey,
+    pub amount: u64,
+    /// `u64::MAX` if the quota only counts.
+    pub limit: u64,
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quota {

@@ -10,9 +10,10 @@
 use agora_domain::{
     Change, ClaimCommand, ClaimId, Document, DocumentCommand, DocumentEvent, Entity, Rejection, Uid,
     claim::ClaimRefusal,
-    document::{CodedRefusal, DocumentRequest, DocumentRules, kinds::DocumentLinks},
+    document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, DocumentRules, kinds::DocumentLinks},
     transaction::Outcome,
 };
+use serde::Serialize;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, granted},
@@ -21,6 +22,7 @@ use crate::{
         document_grants::{ask_document, failed, journal_applied, links, refused, use_document},
         tree::hold_ancestors,
     },
+    grant::numbers_of,
     ids::claim_id,
 };
 
@@ -41,11 +43,67 @@ pub(super) async fn write(
     own: Vec<u64>,
     decided: &mut Decided,
 ) -> FlowResult<()> {
+    let may_wait = own.is_empty();
+    change_document(checkout, id, request, own, may_wait, decided).await
+}
+
+/// Adds the change of one document to a transaction that holds grants, so it never waits. A
+/// transaction can change each document only once.
+pub(super) async fn write_also(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    request: &DocumentRequest,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let own = numbers_of(&decided.grants.documents, id.0);
+    change_document(checkout, id, request, own, false, decided).await
+}
+
+/// Adds an action of a document to a transaction that holds grants.
+pub(super) async fn perform<T: DocumentBody>(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    action: &T::Action,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let operation = DocumentOperation::Perform(json_of(action)?);
+    write_also(
+        checkout,
+        id,
+        &DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation },
+        decided,
+    )
+    .await
+}
+
+/// Adds a new document to a transaction. No other request may know `id`.
+pub(super) async fn create<T: DocumentBody>(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    body: &T,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let operation = DocumentOperation::Create(json_of(body)?);
+    write_also(checkout, id, &DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation }, decided)
+        .await
+}
+
+fn json_of(value: &impl Serialize) -> FlowResult<String> {
+    serde_json::to_string(value).map_err(|error| failed(error.to_string()))
+}
+
+async fn change_document(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    request: &DocumentRequest,
+    own: Vec<u64>,
+    may_wait: bool,
+    decided: &mut Decided,
+) -> FlowResult<()> {
     let rules = DocumentRules::find(request.kind)
         .ok_or_else(|| failed(format!("there are no documents of kind {}", request.kind)))?;
     let command = DocumentCommand::Request { id, now_ms: checkout.now_ms, request: request.clone() };
     let (before, events) = if request.id.is_some() {
-        let may_wait = own.is_empty();
         let grant = ask_document(checkout, id, command, own, may_wait).await?;
         let before = grant.terms.as_ref().map_or(Ok(DocumentLinks::default()), |document| links(rules, document));
         let events = grant.events.clone();

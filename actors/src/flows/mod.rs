@@ -9,8 +9,10 @@ mod basket;
 mod document_grants;
 mod documents;
 mod old_slugs;
+mod order_steps;
 mod orders;
 mod products;
+mod quotas;
 mod stock;
 mod tree;
 mod wallets;
@@ -59,21 +61,23 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::PlaceOrder(order) => orders::place_one(checkout, order, round).await,
         Command::PlaceOrders(orders) => orders::place_many(checkout, orders, round).await,
         Command::CancelOrder { order, reason } => {
-            orders::move_order(checkout, *order, OrderCommand::Cancel { reason: reason.clone() }).await
+            order_steps::move_order(checkout, *order, OrderCommand::Cancel { reason: reason.clone() }).await
         }
         Command::PayOrder { order, provider } => {
-            orders::move_order(checkout, *order, OrderCommand::Pay { provider: *provider }).await
+            order_steps::move_order(checkout, *order, OrderCommand::Pay { provider: *provider }).await
         }
         Command::ShipOrder { order, note } => {
             let details = ShippingDetails { note: note.clone(), ..ShippingDetails::default() };
-            orders::move_order(checkout, *order, OrderCommand::Ship(details)).await
+            order_steps::move_order(checkout, *order, OrderCommand::Ship(details)).await
         }
         Command::ShipOrderWith { order, details } => {
-            orders::move_order(checkout, *order, OrderCommand::Ship(details.clone())).await
+            order_steps::move_order(checkout, *order, OrderCommand::Ship(details.clone())).await
         }
-        Command::ConfirmReceipt { order } => orders::move_order(checkout, *order, OrderCommand::ConfirmReceipt).await,
+        Command::ConfirmReceipt { order } => {
+            order_steps::move_order(checkout, *order, OrderCommand::ConfirmReceipt).await
+        }
         Command::ExpireOrder { order } => {
-            orders::move_order(checkout, *order, OrderCommand::Expire { now_ms: checkout.now_ms }).await
+            order_steps::move_order(checkout, *order, OrderCommand::Expire { now_ms: checkout.now_ms }).await
         }
         Command::Document(request) if request.kind == Product::KIND.number => {
             products::request(checkout, request).await

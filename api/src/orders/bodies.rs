@@ -1,61 +1,23 @@
 //! Request bodies of `/orders`, their schemas, and their conversion to commands.
 
-use std::{borrow::Cow, fmt};
+use std::fmt;
 
-use agora_domain::{
-    AccountId, Command, OrderId, PlaceOrder, ShippingDetails,
-    command::{BATCH_ORDERS_MAX, CODE_CHARS_MAX, COUPONS_MAX, TEXT_CHARS_MAX},
-    order::Provider,
-};
+use agora_domain::{Command, OrderId, ShippingDetails, command::TEXT_CHARS_MAX, order::Provider};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
     check::Check,
-    fields::Object,
-    items::{self, Item},
     problem::ApiResult,
-    schema::{body, id, label, of, one_of, string, text},
+    schema::{body, one_of, string, text},
 };
 
 pub fn schemas() -> Value {
-    let coupons = json!({"type": ["array", "null"], "items": label(CODE_CHARS_MAX), "maxItems": COUPONS_MAX});
-    let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
     json!({
-        "NewOrder": body([
-            ("user_id", id("acc_")),
-            ("items", items::lines_schema()),
-            ("coupon_codes?", coupons),
-            ("note?", text(TEXT_CHARS_MAX)),
-            ("payment_provider?", one_of(&["balance"])),
-        ]),
-        "NewOrders": body([("orders", orders)]),
         "Cancellation": body([("reason?", text(TEXT_CHARS_MAX))]),
         "Payment": body([("provider", one_of(&["balance"]))]),
         "Shipment": body([("carrier?", string()), ("tracking_no?", string()), ("note?", text(TEXT_CHARS_MAX))]),
     })
-}
-
-/// `POST /orders`
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct NewOrder<'a> {
-    #[serde(borrow)]
-    user_id: Cow<'a, str>,
-    #[serde(borrow)]
-    items: Vec<Object<Item<'a>>>,
-    coupon_codes: Option<Vec<String>>,
-    note: Option<String>,
-    #[serde(borrow)]
-    payment_provider: Option<Cow<'a, str>>,
-}
-
-/// `POST /orders/batch`
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct NewOrders<'a> {
-    #[serde(borrow)]
-    orders: Vec<Object<NewOrder<'a>>>,
 }
 
 /// `POST /orders/{no}/cancel`
@@ -88,59 +50,6 @@ impl Check {
         }
         self.wrong(at, "INVALID", format_args!("the only payment provider is balance"));
         None
-    }
-
-    fn order(&mut self, at: &str, order: NewOrder<'_>) -> Option<PlaceOrder> {
-        let account = self.id::<AccountId>(format_args!("{at}/user_id"), &order.user_id);
-        let items = self.items(format_args!("{at}/items"), &order.items);
-        let coupon_codes = order.coupon_codes.unwrap_or_default();
-        if coupon_codes.len() > COUPONS_MAX {
-            self.wrong(
-                format_args!("{at}/coupon_codes"),
-                "TOO_MANY",
-                format_args!("must have at most {COUPONS_MAX} codes, has {}", coupon_codes.len()),
-            );
-        } else {
-            for (row, code) in coupon_codes.iter().enumerate() {
-                self.label(format_args!("{at}/coupon_codes/{row}"), code, CODE_CHARS_MAX);
-            }
-        }
-        let provider = order.payment_provider.map(|text| self.provider(format_args!("{at}/payment_provider"), &text));
-        let note = self.text(format_args!("{at}/note"), order.note);
-        let hold_balance = matches!(provider, Some(Some(Provider::Balance)));
-        Some(PlaceOrder { account: account?, items: items?, coupon_codes, hold_balance, note: note? })
-    }
-}
-
-impl NewOrder<'_> {
-    /// # Errors
-    /// 400 with all errors of the body.
-    pub fn into_command(self) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let order = check.order("", self);
-        check.done(order.map(Command::PlaceOrder))
-    }
-}
-
-impl NewOrders<'_> {
-    /// # Errors
-    /// 400 with the errors of all orders: one invalid order makes the whole batch invalid.
-    pub fn into_command(self) -> ApiResult<Command> {
-        let mut check = Check::default();
-        let count = self.orders.len();
-        if count == 0 || count > BATCH_ORDERS_MAX {
-            check.wrong(
-                format_args!("/orders"),
-                "WRONG_LENGTH",
-                format_args!("must have 1 to {BATCH_ORDERS_MAX} orders, has {count}"),
-            );
-            return check.done(None);
-        }
-        let mut orders = Vec::with_capacity(count);
-        for (row, Object(order)) in self.orders.into_iter().enumerate() {
-            orders.extend(check.order(&format!("/orders/{row}"), order));
-        }
-        check.done(Some(Command::PlaceOrders(orders)))
     }
 }
 

@@ -3,42 +3,35 @@
 pub mod bodies;
 mod export;
 mod list;
+pub mod place;
+pub mod replies;
 mod views;
 
-use agora_actors::{ReadView, Written};
-use agora_domain::{Answer, Command, Order, OrderId, id::PrefixedId, transaction::ItemAnswer};
+use agora_actors::ReadView;
+use agora_domain::{Answer, Command, Order, OrderId, id::PrefixedId};
 use http::Method;
 use serde_json::Value;
 
 use crate::{
     auth::{Access, key_hash},
     body::{Nothing, parse, parse_or_empty},
-    endpoint::{Call, Endpoint, odd_answer},
+    endpoint::{Call, Endpoint},
     headers::{self, Reading},
     problem::{ApiResult, Problem, Success},
     reply::Reply,
     schema::merge,
 };
 
-use bodies::{Cancellation, NewOrder, NewOrders, Payment, Shipment};
+use bodies::{Cancellation, Payment, Shipment};
 use list::{LIST_PARAMETERS, expands_customer, list};
-use views::{BatchItemView, BatchView, OrderView, last_index};
+use replies::{ORDERS, order_of, show_written};
+use views::{OrderView, last_index};
 
 pub use export::{EXPORT_PARAMETERS, export_orders};
 pub use views::{ShipmentView, cause};
 
-const ORDERS: &str = "/api/v2/orders";
-
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::write(Method::POST, ORDERS, "placeOrder", place)
-            .about("Places an order and reserves its stock. A rejection lists every SKU without enough stock.")
-            .takes("NewOrder")
-            .makes("Order"),
-        Endpoint::write(Method::POST, "/api/v2/orders/batch", "placeOrders", place_many)
-            .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently.")
-            .takes("NewOrders")
-            .gives("OrderResults"),
         Endpoint::get(ORDERS, Access::Shop, "listOrders", list)
             .about("Lists orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
@@ -74,46 +67,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     merge([bodies::schemas(), views::schemas()])
-}
-
-async fn place(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let command = parse::<NewOrder>(&body)?.into_command()?;
-    call.check_buyers(&command)?;
-    let written = call.write(command).await?;
-    let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = show_written(&call, Success::Created, &written)?;
-    Ok(reply.at(format!("{ORDERS}/{}", order.id.0)))
-}
-
-async fn place_many(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let command = parse::<NewOrders>(&body)?.into_command()?;
-    call.check_buyers(&command)?;
-    let written = call.write(command).await?;
-    let Answer::Orders(items) = &written.answer else { return Err(odd_answer(&written)) };
-    let reply = batch(&call, items, &written);
-    Ok(reply.written(written.index, written.replayed))
-}
-
-fn batch(call: &Call, items: &[ItemAnswer], written: &Written) -> Reply {
-    let problems: Vec<Option<Problem>> = items.iter().map(|item| item.as_ref().err().map(Problem::from)).collect();
-    let results = items.iter().zip(&problems).map(|(item, problem)| BatchItemView {
-        status: problem.as_ref().map_or(Success::Created.status(), |problem| problem.code.status()).as_u16(),
-        order: item.as_ref().ok().map(|order| OrderView::new(order, false, written.index, call.language)),
-        problem: problem.as_ref().map(|problem| problem.view(ORDERS, written.trace, call.language)),
-    });
-    Reply::json(Success::Ok, &BatchView { results: results.collect(), log_index: written.index })
-}
-
-fn show_written(call: &Call, success: Success, written: &Written) -> ApiResult<Reply> {
-    let Answer::Order { order, no_change } = &written.answer else { return Err(odd_answer(written)) };
-    let body = OrderView::new(order, *no_change, written.index, call.language);
-    Ok(Reply::json(success, &body).version(order.version()).written(written.index, written.replayed))
-}
-
-fn order_of(call: &Call) -> ApiResult<OrderId> {
-    call.parsed("order_no", OrderId::KIND, OrderId::parse_number_or_id)
 }
 
 async fn move_on(call: &Call, order: OrderId, command: Command) -> ApiResult<Reply> {

@@ -59,6 +59,16 @@ pub enum Code {
     InventoryShortage,
     SkuNotSellable,
     CouponInvalid,
+    CouponExhausted,
+    CouponLocked,
+    PriceChanged,
+    QuoteStale,
+    PurchaseCapExceeded,
+    PresaleQuotaExceeded,
+    PresaleMixed,
+    NotDeliverable,
+    PaymentMethodUnavailable,
+    QueueRequired,
     /// The current status does not allow the request.
     InvalidTransition,
     /// The first request with this idempotency key is still in progress.
@@ -114,7 +124,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 46] = [
+    pub const ALL: [Self; 56] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -134,6 +144,16 @@ impl Code {
         Self::InventoryShortage,
         Self::SkuNotSellable,
         Self::CouponInvalid,
+        Self::CouponExhausted,
+        Self::CouponLocked,
+        Self::PriceChanged,
+        Self::QuoteStale,
+        Self::PurchaseCapExceeded,
+        Self::PresaleQuotaExceeded,
+        Self::PresaleMixed,
+        Self::NotDeliverable,
+        Self::PaymentMethodUnavailable,
+        Self::QueueRequired,
         Self::InvalidTransition,
         Self::IdempotencyInFlight,
         Self::DuplicateExternalId,
@@ -193,6 +213,24 @@ impl Code {
             Self::InventoryShortage => (409, "INVENTORY_SHORTAGE", "Not enough stock", "库存不足"),
             Self::SkuNotSellable => (409, "SKU_NOT_SELLABLE", "The SKU is not for sale", "商品不可售"),
             Self::CouponInvalid => (409, "COUPON_INVALID", "The coupon is invalid", "优惠券无效"),
+            Self::CouponExhausted => {
+                (409, "COUPON_EXHAUSTED", "No more coupons can be claimed", "优惠券已领完或已达领取上限")
+            }
+            Self::CouponLocked => (409, "COUPON_LOCKED", "An unpaid order uses the coupon", "优惠券已被待支付订单占用"),
+            Self::PriceChanged => (409, "PRICE_CHANGED", "The total has changed", "价格已变动"),
+            Self::QuoteStale => (409, "QUOTE_STALE", "The cart has changed", "购物车已变动"),
+            Self::PurchaseCapExceeded => {
+                (409, "PURCHASE_CAP_EXCEEDED", "The purchase limit is reached", "超出限购数量")
+            }
+            Self::PresaleQuotaExceeded => (409, "PRESALE_QUOTA_EXCEEDED", "The presale is sold out", "预售名额不足"),
+            Self::PresaleMixed => (409, "PRESALE_MIXED", "A presale must be ordered separately", "预售商品须单独下单"),
+            Self::NotDeliverable => {
+                (409, "NOT_DELIVERABLE", "The order cannot be shipped to this address", "无法配送至该地址")
+            }
+            Self::PaymentMethodUnavailable => {
+                (409, "PAYMENT_METHOD_UNAVAILABLE", "This payment method is not available", "该支付方式不可用")
+            }
+            Self::QueueRequired => (429, "QUEUE_REQUIRED", "The flash sale has a queue", "请先排队"),
             Self::InvalidTransition => {
                 (409, "INVALID_TRANSITION", "The current status does not allow this request", "当前状态不允许此操作")
             }

@@ -14,6 +14,8 @@ use crate::id::Uid;
 
 /// Feature level from which there are documents, quotas, and claims that can be released.
 pub const DOCUMENTS_LEVEL: u32 = 3;
+/// Feature level from which orders are priced by rules, and there are customers and carts.
+pub const SELLING_LEVEL: u32 = 5;
 
 /// Identifies one kind of documents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use crate::{
     media::MediaFile,
     people::{ApiKey, Session, Staff},
     shop::GeneralSettings,
-    stock::Location,
+    stock::{Location, SkuPolicy},
 };
 
 /// All kinds. A new kind is added here, and to the list of resources in the API.
@@ -31,6 +31,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<MediaFile>(),
     DocumentRules::of::<Import>(),
     DocumentRules::of::<ImportPart>(),
+    DocumentRules::of::<SkuPolicy>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

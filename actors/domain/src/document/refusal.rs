@@ -18,10 +18,21 @@ pub enum RefusalCode {
     ParentCycle,
     /// The status of the document does not allow the request.
     InvalidTransition,
+    SkuNotSellable,
+    CouponInvalid,
+    CouponExhausted,
+    CouponLocked,
+    PriceChanged,
+    QuoteStale,
+    PurchaseCapExceeded,
+    PresaleQuotaExceeded,
+    PresaleMixed,
+    NotDeliverable,
+    PaymentMethodUnavailable,
 }
 
 impl RefusalCode {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 18] = [
         Self::NotFound,
         Self::VersionMismatch,
         Self::DuplicateExternalId,
@@ -29,6 +40,17 @@ impl RefusalCode {
         Self::InUse,
         Self::ParentCycle,
         Self::InvalidTransition,
+        Self::SkuNotSellable,
+        Self::CouponInvalid,
+        Self::CouponExhausted,
+        Self::CouponLocked,
+        Self::PriceChanged,
+        Self::QuoteStale,
+        Self::PurchaseCapExceeded,
+        Self::PresaleQuotaExceeded,
+        Self::PresaleMixed,
+        Self::NotDeliverable,
+        Self::PaymentMethodUnavailable,
     ];
 
     /// Returns the name that the API uses. Stored refusals contain it, so it must never change.
@@ -41,6 +63,17 @@ impl RefusalCode {
             Self::InUse => "IN_USE",
             Self::ParentCycle => "PARENT_CYCLE",
             Self::InvalidTransition => "INVALID_TRANSITION",
+            Self::SkuNotSellable => "SKU_NOT_SELLABLE",
+            Self::CouponInvalid => "COUPON_INVALID",
+            Self::CouponExhausted => "COUPON_EXHAUSTED",
+            Self::CouponLocked => "COUPON_LOCKED",
+            Self::PriceChanged => "PRICE_CHANGED",
+            Self::QuoteStale => "QUOTE_STALE",
+            Self::PurchaseCapExceeded => "PURCHASE_CAP_EXCEEDED",
+            Self::PresaleQuotaExceeded => "PRESALE_QUOTA_EXCEEDED",
+            Self::PresaleMixed => "PRESALE_MIXED",
+            Self::NotDeliverable => "NOT_DELIVERABLE",
+            Self::PaymentMethodUnavailable => "PAYMENT_METHOD_UNAVAILABLE",
         }
     }
 }

@@ -1,0 +1,82 @@
+//! What a buyer wants to order. A quote and an order begin with the same request.
+//!
+//! It contains no prices: the shop calculates all of them. These types are sent between nodes and
+//! are part of idempotency fingerprints, so their fields must never change.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    address::Address,
+    id::{AccountId, OrderId, SkuId, Uid},
+    money::{Currency, Money},
+    order::PaymentMethod,
+};
+
+/// Maximum number of flash sales whose queues one order has passed.
+pub const QUEUE_PASSES_MAX: usize = 10;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Destination {
+    Address(Box<Address>),
+    /// Id of an address in the buyer's address book.
+    Saved(String),
+}
+
+/// The content of a queue token whose seal the API has verified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueuePass {
+    pub flash_sale: Uid,
+    pub account: AccountId,
+    /// Log time from which the buyer is admitted, in milliseconds since the Unix epoch.
+    pub from_ms: i64,
+    /// First log time at which the buyer is no longer admitted.
+    pub until_ms: i64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Purchase {
+    /// `None` only in a quote for an unknown buyer.
+    pub account: Option<AccountId>,
+    /// SKUs and quantities. A SKU that is listed twice becomes one line.
+    pub items: Vec<(SkuId, u32)>,
+    pub coupon_codes: Vec<String>,
+    pub destination: Option<Destination>,
+    pub shipping_method: Option<Uid>,
+    /// `None` for the currency of the SKUs' own prices.
+    pub currency: Option<Currency>,
+    /// The total that the buyer has seen. With any other total, the order is rejected.
+    pub expected_total: Option<Money>,
+    pub payment_method: Option<PaymentMethod>,
+    pub queue_passes: Vec<QueuePass>,
+    pub note: String,
+}
+
+impl Purchase {
+    /// Returns the flash sales to which the buyer is admitted at a time.
+    pub fn admitted(&self, now_ms: i64) -> Vec<Uid> {
+        let is_valid =
+            |pass: &&QueuePass| Some(pass.account) == self.account && (pass.from_ms..pass.until_ms).contains(&now_ms);
+        self.queue_passes.iter().filter(is_valid).map(|pass| pass.flash_sale).collect()
+    }
+}
+
+/// New contents for an unpaid order, which is then priced by the current rules. `None` keeps what
+/// the order has.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OrderEdit {
+    pub order: OrderId,
+    /// All purchased items, without gifts.
+    pub items: Vec<(SkuId, u32)>,
+    pub coupon_codes: Option<Vec<String>>,
+    pub destination: Option<Destination>,
+    pub shipping_method: Option<Uid>,
+    pub expected_total: Option<Money>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum PurchaseRequest {
+    Place(Box<Purchase>),
+    /// Places several orders independently of each other.
+    PlaceMany(Vec<Purchase>),
+    Edit(Box<OrderEdit>),
+}

@@ -1,0 +1,53 @@
+//! How a SKU is sold, if not simply from its own stock to anybody.
+//!
+//! The document has the id of its SKU. It is a rule and not part of the SKU, because the limit of a
+//! quota may only change while no order uses it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
+    id::{SkuId, as_text},
+};
+
+/// Maximum number of different SKUs in a bundle.
+pub const BUNDLE_COMPONENTS_MAX: usize = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BundleComponent {
+    #[serde(with = "as_text")]
+    pub sku_id: SkuId,
+    /// Units in one bundle.
+    pub quantity: u32,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SkuPolicy {
+    /// Maximum number of units that one customer buys while there is such a limit, also in bundles.
+    pub purchase_cap_per_user: Option<u64>,
+    /// Maximum number of units that open orders wait for. `None` allows no backorders.
+    pub backorder_cap: Option<u64>,
+    /// Units that presales may sell without any stock. With `None`, they reserve stock.
+    pub presale_quota: Option<u64>,
+    /// If not empty, orders reserve these SKUs instead of this one.
+    pub bundle: Vec<BundleComponent>,
+}
+
+impl DocumentBody for SkuPolicy {
+    const KIND: DocumentKind = DocumentKind {
+        number: 20,
+        name: "sku_policy",
+        id_prefix: "pol_",
+        event_prefix: "catalog.sku_policy",
+        event_verbs: &["created", "changed"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+}
