@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks types, translations and colours of the console, then tests it in a browser against three nodes.
+# Checks types, lints, translations and colours of the console, then tests it in a browser against three nodes.
 #
 #   AGORA_NODE=target/debug/agora api/console/check.sh
 #
@@ -52,7 +52,7 @@ cluster=$!
 
 echo "installing the tools"
 cp -r "$here" "$work/console"
-cp -r "$here/../src" "$here/../files" "$work/"
+cp -r "$here/../src" "$here/../files" "$here/../storefront" "$work/"
 cd "$work/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts
 npm run --silent check

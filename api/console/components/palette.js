@@ -29,7 +29,7 @@ export function Palette({ places, onClose }) {
     setAt(0);
     const wanted = text.trim();
     // One letter is in nearly every name, but one Chinese character is a word.
-    if (wanted.length < 2 && !/[^\x00-\x7f]/.test(wanted)) {
+    if (wanted.length < 2 && !/\P{ASCII}/u.test(wanted)) {
       setBusy(false);
       return setFound([]);
     }

@@ -9,60 +9,19 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, afterEach, before, beforeEach, test } from 'node:test';
-import { chromium } from 'playwright-core';
+import { before, beforeEach, test } from 'node:test';
+import { assertAccessible, context, dialog, open, page, PHONE, said, settled, signIn, trouble, visit } from './browser.mjs';
 import { api, email, home, password, prepare, run } from './shop.mjs';
 
-const axe = readFileSync(new URL('../node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
-
-let shop, browser, context, page, trouble;
+let shop;
 
 before(async () => {
   shop = await prepare();
-  browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] });
 });
-after(() => browser?.close());
-
-/** Starts a new browser profile. Console errors, failed requests and requests to other hosts fail the test. */
-async function visit(options = {}) {
-  context = await browser.newContext({ locale: 'en-GB', viewport: { width: 1440, height: 900 }, ...options });
-  trouble = [];
-  context.on('page', one => {
-    one.on('pageerror', error => trouble.push(String(error)));
-    one.on('console', message => message.type() === 'error' && trouble.push(message.text()));
-    one.on('request', request => request.url().startsWith(home) || trouble.push(`asked another host: ${request.url()}`));
-  });
-  context.setDefaultTimeout(6_000);
-  page = await context.newPage();
-  await page.goto(`${home}/console/`);
-}
-
-async function signIn(who = email, secret = password) {
-  await page.getByLabel('E-mail').fill(who);
-  await page.getByLabel('Password', { exact: true }).fill(secret);
-  await page.getByRole('button', { name: 'Sign in' }).click();
-  await page.locator('.app').waitFor();
-}
-
 beforeEach(async () => {
   await visit();
   await signIn();
 });
-afterEach(async () => {
-  await context.close();
-  assert.deepEqual(trouble, []);
-});
-
-/** Opens a page of the console, as a link does. */
-async function open(path) {
-  await page.evaluate(hash => (location.hash = hash), path);
-  await page.waitForFunction(hash => location.hash === hash, `#${path}`);
-  await page.locator('h1').first().waitFor();
-  await page.waitForFunction(() => !document.querySelector(':is(.ghost, [aria-busy="true"]):not(.show *)'));
-}
-const settled = () => page.locator('.table-box[aria-busy="false"]').first().waitFor();
-const dialog = () => page.getByRole('dialog');
-const said = text => page.getByRole('status').getByText(text).waitFor();
 
 test('a wrong password is explained, and a session survives a reload until the person signs out', async () => {
   await page.getByRole('button', { name: email }).click();
@@ -360,8 +319,7 @@ test('the console can be used by keyboard alone', async () => {
 });
 
 test('on a phone, every page is reachable and an order opens', async () => {
-  await context.close();
-  await visit({ viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true });
+  await visit(PHONE);
   await signIn();
   await page.getByRole('link', { name: 'Orders' }).last().tap();
   await settled();
@@ -398,7 +356,6 @@ test('"back" returns to the same place in a long list', async () => {
 test('people see only what their role allows', async () => {
   const who = { email: `packer-${run}@example.com`, name: 'Packer', role: 'WAREHOUSE' };
   const { password: secret } = await api('POST', '/staff', who);
-  await context.close();
   await visit();
   await signIn(who.email, secret);
   await open('/orders');
@@ -489,32 +446,21 @@ const everyPage = () => [
 for (const look of ['light', 'dark']) {
   for (const [device, options] of /** @type {[string, object][]} */ ([
     ['desk', {}],
-    ['phone', { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }],
+    ['phone', PHONE],
   ])) {
     test(`every page is accessible and fits, ${look}, ${device}`, async () => {
-      await context.close();
       await visit({ colorScheme: look, reducedMotion: 'reduce', bypassCSP: true, ...options });
-      const check = async address => {
-        const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-        assert.ok(wide <= 0, `${address} is ${wide} pixels too wide`);
-        const found = await page.evaluate(async () =>
-          (await globalThis.axe.run({ resultTypes: ['violations'] })).violations.map(one => `${one.id}: ${one.nodes[0].html}`),
-        );
-        assert.deepEqual(found, [], address);
-      };
-      await page.evaluate(axe);
-      await check('the sign-in page');
+      await assertAccessible('the sign-in page');
       await signIn();
       for (const address of everyPage()) {
         await open(address);
         await page.waitForTimeout(100); // Charts are drawn after their data has arrived.
-        await check(address);
+        await assertAccessible(address);
       }
       const { slug } = await api('GET', `/products/${shop.product.id}`);
       for (const address of ['/', `/search?q=${run}`, `/search?q=nothing-${run}`, `/p/${slug}`]) {
         await page.goto(home + address);
-        await page.evaluate(axe);
-        await check(address);
+        await assertAccessible(address);
       }
     });
   }
@@ -522,9 +468,7 @@ for (const look of ['light', 'dark']) {
 
 /** Bytes of everything that a first visit transfers, without pictures. */
 async function transferred(visitor) {
-  await context.close();
-  context = await browser.newContext({ locale: 'zh-CN' });
-  page = await context.newPage();
+  await visit({ locale: 'zh-CN' }, null);
   const network = await context.newCDPSession(page);
   const pictures = new Set();
   let bytes = 0;

@@ -11,7 +11,7 @@ assert.ok(email && password, 'set AGORA_EMAIL and AGORA_PASSWORD: `agora dev` pr
 
 /** Marks everything that this run creates. */
 export const run = Date.now().toString(36);
-const cny = amount => ({ amount, currency: 'CNY' });
+export const cny = amount => ({ amount, currency: 'CNY' });
 
 let token = '';
 /** @param {string} method @param {string} path @param {any} [body] @param {Record<string, string>} [more] */
@@ -25,9 +25,14 @@ export async function api(method, path, body, more = {}) {
   return text ? JSON.parse(text) : undefined;
 }
 
+/** Makes `api` act as the owner of the shop. */
+export async function signInApi() {
+  token = (await api('POST', '/auth/login', { email, password })).access_token;
+}
+
 /** Creates products, customers and orders in all states. */
 export async function prepare() {
-  token = (await api('POST', '/auth/login', { email, password })).access_token;
+  await signInApi();
   const category = await api('POST', '/categories', { name: `Tea ${run}` });
   await api('POST', '/categories', { name: `Oolong ${run}`, parent_id: category.id });
   const product = await api('POST', '/products', {

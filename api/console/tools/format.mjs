@@ -3,11 +3,11 @@
 //   node tools/format.mjs [files]      without files: the whole project
 
 import { parse } from '@babel/parser';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { format } from 'prettier';
+import { root, sourcesIn } from './sources.mjs';
 
 const options = { printWidth: 130, singleQuote: true, arrowParens: 'avoid', bracketSameLine: true };
-const root = new URL('../', import.meta.url);
 
 /** @param {string} source @param {object} [more] */
 const read = (source, more) =>
@@ -170,15 +170,7 @@ const unwrapInside = (source, node) => {
 
 const files = process.argv.slice(2).length
   ? process.argv.slice(2)
-  : ['', 'lib', 'components', 'pages', 'style', 'tools', 'tests'].flatMap(folder => {
-      try {
-        return readdirSync(new URL(`${folder || '.'}/`, root))
-          .filter(name => /\.(m?js|css)$/.test(name))
-          .map(name => (folder ? `${folder}/${name}` : name));
-      } catch {
-        return [];
-      }
-    });
+  : ['app.js', 'boot.js', 'eslint.config.js', ...sourcesIn('lib', 'components', 'pages', 'style', 'tools', 'tests')];
 for (const file of files) {
   const path = new URL(file, root),
     source = readFileSync(path, 'utf8');

@@ -4,22 +4,9 @@
 //   node tools/preload.mjs
 
 import { readFileSync, writeFileSync } from 'node:fs';
+import { root, withImports } from './sources.mjs';
 
-const root = new URL('../', import.meta.url);
-
-/** @param {string} path @param {Set<string>} seen */
-function walk(path, seen) {
-  if (seen.has(path)) return seen;
-  seen.add(path);
-  for (const [, own, vendored] of readFileSync(new URL(path, root), 'utf8').matchAll(
-    /^(?:import|export)\b[^'"(]*['"](\.[^'"]+)['"]|from"(\.[^"]+)"/gm,
-  )) {
-    walk(new URL(own ?? vendored, new URL(path, root)).pathname.slice(root.pathname.length), seen);
-  }
-  return seen;
-}
-
-const links = [...walk('app.js', new Set())]
+const links = withImports('app.js')
   .slice(1)
   .sort()
   .map(path => `  <link rel="modulepreload" href="${path}">\n`)

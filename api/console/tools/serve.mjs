@@ -1,4 +1,4 @@
-// Serves the console from this folder, and the style sheets and the script of the storefront, so that a
+// Serves the console from this folder, and the style sheets and the scripts of the storefront, so that a
 // change is visible after a reload. Everything else is forwarded to a running node. The headers are those
 // of a node.
 //
@@ -34,7 +34,7 @@ createServer(async (request, reply) => {
     return request.pipe(forwarded);
   }
   // The storefront has files of its own, and shares some with the console.
-  const folder = base === 'assets' && name.startsWith('shop.') ? '../storefront' : '';
+  const folder = base === 'assets' && !/^(style|vendor)\//.test(name) ? '../storefront' : '';
   const file = join(root, folder, name || 'index.html');
   const type = types[/** @type {keyof types} */ (extname(file))];
   const body = type && (await readFile(file).catch(() => undefined));

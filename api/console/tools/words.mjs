@@ -1,45 +1,43 @@
-// Lists texts without a Chinese translation, and translations that are no longer used.
+// Lists texts without a Chinese translation, and translations that are unused or in the wrong file.
 //
 //   node tools/words.mjs
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import first from '../lib/zh-CN/first.js';
+import pages from '../lib/zh-CN/pages.js';
+import selling from '../lib/zh-CN/selling.js';
+import { root, sourcesIn, withImports } from './sources.mjs';
 
-const root = new URL('../', import.meta.url);
-const files = ['lib', 'components', 'pages'].flatMap(folder =>
-  readdirSync(new URL(folder, root))
-    .filter(name => name.endsWith('.js') && name !== 'zh-CN.js')
-    .map(name => `${folder}/${name}`),
-);
-files.push('app.js');
-const { default: zh } = await import('../lib/zh-CN.js');
+/** Texts of the frame whose keys are computed. */
+const COMPUTED = ['System default', 'Light', 'Dark', ...['min', 'h', 'd'].flatMap(unit => [`{n} ${unit} ago`, `in {n} ${unit}`])];
 
-/** @type {Map<string, string>} */
-const used = new Map();
-for (const file of files) {
-  const source = readFileSync(new URL(file, root), 'utf8').replace(/^\s*(\/\/|\*).*/gm, '');
-  for (const [, , text] of source.matchAll(/\bt\(\s*(['"])((?:\\.|(?!\1).)*)\1/g)) used.set(text.replaceAll("\\'", "'"), file);
-  // Texts in lookup tables, which are translated where they are displayed.
-  if (/basic\.js$/.test(file))
-    for (const [, text] of source.matchAll(/: \['([A-Z][^']*)', '\w*', '\w+'\]/g)) used.set(text, file);
-  if (/shell\.js$/.test(file))
-    for (const [, label, group] of source.matchAll(/(?:label: '([A-Z][^']*)'|^ +'([A-Z][^']*)',$)/gm))
-      used.set(label ?? group, file);
+/** Returns the texts of some files, each with a file that uses it. @param {string[]} files */
+function textsOf(files) {
+  const used = new Map(COMPUTED.map(text => [text, 'computed']));
+  for (const file of files.filter(name => !name.startsWith('vendor/'))) {
+    const source = readFileSync(new URL(file, root), 'utf8').replace(/^\s*(\/\/|\*).*/gm, '');
+    for (const [, , text] of source.matchAll(/\bt\(\s*(['"])((?:\\.|(?!\1).)*)\1/g)) used.set(text.replaceAll("\\'", "'"), file);
+    // Texts in lookup tables, which are translated where they are displayed.
+    if (/basic\.js$/.test(file))
+      for (const [, text] of source.matchAll(/: \['([A-Z][^']*)', '\w*', '\w+'\]/g)) used.set(text, file);
+    if (/shell\.js$/.test(file))
+      for (const [, label, group] of source.matchAll(/(?:label: '([A-Z][^']*)'|^ +'([A-Z][^']*)',$)/gm))
+        used.set(label ?? group, file);
+  }
+  return used;
 }
-for (const text of [
-  'System default',
-  'Light',
-  'Dark',
-  '{n} min ago',
-  '{n} h ago',
-  '{n} d ago',
-  'in {n} min',
-  'in {n} h',
-  'in {n} d',
-])
-  used.set(text, 'computed');
 
-const missing = [...used].filter(([text]) => !(text in zh));
-for (const [text, file] of missing) console.log(`missing  ${JSON.stringify(text)}   ${file}`);
-for (const text of Object.keys(zh).filter(text => !used.has(text))) console.log(`unused   ${JSON.stringify(text)}`);
-console.log(`${used.size - missing.length} passed, ${missing.length} failed`);
-process.exitCode = missing.length ? 1 : 0;
+const used = textsOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
+// The pages of a first visit show no errors of fields.
+const early = textsOf(withImports('app.js', 'pages/login.js', 'pages/today.js').filter(file => file !== 'lib/faults.js'));
+const known = [first, pages, selling].flatMap(Object.keys);
+
+const faults = Object.entries({
+  missing: [...used.keys()].filter(text => !known.includes(text)),
+  unused: known.filter(text => !used.has(text)),
+  twice: known.filter((text, at) => known.indexOf(text) !== at),
+  'move to first.js': known.filter(text => early.has(text) && !(text in first)),
+}).flatMap(([fault, texts]) => texts.map(text => `${fault}  ${JSON.stringify(text)}   ${used.get(text) ?? ''}`));
+for (const fault of faults) console.log(fault);
+console.log(`${used.size - faults.length} passed, ${faults.length} failed`);
+process.exitCode = faults.length ? 1 : 0;

@@ -1,0 +1,15 @@
+// ESLint's recommended rules, for the console and the storefront. Paths are relative to the folder above,
+// where `npm run lint` starts ESLint so that it reaches both.
+
+import js from '@eslint/js';
+import globals from 'globals';
+
+export default [
+  { ignores: ['console/vendor/'] },
+  js.configs.recommended,
+  // `const { cursor, ...rest } = query` names a field in order to leave it out.
+  { rules: { 'no-unused-vars': ['error', { ignoreRestSiblings: true }] } },
+  // Tests contain functions that run in the browser.
+  { files: ['**/*.js', 'console/tests/*.mjs'], languageOptions: { globals: globals.browser } },
+  { files: ['**/*.mjs'], languageOptions: { globals: globals.node } },
+];

@@ -1,0 +1,4 @@
+// Simplified Chinese for promotions, coupons, prices, shipping, tax and payment.
+
+export default {
+};

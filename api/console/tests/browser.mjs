@@ -1,0 +1,69 @@
+// The browser of a file of tests. Importing this module registers the hooks that close it, and that fail a
+// test after which the browser has reported trouble.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, afterEach } from 'node:test';
+import { chromium } from 'playwright-core';
+import { email, home, password } from './shop.mjs';
+
+const axe = readFileSync(new URL('../node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
+
+export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
+
+/** The profile, the tab and the reported errors of the latest visit. */
+export let context,
+  page,
+  trouble = [];
+
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] });
+after(() => browser.close());
+
+/** Starts a new browser profile. Console errors, failed requests and requests to other hosts fail the test. */
+export async function visit(options = {}, path = '/console/') {
+  await context?.close();
+  context = await browser.newContext({ locale: 'en-GB', viewport: { width: 1440, height: 900 }, ...options });
+  trouble = [];
+  context.on('page', one => {
+    one.on('pageerror', error => trouble.push(String(error)));
+    one.on('console', message => message.type() === 'error' && trouble.push(message.text()));
+    one.on('request', request => request.url().startsWith(home) || trouble.push(`asked another host: ${request.url()}`));
+  });
+  context.setDefaultTimeout(6_000);
+  page = await context.newPage();
+  if (path) await page.goto(home + path);
+}
+
+export async function signIn(who = email, secret = password) {
+  await page.getByLabel('E-mail').fill(who);
+  await page.getByLabel('Password', { exact: true }).fill(secret);
+  await page.getByRole('button', { name: 'Sign in' }).click();
+  await page.locator('.app').waitFor();
+}
+
+afterEach(async () => {
+  await context?.close();
+  assert.deepEqual(trouble, []);
+});
+
+/** Opens a page of the console, as a link does. */
+export async function open(path) {
+  await page.evaluate(hash => (location.hash = hash), path);
+  await page.waitForFunction(hash => location.hash === hash, `#${path}`);
+  await page.locator('h1').first().waitFor();
+  await page.waitForFunction(() => !document.querySelector(':is(.ghost, [aria-busy="true"]):not(.show *)'));
+}
+export const settled = () => page.locator('.table-box[aria-busy="false"]').first().waitFor();
+export const dialog = () => page.getByRole('dialog');
+export const said = text => page.getByRole('status').getByText(text).waitFor();
+
+/** Checks the page on display with axe, and that it does not scroll sideways. Needs a visit with `bypassCSP`. */
+export async function assertAccessible(address) {
+  if (await page.evaluate(() => !globalThis.axe)) await page.evaluate(axe);
+  const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+  assert.ok(wide <= 0, `${address} is ${wide} pixels too wide`);
+  const found = await page.evaluate(async () =>
+    (await globalThis.axe.run({ resultTypes: ['violations'] })).violations.map(one => `${one.id}: ${one.nodes[0].html}`),
+  );
+  assert.deepEqual(found, [], address);
+}

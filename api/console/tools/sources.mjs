@@ -1,0 +1,24 @@
+// Finds the source files of the console, for the other tools. Paths are relative to its folder.
+
+import { readdirSync, readFileSync } from 'node:fs';
+
+export const root = new URL('../', import.meta.url);
+
+/** Returns the scripts and style sheets in some folders and below. @param {string[]} folders */
+export const sourcesIn = (...folders) =>
+  folders.flatMap(folder =>
+    readdirSync(new URL(folder, root), { recursive: true })
+      .map(name => `${folder}/${String(name).replaceAll('\\', '/')}`)
+      .filter(name => /\.(m?js|css)$/.test(name)),
+  );
+
+/** Returns the modules, followed by all that they import statically. @param {string[]} paths */
+export function withImports(...paths) {
+  const seen = new Set(paths);
+  for (const path of seen) {
+    const file = new URL(path, root);
+    const imports = readFileSync(file, 'utf8').matchAll(/^(?:import|export)\b[^'"(]*['"](\.[^'"]+)['"]|from"(\.[^"]+)"/gm);
+    for (const [, own, vendored] of imports) seen.add(new URL(own ?? vendored, file).pathname.slice(root.pathname.length));
+  }
+  return [...seen];
+}
