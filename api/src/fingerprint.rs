@@ -13,8 +13,10 @@ use std::borrow::Cow;
 
 use agora_domain::{
     AccountId, AccountKind, Command, Money, OrderId, PlaceOrder, SkuId, Uid,
+    coupon_request::CouponRequest,
     document::{DocumentOperation, DocumentRequest},
     order::Provider,
+    rule_request::RuleRequest,
 };
 use serde::Serialize;
 
@@ -44,6 +46,8 @@ enum Request<'a> {
     ConfirmReceipt { order: OrderId },
     ExpireOrder { order: OrderId },
     Document { kind: u16, id: Option<Uid>, if_version: Option<u64>, operation: DocumentChange<'a> },
+    Coupon(&'a CouponRequest),
+    Rule(&'a RuleRequest),
 }
 
 /// Contents are JSON text, as the API has written it.
@@ -54,6 +58,7 @@ enum DocumentChange<'a> {
     Perform(&'a str),
     Remove,
     ProcessDue { at_ms: i64 },
+    Put(&'a str),
 }
 
 impl<'a> From<&'a DocumentOperation> for DocumentChange<'a> {
@@ -62,6 +67,7 @@ impl<'a> From<&'a DocumentOperation> for DocumentChange<'a> {
             DocumentOperation::Create(body) => Self::Create(body),
             DocumentOperation::Patch(patch) => Self::Patch(patch),
             DocumentOperation::Perform(action) => Self::Perform(action),
+            DocumentOperation::Put(body) => Self::Put(body),
             DocumentOperation::Remove => Self::Remove,
             DocumentOperation::ProcessDue { at_ms } => Self::ProcessDue { at_ms: *at_ms },
         }
@@ -115,6 +121,8 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::Document(DocumentRequest { kind, id, if_version, operation }) => {
                 Self::Document { kind: *kind, id: *id, if_version: *if_version, operation: operation.into() }
             }
+            Command::Coupon(request) => Self::Coupon(request),
+            Command::Rule(request) => Self::Rule(request),
             // A retry may arrive at a node that only supports the text, or after the details were
             // stored as text.
             Command::ShipOrderWith { order, details } => Self::ShipOrder { order: *order, note: details.text().into() },

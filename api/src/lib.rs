@@ -68,6 +68,7 @@ mod product_search;
 mod products;
 mod prometheus;
 mod query;
+mod queue_tokens;
 mod reply;
 mod reports;
 mod resources;

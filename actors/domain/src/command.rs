@@ -9,11 +9,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     account::AccountKind,
+    coupon_request::CouponRequest,
     document::{DocumentRequest, SELLING_LEVEL, kinds::required_level},
     id::{AccountId, OrderId, SkuId},
     money::Money,
     order::{PaymentMethod, Provider, ShippingDetails},
     purchase::{Purchase, PurchaseRequest},
+    rule_request::RuleRequest,
 };
 
 /// Maximum number of orders in one batch.
@@ -159,6 +161,8 @@ pub enum Command {
     Document(DocumentRequest),
     /// Places or edits orders. Created by [`Command::place`] and [`Command::place_many`].
     Purchase(PurchaseRequest),
+    Coupon(CouponRequest),
+    Rule(RuleRequest),
 }
 
 impl Command {
@@ -188,7 +192,7 @@ impl Command {
     pub fn required_level(&self) -> u32 {
         match self {
             Self::Document(request) => required_level(request),
-            Self::Purchase(_) => SELLING_LEVEL,
+            Self::Purchase(_) | Self::Coupon(_) | Self::Rule(_) => SELLING_LEVEL,
             // All others can be decided at the first level, see [`Self::at_level`].
             _ => 1,
         }

@@ -34,6 +34,8 @@ pub enum QuotaKey {
     Presold(SkuId),
     /// Growth points of a customer.
     Growth(AccountId),
+    /// Customers whom the queue of a flash sale admits in one second since the Unix epoch.
+    Admissions(Uid, u64),
 }
 
 impl QuotaKey {
@@ -48,6 +50,7 @@ impl QuotaKey {
             Self::Backordered(sku) => (5, sku.0, none),
             Self::Presold(sku) => (6, sku.0, none),
             Self::Growth(account) => (7, account.0, none),
+            Self::Admissions(rule, second) => (8, rule, Uid(second.into())),
         };
         let mut bytes = [tag; 33];
         bytes[1..17].copy_from_slice(&first.0.to_be_bytes());

@@ -107,7 +107,7 @@ impl ProductFields {
                 Ok(Self { status: Some(status), ..Self::default() })
             }
             // Its SKUs and orders would name a product that does not exist.
-            DocumentOperation::Remove | DocumentOperation::ProcessDue { .. } => {
+            DocumentOperation::Put(_) | DocumentOperation::Remove | DocumentOperation::ProcessDue { .. } => {
                 Err("a product cannot be removed".to_owned())
             }
         }

@@ -35,7 +35,7 @@ pub struct DocumentKind {
     pub level: u32,
     /// Fields and actions that were added after the kind was released, each with the feature level
     /// from which requests may contain it. Older releases cannot read a document with a field that
-    /// they do not know.
+    /// they do not know. `field=value` names a new value in a list.
     pub additions: &'static [(&'static str, u32)],
 }
 

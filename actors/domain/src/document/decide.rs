@@ -65,12 +65,16 @@ pub fn decide<T: DocumentBody>(
     }
     let stored: Option<T> = document.map(Document::read).transpose()?;
     let previous = stored.or_else(T::initial);
-    if let Some(previous) = &previous {
-        check_version(previous, version_before(document, T::KIND.number, id), request)?;
+    if previous.is_some() || matches!(request.operation, DocumentOperation::Put(_)) {
+        check_version(previous.as_ref(), version_before(document, T::KIND.number, id), request)?;
     }
     let (next, verb) = match (&request.operation, previous.clone()) {
         (DocumentOperation::Create(body), None) => (parse(body)?, "created"),
         (DocumentOperation::Create(_), Some(_)) => return Err(broken::<T>(id, "created twice")),
+        (DocumentOperation::Put(body), previous) => {
+            let verb = if previous.is_some() { "changed" } else { "created" };
+            return next_body(&parse::<T>(body)?, verb).map(Some);
+        }
         (_, None) => return Err(missing().into()),
         (DocumentOperation::Patch(patch), Some(previous)) => (merge_patch(&previous, patch)?, "changed"),
         (DocumentOperation::Perform(action), Some(previous)) => previous.perform(parse(action)?)?,
@@ -104,7 +108,7 @@ fn broken<T: DocumentBody>(id: Uid, what: &str) -> DocumentRefusal {
 }
 
 fn check_version<T: DocumentBody>(
-    current: &T,
+    current: Option<&T>,
     current_version: u64,
     request: &DocumentRequest,
 ) -> Result<(), DocumentRefusal> {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind},
+    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL},
     decide::{self, DocumentRefusal, NextBody},
     lists::{DocumentList, DocumentReference},
     request::{DocumentOperation, DocumentRequest},
@@ -14,7 +14,7 @@ use crate::{
     id::Uid,
     media::MediaFile,
     people::{ApiKey, Session, Staff},
-    shop::GeneralSettings,
+    shop::{GeneralSettings, QueuePlace},
     stock::{Location, SkuPolicy},
 };
 
@@ -32,6 +32,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Import>(),
     DocumentRules::of::<ImportPart>(),
     DocumentRules::of::<SkuPolicy>(),
+    DocumentRules::of::<QueuePlace>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.
@@ -96,17 +97,23 @@ pub fn required_level(request: &DocumentRequest) -> u32 {
 }
 
 fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
-    let json = match operation {
-        DocumentOperation::Create(json) | DocumentOperation::Patch(json) | DocumentOperation::Perform(json) => json,
+    let (json, least) = match operation {
+        DocumentOperation::Create(json) | DocumentOperation::Patch(json) | DocumentOperation::Perform(json) => {
+            (json, kind.level)
+        }
+        DocumentOperation::Put(json) => (json, kind.level.max(SELLING_LEVEL)),
         DocumentOperation::Remove | DocumentOperation::ProcessDue { .. } => return kind.level,
     };
     if kind.additions.is_empty() {
-        return kind.level;
+        return least;
     }
     let given: Value = serde_json::from_str(json).unwrap_or_default();
-    // An action without parameters is only its name.
-    let has = |name: &str| given.get(name).is_some() || given.as_str() == Some(name);
-    kind.additions.iter().filter(|(name, _)| has(name)).map(|(_, level)| *level).fold(kind.level, u32::max)
+    let has = |name: &str| match name.split_once('=') {
+        Some((list, value)) => given[list].as_array().is_some_and(|items| items.iter().any(|item| item == value)),
+        // An action without parameters is only its name.
+        None => given.get(name).is_some() || given.as_str() == Some(name),
+    };
+    kind.additions.iter().filter(|(name, _)| has(name)).map(|(_, level)| *level).fold(least, u32::max)
 }
 
 fn links<T: DocumentBody>(body: &str) -> Result<DocumentLinks, serde_json::Error> {
@@ -142,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_request_with_a_new_field_waits_for_the_end_of_the_upgrade() {
-        let kind = DocumentKind { additions: &[("slug", 5), ("publish", 4)], ..Location::KIND };
+        let kind = DocumentKind { additions: &[("slug", 5), ("publish", 4), ("tags=new", 6)], ..Location::KIND };
         let text = |text: &str| text.to_owned();
         for (operation, level) in [
             (DocumentOperation::Create(text(r#"{"name":"slug"}"#)), 3),
@@ -150,6 +157,9 @@ mod tests {
             (DocumentOperation::Patch(text(r#"{"slug":null}"#)), 5),
             (DocumentOperation::Perform(text(r#"{"publish":{"at":1}}"#)), 4),
             (DocumentOperation::Perform(text(r#""publish""#)), 4),
+            (DocumentOperation::Patch(text(r#"{"tags":["old"]}"#)), 3),
+            (DocumentOperation::Patch(text(r#"{"tags":["old","new"]}"#)), 6),
+            (DocumentOperation::Put(text("{}")), 5),
             (DocumentOperation::Remove, 3),
         ] {
             assert_eq!(level_of(&kind, &operation), level, "{operation:?}");

@@ -32,4 +32,7 @@ pub enum DocumentOperation {
         /// The due time that the timer has read, so that each due time is processed only once.
         at_ms: i64,
     },
+    /// Writes this content under a given id, as a new version even if it is the same. A document
+    /// that does not exist has version 0.
+    Put(String),
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{own_account, permission::Permission, staff::Staff};
 use crate::{
-    document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction},
+    document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction, SELLING_LEVEL},
     id::AccountId,
     time::Timestamp,
 };
@@ -38,7 +38,11 @@ impl DocumentBody for ApiKey {
         event_prefix: "people.api_key",
         event_verbs: &["created", "changed", "deleted"],
         level: DOCUMENTS_LEVEL,
-        additions: &[("account_id", own_account::OWN_ACCOUNT_LEVEL)],
+        additions: &[
+            ("account_id", own_account::OWN_ACCOUNT_LEVEL),
+            ("permissions=promotions:read", SELLING_LEVEL),
+            ("permissions=promotions:write", SELLING_LEVEL),
+        ],
     };
     const SECRETS: &'static [&'static str] = &["secret_hash"];
     type Action = NoAction;

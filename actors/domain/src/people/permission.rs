@@ -43,10 +43,14 @@ pub enum Permission {
     ClusterRead,
     #[serde(rename = "cluster:write")]
     ClusterWrite,
+    #[serde(rename = "promotions:read")]
+    PromotionsRead,
+    #[serde(rename = "promotions:write")]
+    PromotionsWrite,
 }
 
 impl Permission {
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 21] = [
         Self::OrdersRead,
         Self::OrdersWrite,
         Self::ShipmentsWrite,
@@ -66,6 +70,8 @@ impl Permission {
         Self::ApiKeysWrite,
         Self::ClusterRead,
         Self::ClusterWrite,
+        Self::PromotionsRead,
+        Self::PromotionsWrite,
     ];
 
     /// Returns the name that the API uses.
@@ -90,6 +96,8 @@ impl Permission {
             Self::ApiKeysWrite => "api_keys:write",
             Self::ClusterRead => "cluster:read",
             Self::ClusterWrite => "cluster:write",
+            Self::PromotionsRead => "promotions:read",
+            Self::PromotionsWrite => "promotions:write",
         }
     }
 

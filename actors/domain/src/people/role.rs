@@ -6,7 +6,8 @@ use super::permission::{Permission, Permissions};
 
 use Permission::{
     CatalogRead, CatalogWrite, ChangesRead, ClusterRead, ClusterWrite, CustomersRead, CustomersWrite, OrdersRead,
-    OrdersWrite, SettingsRead, ShipmentsWrite, StaffRead, StockRead, StockWrite, WalletsWrite,
+    OrdersWrite, PromotionsRead, PromotionsWrite, SettingsRead, ShipmentsWrite, StaffRead, StockRead, StockWrite,
+    WalletsWrite,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +21,7 @@ pub enum Role {
     Catalog,
     /// Stock and shipments.
     Warehouse,
+    /// Promotions, coupons and flash sales.
     Marketing,
     /// Reads orders and customers.
     Support,
@@ -84,13 +86,18 @@ impl Role {
                 SettingsRead,
                 ChangesRead,
                 StaffRead,
+                PromotionsRead,
             ]),
             Self::Catalog => Permissions::of(&[CatalogRead, CatalogWrite, StockRead, SettingsRead]),
             Self::Warehouse => {
                 Permissions::of(&[StockRead, StockWrite, OrdersRead, ShipmentsWrite, CatalogRead, SettingsRead])
             }
-            Self::Marketing => Permissions::of(&[CatalogRead, StockRead, SettingsRead]),
-            Self::Support => Permissions::of(&[OrdersRead, CustomersRead, CatalogRead, StockRead, SettingsRead]),
+            Self::Marketing => {
+                Permissions::of(&[PromotionsRead, PromotionsWrite, CatalogRead, StockRead, SettingsRead])
+            }
+            Self::Support => {
+                Permissions::of(&[OrdersRead, CustomersRead, CatalogRead, StockRead, PromotionsRead, SettingsRead])
+            }
             Self::Finance => Permissions::of(&[OrdersRead, CustomersRead, WalletsWrite, SettingsRead]),
             Self::Auditor => {
                 let reads = Permission::ALL

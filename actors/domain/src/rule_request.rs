@@ -1,0 +1,17 @@
+//! Requests about rules that involve more than one document.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    document::DocumentRequest,
+    id::{AccountId, Uid},
+};
+
+/// Sent between nodes: append only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RuleRequest {
+    /// Changes the trade settings and the general settings in one transaction.
+    ChangeTrade { trade: DocumentRequest, general: DocumentRequest },
+    /// Returns the customer's place in the queue of a flash sale, or takes the next free one.
+    JoinQueue { flash_sale: Uid, customer: AccountId },
+}
