@@ -4,7 +4,7 @@ import { useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
 import { html, useEffect, useRef, useState } from '../lib/ui.js';
 import { Icon, Thumb } from './basic.js';
-import { Text } from './form.js';
+import { Text } from './fields.js';
 
 /**
  * Results are chosen with a click, or with the arrow keys and Enter.

@@ -10,7 +10,7 @@ import { href, restoredScroll, route, setQuery } from '../lib/router.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
 import { useFeed } from '../lib/feed.js';
 import { Icon } from './basic.js';
-import { Check } from './form.js';
+import { Check } from './fields.js';
 import { Item, Menu } from './overlay.js';
 import { AsOfNote } from './page.js';
 import { Empty, Fault, Ghost } from './state.js';

@@ -8,7 +8,7 @@ import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Time } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
-import { Select, Text } from '../components/form.js';
+import { Select, Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';

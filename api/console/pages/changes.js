@@ -8,7 +8,7 @@ import { t } from '../lib/i18n.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { html, useState } from '../lib/ui.js';
 import { Copy, Icon, Index, OrderNo, Time } from '../components/basic.js';
-import { Select } from '../components/form.js';
+import { Select } from '../components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
 

@@ -9,7 +9,7 @@ import { html, useEffect, useRef, useState } from '../lib/ui.js';
 import { Badge, Icon, Index, Time } from '../components/basic.js';
 import { Chart } from '../components/chart.js';
 import { useWrite } from '../components/edit.js';
-import { Text } from '../components/form.js';
+import { Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Fault, Loading, Reason } from '../components/state.js';

@@ -5,7 +5,7 @@ import { t } from '../lib/i18n.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Copy, Icon, Index, Money, OrderNo, Thumb, Time } from '../components/basic.js';
 import { Bars, Chart, Spark } from '../components/chart.js';
-import { Amount, Check, Segments, Select, Stepper, Text } from '../components/form.js';
+import { Amount, Check, Segments, Select, Stepper, Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Figure, Meter, Page, Pairs, Steps, Timeline } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';

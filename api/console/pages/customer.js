@@ -8,7 +8,7 @@ import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Copy, Icon, Money, OrderNo, Time } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
-import { Amount, Segments, Text } from '../components/form.js';
+import { Amount, Segments, Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Card, Figure, Page } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';

@@ -7,7 +7,7 @@ import { html, useState } from '../lib/ui.js';
 import { Icon, Money, Time } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Export } from '../components/export.js';
-import { Text } from '../components/form.js';
+import { Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Page } from '../components/page.js';
 import { Empty } from '../components/state.js';

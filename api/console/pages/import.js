@@ -11,7 +11,7 @@ import { go, href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Badge, Icon, Money, Time } from '../components/basic.js';
-import { Check, Select } from '../components/form.js';
+import { Check, Select } from '../components/fields.js';
 import { Card, Figure, Meter, Page } from '../components/page.js';
 import { Empty, Fault, Loading, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';

@@ -3,7 +3,7 @@ import { lang, languages, setLang, t } from '../lib/i18n.js';
 import { signIn } from '../lib/session.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Icon } from '../components/basic.js';
-import { Check, Text } from '../components/form.js';
+import { Check, Text } from '../components/fields.js';
 import { Mark } from '../components/shell.js';
 
 /** @param {Awaited<ReturnType<typeof signIn>>} reply */

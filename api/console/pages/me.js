@@ -6,7 +6,7 @@ import { begin, session, signOut } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Icon } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
-import { Text } from '../components/form.js';
+import { Text } from '../components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Reason } from '../components/state.js';
 import { roleName } from './staff.js';

@@ -9,7 +9,8 @@ import { html, useState } from '../lib/ui.js';
 import { Money, Thumb } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Finder } from '../components/finder.js';
-import { Check, Stepper, Text, useGuard } from '../components/form.js';
+import { Check, Stepper, Text } from '../components/fields.js';
+import { useGuard } from '../components/form.js';
 import { Card, Page } from '../components/page.js';
 import { Empty, Reason } from '../components/state.js';
 

@@ -8,7 +8,7 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Copy, Icon, Index, Money, OrderNo, Thumb, Time } from '../components/basic.js';
-import { Text } from '../components/form.js';
+import { Text } from '../components/fields.js';
 import { ActionDialog, Item, Menu } from '../components/overlay.js';
 import { Card, Page, Pairs, Steps, Timeline } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';

@@ -9,7 +9,7 @@ import { may } from '../lib/session.js';
 import { html, useMemo, useRef, useState } from '../lib/ui.js';
 import { Badge, Icon, Time } from '../components/basic.js';
 import { tidy, useEditor, useWrite } from '../components/edit.js';
-import { Amount, Check, Parsed, Text } from '../components/form.js';
+import { Amount, Check, Parsed, Text } from '../components/fields.js';
 import { Confirm, Dialog, Item, Menu } from '../components/overlay.js';
 import { PictureOf, Pictures, Tool } from '../components/pictures.js';
 import { Card, Page } from '../components/page.js';

@@ -5,7 +5,7 @@ import { may, session } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Icon, Time } from '../components/basic.js';
 import { tidy, useEditor, useWrite } from '../components/edit.js';
-import { Period, Select, Text } from '../components/form.js';
+import { Period, Select, Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';

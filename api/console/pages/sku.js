@@ -9,7 +9,7 @@ import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Index, OrderNo, Time } from '../components/basic.js';
 import { Chart, Legend } from '../components/chart.js';
 import { useEditor } from '../components/edit.js';
-import { Amount, Check, Segments, Select, Text } from '../components/form.js';
+import { Amount, Check, Segments, Select, Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';

@@ -7,7 +7,7 @@ import { may, session } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Copy, Icon, Time } from '../components/basic.js';
 import { tidy, useWrite } from '../components/edit.js';
-import { Check, Select, Text } from '../components/form.js';
+import { Check, Select, Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Dialog, Item, Menu } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
 import { Empty, Fault, Loading, Reason } from '../components/state.js';

@@ -8,7 +8,7 @@ import { Icon, Money, Thumb, Time } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Export } from '../components/export.js';
 import { Finder } from '../components/finder.js';
-import { Text } from '../components/form.js';
+import { Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Page } from '../components/page.js';
 import { Empty } from '../components/state.js';

@@ -9,7 +9,7 @@ import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Badge, Icon, Money, OrderNo, Thumb, Time } from '../components/basic.js';
 import { Chart, Legend } from '../components/chart.js';
-import { Segments } from '../components/form.js';
+import { Segments } from '../components/fields.js';
 import { Card, Figure, Meter, Page } from '../components/page.js';
 import { Empty, Fault, Ghost, Loading } from '../components/state.js';
 

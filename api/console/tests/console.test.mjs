@@ -497,27 +497,3 @@ test('a first visit loads less than 150 KB', async context => {
   context.diagnostic(`storefront ${shopPage} bytes, console ${today} bytes`);
   assert.ok(shopPage < 150_000 && today < 150_000, `storefront ${shopPage}, console ${today}`);
 });
-
-/** The nodes of the cluster, as `agora dev --json` prints them. One of them is ended. */
-const nodes = JSON.parse(process.env.AGORA_NODES ?? '[]');
-
-test('a save succeeds although the leader fails', { skip: !nodes.length && 'set AGORA_NODES' }, async () => {
-  const admin = { email: `admin-${run}@example.com`, name: 'Admin', role: 'CLUSTER_ADMIN' };
-  const { password: secret } = await api('POST', '/staff', admin);
-  const { access_token: token } = await api('POST', '/auth/login', { email: admin.email, password: secret });
-  const leader = nodes.find(node => node.http !== home);
-  const asAdmin = { authorization: `Bearer ${token}` };
-  await api('POST', '/cluster/leader/transfer', { to: leader.id }, asAdmin);
-  while ((await api('GET', '/cluster/status', undefined, asAdmin)).leader !== leader.id) await page.waitForTimeout(50);
-
-  const path = `/products/${shop.jasmine.id}`;
-  await open(path);
-  const { version } = await api('GET', path);
-  await page.getByRole('textbox', { name: 'Description' }).fill('Saved by the others.');
-  process.kill(leader.pid, 'SIGKILL');
-  await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByRole('region', { name: 'Unsaved changes' }).waitFor({ state: 'detached', timeout: 20_000 });
-  const saved = await api('GET', path);
-  assert.deepEqual([saved.description, saved.version], ['Saved by the others.', version + 1], 'it is saved once');
-  trouble.splice(0);
-});

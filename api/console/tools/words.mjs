@@ -2,7 +2,7 @@
 //
 //   node tools/words.mjs
 
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import first from '../lib/zh-CN/first.js';
 import pages from '../lib/zh-CN/pages.js';
 import selling from '../lib/zh-CN/selling.js';
@@ -13,7 +13,7 @@ const COMPUTED = ['System default', 'Light', 'Dark', ...['min', 'h', 'd'].flatMa
 
 /** Returns the texts of some files, each with a file that uses it. @param {string[]} files */
 function textsOf(files) {
-  const used = new Map(COMPUTED.map(text => [text, 'computed']));
+  const used = new Map(files.includes('app.js') ? COMPUTED.map(text => [text, 'computed']) : []);
   for (const file of files.filter(name => !name.startsWith('vendor/'))) {
     const source = readFileSync(new URL(file, root), 'utf8').replace(/^\s*(\/\/|\*).*/gm, '');
     for (const [, , text] of source.matchAll(/\bt\(\s*(['"])((?:\\.|(?!\1).)*)\1/g)) used.set(text.replaceAll("\\'", "'"), file);
@@ -31,9 +31,12 @@ const used = textsOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
 // The pages of a first visit show no errors of fields.
 const early = textsOf(withImports('app.js', 'pages/login.js', 'pages/today.js').filter(file => file !== 'lib/faults.js'));
 const known = [first, pages, selling].flatMap(Object.keys);
+const buying = new URL('../storefront/buying/zh-CN.js', root);
+const storefront = existsSync(buying) ? (await import(buying)).default : {};
 
 const faults = Object.entries({
   missing: [...used.keys()].filter(text => !known.includes(text)),
+  'missing in the storefront': [...textsOf(sourcesIn('../storefront')).keys()].filter(text => !(text in storefront)),
   unused: known.filter(text => !used.has(text)),
   twice: known.filter((text, at) => known.indexOf(text) !== at),
   'move to first.js': known.filter(text => early.has(text) && !(text in first)),
