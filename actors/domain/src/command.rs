@@ -13,7 +13,7 @@ use crate::{
     document::{DocumentRequest, SELLING_LEVEL, kinds::required_level},
     id::{AccountId, OrderId, SkuId},
     money::Money,
-    order::{PaymentMethod, Provider, ShippingDetails},
+    order::{OrderAction, PaymentMethod, Provider, ShippingDetails},
     purchase::{Purchase, PurchaseRequest},
     rule_request::RuleRequest,
 };
@@ -163,6 +163,10 @@ pub enum Command {
     Purchase(PurchaseRequest),
     Coupon(CouponRequest),
     Rule(RuleRequest),
+    OrderAction {
+        order: OrderId,
+        action: OrderAction,
+    },
 }
 
 impl Command {
@@ -192,7 +196,7 @@ impl Command {
     pub fn required_level(&self) -> u32 {
         match self {
             Self::Document(request) => required_level(request),
-            Self::Purchase(_) | Self::Coupon(_) | Self::Rule(_) => SELLING_LEVEL,
+            Self::Purchase(_) | Self::OrderAction { .. } | Self::Coupon(_) | Self::Rule(_) => SELLING_LEVEL,
             // All others can be decided at the first level, see [`Self::at_level`].
             _ => 1,
         }

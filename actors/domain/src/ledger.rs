@@ -15,15 +15,29 @@ use crate::{
 /// Maximum number of legs in one transaction.
 pub const LEGS_MAX: usize = 1_024;
 
-/// An account of the general ledger.
+/// An account of the general ledger. Stored in rows and in the log: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum LedgerAccount {
     /// The shop's debt to the holder of an account.
     Wallet(AccountId),
-    /// Revenue from paid orders.
+    /// Revenue from paid orders, after discounts and without tax and shipping.
     SalesRevenue,
     /// The contra account for money that is added to or withdrawn from wallets manually.
     WalletFunding,
+    TaxPayable,
+    /// Shipping fees without tax.
+    ShippingIncome,
+    /// Deposits of presales whose balance is not paid yet.
+    CustomerDeposits,
+    /// Deposits that the shop keeps, because the balance was never paid.
+    ForfeitedDeposits,
+    /// Cash and bank transfers of cancelled orders that staff have not paid back yet.
+    RefundsPayable,
+    /// Money that was collected on delivery.
+    Cash,
+    Bank,
+    /// The contra account of payments that collected no money.
+    MockPayments,
 }
 
 /// One debit or credit of a posting.
@@ -56,7 +70,22 @@ impl LedgerAccount {
             Self::Wallet(account) => account.0.0 ^ letters << 104,
             Self::SalesRevenue => 1 << 32 | letters,
             Self::WalletFunding => 2 << 32 | letters,
+            Self::TaxPayable => 3 << 32 | letters,
+            Self::ShippingIncome => 4 << 32 | letters,
+            Self::CustomerDeposits => 5 << 32 | letters,
+            Self::ForfeitedDeposits => 6 << 32 | letters,
+            Self::RefundsPayable => 7 << 32 | letters,
+            Self::Cash => 8 << 32 | letters,
+            Self::Bank => 9 << 32 | letters,
+            Self::MockPayments => 10 << 32 | letters,
         }
+    }
+}
+
+impl Leg {
+    /// Turns a debit into a credit, and a credit into a debit.
+    pub fn reversed(self) -> Self {
+        Self { amount: Money::new(-self.amount.minor, self.amount.currency), ..self }
     }
 }
 
@@ -79,7 +108,7 @@ impl LedgerRow {
 
 /// Returns the two legs that debit one account and credit the other with `amount`.
 pub fn transfer(debit: LedgerAccount, credit: LedgerAccount, amount: Money) -> [Leg; 2] {
-    [Leg { account: debit, amount }, Leg { account: credit, amount: Money::new(-amount.minor, amount.currency) }]
+    [Leg { account: debit, amount }, Leg { account: credit, amount }.reversed()]
 }
 
 /// Checks that the legs add up to zero in every currency.

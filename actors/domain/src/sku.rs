@@ -91,8 +91,13 @@ fn whole(units: i128) -> u64 {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum SkuCommand {
+    /// Uses the terms for an order that reserves no units. The SKU must be sellable.
+    Use,
     /// Reserves units for an order. The SKU must be sellable.
     Reserve { order: OrderId, quantity: u32 },
+    /// Reserves units even if the SKU is not sellable: components of bundles, and units that were
+    /// sold before they were in stock.
+    ReserveAny { order: OrderId, quantity: u32 },
     /// Releases units that were reserved for an order.
     Release { order: OrderId, quantity: u32 },
     /// Removes reserved units from the warehouse.
@@ -199,10 +204,9 @@ impl Entity for Sku {
     fn decide(state: Option<&Self>, command: &SkuCommand) -> Result<Vec<SkuEvent>, SkuRefusal> {
         let sku = state.ok_or(SkuRefusal::NotFound)?;
         match command {
-            SkuCommand::Reserve { order, quantity } => {
-                if !sku.terms.sellable {
-                    return Err(SkuRefusal::NotSellable);
-                }
+            SkuCommand::Use | SkuCommand::Reserve { .. } if !sku.terms.sellable => Err(SkuRefusal::NotSellable),
+            SkuCommand::Use => Ok(Vec::new()),
+            SkuCommand::Reserve { order, quantity } | SkuCommand::ReserveAny { order, quantity } => {
                 let (requested, available) = (u64::from(*quantity), sku.available_units());
                 if requested > available {
                     return Err(SkuRefusal::Short { requested, available });

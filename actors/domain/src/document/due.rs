@@ -15,6 +15,8 @@ pub struct Due {
 impl Due {
     /// The queue of documents that change by themselves at a certain time.
     pub const TIMERS: u16 = 0;
+    /// The queue of orders that take a step by themselves, other than expiring unpaid.
+    pub const ORDERS: u16 = 1;
 
     /// A change that the document makes by itself.
     pub fn timer(at_ms: i64) -> Self {

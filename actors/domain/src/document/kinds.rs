@@ -14,7 +14,7 @@ use crate::{
     id::Uid,
     media::MediaFile,
     people::{ApiKey, Session, Staff},
-    shop::{GeneralSettings, QueuePlace},
+    shop::{CheckoutSettings, GeneralSettings, QueuePlace},
     stock::{Location, SkuPolicy},
 };
 
@@ -32,6 +32,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Import>(),
     DocumentRules::of::<ImportPart>(),
     DocumentRules::of::<SkuPolicy>(),
+    DocumentRules::of::<CheckoutSettings>(),
     DocumentRules::of::<QueuePlace>(),
 ];
 

@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::money::Money;
+
 /// The codes that a [`CodedRefusal`] can have. Each is a code of the API with status 404, 409 or
 /// 412, because only responses with these statuses are stored under the idempotency key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,6 +129,15 @@ impl CodedRefusal {
         let details = json!({"sku_id": sku, "product_id": product});
         let detail = format!("{sku} belongs to {product}, which is not active: publish the product");
         Self::new(RefusalCode::InvalidTransition, detail, &details)
+    }
+
+    /// The total is not the one that the buyer has seen.
+    pub fn price_changed(expected: Money, total: Money) -> Self {
+        let money = |money: Money| json!({"amount": money.minor, "currency": money.currency.as_str()});
+        let details = json!({"expected_total": money(expected), "grand_total": money(total)});
+        let detail =
+            format!("the total has changed: expected {expected}, now {total}; check it and send the new total");
+        Self::new(RefusalCode::PriceChanged, detail, &details)
     }
 
     /// A value would exceed its limit.

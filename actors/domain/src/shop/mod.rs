@@ -1,7 +1,9 @@
 //! What concerns the shop as a whole.
 
+mod checkout;
 mod queue_place;
 mod settings;
 
+pub use checkout::CheckoutSettings;
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};
 pub use settings::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding};

@@ -1,0 +1,112 @@
+//! Requests to an order, and its refusals.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    parts::{Line, Overtimes, Part, ShippingDetails, StaffNote},
+    payment::PaymentRequest,
+    status::OrderStatus,
+};
+use crate::{address::Address, buyers::CustomerLevels, document::CodedRefusal, money::Money};
+
+/// A request that needs feature level 5. It is sent between nodes and is part of idempotency
+/// fingerprints: append only.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum OrderAction {
+    Pay(PaymentRequest),
+    /// Chooses cash on delivery, so that the order can be shipped unpaid.
+    PayOnDelivery {
+        expected_total: Option<Money>,
+    },
+    ChangeAddress(Box<Address>),
+    /// Takes the step whose deadline has passed. Only the leader's timer sends this action.
+    ProcessDue,
+    Staff(StaffAction),
+}
+
+/// The actions that only staff may request and that need no settings. Append only.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum StaffAction {
+    /// Blocks the shipment, optionally with a reason.
+    Hold(Option<StaffNote>),
+    Release,
+    Deliver,
+    Close,
+    /// Cancels the order and returns a deposit even if the presale would keep it.
+    CancelWithRefund {
+        reason: String,
+    },
+    /// Confirms that cash or a bank transfer has been paid back.
+    ConfirmRefund {
+        reference: String,
+    },
+    Note(StaffNote),
+    Tag(Vec<String>),
+}
+
+/// A request together with the settings that its decision needs. `now_ms` is the current log time
+/// in milliseconds since the Unix epoch.
+#[derive(Clone, Debug, PartialEq)]
+pub enum OrderCommand {
+    Pay {
+        payment: PaymentRequest,
+        now_ms: i64,
+        levels: CustomerLevels,
+    },
+    PayOnDelivery {
+        expected_total: Option<Money>,
+    },
+    Cancel {
+        reason: String,
+    },
+    /// Cancels the order if it is unpaid and its time to pay has run out.
+    Expire {
+        now_ms: i64,
+    },
+    Ship {
+        details: ShippingDetails,
+        /// `None` below feature level 5.
+        overtimes: Option<Overtimes>,
+    },
+    ConfirmReceipt,
+    /// Replaces the lines of an unpaid order. The parts must include a bill and holdings.
+    Edit {
+        expected_version: u64,
+        lines: Arc<[Line]>,
+        total: Money,
+        parts: Vec<Part>,
+    },
+    ChangeAddress {
+        address: Box<Address>,
+        /// The country for which orders without an address are priced.
+        home_country: Option<String>,
+        /// Whether the shop has tax rates, so that an order without tax may be taxed elsewhere.
+        has_tax_rates: bool,
+    },
+    ProcessDue {
+        now_ms: i64,
+    },
+    Staff(StaffAction),
+}
+
+/// Reasons for refusing a command, in order of precedence.
+#[derive(Clone, Debug, PartialEq)]
+pub enum OrderRefusal {
+    NotFound,
+    /// The status of a plain order does not allow the transition.
+    InvalidTransition {
+        from: OrderStatus,
+        to: OrderStatus,
+    },
+    /// No deadline has passed.
+    NotDue,
+    Coded(CodedRefusal),
+}
+
+impl From<CodedRefusal> for OrderRefusal {
+    fn from(refusal: CodedRefusal) -> Self {
+        Self::Coded(refusal)
+    }
+}

@@ -1,0 +1,145 @@
+//! The lines of an order, and the data that only some orders have. All of it is stored in rows.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::payment::{PaymentMethod, PaymentReceipt};
+use crate::{
+    address::Address,
+    id::{SkuId, Uid},
+    media::PictureHash,
+    money::Money,
+    pricing::Bill,
+};
+
+/// Maximum number of lines in one order.
+pub const LINES_MAX: usize = 100;
+/// Feature level from which orders keep the pictures of their lines.
+pub const LINE_PICTURES_LEVEL: u32 = 4;
+
+/// One line of an order. Code, name and price are those at the time of the order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Line {
+    pub sku: SkuId,
+    pub code: String,
+    pub name: String,
+    pub quantity: u32,
+    /// Price per unit.
+    pub unit_price: Money,
+    /// `unit_price × quantity`.
+    pub total: Money,
+}
+
+/// The carrier, tracking number and note of a shipment. Each field is free text and may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShippingDetails {
+    /// Name or code of the carrier.
+    pub carrier: String,
+    /// The number that the carrier assigned to the parcel.
+    pub tracking_no: String,
+    pub note: String,
+}
+
+impl ShippingDetails {
+    /// Returns all fields in one text, separated by spaces, which is what release 0.1 stores. The
+    /// format is part of rows and idempotency fingerprints, so it must never change.
+    pub fn text(&self) -> String {
+        let mut text = String::with_capacity(self.carrier.len() + self.tracking_no.len() + self.note.len() + 2);
+        for part in [&self.carrier, &self.tracking_no, &self.note] {
+            if !text.is_empty() && !part.is_empty() {
+                text.push(' ');
+            }
+            text.push_str(part);
+        }
+        text
+    }
+
+    /// Returns true if there is no carrier or tracking number, so that [`ShippingDetails::text`]
+    /// contains everything.
+    pub fn is_note_only(&self) -> bool {
+        self.carrier.is_empty() && self.tracking_no.is_empty()
+    }
+}
+
+/// The picture of each line at the time of the order, in the order of the lines.
+pub type LinePictures = Arc<[Option<PictureHash>]>;
+
+/// Everything but money that an order has taken from other entities.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Holdings {
+    /// Reserved units, including gifts and the components of bundles.
+    pub reserved: Vec<(SkuId, u32)>,
+    /// Units without stock, which count in `QuotaKey::Backordered` until shipment or cancellation.
+    pub backordered: Vec<(SkuId, u32)>,
+    /// Units without stock, which count in `QuotaKey::Presold` unless the order is cancelled.
+    pub presold: Vec<(SkuId, u32)>,
+    /// Ids and amounts of the quotas that are released if the order is cancelled unpaid.
+    pub quotas: Vec<(Uid, u64)>,
+    pub coupons: Vec<Uid>,
+}
+
+impl Holdings {
+    /// Returns the units that have to be taken from the stock when the order is shipped.
+    pub fn awaited(&self) -> impl Iterator<Item = (SkuId, u32)> {
+        self.backordered.iter().chain(&self.presold).copied()
+    }
+}
+
+/// The times after which a shipped order continues without a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Overtimes {
+    /// Time from the shipment to the confirmation of receipt.
+    pub confirm_ms: u64,
+    /// Time from the confirmation of receipt to closing.
+    pub finish_ms: u64,
+}
+
+/// A remark that buyers never see.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StaffNote {
+    pub text: String,
+    /// Name of the member of staff; empty for a program.
+    pub author: String,
+}
+
+/// Data that only some orders have. Append only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Part {
+    ShippingDetails(ShippingDetails),
+    /// Used from feature level 4, and only if a line has a picture.
+    Pictures(LinePictures),
+    /// Used from feature level 5, like all following variants.
+    Bill(Arc<Bill>),
+    Holdings(Holdings),
+    Address(Box<Address>),
+    /// The method that the buyer has chosen.
+    PaymentMethod(PaymentMethod),
+    /// Absent if the wallet paid the whole total of an order that was `CREATED`.
+    Receipt(PaymentReceipt),
+    /// Growth points that the buyer received for the order.
+    Growth(u64),
+    Overtimes(Overtimes),
+    /// The shop keeps the deposit of the cancelled order.
+    DepositForfeited,
+    /// The lines and the total before an edit.
+    Replaced {
+        lines: Arc<[Line]>,
+        total: Money,
+    },
+    StaffNote(StaffNote),
+    /// Replaces all earlier tags. Buyers never see them.
+    Tags(Arc<[String]>),
+}
+
+impl Part {
+    /// Returns the bill among the parts of one event.
+    pub fn bill_in(parts: &[Self]) -> Option<&Bill> {
+        parts.iter().find_map(|part| if let Self::Bill(bill) = part { Some(bill.as_ref()) } else { None })
+    }
+
+    /// Returns the payment among the parts of one event.
+    pub fn receipt_in(parts: &[Self]) -> Option<PaymentReceipt> {
+        parts.iter().find_map(|part| if let Self::Receipt(receipt) = part { Some(*receipt) } else { None })
+    }
+}

@@ -1,0 +1,142 @@
+//! How far an order has come: the money it has received, its possible transitions and its next
+//! deadline. All of it follows from the steps and parts.
+
+use super::{
+    parts::Part,
+    payment::{PaymentMethod, PaymentReceipt},
+    state::{Order, Step},
+    status::OrderStatus,
+};
+use crate::{
+    document::Due,
+    money::Money,
+    pricing::{MissedBalance, PresaleTerms},
+};
+
+impl Order {
+    pub fn presale(&self) -> Option<&PresaleTerms> {
+        self.bill()?.presale.as_ref()
+    }
+
+    /// Returns the deposit of a presale, unless it is the whole total.
+    pub(super) fn deposit(&self) -> Option<Money> {
+        let minor = self.presale()?.deposit_minor;
+        (minor < self.total.minor).then(|| Money::new(minor, self.total.currency))
+    }
+
+    /// Whether a deposit is paid back if the balance is never paid.
+    pub fn is_deposit_refundable(&self) -> bool {
+        self.presale().is_none_or(|presale| presale.missed == MissedBalance::Refund)
+    }
+
+    pub fn is_deposit_forfeited(&self) -> bool {
+        self.parts.iter().any(|(_, part)| *part == Part::DepositForfeited)
+    }
+
+    /// Returns the payments with their steps, oldest first, also if they were refunded.
+    pub fn receipts(&self) -> impl Iterator<Item = (&Step, PaymentReceipt)> {
+        let receipt =
+            |(step, part): (_, &Part)| if let Part::Receipt(paid) = part { Some((step, *paid)) } else { None };
+        let mut stored = self.parts_with_steps().filter_map(receipt).peekable();
+        let by_wallet = self.step_to(OrderStatus::Paid).filter(|_| stored.peek().is_none());
+        stored
+            .chain(by_wallet.map(|step| (step, PaymentReceipt { method: PaymentMethod::Balance, amount: self.total })))
+    }
+
+    /// Returns the sum of the payments; `None` if there is none, not even one of 0.
+    pub fn received_minor(&self) -> Option<i64> {
+        self.receipts().map(|(_, receipt)| receipt.amount.minor).reduce(i64::saturating_add)
+    }
+
+    /// Whether the whole total was paid, also if it was refunded later.
+    pub fn is_paid(&self) -> bool {
+        self.received_minor() == Some(self.total.minor)
+    }
+
+    /// Returns the amount of the next payment; `None` if the order is paid or cancelled.
+    pub fn amount_due(&self) -> Option<Money> {
+        match self.received_minor() {
+            _ if self.status().is_cancelled() || self.is_paid() => None,
+            None => Some(self.deposit().unwrap_or(self.total)),
+            Some(received) => Some(Money::new(self.total.minor - received, self.total.currency)),
+        }
+    }
+
+    /// Returns the money that the buyer's wallet holds for the order now.
+    pub fn held_amount(&self) -> Option<Money> {
+        self.amount_due().filter(|_| self.held && self.status() == OrderStatus::Created)
+    }
+
+    /// Returns the money that only staff can pay back, if there is any.
+    pub fn manual_refund(&self) -> Option<Money> {
+        let manual = self.receipts().filter(|(_, receipt)| receipt.method.is_manual());
+        let minor: i64 = manual.map(|(_, receipt)| receipt.amount.minor).sum();
+        (minor > 0).then(|| Money::new(minor, self.total.currency))
+    }
+
+    /// Returns the status after a cancellation that returns all payments.
+    pub(super) fn status_after_refund(&self) -> OrderStatus {
+        if self.manual_refund().is_some() { OrderStatus::Refunding } else { OrderStatus::Cancelled }
+    }
+
+    /// Returns the status that the order has while it waits for its shipment.
+    pub(super) fn shippable_status(&self) -> OrderStatus {
+        if self.is_paid() { OrderStatus::Paid } else { OrderStatus::Confirmed }
+    }
+
+    /// Returns the statuses that can follow the current one. `Cancelled` also stands for a
+    /// cancellation that passes through `Refunding`.
+    pub fn transitions(&self) -> &'static [OrderStatus] {
+        use OrderStatus::{
+            AwaitingBalance, Cancelled, Closed, Completed, Confirmed, Created, Delivered, DepositPaid, OnHold, Paid,
+            Refunding, Shipped,
+        };
+        match (self.status(), self.is_paid()) {
+            (Created, _) if self.deposit().is_some() => &[DepositPaid, AwaitingBalance, Cancelled],
+            (Created, _) => &[Paid, Confirmed, Cancelled],
+            (DepositPaid, _) => &[AwaitingBalance, Cancelled],
+            (AwaitingBalance, _) | (OnHold, true) => &[Paid, Cancelled],
+            (OnHold, false) => &[Confirmed, Cancelled],
+            (Confirmed, _) => &[Paid, Shipped, OnHold, Cancelled],
+            (Paid, _) => &[Shipped, OnHold, Cancelled],
+            (Shipped, true) => &[Delivered, Completed],
+            (Delivered, true) => &[Completed],
+            // Cash on delivery may never arrive.
+            (Shipped, false) => &[Delivered, Completed, Closed],
+            (Delivered, false) => &[Completed, Closed],
+            (Completed, _) => &[Closed],
+            (Refunding, _) => &[Cancelled],
+            (Closed | Cancelled, _) => &[],
+        }
+    }
+
+    /// Returns the transitions that clients are shown. A plain order keeps those of the first
+    /// release, because older clients know no others.
+    pub fn allowed_transitions(&self) -> &'static [OrderStatus] {
+        if self.is_plain() { self.status().next() } else { self.transitions() }
+    }
+
+    pub(super) fn can_become(&self, to: OrderStatus) -> bool {
+        self.transitions().contains(if to.is_cancelled() { &OrderStatus::Cancelled } else { &to })
+    }
+
+    /// Returns the time at which the order takes its next step without a request. The expiry of an
+    /// order that is `CREATED` has an index of its own.
+    pub fn due(&self) -> Option<Due> {
+        // An unpaid order stays open, so that staff notice the missing cash.
+        let overtimes = || {
+            let stored = self.latest(|part| if let Part::Overtimes(times) = part { Some(*times) } else { None });
+            stored.filter(|_| self.is_paid())
+        };
+        let after = |status, ms| Some(self.step_to(status)?.at_ms.saturating_add_unsigned(ms));
+        let at_ms = match self.status() {
+            OrderStatus::DepositPaid => self.presale()?.balance_from_ms,
+            OrderStatus::AwaitingBalance => self.presale()?.balance_until_ms,
+            OrderStatus::Shipped | OrderStatus::Delivered => after(OrderStatus::Shipped, overtimes()?.confirm_ms)?,
+            OrderStatus::Completed => after(OrderStatus::Completed, overtimes()?.finish_ms)?,
+            _ => return None,
+        };
+        // The timer does not scan backwards, so nothing may be due before the entry that says so.
+        Some(Due { lane: Due::ORDERS, at_ms: at_ms.max(self.steps.last()?.at_ms) })
+    }
+}

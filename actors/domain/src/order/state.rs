@@ -1,0 +1,186 @@
+//! The stored state of an order, and access to its parts.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    parts::{Holdings, Line, Part, ShippingDetails},
+    payment::PaymentMethod,
+    status::{Cause, OrderStatus},
+};
+use crate::{
+    address::Address,
+    id::{AccountId, OrderId},
+    media::PictureHash,
+    money::Money,
+    pricing::Bill,
+};
+
+/// One entry in an order's history. The number of steps is the order's version.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Step {
+    /// Equals the previous status if the step only adds parts.
+    pub status: OrderStatus,
+    /// Log time in milliseconds since the Unix epoch.
+    pub at_ms: i64,
+    /// Index of the log entry.
+    pub index: u64,
+    pub cause: Cause,
+    /// Free text: a reason for cancelling, or [`ShippingDetails::text`].
+    pub note: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Order {
+    /// The order number is this id without its prefix.
+    pub id: OrderId,
+    pub account: AccountId,
+    /// One line per purchased SKU, followed by gifts.
+    pub lines: Arc<[Line]>,
+    /// The grand total of the bill; without a bill, the sum of the lines.
+    pub total: Money,
+    /// True if the first payment was held in the wallet when the order was placed.
+    pub held: bool,
+    /// Log time at which the order expires if it is unpaid, in milliseconds since the Unix epoch.
+    pub expire_ms: i64,
+    /// The buyer's note.
+    pub note: String,
+    /// The history of the order, oldest first; never empty.
+    pub steps: Vec<Step>,
+    /// Each part with the number of the step that added it, counted from 1. This is the extension
+    /// of the row: code that encodes an order must send it separately.
+    #[serde(skip)]
+    pub parts: Vec<(u32, Part)>,
+}
+
+impl Order {
+    pub fn status(&self) -> OrderStatus {
+        self.steps.last().map_or(OrderStatus::Created, |step| step.status)
+    }
+
+    pub fn version(&self) -> u64 {
+        self.steps.len() as u64
+    }
+
+    /// Log time of the first step, in milliseconds since the Unix epoch.
+    pub fn created_ms(&self) -> i64 {
+        self.steps.first().map_or(0, |step| step.at_ms)
+    }
+
+    /// Returns the order as it was after its first `version` steps. Steps and parts are only ever
+    /// added, and each part has the number of its step, so the result is exactly what was returned
+    /// at that version.
+    pub fn at_version(mut self, version: u64) -> Self {
+        self.steps.truncate(usize::try_from(version).unwrap_or(usize::MAX).max(1));
+        let steps = self.steps.len();
+        while let Some((_, part)) = self.parts.pop_if(|(step, _)| *step as usize > steps) {
+            if let Part::Replaced { lines, total } = part {
+                (self.lines, self.total) = (lines, total);
+            }
+        }
+        self
+    }
+
+    /// Returns the order as it was after the log entry that placed it.
+    pub fn at_placement(self) -> Self {
+        let steps = self.steps.iter().take_while(|step| step.index == self.steps[0].index).count();
+        self.at_version(steps as u64)
+    }
+
+    /// Returns the first step with a status.
+    pub fn step_to(&self, status: OrderStatus) -> Option<&Step> {
+        self.steps.iter().find(|step| step.status == status)
+    }
+
+    /// Returns the parts that a step added. Steps are counted from 1.
+    pub fn parts_of(&self, step: usize) -> impl Iterator<Item = &Part> {
+        self.parts.iter().filter(move |(added, _)| *added as usize == step).map(|(_, part)| part)
+    }
+
+    /// Returns each part with the step that added it, oldest first.
+    pub fn parts_with_steps(&self) -> impl Iterator<Item = (&Step, &Part)> {
+        self.parts.iter().filter_map(|(added, part)| Some((self.steps.get(added.checked_sub(1)? as usize)?, part)))
+    }
+
+    /// Returns the newest part that `select` accepts.
+    pub(super) fn latest<'a, T>(&'a self, select: impl Fn(&'a Part) -> Option<T>) -> Option<T> {
+        self.parts.iter().rev().find_map(|(_, part)| select(part))
+    }
+
+    /// Returns the details of the shipment in a step, counted from 1, or `None` if only the text in
+    /// the step's note is known.
+    pub fn shipping(&self, step: usize) -> Option<&ShippingDetails> {
+        self.parts_of(step).find_map(|part| match part {
+            Part::ShippingDetails(details) => Some(details),
+            _ => None,
+        })
+    }
+
+    /// Returns each line with the picture that its SKU had at the time of the order.
+    pub fn lines_with_pictures(&self) -> impl ExactSizeIterator<Item = (&Line, Option<PictureHash>)> {
+        let pictures = self.latest(|part| match part {
+            Part::Pictures(pictures) => Some(pictures.as_ref()),
+            // Earlier pictures are those of other lines.
+            Part::Replaced { .. } => Some([].as_slice()),
+            _ => None,
+        });
+        let pictures = pictures.unwrap_or_default();
+        self.lines.iter().enumerate().map(move |(at, line)| (line, pictures.get(at).copied().flatten()))
+    }
+
+    pub fn bill(&self) -> Option<&Bill> {
+        self.latest(|part| if let Part::Bill(bill) = part { Some(bill.as_ref()) } else { None })
+    }
+
+    pub fn address(&self) -> Option<&Address> {
+        self.latest(|part| if let Part::Address(address) = part { Some(address.as_ref()) } else { None })
+    }
+
+    /// Returns the method that was chosen or used last.
+    pub fn payment_method(&self) -> Option<PaymentMethod> {
+        let method = self.latest(|part| match part {
+            Part::PaymentMethod(method) => Some(*method),
+            Part::Receipt(receipt) => Some(receipt.method),
+            _ => None,
+        });
+        method.or(self.held.then_some(PaymentMethod::Balance))
+    }
+
+    /// Returns what the order took when it was placed or last edited.
+    pub fn holdings(&self) -> Holdings {
+        let stored = self.latest(|part| if let Part::Holdings(holdings) = part { Some(holdings) } else { None });
+        stored.cloned().unwrap_or_else(|| Holdings {
+            reserved: self.lines.iter().map(|line| (line.sku, line.quantity)).collect(),
+            ..Holdings::default()
+        })
+    }
+
+    /// Returns the growth points that the buyer received for paying the order.
+    pub fn growth(&self) -> u64 {
+        self.latest(|part| if let Part::Growth(points) = part { Some(*points) } else { None }).unwrap_or(0)
+    }
+
+    pub fn tags(&self) -> &[String] {
+        self.latest(|part| if let Part::Tags(tags) = part { Some(tags.as_ref()) } else { None }).unwrap_or_default()
+    }
+
+    /// Whether the fields of the first release say everything that a buyer needs to know.
+    pub fn is_plain(&self) -> bool {
+        let is_plain = |part: &Part| match part {
+            Part::Bill(bill) => bill.is_plain(),
+            Part::Holdings(holdings) => holdings.awaited().next().is_none(),
+            Part::PaymentMethod(method) => *method == PaymentMethod::Balance,
+            Part::Address(_) | Part::Receipt(_) | Part::DepositForfeited => false,
+            Part::ShippingDetails(_)
+            | Part::Pictures(_)
+            | Part::Growth(_)
+            | Part::Overtimes(_)
+            | Part::Replaced { .. }
+            | Part::StaffNote(_)
+            | Part::Tags(_) => true,
+        };
+        !matches!(self.status(), OrderStatus::OnHold | OrderStatus::Delivered)
+            && self.parts.iter().all(|(_, part)| is_plain(part))
+    }
+}

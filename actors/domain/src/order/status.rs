@@ -1,0 +1,96 @@
+//! The statuses of an order, and why they change.
+
+use serde::{Deserialize, Serialize};
+
+/// The state of an order. The numbers are part of the row format: append only.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[repr(u8)]
+pub enum OrderStatus {
+    /// Stock is reserved; the order is not paid yet.
+    Created = 1,
+    /// Paid, but not shipped yet.
+    Paid = 2,
+    Shipped = 3,
+    /// Received by the customer.
+    Completed = 4,
+    /// Cancelled or expired. Stock and money have been released or refunded.
+    Cancelled = 5,
+    /// To be shipped, and paid in cash on delivery.
+    Confirmed = 6,
+    /// The deposit of a presale is paid; the balance cannot be paid yet.
+    DepositPaid = 7,
+    AwaitingBalance = 8,
+    /// Staff have blocked the shipment.
+    OnHold = 9,
+    /// The carrier has delivered the order; the customer has not confirmed that yet.
+    Delivered = 10,
+    /// The time for complaints is over.
+    Closed = 11,
+    /// Cancelled, but staff still have to pay back cash or a bank transfer.
+    Refunding = 12,
+}
+
+impl OrderStatus {
+    /// All statuses, in the order in which they can be reached.
+    pub const ALL: [Self; 12] = [
+        Self::Created,
+        Self::Confirmed,
+        Self::DepositPaid,
+        Self::AwaitingBalance,
+        Self::Paid,
+        Self::OnHold,
+        Self::Shipped,
+        Self::Delivered,
+        Self::Completed,
+        Self::Closed,
+        Self::Refunding,
+        Self::Cancelled,
+    ];
+
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Created => "CREATED",
+            Self::Paid => "PAID",
+            Self::Shipped => "SHIPPED",
+            Self::Completed => "COMPLETED",
+            Self::Cancelled => "CANCELLED",
+            Self::Confirmed => "CONFIRMED",
+            Self::DepositPaid => "DEPOSIT_PAID",
+            Self::AwaitingBalance => "AWAITING_BALANCE",
+            Self::OnHold => "ON_HOLD",
+            Self::Delivered => "DELIVERED",
+            Self::Closed => "CLOSED",
+            Self::Refunding => "REFUNDING",
+        }
+    }
+
+    /// Whether the goods have left the warehouse.
+    pub fn is_shipped(self) -> bool {
+        matches!(self, Self::Shipped | Self::Delivered | Self::Completed | Self::Closed)
+    }
+
+    /// Whether the order has released its stock and will never be shipped.
+    pub fn is_cancelled(self) -> bool {
+        matches!(self, Self::Refunding | Self::Cancelled)
+    }
+
+    /// Returns the statuses that may follow this one in the first release. Every release checks
+    /// `OrderEvent::Moved` against this table, so it must never change.
+    pub fn next(self) -> &'static [Self] {
+        match self {
+            Self::Created => &[Self::Paid, Self::Cancelled],
+            Self::Paid => &[Self::Shipped, Self::Cancelled],
+            Self::Shipped => &[Self::Completed],
+            _ => &[],
+        }
+    }
+}
+
+/// The reason for a change of status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Cause {
+    Request,
+    /// A deadline passed, such as the time to pay.
+    Expired,
+}

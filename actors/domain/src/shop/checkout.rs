@@ -1,0 +1,99 @@
+//! How buyers can pay, and the deadlines of orders. There is always exactly one such document.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, RefusalCode, SELLING_LEVEL},
+    order::{Overtimes, PaymentMethod},
+    time::TimeSpan,
+};
+
+const MINUTE_MS: u64 = 60_000;
+const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct CheckoutSettings {
+    /// The methods that buyers can choose, in the order in which they are offered.
+    pub payment_methods: Vec<PaymentMethod>,
+    /// Free text that tells buyers where to send a bank transfer.
+    pub bank_details: String,
+    /// Time to pay an order with units of a flash sale.
+    pub flash_order_overtime: TimeSpan,
+    /// Time to pay by bank transfer.
+    pub bank_transfer_overtime: TimeSpan,
+    /// Time from the shipment after which an order counts as received.
+    pub confirm_overtime: TimeSpan,
+    /// Time after which a completed order is closed.
+    pub finish_overtime: TimeSpan,
+}
+
+impl Default for CheckoutSettings {
+    fn default() -> Self {
+        Self {
+            payment_methods: vec![PaymentMethod::Balance],
+            bank_details: String::new(),
+            flash_order_overtime: TimeSpan { ms: 5 * MINUTE_MS },
+            bank_transfer_overtime: TimeSpan { ms: 3 * DAY_MS },
+            confirm_overtime: TimeSpan { ms: 10 * DAY_MS },
+            finish_overtime: TimeSpan { ms: 7 * DAY_MS },
+        }
+    }
+}
+
+impl CheckoutSettings {
+    /// Checks that buyers can choose a payment method.
+    ///
+    /// # Errors
+    /// The shop does not offer it.
+    pub fn check_method(&self, method: PaymentMethod) -> Result<(), CodedRefusal> {
+        if self.payment_methods.contains(&method) {
+            return Ok(());
+        }
+        let offered: Vec<&str> = self.payment_methods.iter().map(|method| method.as_str()).collect();
+        let detail = format!("the shop does not accept {}: use {}", method.as_str(), offered.join(" or "));
+        let details = json!({"provider": method, "payment_methods": offered});
+        Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details))
+    }
+
+    /// Returns the time after which a new order expires unpaid. A flash sale comes first, so that a
+    /// bank transfer cannot block its units for days.
+    pub fn time_to_pay_ms(&self, normal_ms: u64, method: Option<PaymentMethod>, has_flash_sale: bool) -> u64 {
+        match method {
+            _ if has_flash_sale => self.flash_order_overtime.ms.min(normal_ms),
+            Some(PaymentMethod::BankTransfer) => self.bank_transfer_overtime.ms,
+            _ => normal_ms,
+        }
+    }
+
+    /// Returns the times for an order that is shipped now.
+    pub fn overtimes(&self) -> Overtimes {
+        Overtimes { confirm_ms: self.confirm_overtime.ms, finish_ms: self.finish_overtime.ms }
+    }
+}
+
+impl DocumentBody for CheckoutSettings {
+    const KIND: DocumentKind = DocumentKind {
+        number: 21,
+        name: "checkout_settings",
+        id_prefix: "cko_",
+        event_prefix: "shop.checkout",
+        event_verbs: &["changed"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn initial() -> Option<Self> {
+        Some(Self::default())
+    }
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        Vec::new()
+    }
+}
