@@ -5,7 +5,7 @@ use agora_domain::{
     Document,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
-    people::{Session, SessionEnd, SessionStatus, Staff},
+    people::{Session, SessionDocument, SessionEnd, SessionStatus, Staff},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -89,5 +89,5 @@ async fn read(call: Call) -> ApiResult<Reply> {
 fn selected(query: &Query<'_>) -> ApiResult<ListKey> {
     let staff =
         query.read("staff_id", "the id of a member of staff", |text| DocumentId::<Staff>::parse_prefixed(text).ok())?;
-    Ok(staff.map_or(ListKey::ALL, Session::of))
+    Ok(staff.map_or(ListKey::ALL, |staff| Session::of(staff.uid())))
 }

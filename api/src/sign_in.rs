@@ -9,8 +9,8 @@ use agora_domain::{
     Answer, Command, Document, Uid,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     people::{
-        EMAIL_CHARS_MAX, Permission, Role, SESSION_MS, Session, SessionAction, SessionStatus, Staff, StaffAction,
-        StaffStatus, email_key,
+        EMAIL_CHARS_MAX, Permission, Role, SESSION_MS, Session, SessionAction, SessionDocument, SessionStatus, Staff,
+        StaffAction, StaffStatus, email_key,
     },
     shop::GeneralSettings,
     time::Timestamp,
@@ -268,8 +268,7 @@ async fn begin(call: &Call, id: Uid, staff: Staff) -> ApiResult<Reply> {
 /// Ends the oldest session of a member of staff who has as many as possible.
 async fn end_oldest(call: &Call, staff: Uid) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Local, None).await?;
-    let sessions =
-        view.documents::<Session>(Session::of(staff.into()), None, SESSIONS_MAX).map_err(Problem::storage)?;
+    let sessions = view.documents::<Session>(Session::of(staff), None, SESSIONS_MAX).map_err(Problem::storage)?;
     let Some(oldest) = sessions.items.first().filter(|_| sessions.items.len() == SESSIONS_MAX) else { return Ok(()) };
     let request = DocumentRequest {
         kind: Session::KIND.number,

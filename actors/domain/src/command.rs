@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     account::AccountKind,
+    buyers::BuyerRequest,
     coupon_request::CouponRequest,
     document::{DocumentRequest, SELLING_LEVEL, kinds::required_level},
     id::{AccountId, OrderId, SkuId},
@@ -167,6 +168,7 @@ pub enum Command {
         order: OrderId,
         action: OrderAction,
     },
+    Buyer(BuyerRequest),
 }
 
 impl Command {
@@ -196,7 +198,9 @@ impl Command {
     pub fn required_level(&self) -> u32 {
         match self {
             Self::Document(request) => required_level(request),
-            Self::Purchase(_) | Self::OrderAction { .. } | Self::Coupon(_) | Self::Rule(_) => SELLING_LEVEL,
+            Self::Purchase(_) | Self::OrderAction { .. } | Self::Coupon(_) | Self::Rule(_) | Self::Buyer(_) => {
+                SELLING_LEVEL
+            }
             // All others can be decided at the first level, see [`Self::at_level`].
             _ => 1,
         }

@@ -11,6 +11,7 @@
 
 pub mod account;
 pub mod address;
+pub mod buyers;
 pub mod catalogue;
 pub mod claim;
 pub mod command;

@@ -10,6 +10,7 @@ use super::{
     state::Document,
 };
 use crate::{
+    buyers::{Cart, Customer, CustomerLevels, CustomerSession},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     id::Uid,
     media::MediaFile,
@@ -34,6 +35,10 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<SkuPolicy>(),
     DocumentRules::of::<CheckoutSettings>(),
     DocumentRules::of::<QueuePlace>(),
+    DocumentRules::of::<CustomerLevels>(),
+    DocumentRules::of::<Customer>(),
+    DocumentRules::of::<Cart>(),
+    DocumentRules::of::<CustomerSession>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

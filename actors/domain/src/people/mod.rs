@@ -11,6 +11,8 @@ pub use self::{
     api_key::{ApiKey, PERMISSIONS_MAX},
     permission::{Permission, Permissions},
     role::Role,
-    session::{REFRESH_AGAIN_MS, SESSION_MS, Session, SessionAction, SessionEnd, SessionStatus},
+    session::{
+        REFRESH_AGAIN_MS, SESSION_MS, Session, SessionAction, SessionDocument, SessionEnd, SessionState, SessionStatus,
+    },
     staff::{EMAIL_CHARS_MAX, Staff, StaffAction, StaffStatus, email_key},
 };

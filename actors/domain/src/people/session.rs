@@ -13,7 +13,7 @@ use crate::{
     document::{
         CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, Due, ListKey,
     },
-    id::PrefixedId,
+    id::{PrefixedId, Uid},
     time::Timestamp,
 };
 
@@ -22,8 +22,8 @@ pub const SESSION_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 /// Time after a refresh for which the previous refresh token is still accepted, in milliseconds.
 pub const REFRESH_AGAIN_MS: i64 = 60_000;
 
-/// The list of the sessions of one member of staff.
-const BY_STAFF: u8 = 1;
+/// The list of the sessions of one person.
+const BY_PERSON: u8 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -81,12 +81,61 @@ pub enum SessionAction {
     Refresh { generation: u32, now: Timestamp },
 }
 
-impl Session {
-    /// Returns the key of the list of all sessions of a member of staff.
-    pub fn of(staff_id: DocumentId<Staff>) -> ListKey {
-        ListKey { list: BY_STAFF, value: staff_id.uid().0 }
+/// The fields that sessions of staff and of customers have in common, see [`Session`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SessionState {
+    pub status: SessionStatus,
+    pub sign_in_epoch: u32,
+    pub generation: u32,
+    pub refreshed_at: Timestamp,
+    pub expires_at: Timestamp,
+    pub client: String,
+}
+
+/// A kind of documents that are sessions.
+pub trait SessionDocument: DocumentBody<Action = SessionAction> {
+    fn new(person: Uid, state: SessionState) -> Self;
+
+    /// Returns the id of the person who has signed in, and the other fields.
+    fn into_parts(self) -> (Uid, SessionState);
+
+    /// Returns the key of the list of all sessions of a person.
+    fn of(person: Uid) -> ListKey {
+        ListKey { list: BY_PERSON, value: person.0 }
     }
 
+    /// Uses a refresh token. Returns the session and the last part of the event type.
+    fn refresh(self, action: SessionAction) -> (Self, &'static str) {
+        let SessionAction::Refresh { generation, now } = action;
+        let (person, state) = self.into_parts();
+        let is_repeated = generation.checked_add(1) == Some(state.generation)
+            && now.ms() <= state.refreshed_at.ms().saturating_add(REFRESH_AGAIN_MS);
+        let (state, verb) = match state.status {
+            SessionStatus::Active if is_repeated => (state, "refreshed"),
+            SessionStatus::Active if generation == state.generation => {
+                let (generation, expires_at) = (generation.saturating_add(1), Session::expiry(now));
+                (SessionState { generation, refreshed_at: now, expires_at, ..state }, "refreshed")
+            }
+            _ => (SessionState { status: SessionStatus::Revoked, ..state }, "revoked"),
+        };
+        (Self::new(person, state), verb)
+    }
+}
+
+impl SessionDocument for Session {
+    fn new(person: Uid, state: SessionState) -> Self {
+        let SessionState { status, sign_in_epoch, generation, refreshed_at, expires_at, client } = state;
+        Self { staff_id: person.into(), status, sign_in_epoch, generation, refreshed_at, expires_at, client }
+    }
+
+    fn into_parts(self) -> (Uid, SessionState) {
+        let Self { staff_id, status, sign_in_epoch, generation, refreshed_at, expires_at, client } = self;
+        (staff_id.uid(), SessionState { status, sign_in_epoch, generation, refreshed_at, expires_at, client })
+    }
+}
+
+impl Session {
     /// Returns why the session has ended. `staff` is its member of staff.
     pub fn end(&self, staff: &Staff) -> Option<SessionEnd> {
         if self.status == SessionStatus::Revoked {
@@ -119,20 +168,7 @@ impl DocumentBody for Session {
     type Action = SessionAction;
 
     fn perform(self, action: SessionAction) -> Result<(Self, &'static str), CodedRefusal> {
-        let SessionAction::Refresh { generation, now } = action;
-        if self.status == SessionStatus::Revoked {
-            return Ok((self, "revoked"));
-        }
-        let is_previous = generation.checked_add(1) == Some(self.generation);
-        if is_previous && now.ms() <= self.refreshed_at.ms().saturating_add(REFRESH_AGAIN_MS) {
-            return Ok((self, "refreshed"));
-        }
-        if generation != self.generation {
-            return Ok((Self { status: SessionStatus::Revoked, ..self }, "revoked"));
-        }
-        let next =
-            Self { generation: generation.saturating_add(1), refreshed_at: now, expires_at: Self::expiry(now), ..self };
-        Ok((next, "refreshed"))
+        Ok(self.refresh(action))
     }
 
     fn due(&self) -> Option<Due> {
@@ -140,7 +176,7 @@ impl DocumentBody for Session {
     }
 
     fn list_keys(&self) -> Vec<ListKey> {
-        vec![ListKey::ALL, Self::of(self.staff_id)]
+        vec![ListKey::ALL, Self::of(self.staff_id.uid())]
     }
 
     fn references(&self) -> Vec<DocumentReference> {
@@ -151,7 +187,6 @@ impl DocumentBody for Session {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::Uid;
 
     const MINUTE_MS: i64 = 60_000;
 

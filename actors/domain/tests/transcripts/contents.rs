@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use agora_domain::{
+    buyers::{Cart, Customer, CustomerLevels, CustomerSession},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     document::{DocumentBody, KINDS},
     media::MediaFile,
@@ -64,6 +65,18 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Session>(&[
             r#"{"staff_id":"stf_01m7vzb9ad0000000100000005","status":"ACTIVE","sign_in_epoch":0,"generation":1,"refreshed_at":"2026-11-10T16:00:00.000Z","expires_at":"2026-12-10T16:00:00.000Z","client":"Firefox"}"#,
+        ]),
+        check::<CustomerLevels>(&[
+            r#"{"levels":[{"code":"GOLD","name":"Gold","min_growth":500}],"growth_per_unit":1}"#,
+        ]),
+        check::<Customer>(&[
+            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com"}"#,
+        ]),
+        check::<Cart>(&[
+            r#"{"user_id":"acc_01m7vzb9ad0000000100000007","status":"OPEN","lines":[{"sku_id":"sku_01m7vzb9ad0000000100000006","quantity":2,"seen_price":{"amount_minor":900,"currency":"CNY"}}],"coupon_codes":["NEW50"],"destination":{"country":"CN","region":"CN-33"},"shipping_method_id":null,"email":null,"order_no":null,"expires_at":"2026-12-10T16:00:00.000Z"}"#,
+        ]),
+        check::<CustomerSession>(&[
+            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","state":{"status":"ACTIVE","sign_in_epoch":0,"generation":1,"refreshed_at":"2026-11-10T16:00:00.000Z","expires_at":"2026-12-10T16:00:00.000Z","client":"Firefox"}}"#,
         ]),
         check::<MediaFile>(&[
             r#"{"hash":"af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262","name":"茶 🍵.jpg","media_type":"image/jpeg","bytes":48213,"width":1200,"height":900}"#,

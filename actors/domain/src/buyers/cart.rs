@@ -1,0 +1,287 @@
+//! A cart: the SKUs and coupon codes that a buyer has chosen. It reserves nothing and promises no
+//! price.
+//!
+//! Invariants: an account has at most one open cart, and a cart that was merged or checked out never
+//! changes again, so its contents are ordered at most once.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::{
+    command::COUPONS_MAX,
+    document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, RefusalCode, SELLING_LEVEL},
+    id::{AccountId, PrefixedId, SkuId, as_text},
+    money::Money,
+    order::LINES_MAX,
+    time::Timestamp,
+};
+
+/// Time after its last change at which an empty cart is removed, in milliseconds: one day.
+const EMPTY_CART_MS: i64 = 24 * 60 * 60 * 1_000;
+/// Time after its last change at which any other cart is removed, in milliseconds.
+const CART_MS: i64 = 30 * EMPTY_CART_MS;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum CartStatus {
+    Open,
+    Merged,
+    CheckedOut,
+}
+
+/// The price of one unit when the buyer last set the quantity. It is used only for warnings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SeenPrice {
+    amount_minor: i64,
+    currency: String,
+}
+
+impl SeenPrice {
+    pub fn new(price: Money) -> Self {
+        Self { amount_minor: price.minor, currency: price.currency.to_string() }
+    }
+
+    pub fn money(&self) -> Option<Money> {
+        Some(Money::new(self.amount_minor, self.currency.parse().ok()?))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CartLine {
+    #[serde(with = "as_text")]
+    pub sku_id: SkuId,
+    pub quantity: u32,
+    pub seen_price: SeenPrice,
+}
+
+/// The part of an address that determines tax and shipping fee.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CartArea {
+    pub country: String,
+    pub region: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Cart {
+    /// Id of the account, as text because it is the code of an open cart. `None` for a guest.
+    user_id: Option<String>,
+    pub status: CartStatus,
+    /// In the order in which they were added; no SKU twice.
+    pub lines: Vec<CartLine>,
+    pub coupon_codes: Vec<String>,
+    pub destination: Option<CartArea>,
+    /// The method may have been deleted since.
+    pub shipping_method_id: Option<String>,
+    /// The e-mail address of a guest.
+    pub email: Option<String>,
+    pub order_no: Option<String>,
+    pub expires_at: Timestamp,
+}
+
+/// A new value for one field of a cart.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CartChoice {
+    CouponCodes(Vec<String>),
+    Destination(Option<CartArea>),
+    ShippingMethod(Option<String>),
+    Email(Option<String>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CartAction {
+    SetLine {
+        #[serde(with = "as_text")]
+        sku_id: SkuId,
+        /// 0 removes the line.
+        quantity: u32,
+        /// `None` if the SKU is not for sale.
+        price: Option<SeenPrice>,
+    },
+    Choose(Vec<CartChoice>),
+    /// Adds the contents of a guest's cart.
+    Absorb(Box<Cart>),
+    /// Closes the cart, because another one absorbs it.
+    MarkMerged,
+    CheckOut {
+        order_no: String,
+    },
+}
+
+impl Cart {
+    pub fn new(account: Option<AccountId>, now: Timestamp) -> Self {
+        let cart = Self {
+            user_id: account.map(|account| account.to_string()),
+            status: CartStatus::Open,
+            lines: Vec::new(),
+            coupon_codes: Vec::new(),
+            destination: None,
+            shipping_method_id: None,
+            email: None,
+            order_no: None,
+            expires_at: now,
+        };
+        cart.changed_at(now.ms())
+    }
+
+    pub fn account(&self) -> Option<AccountId> {
+        AccountId::parse_prefixed(self.user_id.as_deref()?).ok()
+    }
+
+    /// Checks that the cart can be ordered. `is_as_seen` is whether it has the version that the buyer
+    /// has seen.
+    ///
+    /// # Errors
+    /// `QUOTE_STALE` with the reason.
+    pub fn check_orderable(&self, is_as_seen: bool) -> Result<(), CodedRefusal> {
+        self.check_open()?;
+        if !is_as_seen {
+            return Err(self.stale("CHANGED", "the cart has changed: review it and check out again"));
+        }
+        if self.lines.is_empty() { Err(self.stale("EMPTY", "the cart is empty: add an item first")) } else { Ok(()) }
+    }
+
+    fn check_open(&self) -> Result<(), CodedRefusal> {
+        match self.status {
+            CartStatus::Open => Ok(()),
+            CartStatus::Merged => Err(self.stale("MERGED", "the cart was merged at sign-in: use the customer's cart")),
+            CartStatus::CheckedOut => Err(self.stale("CHECKED_OUT", "the cart was already ordered: create a new one")),
+        }
+    }
+
+    fn stale(&self, reason: &str, detail: &str) -> CodedRefusal {
+        CodedRefusal::new(RefusalCode::QuoteStale, detail, &json!({"reason": reason, "order_no": self.order_no}))
+    }
+
+    fn changed_at(self, now_ms: i64) -> Self {
+        let lifetime_ms = if self.lines.is_empty() { EMPTY_CART_MS } else { CART_MS };
+        Self { expires_at: Timestamp::from_ms(now_ms.saturating_add(lifetime_ms)).unwrap_or(self.expires_at), ..self }
+    }
+
+    fn set_line(&mut self, line: CartLine) {
+        match self.lines.iter_mut().find(|known| known.sku_id == line.sku_id) {
+            Some(known) => *known = line,
+            None => self.lines.push(line),
+        }
+    }
+
+    fn choose(&mut self, choice: CartChoice) {
+        match choice {
+            CartChoice::CouponCodes(codes) => self.coupon_codes = codes,
+            CartChoice::Destination(area) => self.destination = area,
+            CartChoice::ShippingMethod(id) => self.shipping_method_id = id,
+            CartChoice::Email(email) => self.email = email,
+        }
+    }
+
+    /// Quantities are not added: somebody who chose one teapot on each of two devices wants one.
+    fn absorb(&mut self, guest: Self) {
+        for line in guest.lines {
+            if !self.lines.iter().any(|known| known.sku_id == line.sku_id && known.quantity > line.quantity) {
+                self.set_line(line);
+            }
+        }
+        self.coupon_codes.retain(|code| !guest.coupon_codes.contains(code));
+        self.coupon_codes.splice(..0, guest.coupon_codes);
+        self.coupon_codes.truncate(COUPONS_MAX);
+        self.destination = guest.destination.or(self.destination.take());
+        self.shipping_method_id = guest.shipping_method_id.or(self.shipping_method_id.take());
+    }
+}
+
+impl DocumentBody for Cart {
+    const KIND: DocumentKind = DocumentKind {
+        number: 24,
+        name: "cart",
+        id_prefix: "crt_",
+        event_prefix: "buyers.cart",
+        event_verbs: &["created", "changed", "merged", "checked_out", "deleted"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    const IS_REMOVED_WHEN_DUE: bool = true;
+    /// The action and its time, in milliseconds since the Unix epoch.
+    type Action = (CartAction, i64);
+
+    fn perform(mut self, (action, now_ms): Self::Action) -> Result<(Self, &'static str), CodedRefusal> {
+        self.check_open()?;
+        let before = self.clone();
+        match action {
+            CartAction::SetLine { sku_id, quantity: 0, .. } => self.lines.retain(|line| line.sku_id != sku_id),
+            CartAction::SetLine { sku_id, quantity, price: Some(seen_price) } => {
+                self.set_line(CartLine { sku_id, quantity, seen_price });
+            }
+            CartAction::SetLine { sku_id, price: None, .. } => {
+                let (detail, details) =
+                    (format!("SKU {sku_id} is not for sale"), json!({"sku_ids": [sku_id.to_string()]}));
+                return Err(CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &details));
+            }
+            CartAction::Choose(choices) => choices.into_iter().for_each(|choice| self.choose(choice)),
+            CartAction::Absorb(guest) => self.absorb(*guest),
+            CartAction::MarkMerged => {
+                return Ok((
+                    Self { status: CartStatus::Merged, lines: Vec::new(), ..self }.changed_at(now_ms),
+                    "merged",
+                ));
+            }
+            CartAction::CheckOut { order_no } => {
+                let closed = Self { status: CartStatus::CheckedOut, order_no: Some(order_no), ..self };
+                return Ok((closed.changed_at(now_ms), "checked_out"));
+            }
+        }
+        if self.lines.len() > LINES_MAX {
+            return Err(CodedRefusal::limit("the number of lines in the cart", LINES_MAX));
+        }
+        // A repeated request keeps the version, so it does not disturb a checkout in another tab.
+        Ok((if self == before { self } else { self.changed_at(now_ms) }, "changed"))
+    }
+
+    fn due(&self) -> Option<Due> {
+        Some(Due::timer(self.expires_at.ms()))
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        Vec::new()
+    }
+
+    fn code(&self) -> Option<&str> {
+        self.user_id.as_deref().filter(|_| self.status == CartStatus::Open)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{id::Uid, money::Currency};
+
+    fn set(cart: Cart, sku: u128, quantity: u32, now_ms: i64) -> Result<Cart, CodedRefusal> {
+        let price = Some(SeenPrice::new(Money::new(100, Currency::CNY)));
+        Ok(cart.perform((CartAction::SetLine { sku_id: SkuId(Uid(sku)), quantity, price }, now_ms))?.0)
+    }
+
+    fn cart(lines: impl IntoIterator<Item = (u128, u32)>) -> Cart {
+        let empty = Cart::new(None, Timestamp::from_s(0));
+        lines.into_iter().fold(empty, |cart, (sku, quantity)| set(cart, sku, quantity, 0).unwrap())
+    }
+
+    #[test]
+    fn only_a_change_postpones_the_expiry() {
+        for (quantity, due_ms) in [(2, CART_MS), (3, CART_MS + 7), (0, EMPTY_CART_MS + 7)] {
+            assert_eq!(set(cart([(1, 2)]), 1, quantity, 7).unwrap().due(), Some(Due::timer(due_ms)));
+        }
+    }
+
+    #[test]
+    fn a_full_cart_takes_no_further_line() {
+        let full = cart((0..LINES_MAX as u128).map(|sku| (sku, 1)));
+        assert!(set(full.clone(), 0, 2, 0).is_ok());
+        assert_eq!(set(full.clone(), 999, 1, 0).unwrap_err().code, "LIMIT_EXCEEDED");
+        let merged = full.perform((CartAction::Absorb(Box::new(cart([(999, 1)]))), 0));
+        assert_eq!(merged.unwrap_err().code, "LIMIT_EXCEEDED");
+    }
+}

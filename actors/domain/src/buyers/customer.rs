@@ -1,0 +1,219 @@
+//! The person behind an account: e-mail address, password, level and address book.
+//!
+//! The document has the id of its account. An account does not need one in order to buy.
+//!
+//! Nothing proves that an e-mail address belongs to the person who enters it. So the guests with an
+//! address and the customer who registers with it have separate accounts.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::{
+    address::Address,
+    document::{CodedRefusal, DocumentBody, DocumentKind, RefusalCode, SELLING_LEVEL},
+    id::{AccountId, as_text},
+    people::email_key,
+};
+
+/// Maximum number of addresses in an address book.
+pub const ADDRESSES_MAX: usize = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum Registration {
+    Registered,
+    /// Stands for everybody who orders with this e-mail address without signing in.
+    Guest,
+}
+
+impl Registration {
+    /// Returns the [`DocumentBody::code`] of the customer with an e-mail address.
+    pub fn code(self, email: &str) -> String {
+        match self {
+            Self::Registered => format!("registered:{}", email_key(email)),
+            Self::Guest => format!("guest:{}", email_key(email)),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum CustomerStatus {
+    Active,
+    /// Cannot sign in, or check out as a guest.
+    Disabled,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedAddress {
+    pub id: String,
+    pub address: Address,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Customer {
+    #[serde(with = "as_text")]
+    pub account_id: AccountId,
+    /// `None` if staff or a program created the account.
+    pub registration: Option<Registration>,
+    pub email: Option<String>,
+    /// Replaces the name of the account, which cannot change.
+    pub name: Option<String>,
+    pub phone: String,
+    pub status: CustomerStatus,
+    /// The level that staff have assigned.
+    pub level: Option<String>,
+    /// The first one is the default.
+    pub addresses: Vec<SavedAddress>,
+    /// Number of addresses ever added, so that no id is used twice.
+    addresses_added: u64,
+    /// Argon2id, as a PHC string.
+    pub password_hash: Option<String>,
+    /// Raised to end all sessions.
+    pub sign_in_epoch: u32,
+    /// [`Registration::code`]
+    code: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CustomerAction {
+    /// Replaces the password, and ends all sessions.
+    SetPassword {
+        password_hash: String,
+    },
+    /// Ends all sessions.
+    SignOut,
+    /// A change by staff. `None` leaves a field unchanged, and an empty level removes it.
+    Manage {
+        level: Option<String>,
+        status: Option<CustomerStatus>,
+    },
+    /// Replaces the address `id`, or adds one.
+    SaveAddress {
+        id: Option<String>,
+        address: Box<Address>,
+        is_default: bool,
+    },
+    RemoveAddress {
+        id: String,
+    },
+}
+
+impl Customer {
+    /// Returns the customer of an account about which nothing else is known.
+    pub fn of_account(account_id: AccountId) -> Self {
+        Self {
+            account_id,
+            registration: None,
+            email: None,
+            name: None,
+            phone: String::new(),
+            status: CustomerStatus::Active,
+            level: None,
+            addresses: Vec::new(),
+            addresses_added: 0,
+            password_hash: None,
+            sign_in_epoch: 0,
+            code: None,
+        }
+    }
+
+    /// Returns a registered customer or, without a password, a guest.
+    pub fn with_email(account_id: AccountId, email: &str, phone: &str, password_hash: Option<String>) -> Self {
+        let registration = if password_hash.is_some() { Registration::Registered } else { Registration::Guest };
+        Self {
+            registration: Some(registration),
+            email: Some(email_key(email)),
+            phone: phone.to_owned(),
+            password_hash,
+            code: Some(registration.code(email)),
+            ..Self::of_account(account_id)
+        }
+    }
+
+    pub fn is_guest(&self) -> bool {
+        self.registration == Some(Registration::Guest)
+    }
+
+    pub fn address(&self, id: &str) -> Option<&Address> {
+        self.addresses.iter().find(|saved| saved.id == id).map(|saved| &saved.address)
+    }
+
+    /// Returns the id of the address that was added last.
+    pub fn newest_address_id(&self) -> String {
+        format!("adr_{}", self.addresses_added)
+    }
+
+    fn position(&self, id: &str) -> Result<usize, CodedRefusal> {
+        self.addresses.iter().position(|saved| saved.id == id).ok_or_else(|| CodedRefusal::not_found("address", id))
+    }
+
+    /// Returns the position of the saved address.
+    fn save_address(&mut self, id: Option<&str>, address: Address) -> Result<usize, CodedRefusal> {
+        if let Some(id) = id {
+            let at = self.position(id)?;
+            self.addresses[at].address = address;
+            return Ok(at);
+        }
+        if self.addresses.len() >= ADDRESSES_MAX {
+            return Err(CodedRefusal::limit("the number of addresses", ADDRESSES_MAX));
+        }
+        self.addresses_added += 1;
+        self.addresses.push(SavedAddress { id: self.newest_address_id(), address });
+        Ok(self.addresses.len() - 1)
+    }
+
+    fn signed_out(self) -> Self {
+        Self { sign_in_epoch: self.sign_in_epoch.wrapping_add(1), ..self }
+    }
+}
+
+impl DocumentBody for Customer {
+    const KIND: DocumentKind = DocumentKind {
+        number: 23,
+        name: "customer",
+        id_prefix: "cus_",
+        event_prefix: "buyers.customer",
+        event_verbs: &["created", "changed", "password_changed", "signed_out"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    const SECRETS: &'static [&'static str] = &["addresses_added", "password_hash", "sign_in_epoch", "code"];
+    type Action = CustomerAction;
+
+    fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {
+            CustomerAction::SetPassword { .. } if self.password_hash.is_none() => {
+                let detail = format!("{} has not registered, so it has no password", self.account_id);
+                return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+            }
+            CustomerAction::SetPassword { password_hash } => {
+                return Ok((Self { password_hash: Some(password_hash), ..self.signed_out() }, "password_changed"));
+            }
+            CustomerAction::SignOut => return Ok((self.signed_out(), "signed_out")),
+            CustomerAction::Manage { level, status } => {
+                self.level = level.or(self.level).filter(|level| !level.is_empty());
+                if let Some(status) = status.filter(|status| *status != self.status) {
+                    self = Self { status, ..self.signed_out() };
+                }
+            }
+            CustomerAction::SaveAddress { id, address, is_default } => {
+                let at = self.save_address(id.as_deref(), *address)?;
+                if is_default {
+                    self.addresses[..=at].rotate_right(1);
+                }
+            }
+            CustomerAction::RemoveAddress { id } => {
+                self.addresses.remove(self.position(&id)?);
+            }
+        }
+        Ok((self, "changed"))
+    }
+
+    fn code(&self) -> Option<&str> {
+        self.code.as_deref()
+    }
+}

@@ -1,0 +1,22 @@
+//! Write requests for customers and carts that concern more than one document.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{id::Uid, purchase::Purchase};
+
+/// Sent between nodes: append only.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum BuyerRequest {
+    /// Creates an account with its [`super::Customer`]. A guest has no password.
+    Register { email: String, name: String, phone: String, password_hash: Option<String> },
+    /// Moves the contents of a guest's cart into another cart.
+    MergeCarts { from: Uid, into: Uid },
+    /// Orders the contents of a cart, and closes it.
+    CheckOut {
+        cart: Uid,
+        /// The version of the cart from which `purchase` was made. With any other version, the
+        /// request is rejected.
+        version: u64,
+        purchase: Box<Purchase>,
+    },
+}
