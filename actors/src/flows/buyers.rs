@@ -1,0 +1,75 @@
+//! Flows for customers and carts that change several entities in one transaction.
+
+use agora_domain::{
+    AccountEvent, AccountId, AccountKind, Change, Uid,
+    buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer},
+    document::DocumentBody,
+    purchase::Purchase,
+    transaction::Outcome,
+};
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        document_grants::{failed, use_document},
+        documents::{create, perform},
+        purchase::place,
+    },
+};
+
+pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> FlowResult<Decided> {
+    match request {
+        BuyerRequest::Register { email, name, phone, password_hash } => {
+            let id = AccountId(checkout.ids.next(checkout.now_ms, checkout.reign));
+            let mut decided = Decided::nothing(Outcome::Document(id.0), 0);
+            let created = AccountEvent::Created { id, kind: AccountKind::Customer, name: name.clone() };
+            decided.changes.push(Change::Account(id, created));
+            create(checkout, id.0, &Customer::with_email(id, email, phone, password_hash.clone()), &mut decided).await?;
+            Ok(decided)
+        }
+        BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
+        BuyerRequest::CheckOut { cart, version, purchase } => check_out(checkout, *cart, *version, purchase).await,
+    }
+}
+
+async fn merge(checkout: &Checkout<'_>, from: Uid, into: Uid) -> FlowResult<Decided> {
+    let mut decided = Decided::nothing(Outcome::Document(into), 0);
+    let guest = hold(checkout, from, &mut decided).await?.cart;
+    if guest.status == CartStatus::Merged {
+        hold(checkout, into, &mut decided).await?;
+    } else {
+        perform::<Cart>(checkout, from, &(CartAction::MarkMerged, checkout.now_ms), &mut decided).await?;
+        perform::<Cart>(checkout, into, &(CartAction::Absorb(Box::new(guest)), checkout.now_ms), &mut decided).await?;
+    }
+    Ok(decided)
+}
+
+async fn check_out(checkout: &Checkout<'_>, id: Uid, version: u64, purchase: &Purchase) -> FlowResult<Decided> {
+    let rules = checkout.lock_rules().await?;
+    let mut decided = Decided::nothing(Outcome::Document(id), 0);
+    let held = hold(checkout, id, &mut decided).await?;
+    held.cart.check_orderable(held.version == version).map_err(|refusal| Halt::Refuse(refusal.into(), held.index))?;
+    let order = place(checkout, &rules, purchase, &mut decided).await?;
+    let close = (CartAction::CheckOut { order_no: order.number() }, checkout.now_ms);
+    perform::<Cart>(checkout, id, &close, &mut decided).await?;
+    decided.outcome = Outcome::Order(order);
+    decided.grants.rules = Some(rules.into());
+    Ok(decided)
+}
+
+/// A cart that no other request can change before the transaction is in the journal.
+struct HeldCart {
+    cart: Cart,
+    version: u64,
+    /// Log index of its last change.
+    index: u64,
+}
+
+async fn hold(checkout: &Checkout<'_>, id: Uid, decided: &mut Decided) -> FlowResult<HeldCart> {
+    let grant = use_document(checkout, Cart::KIND.number, id).await?;
+    let document = grant.terms.as_ref().ok_or_else(|| failed(format!("cart {id} was granted without its content")))?;
+    let cart = document.read().map_err(|error| failed(error.to_string()))?;
+    let held = HeldCart { cart, version: document.version, index: document.index };
+    decided.grants.documents.push(grant);
+    Ok(held)
+}
