@@ -22,6 +22,7 @@ pub use crate::ids::{IdMaker, claim_id};
 use crate::{
     grant::{Grant, HostReply},
     hosts::Hosts,
+    rulebook::RulesGrant,
     together,
 };
 
@@ -39,6 +40,8 @@ pub enum Undecided {
     Stale,
     /// Too many requests wait for the same entity.
     Overloaded,
+    /// The buyer has not passed the queue of a flash sale.
+    QueueRequired { flash_sale_id: String },
     /// Internal error, such as a row that could not be read.
     Failed(String),
 }
@@ -66,6 +69,7 @@ pub struct Grants {
     pub(crate) claims: Vec<Grant<Claim>>,
     pub(crate) documents: Vec<Grant<Document>>,
     pub(crate) quotas: Vec<Grant<Quota>>,
+    pub(crate) rules: Option<RulesGrant>,
 }
 
 impl Grants {
@@ -77,6 +81,7 @@ impl Grants {
         self.claims.into_iter().for_each(Grant::keep);
         self.documents.into_iter().for_each(Grant::keep);
         self.quotas.into_iter().for_each(Grant::keep);
+        self.rules.into_iter().for_each(RulesGrant::keep);
     }
 }
 
@@ -90,6 +95,12 @@ pub(crate) enum Halt {
     /// The request must wait until this SKU has changed.
     NotTogether(SkuId),
     Undecided(Undecided),
+}
+
+impl From<agora_storage::Error> for Halt {
+    fn from(error: agora_storage::Error) -> Self {
+        Self::Undecided(Undecided::Failed(error.to_string()))
+    }
 }
 
 /// How a flow requests grants in one round.

@@ -11,7 +11,7 @@ use std::sync::{
 
 use agora_domain::{
     Account, AccountEvent, Change, Claim, ClaimEvent, Document, DocumentEvent, Entity, Kind, Order, OrderEvent, Quota,
-    QuotaEvent, Sku, SkuEvent,
+    QuotaEvent, Sku, SkuEvent, shop::GeneralSettings,
 };
 use ractor::{Actor, ActorRef};
 use tokio::sync::oneshot;
@@ -19,7 +19,9 @@ use tokio::sync::oneshot;
 use crate::{
     grant::{Ask, Feed, HostMessage, HostReply},
     host::{Host, HostConfig, Hosted, Load, Wrong},
-    sku_pictures::SkuPictures,
+    items::SkuItems,
+    rulebook::Rulebook,
+    rules::AppliedRules,
 };
 
 /// Maximum number of hosts per kind of entity.
@@ -203,7 +205,9 @@ pub struct Hosts {
     pub claims: HostSet<Claim>,
     pub documents: HostSet<Document>,
     pub quotas: HostSet<Quota>,
-    pub(crate) pictures: SkuPictures,
+    pub(crate) items: SkuItems,
+    pub(crate) rules: AppliedRules,
+    pub(crate) rulebook: Rulebook,
     /// Held by a request that waits for several SKUs whose terms it changes.
     pub terms_turn: tokio::sync::Mutex<()>,
     /// The latest reign in which a command was sent; 0 before the first. Only entities of this
@@ -219,9 +223,21 @@ impl Hosts {
         claims: HostSet<Claim>,
         documents: HostSet<Document>,
         quotas: HostSet<Quota>,
+        default_settings: GeneralSettings,
     ) -> Self {
-        let (pictures, terms_turn) = (SkuPictures::default(), tokio::sync::Mutex::default());
-        Self { skus, orders, accounts, claims, documents, quotas, pictures, terms_turn, reign: AtomicU64::new(0) }
+        Self {
+            skus,
+            orders,
+            accounts,
+            claims,
+            documents,
+            quotas,
+            items: SkuItems::default(),
+            rules: AppliedRules::new(default_settings),
+            rulebook: Rulebook::default(),
+            terms_turn: tokio::sync::Mutex::default(),
+            reign: AtomicU64::new(0),
+        }
     }
 
     /// Starts to send applied entries of this reign to the hosts. Must be called before the first
@@ -245,7 +261,7 @@ impl Hosts {
         }
         let changed = ChangedKinds::of(&feed.changes);
         if changed.contains(Kind::Document) {
-            self.pictures.applied(&feed.changes);
+            self.items.applied(&feed.changes);
         }
         let feed = Arc::new(feed);
         self.skus.feed(&feed, changed);

@@ -154,6 +154,7 @@ impl Leader {
         let undecided = |undecided| match undecided {
             Undecided::Stale => WriteError::NoLeader,
             Undecided::Overloaded => WriteError::CONTENDED,
+            Undecided::QueueRequired { flash_sale_id } => WriteError::QueueRequired { flash_sale_id },
             Undecided::Failed(message) => WriteError::Internal(message),
         };
         let fed = self.node.raft.applied_index();

@@ -14,6 +14,8 @@
 //! | module | subject |
 //! |---|---|
 //! | `request` | write requests, consistency levels of reads, and their results |
+//! | [`read`] | queries on one state of the rows |
+//! | `rules`, `rulebook`, `items`, `quote` | the rules in memory, their lock, and the price of a purchase |
 //! | [`grant`], [`host`], [`hosts`] | one entity: messages and grants, its actor, the registry |
 //! | [`checkout`], `refusals`, `flows` | one request: collecting grants, then a file per subject |
 //! | `settings`, [`machine`] | applies log entries to the rows and to what is in memory |
@@ -21,7 +23,7 @@
 //! | [`inflight`], `leader` | one write on the leader: idempotency, decision, journal |
 //! | `due_rows`, `due_documents`, [`timers`] | work that is due at a certain time |
 //! | `forward`, `submit` | one write on any node: forwarded to the leader, with retries |
-//! | [`read`], `freshness` | queries, and how fresh the rows must be for them |
+//! | `freshness` | how fresh the rows must be for a query |
 //! | [`shop`] | the façade |
 //!
 //! **Invariants**
@@ -48,16 +50,19 @@ pub mod host;
 pub mod hosts;
 mod ids;
 pub mod inflight;
+mod items;
 mod leader;
 pub mod machine;
 pub mod metrics;
 mod node;
+mod quote;
 pub mod read;
 mod refusals;
 mod request;
+mod rulebook;
+mod rules;
 mod settings;
 pub mod shop;
-mod sku_pictures;
 mod source;
 mod submit;
 pub mod timers;
@@ -67,6 +72,8 @@ pub use agora_domain as domain;
 pub use agora_raft::{Member, MembershipError, RaftConfig, StartError, World};
 pub use config::ShopConfig;
 pub use metrics::ShopMetrics;
+pub use quote::{Quote, QuoteOptions, Simulation};
 pub use read::{FeedItem, Movement, OrderFilter, Page, ReadView, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
+pub use rules::ShopRules;
 pub use shop::Shop;

@@ -54,6 +54,7 @@ impl Apply for ShopMachine {
         let EntryResult { results, changes, at, entry_reign, state } = result.map_err(stop)?;
         self.counters.applied(&results, &changes);
         self.settings.applied(&changes);
+        self.hosts.rules.applied(at.index, &changes);
         let mut ends_reign = false;
         for result in &results {
             match result {
@@ -81,6 +82,7 @@ impl Apply for ShopMachine {
     fn reset(&mut self, rows: &Arc<dyn Rows>) -> Result<(), ApplyError> {
         self.machine = Machine::open(rows.as_ref()).map_err(stop)?;
         self.settings.load(rows.as_ref()).map_err(ApplyError::new)?;
+        self.hosts.rules.replaced(rows.view().map_err(ApplyError::new)?.applied());
         Ok(())
     }
 }

@@ -14,6 +14,7 @@ use agora_domain::{
     claim::SKU_CODES,
     fact::{EntryFact, Fact},
     ledger::LedgerRow,
+    quota::{Quota, QuotaKey},
     transaction::OutcomeRow,
 };
 use agora_storage::{
@@ -99,6 +100,11 @@ impl ReadView {
         Ok(Self { view, state, position, node, leader, staleness })
     }
 
+    /// Opens a view for a decision, which does not report where it was read.
+    pub(crate) fn of(rows: &dyn Rows) -> Result<Self> {
+        Self::open(rows, 0, None, None)
+    }
+
     /// Returns the log index of this view.
     pub fn index(&self) -> u64 {
         self.position.index
@@ -131,6 +137,14 @@ impl ReadView {
     fn row<T: Entity>(&self, kind: Kind, id: u128) -> Result<Option<(T, Moves)>> {
         let row = self.view.get(Keyspace::Entity, &schema::entity(kind, id))?;
         row.map(|bytes| schema::decode_entity(&bytes)).transpose()
+    }
+
+    /// Returns the used amount of a quota.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn quota_used(&self, quota: QuotaKey) -> Result<u64> {
+        Ok(self.entity::<Quota>(Kind::Quota, quota.id().0)?.map_or(0, |quota| quota.used))
     }
 
     fn entities<T: Entity>(&self, kind: Kind, after: Option<u128>, limit: usize) -> Result<Page<T>> {

@@ -74,6 +74,10 @@ pub enum WriteError {
         /// The feature level in force.
         current: u32,
     },
+    /// The buyer has not passed the queue of a flash sale. Not applied, and not stored, so that a
+    /// crowd without tokens writes nothing to the log.
+    #[error("the buyer has not passed the queue of {flash_sale_id}")]
+    QueueRequired { flash_sale_id: String },
 }
 
 impl WriteError {

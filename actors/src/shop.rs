@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, atomic::AtomicU64};
 
-use agora_domain::{Account, Claim, Document, Order, Quota, Sku, shop::GeneralSettings};
+use agora_domain::{Account, Claim, Document, Order, Quota, Rejection, Sku, purchase::Purchase, shop::GeneralSettings};
 use agora_raft::{Boot, RaftConfig, RaftNode, StartError, World};
 use tokio::{sync::watch, time::Instant};
 
@@ -16,8 +16,10 @@ use crate::{
     machine::ShopMachine,
     metrics::{ShopCounters, ShopMetrics, WriteStages},
     node::ShopNode,
+    quote::{Quote, QuoteError, QuoteOptions, Supply, quote},
     read::ReadView,
     request::{Consistency, ReadError, WriteError, WriteRequest, Written},
+    rules::ShopRules,
     settings::SettingsInForce,
     source::RowSource,
     submit::Submitter,
@@ -57,6 +59,7 @@ impl Shop {
             HostSet::<Claim>::start_with(1, share(16), source.load(), source.wrong()).await.map_err(spawn)?,
             HostSet::<Document>::start_with(1, share(32), source.load(), source.wrong()).await.map_err(spawn)?,
             HostSet::<Quota>::start_with(1, share(32), source.load(), source.wrong()).await.map_err(spawn)?,
+            config.default_settings(),
         ));
         let settings = Arc::new(SettingsInForce::default());
         let machine = ShopMachine::new(raft.node_id, Arc::clone(&hosts), Arc::clone(&counters), Arc::clone(&settings));
@@ -112,6 +115,32 @@ impl Shop {
     /// Returns the general settings that apply as long as no others are set.
     pub fn default_settings(&self) -> GeneralSettings {
         self.inner.node.config.default_settings()
+    }
+
+    /// Returns the rules as this node has applied them.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn rules(&self) -> agora_storage::Result<Arc<ShopRules>> {
+        self.inner.node.hosts.rules.get(self.cluster().rows().as_ref())
+    }
+
+    /// Prices a purchase with the code that prices orders, and writes nothing. The buyer counts as
+    /// admitted to every flash sale.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn quote(
+        &self,
+        view: &ReadView,
+        purchase: &Purchase,
+        options: &QuoteOptions,
+    ) -> agora_storage::Result<Result<Quote, Rejection>> {
+        match Supply::of_view(view, &*self.rules()?, |supply| quote(supply, purchase, options, None)) {
+            Ok(quote) => Ok(Ok(quote)),
+            Err(QuoteError::Rejected(rejection)) => Ok(Err(rejection)),
+            Err(QuoteError::Storage(error)) => Err(error),
+        }
     }
 
     /// Returns the latency of the stages of writes.

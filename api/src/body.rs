@@ -214,7 +214,7 @@ fn pointer(path: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::orders::bodies::NewOrder;
+    use crate::orders::place::NewOrder;
 
     #[track_caller]
     fn check(body: &[u8], code: Code, at: &str, error: &str) {

@@ -67,6 +67,7 @@ mod product_list;
 mod product_search;
 mod products;
 mod prometheus;
+mod purchase_body;
 mod query;
 mod queue_tokens;
 mod reply;

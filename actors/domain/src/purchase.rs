@@ -10,6 +10,8 @@ use crate::{
     id::{AccountId, OrderId, SkuId, Uid},
     money::{Currency, Money},
     order::PaymentMethod,
+    rejection::Rejection,
+    sku::QUANTITY_UNITS_MAX,
 };
 
 /// Maximum number of flash sales whose queues one order has passed.
@@ -57,6 +59,24 @@ impl Purchase {
         let is_valid =
             |pass: &&QueuePass| Some(pass.account) == self.account && (pass.from_ms..pass.until_ms).contains(&now_ms);
         self.queue_passes.iter().filter(is_valid).map(|pass| pass.flash_sale).collect()
+    }
+}
+
+/// Returns the total quantity of each SKU, in the order in which the SKUs first appear.
+///
+/// # Errors
+/// A quantity exceeds [`QUANTITY_UNITS_MAX`].
+pub fn summed_items(items: &[(SkuId, u32)]) -> Result<Vec<(SkuId, u32)>, Rejection> {
+    let mut lines: Vec<(SkuId, u32)> = Vec::with_capacity(items.len());
+    for &(sku, quantity) in items {
+        match lines.iter_mut().find(|(known, _)| *known == sku) {
+            Some((_, sum)) => *sum = sum.saturating_add(quantity),
+            None => lines.push((sku, quantity)),
+        }
+    }
+    match lines.iter().find(|(_, sum)| *sum > QUANTITY_UNITS_MAX) {
+        Some((sku, _)) => Err(Rejection::too_many_units(*sku)),
+        None => Ok(lines),
     }
 }
 

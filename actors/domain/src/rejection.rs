@@ -10,7 +10,7 @@ use crate::{
     id::{AccountId, OrderId, SkuId},
     money::Money,
     order::OrderStatus,
-    sku::Sku,
+    sku::{QUANTITY_UNITS_MAX, Sku},
 };
 
 /// A SKU with fewer available units than requested.
@@ -84,6 +84,12 @@ pub enum Rejection {
     /// A refusal that contains its own error code.
     #[error(transparent)]
     Coded(#[from] CodedRefusal),
+}
+
+impl Rejection {
+    pub fn too_many_units(sku: SkuId) -> Self {
+        Self::LimitExceeded { what: format!("units of {sku} in one request"), limit: QUANTITY_UNITS_MAX.into() }
+    }
 }
 
 fn describe_missing(skus: &[SkuId]) -> String {

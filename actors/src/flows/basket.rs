@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_domain::{
     AccountId, Change, Kind, Rejection, Sku, SkuCommand, SkuEvent, SkuId, Uid,
+    purchase::summed_items,
     rejection::{InvalidCoupon, Shortage},
     sku::SkuRefusal,
 };
@@ -142,17 +143,7 @@ pub(super) fn told_together(
 
 /// Returns the total quantity per SKU, so that two lines for the same SKU are checked together.
 pub(super) fn sum_quantities(items: &[(SkuId, u32)]) -> Result<BTreeMap<SkuId, u32>, Rejection> {
-    let mut summed: BTreeMap<SkuId, u32> = BTreeMap::new();
-    for (sku, quantity) in items {
-        let sum = summed.entry(*sku).or_default();
-        *sum = sum.checked_add(*quantity).filter(|sum| *sum <= agora_domain::sku::QUANTITY_UNITS_MAX).ok_or_else(
-            || {
-                let limit = u64::from(agora_domain::sku::QUANTITY_UNITS_MAX);
-                Rejection::LimitExceeded { what: format!("units of {sku} in one request"), limit }
-            },
-        )?;
-    }
-    Ok(summed)
+    summed_items(items).map(BTreeMap::from_iter)
 }
 
 /// Returns the granted events of a SKU as changes.

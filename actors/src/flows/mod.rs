@@ -8,11 +8,15 @@
 mod basket;
 mod document_grants;
 mod documents;
+mod holdings;
 mod old_slugs;
 mod order_steps;
 mod orders;
 mod products;
+mod purchase;
+mod purchase_checks;
 mod quotas;
+mod rule_locks;
 mod stock;
 mod tree;
 mod wallets;
@@ -22,7 +26,10 @@ use agora_domain::{
     transaction::Outcome,
 };
 
-use crate::checkout::{Checkout, Decided, FlowResult, Round, Undecided};
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Round, Undecided},
+    rules::is_rule,
+};
 
 impl Checkout<'_> {
     /// Decides a command. Waits if an entity replies *not now*. The caller enforces a deadline by
@@ -58,8 +65,9 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::AdjustWallet { account, amount, reason } => {
             wallets::adjust_wallet(checkout, *account, *amount, reason).await
         }
-        Command::PlaceOrder(order) => orders::place_one(checkout, order, round).await,
-        Command::PlaceOrders(orders) => orders::place_many(checkout, orders, round).await,
+        Command::PlaceOrder(order) => purchase::place_order(checkout, order, round).await,
+        Command::PlaceOrders(orders) => purchase::place_orders(checkout, orders, round).await,
+        Command::Purchase(request) => Box::pin(purchase::request(checkout, request)).await,
         Command::CancelOrder { order, reason } => {
             order_steps::move_order(checkout, *order, OrderCommand::Cancel { reason: reason.clone() }).await
         }
@@ -81,6 +89,12 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         }
         Command::Document(request) if request.kind == Product::KIND.number => {
             products::request(checkout, request).await
+        }
+        Command::Document(request) if is_rule(request.kind) => {
+            let lock = checkout.change_rules().await?;
+            let mut decided = documents::request(checkout, request).await?;
+            decided.grants.rules = Some(lock);
+            Ok(decided)
         }
         Command::Document(request) => documents::request(checkout, request).await,
     }

@@ -1,5 +1,7 @@
-//! Flows for orders: placing them, singly or in a batch, and changing their status together with
-//! the stock and money involved.
+//! Places orders in a shop without pricing rules, singly or in a batch.
+//!
+//! Such an order reads no rows: the grants of its SKUs contain their prices. All others are placed
+//! by [`super::purchase`].
 
 use std::collections::BTreeMap;
 
@@ -14,7 +16,6 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Grants, Halt, Round, granted},
     flows::{
         basket::{Held, ask_skus, sku_changes, sum_quantities, told_together},
-        document_grants::failed,
         wallets::{account_changes, ask_account},
     },
     grant::Grant,
@@ -56,7 +57,7 @@ async fn place(checkout: &Checkout<'_>, order: &PlaceOrder, held: &Held, round: 
     let answers = ask_skus(checkout, &asks, held, round.one_by_one).await;
     let buyer = granted(order.account.0.0, use_account, |refusal| refusals::account(order.account, refusal)).await?;
     let mut answers = told_together(checkout, answers?, &asks, held, round)?;
-    // Coupons cannot be issued yet, so every code is unknown.
+    // The shop has no coupons, so every code is unknown.
     let unknown = |code: &String| InvalidCoupon { code: code.clone(), reason: "UNKNOWN".to_owned() };
     if let Some(rejection) = answers.refusal(order.coupon_codes.iter().map(unknown).collect()) {
         return Err(Halt::Refuse(rejection, answers.decided_at));
@@ -124,8 +125,7 @@ pub(super) async fn place_many(checkout: &Checkout<'_>, orders: &[PlaceOrder], r
 
 /// Returns the picture of each line, or `None` if no line has one.
 fn line_pictures(checkout: &Checkout<'_>, lines: &[Line]) -> FlowResult<Option<LinePictures>> {
-    let found = checkout.hosts.pictures.of_lines(checkout.reign, lines, checkout.rows.as_ref());
-    let pictures = found.map_err(|error| failed(error.to_string()))?;
+    let pictures = checkout.hosts.items.pictures(checkout.reign, lines, checkout.rows.as_ref())?;
     Ok(pictures.filter(|_| checkout.journal.feature_level() >= LINE_PICTURES_LEVEL))
 }
 

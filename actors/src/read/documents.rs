@@ -2,7 +2,7 @@
 
 use agora_domain::{
     Claim, Document, Kind, SkuId, Uid,
-    catalogue::{PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
+    catalogue::{Category, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
     document::{DocumentBody, DocumentId, DocumentList, ListKey},
     id::PrefixedId,
 };
@@ -22,6 +22,31 @@ impl ReadView {
     pub fn document<T: DocumentBody>(&self, id: DocumentId<T>) -> Result<Option<Document>> {
         let document: Option<Document> = self.entity(Kind::Document, id.uid().0)?;
         Ok(document.filter(|document| document.kind == T::KIND.number))
+    }
+
+    /// Returns the content of a document, or `None` if there is none of this kind with this id.
+    ///
+    /// # Errors
+    /// Storage errors, and a content that cannot be parsed.
+    pub fn content<T: DocumentBody>(&self, id: Uid) -> Result<Option<T>> {
+        let content = self.document::<T>(id.into())?.map(|document| document.read());
+        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+    }
+
+    /// Returns the ids of some categories and of all above them, each once.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn with_ancestors(&self, categories: &[DocumentId<Category>]) -> Result<Vec<Uid>> {
+        let mut all = Vec::new();
+        for category in categories {
+            let mut next = Some(category.uid());
+            while let Some(id) = next.filter(|id| !all.contains(id)) {
+                all.push(id);
+                next = self.content::<Category>(id)?.and_then(|category| category.parent_id).map(PrefixedId::uid);
+            }
+        }
+        Ok(all)
     }
 
     /// Returns the document with a code, see [`DocumentBody::code`].

@@ -80,6 +80,7 @@ async fn hosts(rows: &MemRows, skus: Load<Sku>) -> Hosts {
         HostSet::start(1, 10, load(rows)).await.unwrap(),
         HostSet::start(1, 10, load(rows)).await.unwrap(),
         HostSet::start(1, 10, load(rows)).await.unwrap(),
+        Default::default(),
     )
 }
 

@@ -1,4 +1,34 @@
-//! Placing orders.
+//! Placing orders, and changing what an unpaid order contains.
+
+use std::borrow::Cow;
+
+use agora_actors::Written;
+use agora_domain::{
+    Answer, Command, ItemAnswer,
+    command::BATCH_ORDERS_MAX,
+    purchase::{OrderEdit, PurchaseRequest},
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    replies::{ORDERS, order_of, show_written},
+    views::{BatchItemView, BatchView, OrderView},
+};
+use crate::{
+    body::parse,
+    check::Check,
+    endpoint::{Call, Endpoint, odd_answer},
+    fields::Object,
+    items::Item,
+    money::Amount,
+    postal_address::AddressBody,
+    problem::{ApiResult, Problem, Success},
+    purchase_body::{PurchaseBody, purchase_fields},
+    reply::Reply,
+    schema::{body, of},
+};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -10,14 +40,57 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently.")
             .takes("NewOrders")
             .gives("OrderResults"),
+        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:edit", "editOrder", edit)
+            .about("Replaces the items of an unpaid order, and prices it by the current rules.")
+            .takes("OrderEdit")
+            .gives("Order"),
     ]
+}
+
+pub fn schemas() -> Value {
+    let mut order = purchase_fields();
+    order["required"] = json!(["user_id", "items"]);
+    let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
+    let editable = ["items", "coupon_codes?", "address?", "address_id?", "shipping_method_id?", "expected_total?"];
+    json!({
+        "OrderEdit": body(editable.map(|name| (name, order["properties"][name.trim_end_matches('?')].clone()))),
+        "NewOrder": order,
+        "NewOrders": body([("orders", orders)]),
+    })
+}
+
+/// `POST /orders`
+pub type NewOrder<'a> = PurchaseBody<'a, Cow<'a, str>>;
+
+/// `POST /orders/batch`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewOrders<'a> {
+    #[serde(borrow)]
+    orders: Vec<Object<NewOrder<'a>>>,
+}
+
+/// `POST /orders/{no}/lines:edit`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EditBody<'a> {
+    #[serde(borrow)]
+    items: Vec<Object<Item<'a>>>,
+    coupon_codes: Option<Vec<String>>,
+    address: Option<Object<AddressBody>>,
+    address_id: Option<String>,
+    shipping_method_id: Option<String>,
+    #[serde(borrow)]
+    expected_total: Option<Object<Amount<'a>>>,
 }
 
 async fn place(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
-    let command = parse::<NewOrder>(&body)?.into_command()?;
-    call.check_buyers(&command)?;
-    let written = call.write(command).await?;
+    let mut check = Check::default();
+    let purchase = call.purchase(&mut check, "", parse::<NewOrder>(&body)?);
+    let purchase = check.done(purchase)?;
+    call.check_purchase(&purchase).await?;
+    let written = call.write(Command::place(purchase)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let reply = show_written(&call, Success::Created, &written)?;
     Ok(reply.at(format!("{ORDERS}/{}", order.id.0)))
@@ -25,9 +98,26 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
 
 async fn place_many(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
-    let command = parse::<NewOrders>(&body)?.into_command()?;
-    call.check_buyers(&command)?;
-    let written = call.write(command).await?;
+    let NewOrders { orders } = parse(&body)?;
+    let mut check = Check::default();
+    if !(1..=BATCH_ORDERS_MAX).contains(&orders.len()) {
+        check.wrong(
+            format_args!("/orders"),
+            "WRONG_LENGTH",
+            format_args!("must have 1 to {BATCH_ORDERS_MAX} orders, has {}", orders.len()),
+        );
+        return check.done(None);
+    }
+    let mut purchases = Vec::with_capacity(orders.len());
+    for (row, Object(order)) in orders.into_iter().enumerate() {
+        purchases.extend(call.purchase(&mut check, &format!("/orders/{row}"), order));
+    }
+    // One invalid order makes the whole batch invalid.
+    let purchases = check.done(Some(purchases))?;
+    for purchase in &purchases {
+        call.check_purchase(purchase).await?;
+    }
+    let written = call.write(Command::place_many(purchases)).await?;
     let Answer::Orders(items) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = batch(&call, items, &written);
     Ok(reply.written(written.index, written.replayed))
@@ -41,4 +131,21 @@ fn batch(call: &Call, items: &[ItemAnswer], written: &Written) -> Reply {
         problem: problem.as_ref().map(|problem| problem.view(ORDERS, written.trace, call.language)),
     });
     Reply::json(Success::Ok, &BatchView { results: results.collect(), log_index: written.index })
+}
+
+async fn edit(mut call: Call) -> ApiResult<Reply> {
+    let order = order_of(&call)?;
+    let body = call.body().await?;
+    let given = parse::<EditBody>(&body)?;
+    let mut check = Check::default();
+    let edit = OrderEdit {
+        order,
+        items: check.items(format_args!("/items"), &given.items).unwrap_or_default(),
+        coupon_codes: given.coupon_codes.map(|codes| check.coupon_codes("", codes)),
+        destination: check.destination("", given.address.map(|address| address.0), given.address_id),
+        shipping_method: check.shipping_method("", given.shipping_method_id),
+        expected_total: check.expected_total("", given.expected_total),
+    };
+    let written = call.write(Command::Purchase(PurchaseRequest::Edit(Box::new(check.done(Some(edit))?)))).await?;
+    show_written(&call, Success::Ok, &written)
 }

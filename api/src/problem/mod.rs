@@ -507,6 +507,14 @@ impl From<WriteError> for Box<Problem> {
                 problem.applied = WasApplied::Unknown;
                 problem
             }
+            WriteError::QueueRequired { flash_sale_id } => {
+                let detail = format!(
+                    "the flash sale has a queue: POST /api/v2/flash-sales/{flash_sale_id}/queue-token, wait until \
+                     the token is admitted, and send it in queue_tokens"
+                );
+                let details = Details::Coded(serde_json::json!({"flash_sale_id": flash_sale_id}));
+                Problem::new(Code::QueueRequired, detail).with(details).after(SOON)
+            }
             WriteError::Upgrading { required, current } => {
                 let detail = format!(
                     "the cluster has feature level {current} and this request needs {required}: it had no effect, \

@@ -65,6 +65,14 @@ pub enum DocumentEvent {
     },
 }
 
+impl DocumentEvent {
+    /// Returns the number of the document's kind.
+    pub fn kind(&self) -> u16 {
+        let (Self::Written { kind, .. } | Self::Removed { kind, .. }) = self;
+        *kind
+    }
+}
+
 impl Entity for Document {
     const KIND: Kind = Kind::Document;
     type Command = DocumentCommand;

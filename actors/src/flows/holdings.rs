@@ -1,0 +1,201 @@
+//! Requests the stock, quotas and coupons that a quote needs, for an order.
+//!
+//! The quote was made from the rows, and the entities also know the transactions in flight. If one
+//! refuses, or has other terms, the rows are about to change. So nothing here rejects an order: the
+//! request waits for that entity and is priced again. The last buyer of a budget thus gets the same
+//! result as one who arrives a moment later.
+
+use std::{cmp::Ordering, collections::BTreeMap};
+
+use agora_domain::{
+    AccountId, Kind, OrderId, QuotaCommand, SkuCommand, SkuId, Uid,
+    document::DocumentBody,
+    order::Holdings,
+    pricing::{Coupon, CouponAction, CouponUse},
+    quota::{QuotaKey, QuotaUse},
+};
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        basket::{Held, ask_skus, sku_changes},
+        document_grants::failed,
+        documents::{create, perform},
+        quotas::change_quota,
+    },
+    grant::numbers_of,
+    quote::{OwnChanges, Quote},
+    read::ReadView,
+    rules::ShopRules,
+};
+
+/// The order for which something is requested.
+pub(super) struct Holder<'a> {
+    pub(super) order: OrderId,
+    pub(super) account: AccountId,
+    /// Empty for a new order.
+    pub(super) has: &'a Holdings,
+    /// Whether the same transaction pays the order, so that its coupons are redeemed at once.
+    pub(super) is_paid: bool,
+}
+
+/// Returns the holdings of an order as if it had released them, so that it can be priced again.
+pub(super) fn held_by(view: &ReadView, holdings: &Holdings) -> FlowResult<OwnChanges> {
+    let mut coupons = BTreeMap::new();
+    for &id in &holdings.coupons {
+        let unlocked = view.content::<Coupon>(id)?.and_then(|coupon| coupon.perform(CouponAction::Unlock).ok());
+        coupons.extend(unlocked.map(|(coupon, _)| (id, coupon)));
+    }
+    Ok(OwnChanges {
+        units: holdings.reserved.iter().map(|&(sku, units)| (sku, -i128::from(units))).collect(),
+        quotas: quota_amounts(holdings).map(|(id, amount)| (id, -i128::from(amount))).collect(),
+        coupons,
+    })
+}
+
+fn quota_amounts(holdings: &Holdings) -> impl Iterator<Item = (Uid, u64)> {
+    let backordered = holdings.backordered.iter().map(|&(sku, units)| (QuotaKey::Backordered(sku).id(), units.into()));
+    let presold = holdings.presold.iter().map(|&(sku, units)| (QuotaKey::Presold(sku).id(), units.into()));
+    holdings.quotas.iter().copied().chain(backordered).chain(presold)
+}
+
+/// Adds the difference between what an order has and what its quote needs to a transaction. Writes
+/// the codes of newly claimed coupons into the quote's bill.
+pub(super) async fn secure(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    holder: &Holder<'_>,
+    quote: &mut Quote,
+    decided: &mut Decided,
+) -> FlowResult<Holdings> {
+    secure_stock(checkout, holder, quote, decided).await?;
+    let mut holdings = Holdings { reserved: quote.needs.reserved.clone(), ..Holdings::default() };
+    let mut unneeded: BTreeMap<Uid, u64> = quota_amounts(holder.has).collect();
+    for needed in quote.priced.quota_uses.iter().chain(&quote.needs.quotas) {
+        let id = needed.quota.id();
+        resize_quota(checkout, holder, id, (unneeded.remove(&id).unwrap_or(0), needed.amount), needed.limit, decided)
+            .await?;
+        let units = || u32::try_from(needed.amount).map_err(|error| failed(error.to_string()));
+        match needed.quota {
+            QuotaKey::Backordered(sku) => holdings.backordered.push((sku, units()?)),
+            QuotaKey::Presold(sku) => holdings.presold.push((sku, units()?)),
+            _ => holdings.quotas.push((id, needed.amount)),
+        }
+    }
+    for (id, amount) in unneeded {
+        resize_quota(checkout, holder, id, (amount, 0), 0, decided).await?;
+    }
+    for coupon in std::mem::take(&mut quote.priced.coupons) {
+        holdings.coupons.push(match coupon {
+            CouponUse::Stored(id) if holder.has.coupons.contains(&id) => id,
+            CouponUse::Stored(id) => {
+                change_coupon(checkout, id, &holder.coupon_action(), decided).await.map(|()| id)?
+            }
+            CouponUse::Claimed { batch } => claim_coupon(checkout, rules, holder, batch, quote, decided).await?,
+        });
+    }
+    for &id in holder.has.coupons.iter().filter(|id| !holdings.coupons.contains(id)) {
+        change_coupon(checkout, id, &CouponAction::Unlock, decided).await?;
+    }
+    Ok(holdings)
+}
+
+async fn secure_stock(
+    checkout: &Checkout<'_>,
+    holder: &Holder<'_>,
+    quote: &Quote,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    // Units before and after. A bundle has none, but its price must not change either.
+    let mut units: BTreeMap<SkuId, (u32, u32)> = quote.terms.keys().map(|sku| (*sku, (0, 0))).collect();
+    holder.has.reserved.iter().for_each(|&(sku, before)| units.entry(sku).or_default().0 = before);
+    quote.needs.reserved.iter().for_each(|&(sku, after)| units.entry(sku).or_default().1 = after);
+    let order = holder.order;
+    let asks = units.into_iter().filter_map(|(sku, (before, after))| {
+        let quantity = before.abs_diff(after);
+        match after.cmp(&before) {
+            Ordering::Greater => Some((sku, SkuCommand::ReserveAny { order, quantity })),
+            Ordering::Less => Some((sku, SkuCommand::Release { order, quantity })),
+            Ordering::Equal => quote.terms.contains_key(&sku).then_some((sku, SkuCommand::Use)),
+        }
+    });
+    let asks: BTreeMap<SkuId, SkuCommand> = asks.collect();
+    let skus = asks.keys().map(|sku| (*sku, numbers_of(&decided.grants.skus, sku.0.0))).collect();
+    let granted = ask_skus(checkout, &asks, &Held { skus, ..Held::default() }, false).await?.granted;
+    let is_as_quoted = |sku: &SkuId| {
+        granted.get(sku).is_some_and(|grant| quote.terms.get(sku).is_none_or(|terms| *terms == grant.terms))
+    };
+    if let Some(sku) = asks.keys().find(|sku| !is_as_quoted(sku)) {
+        return Err(Halt::NotNow(Kind::Sku, sku.0.0));
+    }
+    decided.changes.extend(granted.values().flat_map(sku_changes));
+    decided.grants.skus.extend(granted.into_values());
+    Ok(())
+}
+
+async fn resize_quota(
+    checkout: &Checkout<'_>,
+    holder: &Holder<'_>,
+    id: Uid,
+    (before, after): (u64, u64),
+    limit: u64,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let (by, amount) = (holder.order.0, before.abs_diff(after));
+    let command = match after.cmp(&before) {
+        Ordering::Greater => QuotaCommand::Use { by, amount, limit },
+        Ordering::Less => QuotaCommand::Release { by, amount },
+        Ordering::Equal => return Ok(()),
+    };
+    change_quota(checkout, id, command, decided).await?.map_err(|_| Halt::NotNow(Kind::Quota, id.0))
+}
+
+impl Holder<'_> {
+    fn coupon_action(&self) -> CouponAction {
+        let (order, customer) = (self.order, self.account);
+        if self.is_paid { CouponAction::Spend { order, customer } } else { CouponAction::Lock { order, customer } }
+    }
+}
+
+async fn change_coupon(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    action: &CouponAction,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    perform::<Coupon>(checkout, id, action, decided).await.map_err(|halt| again_if_refused(halt, id))
+}
+
+async fn claim_coupon(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    holder: &Holder<'_>,
+    batch_id: Uid,
+    quote: &mut Quote,
+    decided: &mut Decided,
+) -> FlowResult<Uid> {
+    let unknown = || failed(format!("a bill claims a coupon of {batch_id} that it does not use"));
+    let batch = rules.pricing.set().batches.get(&batch_id).ok_or_else(unknown)?;
+    let mut promotions = quote.priced.bill.promotions.iter_mut();
+    let promotion =
+        promotions.find(|promotion| promotion.coupon_code.as_ref() == Some(&batch.code)).ok_or_else(unknown)?;
+    for QuotaUse { quota, amount, limit } in batch.claim_uses(batch_id, holder.account) {
+        resize_quota(checkout, holder, quota.id(), (0, amount), limit, decided).await?;
+    }
+    let id = checkout.ids.next(checkout.now_ms, checkout.reign);
+    // The code need not be secret, because only its owner can use the coupon.
+    let code = Coupon::code_from(&batch.code, Uid::hash_of(&id.0.to_be_bytes()).0);
+    promotion.coupon_code = Some(code.clone());
+    let coupon = Coupon::claimed(batch_id, batch, &promotion.code, code, Some(holder.account), checkout.now_ms);
+    let (coupon, _) = coupon.perform(holder.coupon_action()).map_err(|refusal| failed(refusal.detail))?;
+    // If the code is taken, the next attempt has another one.
+    create(checkout, id, &coupon, decided).await.map_err(|halt| again_if_refused(halt, id))?;
+    Ok(id)
+}
+
+fn again_if_refused(halt: Halt, coupon: Uid) -> Halt {
+    match halt {
+        Halt::Refuse(..) => Halt::NotNow(Kind::Document, coupon.0),
+        other => other,
+    }
+}

@@ -1,0 +1,248 @@
+//! Places orders that are priced by the rules, and edits unpaid ones.
+//!
+//! An order is a quote that is then secured. Every rejection comes from the quote, so it is true of
+//! one state of the rows; only the wallet refuses by itself. [`super::holdings`] then requests what
+//! the quote needs.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use agora_domain::{
+    AccountCommand, AccountId, Change, Entity, Kind, Money, Order, OrderCommand, OrderEvent, OrderId, OrderStatus,
+    PlaceOrder, Rejection, SELLING_LEVEL,
+    order::{Holdings, Part, PaymentMethod},
+    purchase::{Destination, OrderEdit, Purchase, PurchaseRequest},
+    transaction::Outcome,
+};
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt, Round, granted},
+    flows::{
+        document_grants::failed,
+        holdings::{Holder, held_by, secure},
+        orders,
+        purchase_checks::checked_quote,
+        wallets::{account_changes, ask_account},
+    },
+    grant::numbers_of,
+    quote::{OwnChanges, Quote},
+    read::ReadView,
+    refusals,
+    rules::ShopRules,
+};
+
+// The futures of priced orders are boxed, so that they do not enlarge those of plain orders.
+
+pub(super) async fn place_order(checkout: &Checkout<'_>, order: &PlaceOrder, round: Round) -> FlowResult<Decided> {
+    let rules = checkout.lock_rules().await?;
+    let mut decided = if needs_rules(checkout, &rules, order) {
+        Box::pin(place_one(checkout, &rules, &order.clone().into())).await?
+    } else {
+        orders::place_one(checkout, order, round).await?
+    };
+    decided.grants.rules = Some(rules.into());
+    Ok(decided)
+}
+
+pub(super) async fn place_orders(checkout: &Checkout<'_>, batch: &[PlaceOrder], round: Round) -> FlowResult<Decided> {
+    let rules = checkout.lock_rules().await?;
+    let mut decided = if batch.iter().any(|order| needs_rules(checkout, &rules, order)) {
+        let purchases: Vec<Purchase> = batch.iter().cloned().map(Purchase::from).collect();
+        Box::pin(place_many(checkout, &rules, &purchases)).await?
+    } else {
+        orders::place_many(checkout, batch, round).await?
+    };
+    decided.grants.rules = Some(rules.into());
+    Ok(decided)
+}
+
+pub(super) async fn request(checkout: &Checkout<'_>, request: &PurchaseRequest) -> FlowResult<Decided> {
+    let rules = checkout.lock_rules().await?;
+    let mut decided = match request {
+        PurchaseRequest::Place(purchase) => place_one(checkout, &rules, purchase).await?,
+        PurchaseRequest::PlaceMany(purchases) => place_many(checkout, &rules, purchases).await?,
+        PurchaseRequest::Edit(changes) => edit(checkout, &rules, changes).await?,
+    };
+    decided.grants.rules = Some(rules.into());
+    Ok(decided)
+}
+
+fn needs_rules(checkout: &Checkout<'_>, rules: &ShopRules, order: &PlaceOrder) -> bool {
+    let is_affected = !rules.pricing.have_no_effect()
+        || order.items.iter().any(|(sku, _)| rules.policies.contains_key(sku))
+        || !(order.coupon_codes.is_empty() || rules.pricing.set().batches.is_empty())
+        || (order.hold_balance && rules.checkout.check_method(PaymentMethod::Balance).is_err());
+    // Price lists are older than the orders that can store their prices.
+    is_affected && checkout.journal.feature_level() >= SELLING_LEVEL
+}
+
+async fn place_one(checkout: &Checkout<'_>, rules: &ShopRules, purchase: &Purchase) -> FlowResult<Decided> {
+    let mut decided = Decided::nothing(Outcome::None, 0);
+    decided.outcome = Outcome::Order(place(checkout, rules, purchase, &mut decided).await?);
+    Ok(decided)
+}
+
+async fn place_many(checkout: &Checkout<'_>, rules: &ShopRules, purchases: &[Purchase]) -> FlowResult<Decided> {
+    let mut decided = Decided::nothing(Outcome::None, 0);
+    let mut own = OwnChanges::default();
+    let mut items = Vec::with_capacity(purchases.len());
+    for purchase in purchases {
+        let before = decided.changes.len();
+        match place_after(checkout, rules, purchase, &own, &mut decided).await {
+            Ok(order) => items.push(Ok(order)),
+            Err(Halt::Refuse(rejection, decided_at)) => {
+                assert_eq!(decided.changes.len(), before, "a rejected order must take nothing");
+                decided.decided_at = decided.decided_at.max(decided_at);
+                items.push(Err(rejection));
+            }
+            Err(halt) => return Err(halt),
+        }
+        own.add(&decided.changes[before..]);
+    }
+    decided.outcome = Outcome::Orders(items);
+    Ok(decided)
+}
+
+/// Adds a new order to a transaction that holds the lock of the rules.
+pub(super) async fn place(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    purchase: &Purchase,
+    decided: &mut Decided,
+) -> FlowResult<OrderId> {
+    place_after(checkout, rules, purchase, &OwnChanges::default(), decided).await
+}
+
+async fn place_after(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    purchase: &Purchase,
+    own: &OwnChanges,
+    decided: &mut Decided,
+) -> FlowResult<OrderId> {
+    let account = purchase.account.ok_or_else(|| failed("an order without a buyer".into()))?;
+    let admitted = Some(purchase.admitted(checkout.now_ms));
+    let mut quote = checked_quote(checkout, &ReadView::of(checkout.rows.as_ref())?, rules, purchase, own, admitted)?;
+    let id = OrderId(checkout.ids.next(checkout.now_ms, checkout.reign));
+    let (total, method) = (quote.priced.bill.grand_total(), purchase.payment_method);
+    let is_discounted = !quote.priced.bill.promotions.is_empty();
+    let is_paid = is_discounted && total.minor == 0;
+    let held = method == Some(PaymentMethod::Balance) && !is_paid;
+    if held {
+        hold(checkout, account, AccountCommand::Hold { order: id, amount: quote.priced.bill.due_first() }, decided)
+            .await?;
+    }
+    let holder = Holder { order: id, account, has: &Holdings::default(), is_paid };
+    let holdings = secure(checkout, rules, &holder, &mut quote, decided).await?;
+    let ttl_ms = rules.checkout.time_to_pay_ms(checkout.order_ttl_ms, method, quote.priced.has_flash_sale);
+    let note = purchase.note.clone();
+    let other_method = method.filter(|method| *method != PaymentMethod::Balance);
+    let placed = if other_method.is_none() && is_plain(&quote, &holdings) {
+        // The lines of plain orders have always been sorted by SKU.
+        let mut lines: Vec<_> = quote.lines.into_iter().zip(quote.pictures).collect();
+        lines.sort_unstable_by_key(|(line, _)| line.sku);
+        let (lines, pictures): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
+        let lines = lines.into();
+        if pictures.iter().any(Option::is_some) {
+            OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, pictures: pictures.into() }
+        } else {
+            OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
+        }
+    } else {
+        let lines = std::mem::take(&mut quote.lines).into();
+        let parts = parts(quote, holdings).chain(other_method.map(Part::PaymentMethod)).collect();
+        OrderEvent::PlacedWithParts { id, account, lines, total, held, ttl_ms, note, parts }
+    };
+    let events = [placed].into_iter().chain(OrderEvent::after_placing(total, method, is_discounted));
+    decided.changes.extend(events.map(|event| Change::Order(id, event)));
+    Ok(id)
+}
+
+/// Returns whether the lines alone describe the order, as in the first release.
+fn is_plain(quote: &Quote, holdings: &Holdings) -> bool {
+    let of_lines = || {
+        let reserved: BTreeMap<_, _> = quote.lines.iter().map(|line| (line.sku, line.quantity)).collect();
+        Holdings { reserved: reserved.into_iter().collect(), ..Holdings::default() }
+    };
+    quote.priced.bill.is_plain() && quote.address.is_none() && *holdings == of_lines()
+}
+
+fn parts(quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> {
+    let always =
+        [Part::Bill(Arc::new(quote.priced.bill)), Part::Holdings(holdings), Part::Pictures(quote.pictures.into())];
+    always.into_iter().chain(quote.address.map(Box::new).map(Part::Address))
+}
+
+async fn hold(
+    checkout: &Checkout<'_>,
+    account: AccountId,
+    command: AccountCommand,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let grant = ask_account(checkout, account, command, numbers_of(&decided.grants.accounts, account.0.0)).await?;
+    decided.changes.extend(account_changes(&grant));
+    decided.grants.accounts.push(grant);
+    Ok(())
+}
+
+/// Prices an unpaid order again. It keeps what it holds, and takes or releases only the difference.
+async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> FlowResult<Decided> {
+    let id = edit.order;
+    let (order, mut quote) = {
+        let view = ReadView::of(checkout.rows.as_ref())?;
+        let order = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
+        if order.status() != OrderStatus::Created {
+            let rejection = Rejection::InvalidTransition { order: id, from: order.status(), to: OrderStatus::Created };
+            return Err(Halt::Refuse(rejection, view.index()));
+        }
+        let own = held_by(&view, &order.holdings())?;
+        let quote = checked_quote(checkout, &view, rules, &edited(&order, edit), &own, None)?;
+        (order, quote)
+    };
+    let mut decided = Decided::nothing(Outcome::Order(id), 0);
+    let total = quote.priced.bill.grand_total();
+    let more_minor =
+        quote.priced.bill.due_first().minor - order.bill().map_or(order.total, |bill| bill.due_first()).minor;
+    if order.held && more_minor != 0 {
+        let amount = Money::new(more_minor.abs(), total.currency);
+        let command = if more_minor > 0 {
+            AccountCommand::Hold { order: id, amount }
+        } else {
+            AccountCommand::ReleaseHold { order: id, amount }
+        };
+        hold(checkout, order.account, command, &mut decided).await?;
+    }
+    let holder = Holder { order: id, account: order.account, has: &order.holdings(), is_paid: false };
+    let holdings = secure(checkout, rules, &holder, &mut quote, &mut decided).await?;
+    let lines = std::mem::take(&mut quote.lines).into();
+    let command =
+        OrderCommand::Edit { expected_version: order.version(), lines, total, parts: parts(quote, holdings).collect() };
+    let asked = checkout.hosts.orders.ask(checkout.reign, id.0.0, command, Vec::new(), false);
+    let grant = match granted(id.0.0, asked, |refusal| refusals::order(id, refusal)).await {
+        // The order has changed since it was read.
+        Err(Halt::Refuse(_, index)) if index != order.index() => return Err(Halt::NotNow(Kind::Order, id.0.0)),
+        other => other?,
+    };
+    decided.changes.extend(grant.events.iter().map(|event| Change::Order(id, event.clone())));
+    decided.grants.orders.push(grant);
+    Ok(decided)
+}
+
+fn edited(order: &Order, edit: &OrderEdit) -> Purchase {
+    let promotions = order.bill().into_iter().flat_map(|bill| &bill.promotions);
+    Purchase {
+        account: Some(order.account),
+        items: edit.items.clone(),
+        coupon_codes: edit
+            .coupon_codes
+            .clone()
+            .unwrap_or_else(|| promotions.filter_map(|promotion| promotion.coupon_code.clone()).collect()),
+        destination: edit
+            .destination
+            .clone()
+            .or_else(|| order.address().cloned().map(Box::new).map(Destination::Address)),
+        shipping_method: edit.shipping_method.or_else(|| Some(order.bill()?.shipping.as_ref()?.method)),
+        currency: Some(order.total.currency),
+        expected_total: edit.expected_total,
+        ..Purchase::default()
+    }
+}

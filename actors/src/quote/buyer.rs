@@ -1,0 +1,106 @@
+//! The facts about a buyer that prices depend on: level, address and coupons.
+
+use std::collections::BTreeMap;
+
+use agora_domain::{
+    AccountId, Rejection, Uid,
+    address::Address,
+    buyers::Customer,
+    document::CodedRefusal,
+    id::PrefixedId,
+    pricing::{Buyer, Coupon, EnteredCoupon, PricingRules},
+    purchase::{Destination, Purchase},
+    quota::QuotaKey,
+};
+use agora_storage::Result;
+
+use super::supply::{QuoteError, Supply};
+use crate::{read::ReadView, rules::ShopRules};
+
+/// Maximum number of a customer's coupons that the code of their batch finds, the newest first.
+/// Older ones can be used with their own codes.
+const BATCH_COUPONS_MAX: usize = 100;
+
+/// What the simulator assumes instead of the stored rules and customer.
+#[derive(Default)]
+pub struct Simulation {
+    pub rules: Option<PricingRules>,
+    pub level: Option<String>,
+    pub agent_tier: Option<String>,
+    /// The customer's uses, by the id of the promotion.
+    pub uses: BTreeMap<Uid, u64>,
+}
+
+impl ReadView {
+    /// Returns the level that staff have assigned to a customer, or that the customer has reached.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn customer_level(&self, rules: &ShopRules, account: AccountId) -> Result<Option<String>> {
+        let customer = self.content::<Customer>(account.0)?;
+        // Anybody can order as a guest with somebody else's e-mail address.
+        if customer.as_ref().is_some_and(Customer::is_guest) {
+            return Ok(None);
+        }
+        let assigned = customer.and_then(|customer| customer.level);
+        let growth = if rules.levels.is_empty() { 0 } else { self.quota_used(QuotaKey::Growth(account))? };
+        Ok(rules.levels.level_of(assigned.as_deref(), growth))
+    }
+}
+
+pub(super) fn buyer(
+    supply: &Supply<'_>,
+    account: Option<AccountId>,
+    simulation: Option<&Simulation>,
+) -> std::result::Result<Buyer, QuoteError> {
+    let mut buyer = Buyer { account, ..Buyer::default() };
+    if let Some(account) = account {
+        supply.view.account(account)?.ok_or(Rejection::AccountNotFound(account))?;
+        buyer.level = supply.view.customer_level(supply.rules, account)?;
+    }
+    if let Some(simulation) = simulation {
+        buyer.account.get_or_insert(super::stock::UNKNOWN_BUYER);
+        buyer.level = simulation.level.clone().or(buyer.level);
+        buyer.agent_tier.clone_from(&simulation.agent_tier);
+    }
+    Ok(buyer)
+}
+
+pub(super) fn address(view: &ReadView, purchase: &Purchase) -> std::result::Result<Option<Address>, QuoteError> {
+    let id = match &purchase.destination {
+        None => return Ok(None),
+        Some(Destination::Address(address)) => return Ok(Some(Address::clone(address))),
+        Some(Destination::Saved(id)) => id,
+    };
+    let customer = purchase.account.map_or(Ok(None), |account| view.content::<Customer>(account.0))?;
+    let address = customer.and_then(|customer| customer.address(id).cloned());
+    Ok(Some(address.ok_or_else(|| Rejection::from(CodedRefusal::not_found("address", id)))?))
+}
+
+pub(super) fn coupons(supply: &Supply<'_>, purchase: &Purchase) -> Result<Vec<EnteredCoupon>> {
+    let entered = |typed: &String| {
+        let code = typed.trim().to_uppercase();
+        let mut found = Vec::new();
+        for id in coupon_ids(supply, &code, purchase.account)? {
+            let coupon = match supply.own.coupons.get(&id) {
+                Some(own) => Some(own.clone()),
+                None => supply.view.content(id)?,
+            };
+            found.extend(coupon.map(|coupon| (id, coupon)));
+        }
+        Ok(EnteredCoupon { code, found })
+    };
+    purchase.coupon_codes.iter().map(entered).collect()
+}
+
+/// Returns the buyer's coupons of the batch with this code, or the coupon with this code.
+fn coupon_ids(supply: &Supply<'_>, code: &str, buyer: Option<AccountId>) -> Result<Vec<Uid>> {
+    match (supply.rules.pricing.batch(code), buyer) {
+        (Some((batch, _)), Some(buyer)) => {
+            let ids = supply.view.document_ids::<Coupon>(Coupon::of_customer_in_batch(buyer, batch), None, true);
+            ids.take(BATCH_COUPONS_MAX).map(|id| id.map(PrefixedId::uid)).collect()
+        }
+        (Some(_), None) => Ok(Vec::new()),
+        (None, _) => Ok(supply.view.document_by_code::<Coupon>(code)?.iter().map(|coupon| coupon.id).collect()),
+    }
+}

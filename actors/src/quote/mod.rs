@@ -1,0 +1,115 @@
+//! Works out a purchase on one state of the rows: its bill, and the stock, quotas and coupons that
+//! it needs.
+//!
+//! Nothing is written or reserved here. A quote returns the result; an order then asks the entities
+//! for what it names (`flows/purchase.rs`). So both always agree.
+
+mod buyer;
+mod stock;
+mod supply;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use agora_domain::{
+    Currency, Money, Rejection, SkuId, SkuTerms, Uid,
+    address::Address,
+    document::CodedRefusal,
+    media::PictureHash,
+    order::Line,
+    pricing::{Basket, Priced, PricingRules, price},
+    purchase::{Purchase, summed_items},
+    rejection::Shortage,
+};
+
+pub use self::buyer::Simulation;
+use self::stock::{Offer, units_of};
+pub(crate) use self::{
+    stock::StockNeeds,
+    supply::{OwnChanges, QuoteError, Supply},
+};
+
+pub struct QuoteOptions {
+    /// Milliseconds since the Unix epoch.
+    pub now_ms: i64,
+    pub simulation: Option<Simulation>,
+}
+
+pub struct Quote {
+    pub priced: Priced,
+    /// One for each line of the bill.
+    pub lines: Vec<Line>,
+    /// One for each line of the bill.
+    pub pictures: Vec<Option<PictureHash>>,
+    /// Names the components of a bundle, not the bundle.
+    pub shortages: Vec<Shortage>,
+    /// Purchase limits and presale quotas that an order would exceed.
+    pub exceeded: Vec<CodedRefusal>,
+    pub(crate) address: Option<Address>,
+    /// The terms on which the lines were priced.
+    pub(crate) terms: BTreeMap<SkuId, Arc<SkuTerms>>,
+    pub(crate) needs: StockNeeds,
+}
+
+/// `admitted` are the flash sales whose queues the buyer has passed; `None` for all.
+pub(crate) fn quote(
+    supply: &Supply<'_>,
+    purchase: &Purchase,
+    options: &QuoteOptions,
+    admitted: Option<Vec<Uid>>,
+) -> Result<Quote, QuoteError> {
+    let simulation = options.simulation.as_ref();
+    let rules: &PricingRules =
+        simulation.and_then(|simulation| simulation.rules.as_ref()).unwrap_or(&supply.rules.pricing);
+    let buyer = buyer::buyer(supply, purchase.account, simulation)?;
+    let address = buyer::address(supply.view, purchase)?;
+    let items = summed_items(&purchase.items)?;
+    let lines = supply.articles(&items)?;
+    let currency = match purchase.currency {
+        Some(currency) => currency,
+        None => common_currency(lines.iter().map(|(article, _)| article.own_price))?.unwrap_or(rules.set().currency),
+    };
+    let offer = Offer::new(
+        supply,
+        units_of(supply.rules, items.iter().copied()),
+        simulation.map(|simulation| &simulation.uses),
+    );
+    let basket = Basket {
+        currency,
+        lines,
+        buyer,
+        coupons: buyer::coupons(supply, purchase)?,
+        country: address.as_ref().map(|address| address.country.clone()),
+        region: address.as_ref().and_then(|address| address.region.clone()),
+        shipping_method: purchase.shipping_method,
+        admitted: admitted.unwrap_or_else(|| rules.set().flash_sales.keys().copied().collect()),
+        now_ms: options.now_ms,
+        is_simulation: simulation.is_some(),
+    };
+    let priced = price(rules, &basket, &offer);
+    offer.finish()?;
+    let priced = priced?;
+    let stock::StockCheck { needs, shortages, exceeded } = stock::check(supply, &priced.bill, purchase.account)?;
+    let (mut lines, mut pictures, mut terms) = (Vec::new(), Vec::new(), BTreeMap::new());
+    for line in &priced.bill.lines {
+        let sku = supply.sku(line.sku)?.ok_or_else(|| Rejection::SkusNotFound(vec![line.sku]))?;
+        lines.push(Line {
+            sku: line.sku,
+            code: sku.terms.code.clone(),
+            name: sku.terms.name.clone(),
+            quantity: line.quantity,
+            unit_price: Money::new(line.unit_price_minor, currency),
+            total: Money::new(line.total_minor, currency),
+        });
+        pictures.push(supply.item(line.sku)?.picture);
+        terms.insert(line.sku, sku.terms);
+    }
+    Ok(Quote { priced, lines, pictures, shortages, exceeded, address, terms, needs })
+}
+
+fn common_currency(mut prices: impl Iterator<Item = Money>) -> Result<Option<Currency>, Rejection> {
+    let Some(left) = prices.next() else { return Ok(None) };
+    match prices.find(|price| price.currency != left.currency) {
+        Some(right) => Err(Rejection::CurrencyMismatch { left, right }),
+        None => Ok(Some(left.currency)),
+    }
+}

@@ -1,0 +1,188 @@
+//! The stock that a bill needs: bundles, backorders, presales and purchase limits.
+//!
+//! The demand of all lines is added up per SKU before it is checked, because a SKU can be in an
+//! order by itself, in several bundles and as a gift.
+
+use std::{cell::Cell, collections::BTreeMap};
+
+use agora_domain::{
+    AccountId, Rejection, SkuId, Uid,
+    document::{CodedRefusal, RefusalCode},
+    pricing::{Article, Availability, Bill},
+    quota::{QuotaKey, QuotaUse},
+    rejection::Shortage,
+    sku::QUANTITY_UNITS_MAX,
+};
+use agora_storage::{Error, Result};
+use serde_json::json;
+
+use super::supply::{QuoteError, Supply};
+use crate::{read::ReadView, rules::ShopRules};
+
+type UnitsBySku = BTreeMap<SkuId, u64>;
+
+#[derive(Default)]
+pub(crate) struct StockNeeds {
+    /// In ascending order of SKU.
+    pub(crate) reserved: Vec<(SkuId, u32)>,
+    /// Backorders, presales and purchase limits.
+    pub(crate) quotas: Vec<QuotaUse>,
+}
+
+#[derive(Default)]
+pub(super) struct StockCheck {
+    pub(super) needs: StockNeeds,
+    pub(super) shortages: Vec<Shortage>,
+    pub(super) exceeded: Vec<CodedRefusal>,
+}
+
+/// Returns the units of some lines, with bundles replaced by their components.
+pub(super) fn units_of(rules: &ShopRules, lines: impl IntoIterator<Item = (SkuId, u32)>) -> UnitsBySku {
+    let mut units = UnitsBySku::new();
+    for (sku, quantity) in lines {
+        let mut add = |sku, each: u32| *units.entry(sku).or_default() += u64::from(each) * u64::from(quantity);
+        match rules.policies.get(&sku).filter(|policy| !policy.bundle.is_empty()) {
+            Some(policy) => policy.bundle.iter().for_each(|component| add(component.sku_id, component.quantity)),
+            None => add(sku, 1),
+        }
+    }
+    units
+}
+
+pub(super) fn check(
+    supply: &Supply<'_>,
+    bill: &Bill,
+    buyer: Option<AccountId>,
+) -> std::result::Result<StockCheck, QuoteError> {
+    let lines = |gift| bill.lines.iter().filter(move |line| line.gift == gift).map(|line| (line.sku, line.quantity));
+    let policies = &supply.rules.policies;
+    let purchased = units_of(supply.rules, lines(false));
+    let mut from_stock = units_of(supply.rules, lines(true));
+    let mut check = StockCheck::default();
+    for (&sku, &amount) in &purchased {
+        if amount > u64::from(QUANTITY_UNITS_MAX) {
+            return Err(Rejection::too_many_units(sku).into());
+        }
+        match policies.get(&sku).and_then(|policy| policy.presale_quota).filter(|_| bill.presale.is_some()) {
+            Some(limit) => check.use_quota(supply, sku, QuotaUse { quota: QuotaKey::Presold(sku), amount, limit })?,
+            None => *from_stock.entry(sku).or_default() += amount,
+        }
+    }
+    for (sku, requested) in from_stock {
+        check.reserve(supply, sku, requested)?;
+    }
+    // A limit counts the bundles as well as their components.
+    let bundles =
+        lines(false).filter(|(sku, _)| !purchased.contains_key(sku)).map(|(sku, quantity)| (sku, u64::from(quantity)));
+    for (sku, amount) in bundles.chain(purchased.iter().map(|(sku, amount)| (*sku, *amount))) {
+        if let Some(limit) = policies.get(&sku).and_then(|policy| policy.purchase_cap_per_user) {
+            let quota = QuotaKey::Purchased(sku, buyer.unwrap_or(UNKNOWN_BUYER));
+            check.use_quota(supply, sku, QuotaUse { quota, amount, limit })?;
+        }
+    }
+    Ok(check)
+}
+
+/// Stands for the buyer of a quote without an account. No account has this id, so it has used no
+/// quotas.
+pub(super) const UNKNOWN_BUYER: AccountId = AccountId(Uid(0));
+
+impl StockCheck {
+    fn reserve(&mut self, supply: &Supply<'_>, sku: SkuId, requested: u64) -> std::result::Result<(), QuoteError> {
+        let in_stock = requested.min(supply.free_units(sku)?);
+        if in_stock > 0 {
+            self.needs.reserved.push((sku, u32::try_from(in_stock).map_err(|_| Rejection::too_many_units(sku))?));
+        }
+        if in_stock < requested {
+            let (amount, (limit, left)) = (requested - in_stock, backorders(supply, sku)?);
+            if amount > left {
+                self.shortages.push(Shortage { sku, requested, available: in_stock + left });
+            }
+            self.needs.quotas.push(QuotaUse { quota: QuotaKey::Backordered(sku), amount, limit });
+        }
+        Ok(())
+    }
+
+    fn use_quota(&mut self, supply: &Supply<'_>, sku: SkuId, needed: QuotaUse) -> Result<()> {
+        let QuotaUse { quota, amount, limit } = needed;
+        let available = limit.saturating_sub(supply.used(quota)?);
+        if amount > available {
+            let (code, what) = match quota {
+                QuotaKey::Presold(_) => (RefusalCode::PresaleQuotaExceeded, "in presales"),
+                _ => (RefusalCode::PurchaseCapExceeded, "per customer"),
+            };
+            let detail = format!("{sku} has a limit of {limit} {what}: requested {amount}, available {available}");
+            let details =
+                json!({"sku_id": sku.to_string(), "limit": limit, "requested": amount, "available": available});
+            self.exceeded.push(CodedRefusal::new(code, detail, &details));
+        }
+        self.needs.quotas.push(needed);
+        Ok(())
+    }
+}
+
+/// Returns the limit of a SKU's backorders, and the units that are left of it.
+fn backorders(supply: &Supply<'_>, sku: SkuId) -> Result<(u64, u64)> {
+    let Some(limit) = supply.rules.policies.get(&sku).and_then(|policy| policy.backorder_cap) else {
+        return Ok((0, 0));
+    };
+    Ok((limit, limit.saturating_sub(supply.used(QuotaKey::Backordered(sku))?)))
+}
+
+/// Returns how many units of a SKU or bundle can be made from the `units` of its components.
+fn complete_units(rules: &ShopRules, sku: SkuId, units: impl Fn(SkuId) -> Result<u64>) -> Result<u64> {
+    let mut components = units_of(rules, [(sku, 1)]).into_iter();
+    components.try_fold(u64::MAX, |least, (component, each)| Ok(least.min(units(component)? / each.max(1))))
+}
+
+impl ReadView {
+    /// Returns the units of a SKU or bundle that can be ordered, including backorders.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn orderable_units(&self, rules: &ShopRules, sku: SkuId) -> Result<u64> {
+        Supply::of_view(self, rules, |supply| {
+            complete_units(rules, sku, |sku| Ok(supply.free_units(sku)?.saturating_add(backorders(supply, sku)?.1)))
+        })
+    }
+}
+
+/// Answers the questions of the pricing function, which knows no storage errors.
+pub(super) struct Offer<'a> {
+    supply: &'a Supply<'a>,
+    purchased: UnitsBySku,
+    /// The buyer's uses of promotions in a simulation.
+    uses: Option<&'a BTreeMap<Uid, u64>>,
+    error: Cell<Option<Error>>,
+}
+
+impl<'a> Offer<'a> {
+    pub(super) fn new(supply: &'a Supply<'a>, purchased: UnitsBySku, uses: Option<&'a BTreeMap<Uid, u64>>) -> Self {
+        Self { supply, purchased, uses, error: Cell::new(None) }
+    }
+
+    /// Returns an error if any answer was wrong because a row could not be read.
+    pub(super) fn finish(self) -> Result<()> {
+        self.error.into_inner().map_or(Ok(()), Err)
+    }
+
+    fn read<T>(&self, result: Result<T>) -> Option<T> {
+        result.map_err(|error| self.error.set(Some(error))).ok()
+    }
+}
+
+impl Availability for Offer<'_> {
+    fn used(&self, quota: QuotaKey) -> u64 {
+        let simulated = match (quota, self.uses) {
+            (QuotaKey::CustomerUses(rule, _), Some(uses)) => uses.get(&rule).copied(),
+            _ => None,
+        };
+        simulated.or_else(|| self.read(self.supply.used(quota))).unwrap_or(0)
+    }
+
+    fn gift(&self, sku: SkuId) -> Option<(Article, u64)> {
+        let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable)?;
+        let left = |sku| Ok(self.supply.free_units(sku)?.saturating_sub(*self.purchased.get(&sku).unwrap_or(&0)));
+        self.read(self.supply.article(&gift)).zip(self.read(complete_units(self.supply.rules, sku, left)))
+    }
+}

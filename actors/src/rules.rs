@@ -1,0 +1,192 @@
+//! The rules of the shop, parsed once and kept in the memory of every node.
+//!
+//! Apply only notes which documents have changed. The next request that needs the rules reads
+//! these documents again, so apply never waits for parsing.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use agora_domain::{
+    Change, Currency, SkuId, Uid,
+    buyers::CustomerLevels,
+    catalogue::PriceList,
+    document::{DocumentBody, ListKey},
+    id::PrefixedId,
+    pricing::{
+        CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate, TaxSettings,
+        TradeSettings,
+    },
+    shop::{CheckoutSettings, GeneralSettings, Rounding},
+    stock::SkuPolicy,
+};
+use agora_storage::{Result, rows::Rows};
+use parking_lot::Mutex;
+
+use crate::read::ReadView;
+
+/// Maximum number of changed rules that are noted. With more, all rules are read again.
+const CHANGED_MAX: usize = 1_024;
+
+/// The kinds of documents that [`ShopRules`] consist of.
+const RULE_KINDS: [u16; 12] = [
+    GeneralSettings::KIND.number,
+    TradeSettings::KIND.number,
+    TaxSettings::KIND.number,
+    PriceList::KIND.number,
+    Promotion::KIND.number,
+    CouponBatch::KIND.number,
+    FlashSale::KIND.number,
+    ShippingTemplate::KIND.number,
+    ShippingMethod::KIND.number,
+    SkuPolicy::KIND.number,
+    CheckoutSettings::KIND.number,
+    CustomerLevels::KIND.number,
+];
+
+pub(crate) fn is_rule(kind: u16) -> bool {
+    RULE_KINDS.contains(&kind)
+}
+
+/// Everything that a merchant has decided about prices, limits and checkout.
+pub struct ShopRules {
+    pub pricing: PricingRules,
+    pub policies: BTreeMap<SkuId, Arc<SkuPolicy>>,
+    pub checkout: CheckoutSettings,
+    pub levels: CustomerLevels,
+}
+
+/// The rules as of the last entry that this node has applied.
+#[derive(Default)]
+pub(crate) struct AppliedRules {
+    /// The general settings in the node's configuration.
+    defaults: GeneralSettings,
+    /// Locked while rules are read, so that only one request does this work.
+    parsed: Mutex<Option<ParsedRules>>,
+    changes: Mutex<RuleChanges>,
+}
+
+struct ParsedRules {
+    rules: Arc<ShopRules>,
+    /// The [`RuleChanges::count`] that the rules include.
+    changes: u64,
+}
+
+#[derive(Clone, Default)]
+struct RuleChanges {
+    /// Number of changes since the start of the node.
+    count: u64,
+    /// Log index of the last one.
+    index: u64,
+    /// The documents that must be read again; `None` for all.
+    ids: Option<BTreeSet<Uid>>,
+}
+
+impl AppliedRules {
+    pub(crate) fn new(defaults: GeneralSettings) -> Self {
+        Self { defaults, ..Self::default() }
+    }
+
+    /// Notes the rules that the entry `index` has changed. Called when it is in the rows.
+    pub(crate) fn applied(&self, index: u64, changes: &[Change]) {
+        let rules = changes.iter().filter_map(|change| match change {
+            Change::Document(id, event) if is_rule(event.kind()) => Some(*id),
+            _ => None,
+        });
+        let rules: Vec<Uid> = rules.collect();
+        if !rules.is_empty() {
+            self.note(index, Some(rules));
+        }
+    }
+
+    /// Notes that all rows were replaced by those at `index`, for example by a snapshot.
+    pub(crate) fn replaced(&self, index: u64) {
+        self.note(index, None);
+    }
+
+    fn note(&self, index: u64, changed: Option<Vec<Uid>>) {
+        let mut changes = self.changes.lock();
+        changes.count += 1;
+        changes.index = index;
+        match (&mut changes.ids, changed) {
+            (Some(ids), Some(changed)) if ids.len() < CHANGED_MAX => ids.extend(changed),
+            (ids, _) => *ids = None,
+        }
+    }
+
+    /// Returns a number that grows whenever a change of a rule is applied.
+    pub(crate) fn changes(&self) -> u64 {
+        self.changes.lock().count
+    }
+
+    pub(crate) fn get(&self, rows: &dyn Rows) -> Result<Arc<ShopRules>> {
+        let mut parsed = self.parsed.lock();
+        let changes = self.changes.lock().clone();
+        if let Some(current) = parsed.as_ref().filter(|parsed| parsed.changes == changes.count) {
+            return Ok(Arc::clone(&current.rules));
+        }
+        let view = ReadView::of(rows)?;
+        let before = parsed.as_ref().map(|parsed| parsed.rules.as_ref()).zip(changes.ids.as_ref());
+        let rules = Arc::new(RuleReader { view: &view, before }.all(&self.defaults)?);
+        // While a snapshot is installed, the caller may still have the rows that it replaces.
+        if view.index() >= changes.index {
+            *parsed = Some(ParsedRules { rules: Arc::clone(&rules), changes: changes.count });
+            let mut latest = self.changes.lock();
+            if latest.count == changes.count {
+                latest.ids = Some(BTreeSet::new());
+            }
+        }
+        Ok(rules)
+    }
+}
+
+struct RuleReader<'a> {
+    view: &'a ReadView,
+    /// The previous rules, and the documents that have changed since.
+    before: Option<(&'a ShopRules, &'a BTreeSet<Uid>)>,
+}
+
+impl RuleReader<'_> {
+    fn all(&self, defaults: &GeneralSettings) -> Result<ShopRules> {
+        let general = self.only::<GeneralSettings>()?.or(defaults);
+        let set = RuleSet {
+            currency: general.currency.unwrap_or(Currency::CNY),
+            rounding: general.rounding.unwrap_or(Rounding::HalfEven),
+            trade: self.only()?,
+            tax: self.only()?,
+            price_lists: self.many(|rules| &rules.pricing.set().price_lists)?,
+            promotions: self.many(|rules| &rules.pricing.set().promotions)?,
+            batches: self.many(|rules| &rules.pricing.set().batches)?,
+            flash_sales: self.many(|rules| &rules.pricing.set().flash_sales)?,
+            shipping_templates: self.many(|rules| &rules.pricing.set().shipping_templates)?,
+            shipping_methods: self.many(|rules| &rules.pricing.set().shipping_methods)?,
+        };
+        let policies = self.many(|rules| &rules.policies)?;
+        Ok(ShopRules { pricing: PricingRules::new(set), policies, checkout: self.only()?, levels: self.only()? })
+    }
+
+    fn only<T: DocumentBody + Default>(&self) -> Result<T> {
+        Ok(self.view.content(T::KIND.only_id())?.unwrap_or_default())
+    }
+
+    fn many<K: From<Uid> + Ord + Clone, T: DocumentBody>(
+        &self,
+        of: impl Fn(&ShopRules) -> &BTreeMap<K, Arc<T>>,
+    ) -> Result<BTreeMap<K, Arc<T>>> {
+        let (mut all, ids) = match self.before {
+            Some((rules, changed)) => (of(rules).clone(), changed.clone()),
+            None => {
+                let ids = self.view.document_ids::<T>(ListKey::ALL, None, false);
+                (BTreeMap::new(), ids.map(|id| id.map(PrefixedId::uid)).collect::<Result<_>>()?)
+            }
+        };
+        for id in ids {
+            match self.view.content(id)? {
+                Some(rule) => all.insert(id.into(), Arc::new(rule)),
+                None => all.remove(&id.into()),
+            };
+        }
+        Ok(all)
+    }
+}
