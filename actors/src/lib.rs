@@ -21,7 +21,7 @@
 //! | `settings`, [`machine`] | applies log entries to the rows and to what is in memory |
 //! | [`admission`], `node` | the limit on pending writes, and state shared by the modules below |
 //! | [`inflight`], `leader` | one write on the leader: idempotency, decision, journal |
-//! | `due_rows`, `due_documents`, [`timers`] | work that is due at a certain time |
+//! | `due_rows`, `due_queues`, [`timers`] | work that is due at a certain time |
 //! | `forward`, `submit` | one write on any node: forwarded to the leader, with retries |
 //! | `freshness` | how fresh the rows must be for a query |
 //! | [`shop`] | the façade |
@@ -40,7 +40,7 @@ pub mod admission;
 pub mod checkout;
 mod config;
 mod document_lists;
-mod due_documents;
+mod due_queues;
 mod due_rows;
 mod flows;
 mod forward;

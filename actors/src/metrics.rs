@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use agora_apply::TransactionResult;
-use agora_domain::{Answer, Change, OrderEvent, OrderStatus, Rejection, SkuEvent};
+use agora_domain::{Answer, Change, Rejection, SkuEvent};
 use agora_raft::StageHistogram;
 
 /// The live counters. [`ShopMetrics`] describes them.
@@ -69,13 +69,9 @@ impl ShopCounters {
         }
         for change in changes {
             match change {
-                Change::Order(_, OrderEvent::Placed { .. } | OrderEvent::PlacedWithPictures { .. }) => {
-                    count(&self.orders_placed, 1)
-                }
-                Change::Order(_, OrderEvent::Moved { to: OrderStatus::Paid, .. }) => count(&self.orders_paid, 1),
-                Change::Order(_, OrderEvent::Moved { to: OrderStatus::Cancelled, .. }) => {
-                    count(&self.orders_cancelled, 1)
-                }
+                Change::Order(_, event) if event.is_placement() => count(&self.orders_placed, 1),
+                Change::Order(_, event) if event.completes_payment() => count(&self.orders_paid, 1),
+                Change::Order(_, event) if event.is_cancellation() => count(&self.orders_cancelled, 1),
                 Change::Sku(_, SkuEvent::Reserved { .. }) => count(&self.stock_deductions, 1),
                 _ => 0,
             };

@@ -40,7 +40,8 @@ pub(crate) fn account(account: AccountId, refusal: AccountRefusal) -> Rejection 
 pub(crate) fn order(order: OrderId, refusal: OrderRefusal) -> Rejection {
     match refusal {
         OrderRefusal::InvalidTransition { from, to } => Rejection::InvalidTransition { order, from, to },
-        // `NotDue` occurs only when the timer expires an order, and the timer ignores the reason.
-        OrderRefusal::NotFound | OrderRefusal::NotDue { .. } => Rejection::OrderNotFound(order),
+        OrderRefusal::Coded(refusal) => refusal.into(),
+        // Only the timer gets `NotDue`, and it reads the index rows instead of the reason.
+        OrderRefusal::NotFound | OrderRefusal::NotDue => Rejection::OrderNotFound(order),
     }
 }

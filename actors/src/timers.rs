@@ -1,6 +1,6 @@
-//! Work that is due at a certain time: the expiry of unpaid orders, and documents that change by
-//! themselves. The leader scans their index rows in one loop, and processes everything that is due
-//! exactly once.
+//! Work that is due at a certain time: the expiry of unpaid orders, their later deadlines, and
+//! documents that change by themselves. The leader scans their index rows in one loop, and processes
+//! everything that is due exactly once.
 //!
 //! Only log time counts, so all leaders agree on what is due. Each expiry is an ordinary transaction
 //! that the order itself decides. If a payment comes first in the log, there is nothing left to
@@ -14,24 +14,15 @@
 //!
 //! Log time leaps when a clock is corrected or after the machine was suspended. Orders placed
 //! before the leap then look older than they are. [`Leaps`] compensates for this, so that each of
-//! them can still be paid during its full lifetime. Documents are due at a fixed time, so they
-//! follow log time as it is.
+//! them can still be paid during its full lifetime. All other work is due at a fixed time, so it
+//! follows log time as it is.
 
 use std::{sync::Arc, time::Duration};
 
-use agora_apply::{TransactionResult, schema};
-use agora_domain::{Command, OrderId, Uid};
-
 use crate::{
-    due_documents::DueDocuments,
-    due_rows::{Attempted, DueRow, DueRows, SkippedRows, due_rows, is_still_due},
+    due_queues::{DueQueue, DueWork},
     leader::Leader,
-    metrics::ShopCounters,
-    node::ShopNode,
 };
-
-/// Beginning of the keys of the orders' timer rows.
-const ORDERS: [u8; 1] = [schema::TIMERS];
 
 /// Minimum size of a leap, in milliseconds: the time by which log time advances more than the
 /// monotonic clock between two scans. Smaller differences are normal, because log time follows the
@@ -72,16 +63,14 @@ impl Leaps {
     }
 }
 
-/// Expires orders and processes due documents until the shop stops.
+/// Processes due work until the shop stops.
 pub(crate) async fn run(leader: Arc<Leader>) {
     let node = leader.node.as_ref();
     let mut stopping = node.stopping();
     let mut reigns = node.journal().reign_watch();
     let tick = Duration::from_millis(node.config.timer_tick_ms.max(1));
-    let mut mark = (0, 0);
-    let mut left_alone = SkippedRows::default();
     let mut leaps = Leaps::default();
-    let mut documents = DueDocuments::default();
+    let mut queues = [DueWork::Expiries, DueWork::Documents, DueWork::OrderSteps].map(DueQueue::new);
     // The longest one since the start, because a new setting does not apply to existing orders.
     let mut order_ttl = Duration::ZERO;
     loop {
@@ -96,74 +85,16 @@ pub(crate) async fn run(leader: Arc<Leader>) {
         if !node.journal().clock_trusted() {
             continue;
         }
-        if mark.0 != reign {
-            mark = (reign, 0);
+        for queue in &mut queues {
+            let now_ms = if queue.work == DueWork::Expiries { due_ms } else { node.journal().log_time_ms() };
+            tokio::select! {
+                () = queue.process(&leader, reign, now_ms) => {}
+                // After the end of the reign, the proposals may never be answered. The log
+                // determines their outcome.
+                _ = reigns.wait_for(|now| now.is_none_or(|now| now.number != reign)) => break,
+                _ = stopping.wait_for(|stop| *stop) => return,
+            }
         }
-        let due = match due(node, mark.1, due_ms, &left_alone) {
-            Ok(due) => due,
-            Err(error) => {
-                tracing::warn!(%error, "cannot read the expired orders; trying again at the next tick");
-                continue;
-            }
-        };
-        let done = tokio::select! {
-            done = expire(&leader, reign, due.rows, &mut left_alone) => done,
-            // After the end of the reign, the proposals may never be answered. The log determines
-            // their outcome.
-            _ = reigns.wait_for(|now| now.is_none_or(|now| now.number != reign)) => false,
-            _ = stopping.wait_for(|stop| *stop) => return,
-        };
-        if done && due.all {
-            mark.1 = mark.1.max(due_ms.min(due.rows_time_ms));
-        }
-        tokio::select! {
-            () = documents.process(&leader, reign) => {}
-            _ = reigns.wait_for(|now| now.is_none_or(|now| now.number != reign)) => {}
-            _ = stopping.wait_for(|stop| *stop) => return,
-        }
-    }
-}
-
-fn due(node: &ShopNode, from_ms: i64, now_ms: i64, left_alone: &SkippedRows) -> agora_storage::Result<DueRows> {
-    due_rows(node.raft.rows().as_ref(), &ORDERS, (from_ms, now_ms), left_alone, node.now())
-}
-
-/// Expires orders concurrently. Returns true if later scans may begin after them.
-async fn expire(leader: &Leader, reign: u64, rows: Vec<DueRow>, left_alone: &mut SkippedRows) -> bool {
-    let attempts = rows.into_iter().map(|row| async move { (row, expire_one(leader, reign, row).await) });
-    let mut done = true;
-    for (row, attempted) in futures_util::future::join_all(attempts).await {
-        done &= left_alone.record(row, &attempted, leader.node.now());
-    }
-    done
-}
-
-async fn expire_one(leader: &Leader, reign: u64, row: DueRow) -> Attempted {
-    let order = OrderId(Uid(row.1));
-    match leader.propose(reign, None, 0, &Command::ExpireOrder { order }).await {
-        Ok(Some(pending)) => match pending.await.map(|placed| placed.outcome) {
-            Ok(TransactionResult::Applied(_)) => {
-                ShopCounters::add(&leader.node.counters.expired);
-                Attempted::Done
-            }
-            // Each of these refusals ends a reign, so a retry at every scan would stop the shop
-            // because of one damaged order.
-            Ok(TransactionResult::Impossible(_)) => {
-                tracing::error!(%order, "cannot cancel an expired order; not trying again until this node restarts");
-                Attempted::Impossible
-            }
-            Ok(_) | Err(_) => Attempted::Again,
-        },
-        // The order was paid or cancelled in the meantime, which deleted its timer row.
-        Ok(None) => match leader.node.raft.rows().view().and_then(|view| is_still_due(view.as_ref(), &ORDERS, row)) {
-            Ok(false) => Attempted::Done,
-            Ok(true) => {
-                tracing::warn!(%order, "an expired order refuses to be cancelled; trying again later");
-                Attempted::Refused
-            }
-            Err(_) => Attempted::Again,
-        },
-        Err(_) => Attempted::Again,
     }
 }
 

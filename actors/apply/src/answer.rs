@@ -50,7 +50,7 @@ pub fn restore(stored: StoredAnswer, mut order: impl FnMut(OrderId) -> Result<Op
             let mut answers = Vec::with_capacity(items.len());
             for item in items {
                 answers.push(match item {
-                    Ok(id) => Ok(must(id)?.at_version(1)),
+                    Ok(id) => Ok(must(id)?.at_placement()),
                     Err(rejection) => Err(rejection),
                 });
             }

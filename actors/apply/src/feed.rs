@@ -44,6 +44,11 @@ fn weight(change: &Change) -> usize {
         Change::Order(_, OrderEvent::Placed { lines, .. } | OrderEvent::PlacedWithPictures { lines, .. }) => {
             1 + lines.len()
         }
+        // The bill has a second line for each.
+        Change::Order(
+            _,
+            OrderEvent::PlacedWithParts { lines, parts, .. } | OrderEvent::Edited { lines, parts, .. },
+        ) => 1 + 2 * lines.len() + parts.len(),
         Change::Document(_, event) => match event.as_ref() {
             DocumentEvent::Written { body, .. } => 1 + body.len() / LINE_BYTES,
             DocumentEvent::Removed { .. } => 1,

@@ -3,7 +3,7 @@
 //! [`schema`] defines their keys.
 
 use agora_domain::{
-    Document, Order, OrderEvent, OrderId, OrderStatus, Sku, SkuId, Uid,
+    Document, Order, OrderId, OrderStatus, Sku, SkuId, Uid,
     document::{Due, ListKey},
 };
 use agora_storage::{Batch, Keyspace, codec};
@@ -46,18 +46,21 @@ impl IndexChanges {
         self.moves.push((id, sub));
     }
 
-    /// Updates the index of orders by status and, for a new order, the index by account. `was` is
-    /// the status before the event, `None` for a new order.
-    pub(crate) fn order_changed(&mut self, id: OrderId, event: &OrderEvent, was: Option<OrderStatus>, order: &Order) {
+    /// Updates the indexes of orders by status, by due time and, for a new order, by account. `was`
+    /// has the status and due time before the event, `None` for a new order.
+    pub(crate) fn order_changed(&mut self, id: OrderId, was: Option<(OrderStatus, Option<Due>)>, order: &Order) {
         let status_key = |status| match status {
             // Unpaid orders have no row in the index by status, because the timer index already
             // lists them.
             OrderStatus::Created => schema::timer(order.expire_ms, id),
             status => schema::order_by_status(status, id),
         };
-        self.rows.extend(was.map(|was| (status_key(was), false)));
+        // A row that is removed and added again is not written, see [`Self::write`].
+        self.rows.extend(was.map(|(status, _)| (status_key(status), false)));
         self.rows.push((status_key(order.status()), true));
-        if matches!(event, OrderEvent::Placed { .. } | OrderEvent::PlacedWithPictures { .. }) {
+        self.rows.extend(was.and_then(|(_, due)| due).map(|due| (schema::due(due, id.0), false)));
+        self.rows.extend(order.due().map(|due| (schema::due(due, id.0), true)));
+        if was.is_none() {
             self.rows.push((schema::order_by_account(order.account, id), true));
         }
     }

@@ -48,8 +48,8 @@ pub const FACTS_BYTES_MAX: usize = 1_900;
 pub const TIMERS: u8 = 4;
 /// (kind, list, value, document) → nothing: the lists that contain documents.
 pub const DOCUMENT_LISTS: u8 = 5;
-/// (lane, due time in ms, document) → nothing: the documents that must be processed, sorted by the
-/// log time at which they are due.
+/// (lane, due time in ms, id) → nothing: the documents and orders that must be processed, sorted by
+/// the log time at which they are due.
 pub const DUE: u8 = 6;
 
 /// Maximum number of bytes that the format of a row adds to its staged content.

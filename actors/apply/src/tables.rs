@@ -114,11 +114,11 @@ impl Tables {
                 }
             }
             Change::Order(id, event) => {
-                let look = |order: Option<&Order>| order.map(Order::status);
+                let look = |order: Option<&Order>| order.map(|order| (order.status(), order.due()));
                 match self.orders.evolve(rows, id.0.0, event, at, look)? {
                     Err(impossible) => return Ok(Err(impossible)),
                     Ok((was, order)) => {
-                        indexes.order_changed(*id, event, was, order);
+                        indexes.order_changed(*id, was, order);
                         order.version()
                     }
                 }

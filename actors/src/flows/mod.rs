@@ -22,7 +22,10 @@ mod tree;
 mod wallets;
 
 use agora_domain::{
-    Command, OrderCommand, ShippingDetails, SkuCommand, catalogue::Product, document::DocumentBody,
+    Command, OrderCommand, ShippingDetails, SkuCommand,
+    catalogue::Product,
+    document::DocumentBody,
+    order::{PaymentMethod, Provider},
     transaction::Outcome,
 };
 
@@ -69,23 +72,24 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::PlaceOrders(orders) => purchase::place_orders(checkout, orders, round).await,
         Command::Purchase(request) => Box::pin(purchase::request(checkout, request)).await,
         Command::CancelOrder { order, reason } => {
-            order_steps::move_order(checkout, *order, OrderCommand::Cancel { reason: reason.clone() }).await
+            Box::pin(order_steps::move_order(checkout, *order, OrderCommand::Cancel { reason: reason.clone() })).await
         }
-        Command::PayOrder { order, provider } => {
-            order_steps::move_order(checkout, *order, OrderCommand::Pay { provider: *provider }).await
+        Command::PayOrder { order, provider: Provider::Balance } => {
+            Box::pin(order_steps::pay(checkout, *order, PaymentMethod::Balance.into())).await
         }
         Command::ShipOrder { order, note } => {
             let details = ShippingDetails { note: note.clone(), ..ShippingDetails::default() };
-            order_steps::move_order(checkout, *order, OrderCommand::Ship(details)).await
+            Box::pin(order_steps::ship(checkout, *order, details)).await
         }
         Command::ShipOrderWith { order, details } => {
-            order_steps::move_order(checkout, *order, OrderCommand::Ship(details.clone())).await
+            Box::pin(order_steps::ship(checkout, *order, details.clone())).await
         }
         Command::ConfirmReceipt { order } => {
-            order_steps::move_order(checkout, *order, OrderCommand::ConfirmReceipt).await
+            Box::pin(order_steps::move_order(checkout, *order, OrderCommand::ConfirmReceipt)).await
         }
+        Command::OrderAction { order, action } => Box::pin(order_steps::request(checkout, *order, action)).await,
         Command::ExpireOrder { order } => {
-            order_steps::move_order(checkout, *order, OrderCommand::Expire { now_ms: checkout.now_ms }).await
+            Box::pin(order_steps::move_order(checkout, *order, OrderCommand::Expire { now_ms: checkout.now_ms })).await
         }
         Command::Document(request) if request.kind == Product::KIND.number => {
             products::request(checkout, request).await

@@ -1,6 +1,6 @@
 //! The newest orders, with the fields that lists are filtered by and reports are made of.
 //!
-//! An order needs about 130 bytes, and a pass over a million of them takes some ten milliseconds. So
+//! An order needs about 150 bytes, and a pass over a million of them takes some ten milliseconds. So
 //! every combination of filters, every count and every report is one pass, and no index has to be
 //! kept for any of them. Orders that are too old for the table are read from the rows.
 
@@ -9,7 +9,11 @@ use std::{
     ops::{Range, RangeInclusive},
 };
 
-use agora_domain::{AccountId, Currency, Money, Order, OrderId, OrderStatus, SkuId, Uid, order::Line};
+use agora_domain::{
+    AccountId, Currency, Money, Order, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
+    order::{Line, Part},
+    pricing::Bill,
+};
 
 /// Maximum number of orders in the table.
 const ORDERS_MAX: usize = 1_000_000;
@@ -25,6 +29,7 @@ const NUMBER_CHARS: usize = 26;
 pub struct OrderedUnits {
     pub sku: SkuId,
     pub quantity: u32,
+    /// After discounts and with tax.
     pub total_minor: i64,
 }
 
@@ -39,14 +44,17 @@ pub struct OrderEntry {
     /// True also if the order was cancelled after the payment.
     pub was_paid: bool,
     pub lines: Box<[OrderedUnits]>,
+    pub tags: Box<[String]>,
 }
 
 impl OrderEntry {
-    pub(crate) fn placed(id: OrderId, account: AccountId, total: Money, lines: &[Line]) -> Self {
-        let lines = lines.iter().map(|line| OrderedUnits {
+    pub(crate) fn placed(id: OrderId, account: AccountId, total: Money, lines: &[Line], bill: Option<&Bill>) -> Self {
+        let lines = lines.iter().enumerate().map(|(at, line)| OrderedUnits {
             sku: line.sku,
             quantity: line.quantity,
-            total_minor: line.total.minor,
+            total_minor: bill
+                .and_then(|bill| bill.lines.get(at))
+                .map_or(line.total.minor, |billed| billed.payable_minor),
         });
         Self {
             id,
@@ -56,7 +64,24 @@ impl OrderEntry {
             status: OrderStatus::Created,
             was_paid: false,
             lines: lines.collect(),
+            tags: Box::default(),
         }
+    }
+
+    /// Returns the order after an event that follows its placement.
+    fn after(&self, event: &OrderEvent) -> Self {
+        if let OrderEvent::Edited { lines, total, parts } = event {
+            return Self {
+                tags: self.tags.clone(),
+                ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts))
+            };
+        }
+        let mut after =
+            Self { status: event.status(), was_paid: self.was_paid || event.completes_payment(), ..self.clone() };
+        if let [Part::Tags(tags)] = event.parts() {
+            after.tags = tags.as_ref().into();
+        }
+        after
     }
 
     pub fn total(&self) -> Money {
@@ -64,15 +89,14 @@ impl OrderEntry {
     }
 
     pub fn is_cancelled(&self) -> bool {
-        self.status == OrderStatus::Cancelled
+        self.status.is_cancelled()
     }
 }
 
 impl From<&Order> for OrderEntry {
     fn from(order: &Order) -> Self {
-        let was_paid = order.steps.iter().any(|step| step.status == OrderStatus::Paid);
-        let placed = Self::placed(order.id, order.account, order.total, &order.lines);
-        Self { status: order.status(), was_paid, ..placed }
+        let placed = Self::placed(order.id, order.account, order.total, &order.lines, order.bill());
+        Self { status: order.status(), was_paid: order.is_paid(), tags: order.tags().into(), ..placed }
     }
 }
 
@@ -143,6 +167,7 @@ pub struct OrderQuery {
     pub sku: Option<SkuId>,
     pub total_minor: RangeInclusive<i64>,
     pub text: Option<OrderText>,
+    pub tag: Option<String>,
 }
 
 impl Default for OrderQuery {
@@ -154,6 +179,7 @@ impl Default for OrderQuery {
             sku: None,
             total_minor: i64::MIN..=i64::MAX,
             text: None,
+            tag: None,
         }
     }
 }
@@ -166,6 +192,7 @@ impl OrderQuery {
             && self.total_minor.contains(&order.total_minor)
             && self.sku.is_none_or(|sku| order.lines.iter().any(|line| line.sku == sku))
             && self.text.as_ref().is_none_or(|text| text.matches(order))
+            && self.tag.as_ref().is_none_or(|tag| order.tags.contains(tag))
     }
 
     /// Returns the query for the orders after `after` in the given direction.
@@ -235,29 +262,27 @@ impl OrderTable {
         }
     }
 
-    /// Changes the status of an order and returns the order as it was before. `read` returns an
-    /// order that is not in the table.
-    pub(crate) fn change_status<E>(
+    /// Applies an event that follows the placement, and returns the order before and after it. For
+    /// an order that is not in the table, `read` returns its state before the event.
+    pub(crate) fn change<E>(
         &mut self,
         id: OrderId,
-        status: OrderStatus,
+        event: &OrderEvent,
         read: impl FnOnce() -> Result<Option<Order>, E>,
-    ) -> Result<Option<OrderEntry>, E> {
+    ) -> Result<Option<[OrderEntry; 2]>, E> {
         let found = self.orders.binary_search_by_key(&id, |entry| entry.id).ok();
-        let before = match found.and_then(|at| self.orders.get_mut(at)) {
-            Some(entry) => {
-                let before = entry.clone();
-                entry.status = status;
-                entry.was_paid |= status == OrderStatus::Paid;
-                Some(before)
-            }
-            None => read()?.and_then(|order| before_step(order, status)),
+        let [before, after] = if let Some(entry) = found.and_then(|at| self.orders.get_mut(at)) {
+            let after = entry.after(event);
+            self.lines = self.lines.saturating_sub(entry.lines.len()).saturating_add(after.lines.len());
+            [std::mem::replace(entry, after.clone()), after]
+        } else {
+            let Some(before) = read()?.as_ref().map(OrderEntry::from) else { return Ok(None) };
+            let after = before.after(event);
+            [before, after]
         };
-        if let Some(before) = &before {
-            self.count(before.status, -1);
-            self.count(status, 1);
-        }
-        Ok(before)
+        self.count(before.status, -1);
+        self.count(after.status, 1);
+        Ok(Some([before, after]))
     }
 
     /// Returns an order, unless it is too old for the table.
@@ -312,12 +337,6 @@ impl OrderTable {
     }
 }
 
-/// Returns an order as it was before it got a status.
-fn before_step(order: Order, status: OrderStatus) -> Option<OrderEntry> {
-    let steps = order.steps.iter().position(|step| step.status == status)?;
-    Some(OrderEntry::from(&order.at_version(steps as u64)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -332,6 +351,7 @@ mod tests {
             status: OrderStatus::Created,
             was_paid: false,
             lines: Box::new([line]),
+            tags: Box::default(),
         }
     }
 
@@ -396,11 +416,15 @@ mod tests {
     fn an_order_that_changes_its_status_is_counted_once() {
         let mut table = table();
         let none = || Ok::<_, ()>(None);
-        let before = table.change_status(OrderId(Uid(20)), OrderStatus::Paid, none).unwrap().unwrap();
+        let moved = |to| OrderEvent::Moved { to, cause: agora_domain::order::Cause::Request, note: String::new() };
+        let [before, _] = table.change(OrderId(Uid(20)), &moved(OrderStatus::Paid), none).unwrap().unwrap();
         assert_eq!((before.status, before.was_paid), (OrderStatus::Created, false));
-        let before = table.change_status(OrderId(Uid(20)), OrderStatus::Cancelled, none).unwrap().unwrap();
+        let [before, _] = table.change(OrderId(Uid(20)), &moved(OrderStatus::Cancelled), none).unwrap().unwrap();
         assert_eq!((before.status, before.was_paid), (OrderStatus::Paid, true));
-        assert_eq!(OrderStatus::ALL.map(|status| table.count_of(status)), [3, 0, 0, 0, 1]);
-        assert_eq!(table.change_status(OrderId(Uid(99)), OrderStatus::Paid, none), Ok(None));
+        assert_eq!(
+            [OrderStatus::Created, OrderStatus::Paid, OrderStatus::Cancelled].map(|status| table.count_of(status)),
+            [3, 0, 1]
+        );
+        assert_eq!(table.change(OrderId(Uid(99)), &moved(OrderStatus::Paid), none), Ok(None));
     }
 }

@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use agora_domain::{Currency, OrderStatus, SkuId};
+use agora_domain::{Currency, SkuId};
 
 use crate::{
     id_hash::{IdMap, IdSet},
@@ -68,7 +68,7 @@ impl OrderTable {
         for order in self.placed_between(from_ms, until_ms) {
             add(&mut sales.placed, 1);
             add(&mut sales.paid, order.was_paid.into());
-            add(&mut sales.shipped, matches!(order.status, OrderStatus::Shipped | OrderStatus::Completed).into());
+            add(&mut sales.shipped, order.status.is_shipped().into());
             if order.is_cancelled() {
                 continue;
             }
@@ -107,7 +107,7 @@ impl OrderTable {
 
 #[cfg(test)]
 mod tests {
-    use agora_domain::{AccountId, OrderId, Uid};
+    use agora_domain::{AccountId, OrderId, OrderStatus, Uid};
 
     use super::*;
     use crate::orders::OrderedUnits;
@@ -133,6 +133,7 @@ mod tests {
                 status,
                 was_paid,
                 lines: Box::new([line]),
+                tags: Box::default(),
             });
         }
         table

@@ -2,11 +2,11 @@
 
 use agora_actors::{FeedItem, ReadView, StoredEntity};
 use agora_domain::{
-    AccountEvent, AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderId, OrderStatus, SkuEvent, SkuId,
-    Uid,
+    AccountEvent, AccountId, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
     catalogue::{Category, Product},
     document::DocumentBody,
     id::PrefixedId,
+    order::Part,
 };
 use agora_storage::Result;
 
@@ -71,46 +71,28 @@ impl ShopTables {
 
     fn place(&mut self, entry: OrderEntry, placed_ms: i64) {
         if let Some(customer) = self.customers.get_mut(entry.account) {
-            customer.orders = customer.orders.saturating_add(1);
             customer.last_order_ms = customer.last_order_ms.max(Some(placed_ms));
         }
+        self.count_for_customer(&entry, 1);
         self.orders.insert(entry);
     }
 
-    fn move_on(&mut self, id: OrderId, to: OrderStatus, rows: &ReadView) -> Result<()> {
-        if let Some(before) = self.orders.change_status(id, to, || rows.order(id))? {
-            self.change_customer(&before, to);
+    fn change_order(&mut self, id: OrderId, event: &OrderEvent, item: &FeedItem, rows: &ReadView) -> Result<()> {
+        let read =
+            || rows.order(id).map(|order| order.map(|order| order.at_version(item.fact.version.saturating_sub(1))));
+        if let Some([before, after]) = self.orders.change(id, event, read)? {
+            self.count_for_customer(&before, -1);
+            self.count_for_customer(&after, 1);
         }
         Ok(())
     }
 
-    /// Updates the figures of the customer whose order gets the status `to`.
-    fn change_customer(&mut self, before: &OrderEntry, to: OrderStatus) {
-        let Some(customer) = self.customers.get_mut(before.account) else { return };
-        let total = before.total();
-        match to {
-            OrderStatus::Paid => customer.spend(total),
-            OrderStatus::Cancelled => {
-                customer.orders = customer.orders.saturating_sub(1);
-                if before.was_paid {
-                    customer.spend(Money::new(total.minor.saturating_neg(), total.currency));
-                }
-            }
-            OrderStatus::Created | OrderStatus::Shipped | OrderStatus::Completed => {}
-        }
-    }
-
-    fn load_order(&mut self, order: &Order) {
-        let entry = OrderEntry::from(order);
-        let placed = OrderEntry { status: OrderStatus::Created, was_paid: false, ..entry.clone() };
-        let was_paid = entry.was_paid;
-        let is_cancelled = entry.is_cancelled();
-        self.place(entry, order.created_ms());
-        if was_paid {
-            self.change_customer(&placed, OrderStatus::Paid);
-        }
-        if is_cancelled {
-            self.change_customer(&OrderEntry { was_paid, ..placed }, OrderStatus::Cancelled);
+    /// Adds an order to the figures of its customer if `sign` is 1, and removes it if it is -1.
+    fn count_for_customer(&mut self, order: &OrderEntry, sign: i64) {
+        let Some(customer) = self.customers.get_mut(order.account).filter(|_| !order.is_cancelled()) else { return };
+        customer.orders = customer.orders.saturating_add_signed(sign);
+        if order.was_paid {
+            customer.spend(Money::new(order.total_minor.saturating_mul(sign), order.currency));
         }
     }
 }
@@ -120,7 +102,7 @@ impl FeedView for ShopTables {
         match entity {
             StoredEntity::Sku(sku) => self.skus.load(&sku),
             StoredEntity::Account(account) => self.customers.load(&account),
-            StoredEntity::Order(order) => self.load_order(&order),
+            StoredEntity::Order(order) => self.place(OrderEntry::from(&order), order.created_ms()),
             StoredEntity::Document(document) => {
                 self.write_document(document.kind, document.id, &document.body, document.index);
             }
@@ -131,15 +113,15 @@ impl FeedView for ShopTables {
         match &item.fact.change {
             Change::Sku(id, event) => self.change_sku(*id, event, item),
             Change::Account(id, AccountEvent::Created { kind, name, .. }) => self.customers.create(*id, *kind, name),
-            Change::Order(
-                _,
-                OrderEvent::Placed { id, account, lines, total, .. }
-                | OrderEvent::PlacedWithPictures { id, account, lines, total, .. },
-            ) => {
-                self.place(OrderEntry::placed(*id, *account, *total, lines), item.time_ms);
-            }
-            Change::Order(id, OrderEvent::Moved { to, .. }) => self.move_on(*id, *to, rows)?,
-            Change::Order(id, OrderEvent::Shipped(_)) => self.move_on(*id, OrderStatus::Shipped, rows)?,
+            Change::Order(id, event) => match event {
+                OrderEvent::Placed { account, lines, total, .. }
+                | OrderEvent::PlacedWithPictures { account, lines, total, .. }
+                | OrderEvent::PlacedWithParts { account, lines, total, .. } => {
+                    let bill = Part::bill_in(event.parts());
+                    self.place(OrderEntry::placed(*id, *account, *total, lines, bill), item.time_ms);
+                }
+                _ => self.change_order(*id, event, item, rows)?,
+            },
             Change::Document(id, event) => match event.as_ref() {
                 DocumentEvent::Written { kind, body, .. } => self.write_document(*kind, *id, body, item.index),
                 DocumentEvent::Removed { kind, .. } => match *kind {

@@ -81,7 +81,7 @@ pub enum OrderCommand {
     ChangeAddress {
         address: Box<Address>,
         /// The country for which orders without an address are priced.
-        home_country: Option<String>,
+        home_country: String,
         /// Whether the shop has tax rates, so that an order without tax may be taxed elsewhere.
         has_tax_rates: bool,
     },

@@ -47,7 +47,7 @@ pub(super) fn decide(order: &Order, command: &OrderCommand) -> OrderDecision {
             Ok(vec![OrderEvent::Edited { lines: lines.clone(), total: *total, parts: parts.clone() }])
         }
         OrderCommand::ChangeAddress { address, home_country, has_tax_rates } => {
-            change_address(order, address, home_country.as_deref(), *has_tax_rates)
+            change_address(order, address, home_country, *has_tax_rates)
         }
         OrderCommand::ProcessDue { now_ms } => process_due(order, *now_ms),
         OrderCommand::Staff(action) => manage(order, action),
@@ -155,7 +155,7 @@ fn check_revisions(order: &Order) -> Result<(), OrderRefusal> {
     Ok(())
 }
 
-fn change_address(order: &Order, address: &Address, home_country: Option<&str>, has_tax_rates: bool) -> OrderDecision {
+fn change_address(order: &Order, address: &Address, home_country: &str, has_tax_rates: bool) -> OrderDecision {
     if order.address() == Some(address) {
         return NO_CHANGE;
     }
@@ -163,10 +163,12 @@ fn change_address(order: &Order, address: &Address, home_country: Option<&str>, 
         return Err(not_allowed(order, "can no longer get another address"));
     }
     let (country, region) =
-        order.address().map_or((home_country, None), |old| (Some(old.country.as_str()), old.region.as_deref()));
+        order.address().map_or((order.bill().map_or(home_country, |bill| &bill.country), None), |old| {
+            (old.country.as_str(), old.region.as_deref())
+        });
     let depends_on_place =
         has_tax_rates || order.bill().is_some_and(|bill| bill.shipping.is_some() || bill.tax_minor() != 0);
-    if depends_on_place && (country, region) != (Some(address.country.as_str()), address.region.as_deref()) {
+    if depends_on_place && (country, region) != (address.country.as_str(), address.region.as_deref()) {
         let detail = "another country or region can change the shipping fee and the tax: edit the order if it is \
                       unpaid, or cancel it and order again";
         return Err(CodedRefusal::new(

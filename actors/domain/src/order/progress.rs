@@ -10,11 +10,11 @@ use super::{
 use crate::{
     document::Due,
     money::Money,
-    pricing::{MissedBalance, PresaleTerms},
+    pricing::{BillPresale, MissedBalance},
 };
 
 impl Order {
-    pub fn presale(&self) -> Option<&PresaleTerms> {
+    pub fn presale(&self) -> Option<&BillPresale> {
         self.bill()?.presale.as_ref()
     }
 
