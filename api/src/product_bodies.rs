@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use agora_domain::{
     SkuId,
     catalogue::{
-        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, PICTURES_MAX, PRODUCT_CATEGORIES_MAX, ProductFields,
-        ProductPicture, ProductStatus, RequestedSku, RequestedVariant, SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX, slug_of,
+        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, PICTURES_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX,
+        ProductFields, ProductPicture, ProductStatus, RequestedSku, RequestedVariant, SLUG_CHARS_MAX, TAGS_MAX,
+        VARIANTS_MAX, slug_of,
     },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     sku::QUANTITY_UNITS_MAX,
@@ -54,6 +55,9 @@ pub struct ProductBody<'a> {
     /// `null` removes it.
     #[serde(default, deserialize_with = "nullable")]
     external_id: Option<Option<String>>,
+    /// `null` for the standard class.
+    #[serde(default, deserialize_with = "nullable")]
+    tax_class: Option<Option<String>>,
 }
 
 /// A variant with an existing SKU, which has an id, or a new one, which has a code and a price.
@@ -147,6 +151,11 @@ impl ProductBody<'_> {
             variants,
             media: self.media.map(|media| pictures_of(check, media)),
             external_id: self.external_id.map(|id| id.map_or_else(String::new, |id| label(check, "/external_id", id))),
+            tax_class: self.tax_class.map(|class| {
+                class
+                    .and_then(|class| check.label(format_args!("/tax_class"), &class, PRICE_CODE_CHARS_MAX))
+                    .unwrap_or_default()
+            }),
         }
     }
 }

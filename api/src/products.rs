@@ -4,8 +4,8 @@ use agora_actors::{ReadView, Written};
 use agora_domain::{
     Answer, Command, Document, Money,
     catalogue::{
-        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, PICTURES_MAX, PRODUCT_CATEGORIES_MAX, Product,
-        ProductAction, SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX,
+        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, PICTURES_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX,
+        Product, ProductAction, SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX,
     },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
@@ -82,6 +82,7 @@ pub fn schemas() -> Value {
             ("options?", texts(label(PROPERTY_CHARS_MAX), OPTIONS_MAX)),
             ("variants?", texts(of("RequestedVariant"), VARIANTS_MAX)),
             ("media?", texts(of("ProductPicture"), PICTURES_MAX)),
+            ("tax_class?", or_null(label(PRICE_CODE_CHARS_MAX))),
             ("external_id?", or_null(label(NAME_CHARS_MAX))),
         ])
     };
@@ -121,6 +122,7 @@ pub fn schemas() -> Value {
             ("options", strings()),
             ("variants", list("ProductVariant")),
             ("media", list("ProductPicture")),
+            ("tax_class?", string()),
             ("external_id", or_null(string())),
             ("paused_variants?", json!({"type": "array", "items": count()})),
             ("available?", count()),

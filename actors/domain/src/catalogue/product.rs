@@ -12,7 +12,7 @@ use super::category::{Category, PRODUCT_KIND, PRODUCTS_BY_CATEGORY};
 use crate::{
     document::{
         BODY_BYTES_MAX, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference,
-        ListKey,
+        ListKey, SELLING_LEVEL,
     },
     id::{PrefixedId, SkuId, as_text},
 };
@@ -98,6 +98,9 @@ pub struct Product {
     pub media: Vec<ProductPicture>,
     /// Id of the product in another system, from which it was imported.
     pub external_id: Option<String>,
+    /// Code of a class in the tax settings; `None` for the standard class.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_class: Option<String>,
     /// Positions in [`Self::variants`] of the SKUs that cannot be ordered only because the product
     /// is not active. They can be again when it is published.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -129,6 +132,7 @@ impl Product {
             variants: Vec::new(),
             media: Vec::new(),
             external_id: None,
+            tax_class: None,
             paused_variants: Vec::new(),
         }
     }
@@ -163,7 +167,7 @@ impl DocumentBody for Product {
         event_prefix: "catalog.product",
         event_verbs: &["created", "changed", "published", "archived"],
         level: DOCUMENTS_LEVEL,
-        additions: &[],
+        additions: &[("tax_class", SELLING_LEVEL)],
     };
     type Action = ProductAction;
 

@@ -49,6 +49,9 @@ pub struct ProductFields {
     /// Empty to remove it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_id: Option<String>,
+    /// Empty for the standard class.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tax_class: Option<String>,
 }
 
 /// A variant in a request: the fields of [`ProductVariant`], with a SKU that may be new.
@@ -129,6 +132,7 @@ impl ProductFields {
         if let Some(external_id) = self.external_id {
             product.external_id = Some(external_id).filter(|id| !id.is_empty());
         }
+        set(&mut product.tax_class, self.tax_class.map(|class| Some(class).filter(|class| !class.is_empty())));
         let options = product.options.len();
         let requested = match self.variants {
             Some(variants) => {
