@@ -11,6 +11,7 @@ mod slug;
 pub use category::{Category, CategoryAction, CategoryStatus, SCHEDULE_MAX, ScheduledStatus};
 pub use import::{Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus};
 pub use import_part::ImportPart;
+pub(crate) use price_list::is_for_customer;
 pub use price_list::{
     LIST_CUSTOMERS_MAX, LIST_PRICES_MAX, ListPrice, PRICE_CODE_CHARS_MAX, PriceCandidate, PriceList, PriceListStatus,
     PriceQuery, PriceReason, price_candidates,

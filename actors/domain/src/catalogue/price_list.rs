@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     id::{SkuId, as_text},
+    json_text::currency_text,
     money::{Currency, Money},
     time::Timestamp,
 };
@@ -153,7 +154,8 @@ pub fn price_candidates<'a>(
     let mut candidates = vec![own];
     for list in lists.into_iter().filter(|list| list.status == PriceListStatus::Active) {
         let refusal = refusal(query, list);
-        for entry in list.prices.iter().filter(|entry| entry.sku_id == query.sku) {
+        let first = list.prices.partition_point(|entry| entry.sku_id < query.sku);
+        for entry in list.prices[first..].iter().take_while(|entry| entry.sku_id == query.sku) {
             let too_few = (query.quantity < entry.min_quantity).then_some(PriceReason::MinQuantity);
             candidates.push(PriceCandidate {
                 price_list: Some(list.code.clone()),
@@ -181,37 +183,24 @@ pub fn price_candidates<'a>(
 
 /// Returns the reason why no price of a list applies.
 fn refusal(query: &PriceQuery<'_>, list: &PriceList) -> Option<PriceReason> {
-    let names = |names: &[String], own: Option<&str>| own.is_some_and(|own| names.iter().any(|name| name == own));
-    let is_for_all = list.customer_levels.is_empty() && list.agent_tiers.is_empty();
     if list.currency != query.currency {
         Some(PriceReason::WrongCurrency)
     } else if list.starts_at.is_some_and(|start| query.at_ms < start.ms()) {
         Some(PriceReason::NotStarted)
     } else if list.ends_at.is_some_and(|end| query.at_ms >= end.ms()) {
         Some(PriceReason::Ended)
-    } else if !is_for_all
-        && !names(&list.customer_levels, query.customer_level)
-        && !names(&list.agent_tiers, query.agent_tier)
-    {
+    } else if !is_for_customer(&list.customer_levels, &list.agent_tiers, query.customer_level, query.agent_tier) {
         Some(PriceReason::WrongCustomer)
     } else {
         None
     }
 }
 
-/// Currencies as text: their own format is that of rows.
-mod currency_text {
-    use serde::{Deserialize, Deserializer, Serializer, de::Error};
-
-    use crate::money::Currency;
-
-    pub fn serialize<S: Serializer>(currency: &Currency, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(currency)
-    }
-
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Currency, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
-    }
+/// Returns whether a rule that names these levels and tiers applies to a customer. A rule that names
+/// none applies to all.
+pub(crate) fn is_for_customer(levels: &[String], tiers: &[String], level: Option<&str>, tier: Option<&str>) -> bool {
+    let names = |names: &[String], own: Option<&str>| own.is_some_and(|own| names.iter().any(|name| name == own));
+    (levels.is_empty() && tiers.is_empty()) || names(levels, level) || names(tiers, tier)
 }
 
 #[cfg(test)]
@@ -338,7 +327,11 @@ mod tests {
             price_minor,
         });
         let currency = prop::bool::weighted(0.8).prop_map(|is_cny| if is_cny { Currency::CNY } else { usd() });
-        ("[A-C]{2}", names(), names(), time(), time(), currency, vec(price, 0..4)).prop_map(
+        let prices = vec(price, 0..4).prop_map(|mut prices| {
+            prices.sort_by_key(|price| (price.sku_id, price.min_quantity));
+            prices
+        });
+        ("[A-C]{2}", names(), names(), time(), time(), currency, prices).prop_map(
             |(code, customer_levels, agent_tiers, starts_at, ends_at, currency, prices)| PriceList {
                 currency,
                 customer_levels,

@@ -1,0 +1,45 @@
+//! Text forms for documents, of values whose own serialization is that of rows.
+
+pub mod currency_text {
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+
+    use crate::money::Currency;
+
+    pub fn serialize<S: Serializer>(currency: &Currency, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(currency)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Currency, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
+    }
+}
+
+pub mod id_list {
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+
+    use crate::id::PrefixedId;
+
+    pub fn serialize<I: ToString, S: Serializer>(ids: &[I], serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(ids.iter().map(I::to_string))
+    }
+
+    pub fn deserialize<'de, I: PrefixedId, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<I>, D::Error> {
+        let texts: Vec<String> = Vec::deserialize(deserializer)?;
+        texts.iter().map(|text| I::parse_prefixed(text).map_err(D::Error::custom)).collect()
+    }
+}
+
+pub mod optional_id {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+
+    use crate::id::PrefixedId;
+
+    pub fn serialize<I: ToString, S: Serializer>(id: &Option<I>, serializer: S) -> Result<S::Ok, S::Error> {
+        id.as_ref().map(I::to_string).serialize(serializer)
+    }
+
+    pub fn deserialize<'de, I: PrefixedId, D: Deserializer<'de>>(deserializer: D) -> Result<Option<I>, D::Error> {
+        let text: Option<String> = Option::deserialize(deserializer)?;
+        text.map(|text| I::parse_prefixed(&text).map_err(D::Error::custom)).transpose()
+    }
+}

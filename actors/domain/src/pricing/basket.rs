@@ -1,0 +1,90 @@
+//! Everything besides the rules that a price depends on. The caller reads it from the shop.
+
+use std::sync::Arc;
+
+use super::rules::coupon::Coupon;
+use crate::{
+    id::{AccountId, SkuId, Uid},
+    money::{Currency, Money},
+    quota::QuotaKey,
+};
+
+/// A SKU, as pricing sees it.
+#[derive(Clone, Debug)]
+pub struct Article {
+    pub sku: SkuId,
+    pub own_price: Money,
+    pub facts: Arc<ArticleFacts>,
+}
+
+/// The properties that a SKU has from its product.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ArticleFacts {
+    /// The product's categories and all their ancestors.
+    pub categories: Vec<Uid>,
+    pub weight_g: u32,
+    /// `None` for the standard class.
+    pub tax_class: Option<String>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Buyer {
+    /// `None` for an unknown buyer, who counts as one who has not ordered before.
+    pub account: Option<AccountId>,
+    pub level: Option<String>,
+    pub agent_tier: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+pub struct EnteredCoupon {
+    /// Trimmed and in upper case.
+    pub code: String,
+    /// The coupon with this code, or the buyer's coupons of the batch with this code.
+    pub found: Vec<(Uid, Coupon)>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Basket {
+    pub currency: Currency,
+    /// Articles and their quantities. No SKU appears twice.
+    pub lines: Vec<(Article, u32)>,
+    pub buyer: Buyer,
+    pub coupons: Vec<EnteredCoupon>,
+    /// `None` for the country of the shop.
+    pub country: Option<String>,
+    pub region: Option<String>,
+    pub shipping_method: Option<Uid>,
+    /// The flash sales whose queue the buyer has passed.
+    pub admitted: Vec<Uid>,
+    pub now_ms: i64,
+    /// Whether the code of a promotion counts as a coupon, and promotions outside their validity
+    /// window are disclosed.
+    pub is_simulation: bool,
+}
+
+impl Basket {
+    /// Returns the basket of an unknown buyer, without coupons and shipping.
+    pub fn new(currency: Currency, lines: Vec<(Article, u32)>, now_ms: i64) -> Self {
+        Self {
+            currency,
+            lines,
+            buyer: Buyer::default(),
+            coupons: Vec::new(),
+            country: None,
+            region: None,
+            shipping_method: None,
+            admitted: Vec::new(),
+            now_ms,
+            is_simulation: false,
+        }
+    }
+}
+
+/// The counters that other orders change. They are read only for rules that would otherwise apply.
+pub trait Availability {
+    fn used(&self, quota: QuotaKey) -> u64;
+
+    /// Returns a SKU and the units that are left beyond the purchased ones, or `None` if it is not
+    /// for sale.
+    fn gift(&self, sku: SkuId) -> Option<(Article, u64)>;
+}

@@ -1,0 +1,150 @@
+//! The conditions of a promotion: time, buyer, items, stacking, minimums and usage limits.
+
+use super::worksheet::{Worksheet, line_id};
+use crate::{
+    catalogue::is_for_customer,
+    id::{AccountId, SkuId, Uid},
+    pricing::{
+        basket::Basket,
+        priced::RejectedRule,
+        reason::RejectionReason,
+        rule_set::ActiveOffer,
+        rules::{
+            promotion::{Promotion, PromotionType},
+            status::RuleWindow,
+        },
+    },
+    quota::{QuotaKey, QuotaUse},
+};
+
+/// Stands for an unknown buyer in the names of quotas. No account has this id.
+const UNKNOWN_BUYER: AccountId = AccountId(Uid(0));
+
+/// The first condition that a promotion fails.
+pub enum Obstacle<'a> {
+    Plain(RejectionReason),
+    Minimum { reason: RejectionReason, needed: i64, have: i64 },
+    Closed { reason: RejectionReason, by: &'a str },
+    MissingGift(SkuId),
+}
+
+impl From<RejectionReason> for Obstacle<'_> {
+    fn from(reason: RejectionReason) -> Self {
+        Self::Plain(reason)
+    }
+}
+
+impl From<Obstacle<'_>> for RejectedRule {
+    fn from(obstacle: Obstacle<'_>) -> Self {
+        match obstacle {
+            Obstacle::Plain(reason) => reason.into(),
+            Obstacle::Minimum { reason, needed, have } => {
+                Self { needed: Some(needed), have: Some(have), ..reason.into() }
+            }
+            Obstacle::Closed { reason, by } => Self { by: Some(by.to_owned()), ..reason.into() },
+            Obstacle::MissingGift(sku) => Self { sku_id: Some(sku), ..RejectionReason::GiftOutOfStock.into() },
+        }
+    }
+}
+
+impl<'a> Worksheet<'a> {
+    /// Returns the lines to which a promotion applies: at least one, in ascending order.
+    pub fn eligible_lines(&self, promotion: &Promotion) -> Result<Vec<usize>, Obstacle<'a>> {
+        check_terms(promotion, self.basket)?;
+        let lines = self.open_lines(promotion)?;
+        let (min_quantity, min_minor) = match promotion.tiers.first() {
+            Some(lowest) => (lowest.min_quantity, lowest.min_minor),
+            None => (promotion.min_quantity, promotion.min_minor),
+        };
+        for (reason, needed, have) in [
+            (RejectionReason::MinQuantity, min_quantity.map_or(0, i64::from), self.units(&lines)),
+            (RejectionReason::MinSpend, min_minor.unwrap_or(0), self.counted_minor(&lines)),
+        ] {
+            if have < needed {
+                return Err(Obstacle::Minimum { reason, needed, have });
+            }
+        }
+        Ok(lines)
+    }
+
+    fn open_lines(&self, promotion: &Promotion) -> Result<Vec<usize>, Obstacle<'a>> {
+        let (mut open, mut first_closed) = (Vec::new(), None);
+        for (line, (article, _)) in self.basket.lines.iter().enumerate() {
+            if promotion.covers(Some(article.sku), &article.facts.categories) {
+                match self.closed_by(line, promotion) {
+                    None => open.push(line),
+                    closed => first_closed = first_closed.or(closed),
+                }
+            }
+        }
+        if open.is_empty() { Err(first_closed.unwrap_or(RejectionReason::NoMatchingItem.into())) } else { Ok(open) }
+    }
+
+    /// Finds the first promotion on a line with which `next` cannot be combined.
+    fn closed_by(&self, line: usize, next: &Promotion) -> Option<Obstacle<'a>> {
+        self.applied.iter().zip(&self.bill.promotions).find_map(|(&earlier, applied)| {
+            let reason = incompatibility(earlier, next)?;
+            let has_line = applied.line_ids.binary_search(&line_id(line)).is_ok();
+            has_line.then_some(Obstacle::Closed { reason, by: &earlier.code })
+        })
+    }
+
+    /// Checks limits, budget and queue. If all allow the offer, records the quotas that it uses.
+    pub fn use_quotas(
+        &mut self,
+        offer: &ActiveOffer,
+        lines: &[usize],
+        amount_minor: i64,
+    ) -> Result<(), RejectionReason> {
+        let (id, promotion) = (offer.id, &*offer.promotion);
+        let uses = if offer.is_flash_sale { self.units(lines).unsigned_abs() } else { 1 };
+        let own = QuotaKey::CustomerUses(id, self.basket.buyer.account.unwrap_or(UNKNOWN_BUYER));
+        // Without a limit, counting would cost one row for every customer.
+        let own_uses = if promotion.uses_per_customer_max.is_some() { uses } else { 0 };
+        // Amounts in different currencies cannot be added.
+        let is_spending_counted = !offer.is_flash_sale && promotion.currency == self.basket.currency;
+        let spent = if is_spending_counted { amount_minor.unsigned_abs() } else { 0 };
+        let budget = promotion.budget_minor.map(i64::unsigned_abs);
+        let quotas = [
+            (QuotaKey::Uses(id), uses, promotion.uses_max, RejectionReason::UsesExhausted),
+            (own, own_uses, promotion.uses_per_customer_max, RejectionReason::CustomerLimit),
+            (QuotaKey::Budget(id), spent, budget, RejectionReason::BudgetExhausted),
+        ];
+        for (quota, amount, limit, reason) in quotas {
+            if limit.is_some_and(|limit| amount > limit.saturating_sub(self.availability.used(quota))) {
+                return Err(reason);
+            }
+        }
+        if offer.has_queue && !self.basket.admitted.contains(&id) {
+            return Err(RejectionReason::QueueRequired);
+        }
+        let needed =
+            quotas.map(|(quota, amount, limit, _)| QuotaUse { quota, amount, limit: limit.unwrap_or(u64::MAX) });
+        self.quota_uses.extend(needed.into_iter().filter(|needed| needed.amount > 0));
+        Ok(())
+    }
+}
+
+fn check_terms(promotion: &Promotion, Basket { currency, buyer, now_ms, .. }: &Basket) -> Result<(), RejectionReason> {
+    promotion.window().check(*now_ms)?;
+    // A deposit whose balance can no longer be paid would be lost at once.
+    RuleWindow(None, promotion.balance_ends_at).check(*now_ms)?;
+    if promotion.currency != *currency && promotion.has_amounts() {
+        return Err(RejectionReason::WrongCurrency);
+    }
+    let (level, tier) = (buyer.level.as_deref(), buyer.agent_tier.as_deref());
+    if !is_for_customer(&promotion.customer_levels, &promotion.agent_tiers, level, tier) {
+        return Err(RejectionReason::WrongCustomer);
+    }
+    Ok(())
+}
+
+/// Returns the reason why two promotions cannot share a line.
+fn incompatibility(earlier: &Promotion, next: &Promotion) -> Option<RejectionReason> {
+    if earlier.exclusive || next.exclusive {
+        return Some(RejectionReason::Exclusive);
+    }
+    let are_presales = earlier.kind == PromotionType::Presale && next.kind == PromotionType::Presale;
+    let share_group = next.stack_group.is_some() && next.stack_group == earlier.stack_group;
+    (are_presales || share_group).then_some(RejectionReason::StackGroup)
+}

@@ -1,0 +1,32 @@
+//! Gifts: lines of their own, priced like any other and discounted in full.
+
+use super::{eligibility::Obstacle, worksheet::Worksheet};
+use crate::pricing::{
+    bill::{BillLine, GiftCondition},
+    reason::RejectionReason,
+    rules::promotion::{Gift, Promotion},
+};
+
+impl<'a> Worksheet<'a> {
+    /// Returns the lines of all gifts of a promotion, or the reason why one of them cannot be given.
+    pub fn gifts(&self, promotion: &Promotion) -> Result<Vec<BillLine>, Obstacle<'a>> {
+        let mut lines: Vec<BillLine> = Vec::with_capacity(promotion.gifts.len());
+        for &Gift { sku_id, quantity } in &promotion.gifts {
+            let earlier = self.bill.lines.iter().chain(&lines).filter(|line| line.gift && line.sku == sku_id);
+            let needed: u64 = earlier.map(|line| line.quantity).chain([quantity]).map(u64::from).sum();
+            let in_stock = self.availability.gift(sku_id).filter(|(_, left)| *left >= needed);
+            let (article, _) = in_stock.ok_or(Obstacle::MissingGift(sku_id))?;
+            let line = self.line_of(&article, quantity).ok_or(RejectionReason::WrongCurrency)?;
+            lines.push(BillLine { gift: true, ..line });
+        }
+        Ok(lines)
+    }
+
+    pub fn gift_condition(&self, promotion: &Promotion, lines: &[usize]) -> Option<GiftCondition> {
+        (promotion.gift_is_kept != Some(true)).then(|| GiftCondition {
+            min_quantity: promotion.min_quantity.unwrap_or(1),
+            min_minor: promotion.min_minor,
+            amounts: lines.iter().map(|line| self.counted()[*line]).collect(),
+        })
+    }
+}

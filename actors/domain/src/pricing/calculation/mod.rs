@@ -1,0 +1,56 @@
+//! The calculation: unit prices, promotions, the shipping fee, and tax, in this order.
+//!
+//! The total of the items is checked against [`crate::money::AMOUNT_MINOR_MAX`] first, so sums of
+//! lines cannot overflow. Products are calculated in 128 bits or saturate.
+
+mod arithmetic;
+mod buy_x_get_y;
+mod coupons;
+mod discounts;
+mod eligibility;
+mod gifts;
+mod promotions;
+mod shipping;
+mod tax;
+mod worksheet;
+
+use self::worksheet::{Worksheet, check_total};
+use super::{
+    basket::{Availability, Basket},
+    priced::Priced,
+    rule_set::{PricingRules, PromotionRound::Automatic},
+    rules::{promotion::PromotionStage, trade::ThresholdMode},
+};
+use crate::rejection::Rejection;
+
+/// Prices a basket. A coupon that does not apply is no error: it is listed in the result.
+///
+/// # Errors
+/// A SKU has no price in the currency, a presale is mixed with other items, the shipping method does
+/// not deliver to the address, or the total is too large.
+pub fn price(rules: &PricingRules, basket: &Basket, availability: &dyn Availability) -> Result<Priced, Rejection> {
+    let mut sheet = Worksheet::new(rules, basket, availability)?;
+    let coupons = sheet.accept_coupons();
+    let end_of = |stage| rules.offers.partition_point(|offer| offer.turn <= (Automatic, stage));
+    let (after_items, after_gifts) = (end_of(PromotionStage::Item), end_of(PromotionStage::Gift));
+
+    sheet.apply_all(&rules.offers[..after_items], &coupons)?;
+    if sheet.bill.settings.thresholds == ThresholdMode::Parallel {
+        sheet.item_prices = Some(sheet.totals.clone());
+    }
+    sheet.apply_all(&rules.offers[after_items..after_gifts], &coupons)?;
+    sheet.add_shipping()?;
+    sheet.apply_all(&rules.offers[after_gifts..], &coupons)?;
+    sheet.add_tax();
+
+    let Worksheet { mut bill, rejected, quota_uses, coupons, .. } = sheet;
+    // Gifts have been added since the first check.
+    check_total(bill.items_minor())?;
+    let grand_total = check_total(bill.grand_total().minor)?;
+    if let Some(presale) = &mut bill.presale {
+        presale.deposit_minor = presale.deposit_minor.min(grand_total);
+        presale.balance_minor = grand_total - presale.deposit_minor;
+    }
+    let has_flash_sale = bill.promotions.iter().any(|promotion| promotion.is_flash_sale);
+    Ok(Priced { bill, rejected, quota_uses, coupons, has_flash_sale })
+}

@@ -1,0 +1,84 @@
+//! The shipping fee and its discounts.
+
+use serde_json::json;
+
+use super::worksheet::{Worksheet, check_total};
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentId, RefusalCode},
+    id::PrefixedId,
+    pricing::{
+        basket::Article,
+        bill::BillShipping,
+        reason::RejectionReason,
+        rules::{
+            promotion::Promotion,
+            shipping::{ShippingMeasure, ShippingMethod, ShippingZone},
+            status::RuleStatus,
+        },
+    },
+    rejection::Rejection,
+};
+
+impl Worksheet<'_> {
+    pub fn add_shipping(&mut self) -> Result<(), Rejection> {
+        let Some(id) = self.basket.shipping_method else { return Ok(()) };
+        let set = self.rules.set();
+        let id_text = || DocumentId::<ShippingMethod>::from(id).to_string();
+        let missing = || CodedRefusal::not_found(ShippingMethod::KIND.name, &id_text());
+        let method = set.shipping_methods.get(&id).ok_or_else(missing)?;
+        let (country, region) = (self.bill.country.as_str(), self.bill.region.as_deref());
+        let refuse = |why: &str| {
+            let detail = format!("shipping method {} {why}: choose another method", method.code);
+            let details = json!({"shipping_method_id": id_text(), "country": country, "region": region});
+            Err(CodedRefusal::new(RefusalCode::NotDeliverable, detail, &details).into())
+        };
+        let (RuleStatus::Active, Some(template)) =
+            (method.status, set.shipping_templates.get(&method.template_id.uid()))
+        else {
+            return refuse("is paused");
+        };
+        if template.currency != self.bill.currency {
+            return refuse(&format!("has no fees in {}", self.bill.currency));
+        }
+        let Some(zone) = template.zone(country, region) else {
+            return refuse(&format!("does not deliver to {}", region.unwrap_or(country)));
+        };
+        let is_free = zone.free_over_minor.is_some_and(|needed| self.counted().iter().sum::<i64>() >= needed);
+        let fee_minor = if is_free { 0 } else { check_total(fee(zone, size(&self.basket.lines, template.by)))? };
+        self.is_shipping_never_free = zone.never_free;
+        self.bill.shipping = Some(BillShipping {
+            method: id,
+            name: method.name.clone(),
+            fee_minor,
+            discount_minor: 0,
+            tax_rate_ppm: self.tax_rate_ppm(&template.tax_class),
+            tax_minor: 0,
+            payable_minor: 0,
+        });
+        Ok(())
+    }
+
+    /// Returns the discount on what is left of the fee.
+    pub fn free_shipping(&self, promotion: &Promotion) -> Result<i64, RejectionReason> {
+        if self.is_shipping_never_free {
+            return Err(RejectionReason::WrongRegion);
+        }
+        let off_minor = self.bill.shipping_minor().min(promotion.off_max_minor.unwrap_or(i64::MAX));
+        if off_minor > 0 { Ok(off_minor) } else { Err(RejectionReason::NoEffect) }
+    }
+}
+
+/// Counts only purchased lines, so a gift never increases the fee.
+fn size(purchased: &[(Article, u32)], measure: ShippingMeasure) -> u64 {
+    let of_line = |(article, quantity): &(Article, u32)| match measure {
+        ShippingMeasure::Weight => u64::from(*quantity) * u64::from(article.facts.weight_g),
+        ShippingMeasure::Quantity => u64::from(*quantity),
+    };
+    purchased.iter().map(of_line).fold(0, u64::saturating_add)
+}
+
+fn fee(zone: &ShippingZone, size: u64) -> i64 {
+    let steps = zone.step.map_or(0, |step| size.saturating_sub(zone.first.into()).div_ceil(step.max(1).into()));
+    let steps = i64::try_from(steps).unwrap_or(i64::MAX);
+    steps.saturating_mul(zone.step_fee_minor.unwrap_or(0)).saturating_add(zone.first_fee_minor)
+}

@@ -1,0 +1,155 @@
+//! The state of a calculation, which begins with the unit prices.
+
+use serde_json::json;
+
+use super::arithmetic::scale;
+use crate::{
+    catalogue::{PriceQuery, PriceReason, price_candidates},
+    document::{CodedRefusal, RefusalCode},
+    money::AMOUNT_MINOR_MAX,
+    pricing::{
+        basket::{Article, Availability, Basket},
+        bill::{Bill, BillLine, BillSettings},
+        priced::{CouponUse, RejectedRule},
+        rule_set::PricingRules,
+        rules::{
+            promotion::{Promotion, WHOLE_BPS},
+            tax::STANDARD_TAX_CLASS,
+        },
+    },
+    quota::QuotaUse,
+    rejection::Rejection,
+};
+
+/// A line is addressed by its position in the bill, from 0.
+pub struct Worksheet<'a> {
+    pub rules: &'a PricingRules,
+    pub basket: &'a Basket,
+    pub availability: &'a dyn Availability,
+    /// Its taxes and payable amounts are 0 until the last step.
+    pub bill: Bill,
+    /// The current total of each purchased line: its cost after the promotions applied so far.
+    pub totals: Vec<i64>,
+    /// With parallel thresholds, the totals after the automatic promotions of stage `ITEM`.
+    pub item_prices: Option<Vec<i64>>,
+    /// The discount that purchased items may still receive.
+    pub cap_left_minor: i64,
+    pub is_shipping_never_free: bool,
+    /// The rule of each promotion in the bill.
+    pub applied: Vec<&'a Promotion>,
+    pub rejected: Vec<RejectedRule>,
+    pub quota_uses: Vec<QuotaUse>,
+    pub coupons: Vec<CouponUse>,
+}
+
+impl<'a> Worksheet<'a> {
+    pub fn new(
+        rules: &'a PricingRules,
+        basket: &'a Basket,
+        availability: &'a dyn Availability,
+    ) -> Result<Self, Rejection> {
+        let mut sheet = Self {
+            rules,
+            basket,
+            availability,
+            bill: empty_bill(rules, basket),
+            totals: Vec::with_capacity(basket.lines.len()),
+            item_prices: None,
+            cap_left_minor: 0,
+            is_shipping_never_free: false,
+            applied: Vec::new(),
+            rejected: Vec::new(),
+            quota_uses: Vec::new(),
+            coupons: Vec::new(),
+        };
+        for (article, quantity) in &basket.lines {
+            let line = sheet.line_of(article, *quantity).ok_or_else(|| no_price(article, basket))?;
+            sheet.totals.push(check_total(line.total_minor)?);
+            sheet.bill.lines.push(line);
+        }
+        let (items, settings) = (check_total(sheet.bill.items_minor())?, sheet.bill.settings);
+        let (cap, _) = scale(items, settings.max_total_discount_bps.into(), WHOLE_BPS.into());
+        let payable_min = i64::from(!settings.allow_free_orders);
+        sheet.cap_left_minor = cap.min(items - payable_min).max(0);
+        Ok(sheet)
+    }
+
+    /// Returns a line at the lowest price that applies, or `None` if there is none in the currency.
+    pub fn line_of(&self, article: &Article, quantity: u32) -> Option<BillLine> {
+        let Basket { currency, ref buyer, now_ms, .. } = *self.basket;
+        let Article { sku, own_price, ref facts } = *article;
+        let (customer_level, agent_tier) = (buyer.level.as_deref(), buyer.agent_tier.as_deref());
+        let query = PriceQuery { sku, own_price, currency, quantity, customer_level, agent_tier, at_ms: now_ms };
+        let lists = self.rules.set().price_lists.values().map(|list| &**list);
+        let chosen = price_candidates(&query, lists).into_iter().find(|one| one.why == PriceReason::Chosen)?;
+        Some(BillLine {
+            sku,
+            quantity,
+            list_price_minor: if own_price.currency == currency { own_price.minor } else { chosen.price.minor },
+            unit_price_minor: chosen.price.minor,
+            price_list: chosen.price_list,
+            total_minor: chosen.price.minor.saturating_mul(quantity.into()),
+            discounts: Vec::new(),
+            tax_rate_ppm: self.tax_rate_ppm(facts.tax_class.as_deref().unwrap_or(STANDARD_TAX_CLASS)),
+            tax_minor: 0,
+            payable_minor: 0,
+            gift: false,
+        })
+    }
+
+    pub fn tax_rate_ppm(&self, class: &str) -> u32 {
+        self.rules.set().tax.rate_ppm(class, &self.bill.country, self.bill.region.as_deref(), self.basket.now_ms)
+    }
+
+    /// Returns the amount with which each purchased line counts towards thresholds.
+    pub fn counted(&self) -> &[i64] {
+        self.item_prices.as_ref().unwrap_or(&self.totals)
+    }
+
+    pub fn counted_minor(&self, lines: &[usize]) -> i64 {
+        lines.iter().map(|line| self.counted()[*line]).sum()
+    }
+
+    pub fn units(&self, lines: &[usize]) -> i64 {
+        lines.iter().map(|line| i64::from(self.bill.lines[*line].quantity)).sum()
+    }
+}
+
+fn empty_bill(rules: &PricingRules, basket: &Basket) -> Bill {
+    let trade = &rules.set().trade;
+    Bill {
+        currency: basket.currency,
+        lines: Vec::with_capacity(basket.lines.len()),
+        shipping: None,
+        promotions: Vec::new(),
+        presale: None,
+        country: basket.country.as_ref().unwrap_or(&trade.country).clone(),
+        region: basket.region.clone(),
+        settings: BillSettings {
+            prices_include_tax: trade.prices_include_tax,
+            rounding: rules.set().rounding,
+            tax_calculation: trade.tax_calculation,
+            thresholds: trade.thresholds,
+            max_total_discount_bps: trade.max_total_discount_bps,
+            allow_free_orders: trade.allow_free_orders,
+        },
+    }
+}
+
+pub fn line_id(position: usize) -> u32 {
+    position as u32 + 1
+}
+
+pub fn check_total(minor: i64) -> Result<i64, Rejection> {
+    if (0..=AMOUNT_MINOR_MAX).contains(&minor) {
+        return Ok(minor);
+    }
+    let what = "the order's total in minor units".to_owned();
+    Err(Rejection::LimitExceeded { what, limit: AMOUNT_MINOR_MAX.unsigned_abs() })
+}
+
+fn no_price(Article { sku, own_price, .. }: &Article, basket: &Basket) -> CodedRefusal {
+    let detail = format!("SKU {sku} has no price in {}: order it in {}", basket.currency, own_price.currency);
+    let details = json!({"sku_id": sku.to_string(), "sku_ids": [sku.to_string()], "reason": "NO_PRICE"});
+    CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &details)
+}

@@ -1,0 +1,38 @@
+//! Pricing: one pure function, [`price`], from rules, basket, buyer and time to a [`Bill`].
+//!
+//! It uses integers only and makes one pass: no decision is reconsidered. Ties are broken by the
+//! codes of rules, so the order in which rules were created never matters.
+//!
+//! Reading order: `rules` (the documents that a merchant writes), `basket` (the input), `bill` and
+//! `priced` (the output), `calculation`. `api/docs/pricing.md` describes the calculation for users.
+
+mod basket;
+mod bill;
+mod calculation;
+mod conflicts;
+mod priced;
+mod reason;
+mod rule_set;
+mod rules;
+
+pub use self::{
+    basket::{Article, ArticleFacts, Availability, Basket, Buyer, EnteredCoupon},
+    bill::{AppliedPromotion, Bill, BillLine, BillPresale, BillSettings, BillShipping, GiftCondition, LineDiscount},
+    calculation::price,
+    conflicts::{CatalogueTree, PromotionConflict, conflicts},
+    priced::{CouponUse, Priced, RejectedRule},
+    reason::RejectionReason,
+    rule_set::{PricingRules, RuleSet},
+    rules::{
+        coupon::{Coupon, CouponAction, CouponStatus},
+        coupon_batch::{CouponBatch, PRINTED_COUPONS_MAX},
+        faults::{CheckedRule, RuleFault},
+        flash_sale::FlashSale,
+        promotion::{DiscountTier, Gift, MemberPrice, MissedBalance, Promotion, PromotionStage, PromotionType},
+        scope::PromotionScope,
+        shipping::{ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone},
+        status::RuleStatus,
+        tax::{STANDARD_TAX_CLASS, TaxClass, TaxRate, TaxSettings},
+        trade::{TaxCalculation, ThresholdMode, TradeSettings},
+    },
+};

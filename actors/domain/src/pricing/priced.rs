@@ -1,0 +1,74 @@
+//! The result of pricing: the bill, its explanation, and what an order must reserve to get it.
+
+use serde::Serialize;
+
+use super::{bill::Bill, reason::RejectionReason};
+use crate::{
+    id::{SkuId, Uid},
+    json_text::optional_id,
+    quota::QuotaUse,
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Priced {
+    pub bill: Bill,
+    /// Invalid coupon codes in the order given, then promotions in order of application.
+    pub rejected: Vec<RejectedRule>,
+    /// The quotas of the applied promotions, in order of application. Claims are not included.
+    pub quota_uses: Vec<QuotaUse>,
+    /// One for each applied promotion that has a coupon, in the same order. A simulation has none
+    /// for the code of a promotion.
+    pub coupons: Vec<CouponUse>,
+    pub has_flash_sale: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CouponUse {
+    Stored(Uid),
+    /// The order has to claim the coupon. Until then, the bill has the code of the batch.
+    Claimed {
+        batch: Uid,
+    },
+}
+
+/// A promotion or coupon that does not apply, as the API returns it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct RejectedRule {
+    /// Id of the promotion or flash sale.
+    #[serde(skip)]
+    pub id: Option<Uid>,
+    #[serde(skip)]
+    pub name: Option<String>,
+    /// Code of the promotion; `None` if the coupon itself is invalid.
+    pub code: Option<String>,
+    /// The code as the buyer entered it, in upper case.
+    pub coupon_code: Option<String>,
+    pub reason: RejectionReason,
+    /// The minimum that was missed, in units or minor units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub needed: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub have: Option<i64>,
+    /// Code of the promotion with which it cannot be combined.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
+    /// The gift that is out of stock.
+    #[serde(with = "optional_id", skip_serializing_if = "Option::is_none")]
+    pub sku_id: Option<SkuId>,
+}
+
+impl From<RejectionReason> for RejectedRule {
+    fn from(reason: RejectionReason) -> Self {
+        Self {
+            id: None,
+            name: None,
+            code: None,
+            coupon_code: None,
+            reason,
+            needed: None,
+            have: None,
+            by: None,
+            sku_id: None,
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! All rules of a shop, sorted and indexed once for the many orders that use them.
+
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
+
+use super::rules::{
+    coupon_batch::CouponBatch,
+    flash_sale::FlashSale,
+    promotion::{Promotion, PromotionStage, PromotionType},
+    shipping::{ShippingMethod, ShippingTemplate},
+    status::RuleStatus,
+    tax::TaxSettings,
+    trade::TradeSettings,
+};
+use crate::{
+    catalogue::{PriceList, PriceListStatus},
+    id::Uid,
+    money::Currency,
+    shop::Rounding,
+};
+
+/// The rules as they are stored, including paused ones.
+#[derive(Clone, Debug)]
+pub struct RuleSet {
+    /// The currency of the shop.
+    pub currency: Currency,
+    pub rounding: Rounding,
+    pub trade: TradeSettings,
+    pub tax: TaxSettings,
+    pub price_lists: BTreeMap<Uid, Arc<PriceList>>,
+    pub promotions: BTreeMap<Uid, Arc<Promotion>>,
+    pub batches: BTreeMap<Uid, Arc<CouponBatch>>,
+    pub flash_sales: BTreeMap<Uid, Arc<FlashSale>>,
+    pub shipping_templates: BTreeMap<Uid, Arc<ShippingTemplate>>,
+    pub shipping_methods: BTreeMap<Uid, Arc<ShippingMethod>>,
+}
+
+impl RuleSet {
+    /// Returns the default settings without any rules.
+    pub fn new(currency: Currency, rounding: Rounding) -> Self {
+        Self {
+            currency,
+            rounding,
+            trade: TradeSettings::default(),
+            tax: TaxSettings::default(),
+            price_lists: BTreeMap::new(),
+            promotions: BTreeMap::new(),
+            batches: BTreeMap::new(),
+            flash_sales: BTreeMap::new(),
+            shipping_templates: BTreeMap::new(),
+            shipping_methods: BTreeMap::new(),
+        }
+    }
+}
+
+/// The rounds, in order of application. Coupons come last so that they cannot take an order below
+/// the threshold of an automatic promotion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum PromotionRound {
+    /// Presales, and coupons with `goes_first`.
+    First,
+    Automatic,
+    Coupons,
+}
+
+/// An active promotion or flash sale.
+#[derive(Clone, Debug)]
+pub(super) struct ActiveOffer {
+    pub id: Uid,
+    pub promotion: Arc<Promotion>,
+    pub turn: (PromotionRound, PromotionStage),
+    pub is_flash_sale: bool,
+    pub has_queue: bool,
+}
+
+impl ActiveOffer {
+    fn new(id: Uid, promotion: Arc<Promotion>) -> Self {
+        let round = if promotion.kind == PromotionType::Presale || promotion.goes_first {
+            PromotionRound::First
+        } else if promotion.needs_coupon {
+            PromotionRound::Coupons
+        } else {
+            PromotionRound::Automatic
+        };
+        Self { id, turn: (round, promotion.stage()), promotion, is_flash_sale: false, has_queue: false }
+    }
+
+    fn rank(&self) -> impl Ord {
+        (self.turn, Reverse(self.promotion.priority), &self.promotion.code, self.is_flash_sale)
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct PricingRules {
+    set: RuleSet,
+    /// In order of application.
+    pub(super) offers: Vec<ActiveOffer>,
+    batches_by_code: BTreeMap<String, Uid>,
+    have_no_effect: bool,
+}
+
+impl PricingRules {
+    pub fn new(set: RuleSet) -> Self {
+        let promotions = set.promotions.iter().map(|(id, promotion)| ActiveOffer::new(*id, Arc::clone(promotion)));
+        let flash_sales = set.flash_sales.iter().map(|(id, sale)| ActiveOffer {
+            is_flash_sale: true,
+            has_queue: sale.queue,
+            ..ActiveOffer::new(*id, Arc::new(sale.as_promotion()))
+        });
+        let mut offers: Vec<ActiveOffer> =
+            promotions.chain(flash_sales).filter(|offer| offer.promotion.status == RuleStatus::Active).collect();
+        offers.sort_by(|left, right| left.rank().cmp(&right.rank()));
+        let batches_by_code = set.batches.iter().map(|(id, batch)| (batch.code.clone(), *id)).collect();
+        let have_no_effect = offers.is_empty()
+            && set.price_lists.values().all(|list| list.status != PriceListStatus::Active)
+            && set.tax.classes.iter().all(|class| class.rates.is_empty());
+        Self { set, offers, batches_by_code, have_no_effect }
+    }
+
+    pub fn set(&self) -> &RuleSet {
+        &self.set
+    }
+
+    /// Returns whether every basket without shipping costs just the own prices of its SKUs.
+    pub fn have_no_effect(&self) -> bool {
+        self.have_no_effect
+    }
+
+    /// Returns the coupon batch that has a code.
+    pub fn batch(&self, code: &str) -> Option<(Uid, &CouponBatch)> {
+        let id = self.batches_by_code.get(code)?;
+        Some((*id, self.set.batches.get(id)?))
+    }
+}

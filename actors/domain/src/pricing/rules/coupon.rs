@@ -1,0 +1,213 @@
+//! A coupon: one customer's right to use a promotion once.
+//!
+//! Invariant: at most one order holds a coupon, and its owner never changes.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::{
+    coupon_batch::{COUPON_KIND, COUPONS_BY_BATCH, CouponBatch},
+    status::RuleWindow,
+};
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL},
+    id::{AccountId, OrderId, PrefixedId, Uid, as_text},
+    json_text::optional_id,
+    pricing::reason::RejectionReason,
+    quota::QuotaKey,
+    time::Timestamp,
+};
+
+const BY_CUSTOMER: u8 = 2;
+const BY_CUSTOMER_AND_BATCH: u8 = 3;
+/// Number of random characters in a code, of 5 bits each.
+const RANDOM_CHARS: usize = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum CouponStatus {
+    Available,
+    /// An unpaid order uses it.
+    Locked,
+    Redeemed,
+    /// Never stored, see [`Coupon::status_at`].
+    Expired,
+    Revoked,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Coupon {
+    pub code: String,
+    pub batch_id: DocumentId<CouponBatch>,
+    /// Code of the batch.
+    pub batch: String,
+    /// Code of the promotion.
+    pub promotion: String,
+    /// `None` for a printed code that has not been used yet.
+    #[serde(default, with = "optional_id")]
+    pub customer_id: Option<AccountId>,
+    pub status: CouponStatus,
+    pub starts_at: Option<Timestamp>,
+    pub ends_at: Option<Timestamp>,
+    pub order_no: Option<String>,
+    /// [`CouponBatch::return_on_refund`] at the time of the claim.
+    pub return_on_refund: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revoke_reason: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CouponAction {
+    /// An order that uses it is placed. Pricing has checked the validity window.
+    Lock {
+        #[serde(with = "as_text")]
+        order: OrderId,
+        #[serde(with = "as_text")]
+        customer: AccountId,
+    },
+    /// An order that uses it is placed and paid at once.
+    Spend {
+        #[serde(with = "as_text")]
+        order: OrderId,
+        #[serde(with = "as_text")]
+        customer: AccountId,
+    },
+    /// Its order ends unpaid.
+    Unlock,
+    /// Its order is paid.
+    Redeem,
+    /// Its order is refunded in full. Without [`Coupon::return_on_refund`], nothing changes.
+    Return,
+    Revoke {
+        reason: String,
+    },
+}
+
+impl Coupon {
+    /// Returns a new coupon of a batch.
+    pub fn claimed(
+        batch_id: Uid,
+        batch: &CouponBatch,
+        promotion_code: &str,
+        code: String,
+        owner: Option<AccountId>,
+        now_ms: i64,
+    ) -> Self {
+        let own_end = batch.valid_for.and_then(|span| Timestamp::from_ms(now_ms.saturating_add_unsigned(span.ms)));
+        Self {
+            code,
+            batch_id: batch_id.into(),
+            batch: batch.code.clone(),
+            promotion: promotion_code.to_owned(),
+            customer_id: owner,
+            status: CouponStatus::Available,
+            starts_at: batch.starts_at,
+            ends_at: own_end.into_iter().chain(batch.ends_at).min(),
+            order_no: None,
+            return_on_refund: batch.return_on_refund,
+            revoke_reason: None,
+        }
+    }
+
+    /// Returns a code such as `NEW50-7K3F9Q2M`, from the lowest 40 bits of `random`.
+    pub fn code_from(batch_code: &str, random: u128) -> String {
+        let text = Uid(random).to_string().to_ascii_uppercase();
+        format!("{batch_code}-{}", &text[text.len() - RANDOM_CHARS..])
+    }
+
+    /// Returns the status that readers see. No timer expires a coupon.
+    pub fn status_at(&self, now_ms: i64) -> CouponStatus {
+        let has_ended = self.ends_at.is_some_and(|end| now_ms >= end.ms());
+        if self.status == CouponStatus::Available && has_ended { CouponStatus::Expired } else { self.status }
+    }
+
+    /// Checks that a buyer can use it in an order.
+    pub(crate) fn check_use(&self, buyer: Option<AccountId>, now_ms: i64) -> Result<(), RejectionReason> {
+        self.check_available(buyer)?;
+        RuleWindow(self.starts_at, self.ends_at).check(now_ms)
+    }
+
+    fn check_available(&self, buyer: Option<AccountId>) -> Result<(), RejectionReason> {
+        match self.status {
+            _ if self.customer_id.is_some() && self.customer_id != buyer => Err(RejectionReason::Unknown),
+            CouponStatus::Available => Ok(()),
+            CouponStatus::Locked => Err(RejectionReason::CouponLocked),
+            CouponStatus::Redeemed => Err(RejectionReason::CouponRedeemed),
+            CouponStatus::Expired => Err(RejectionReason::Ended),
+            CouponStatus::Revoked => Err(RejectionReason::CouponRevoked),
+        }
+    }
+
+    fn refusal(&self, code: RefusalCode, reason: RejectionReason) -> CodedRefusal {
+        let details = json!({"invalid_coupons": [{"code": self.code, "reason": reason}]});
+        CodedRefusal::new(code, format!("coupon {} is not available: {}", self.code, reason.as_str()), &details)
+    }
+
+    pub fn of_batch(batch: Uid) -> ListKey {
+        ListKey { list: COUPONS_BY_BATCH, value: batch.0 }
+    }
+
+    pub fn of_customer(customer: AccountId) -> ListKey {
+        ListKey { list: BY_CUSTOMER, value: customer.uid().0 }
+    }
+
+    pub fn of_customer_in_batch(customer: AccountId, batch: Uid) -> ListKey {
+        ListKey { list: BY_CUSTOMER_AND_BATCH, value: QuotaKey::CustomerUses(batch, customer).id().0 }
+    }
+}
+
+impl DocumentBody for Coupon {
+    const KIND: DocumentKind = DocumentKind {
+        number: COUPON_KIND,
+        name: "coupon",
+        id_prefix: "cpn_",
+        event_prefix: "marketing.coupon",
+        event_verbs: &["created", "locked", "unlocked", "redeemed", "returned", "revoked"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = CouponAction;
+
+    fn perform(self, action: CouponAction) -> Result<(Self, &'static str), CodedRefusal> {
+        use CouponStatus::{Available, Locked, Redeemed, Revoked};
+        Ok(match (self.status, action) {
+            (_, CouponAction::Lock { order, customer }) => {
+                self.check_available(Some(customer)).map_err(|why| self.refusal(RefusalCode::CouponInvalid, why))?;
+                (Self { status: Locked, customer_id: Some(customer), order_no: Some(order.number()), ..self }, "locked")
+            }
+            (_, CouponAction::Spend { order, customer }) => {
+                let (locked, _) = self.perform(CouponAction::Lock { order, customer })?;
+                locked.perform(CouponAction::Redeem)?
+            }
+            (status, CouponAction::Revoke { reason }) => {
+                let code = if status == Locked { RefusalCode::CouponLocked } else { RefusalCode::CouponInvalid };
+                self.check_available(self.customer_id).map_err(|why| self.refusal(code, why))?;
+                (Self { status: Revoked, revoke_reason: Some(reason), ..self }, "revoked")
+            }
+            (Locked, CouponAction::Unlock) => (Self { status: Available, order_no: None, ..self }, "unlocked"),
+            (Locked, CouponAction::Redeem) => (Self { status: Redeemed, ..self }, "redeemed"),
+            (Redeemed, CouponAction::Return) if !self.return_on_refund => (self, "returned"),
+            (Redeemed, CouponAction::Return) => (Self { status: Available, order_no: None, ..self }, "returned"),
+            (status, action) => {
+                let detail = format!("coupon {} is {} and does not allow {}", self.code, json!(status), json!(action));
+                let details = json!({"code": self.code, "status": status});
+                return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details));
+            }
+        })
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        let batch = self.batch_id.uid();
+        let mut keys = vec![ListKey::ALL, Self::of_batch(batch)];
+        if let Some(customer) = self.customer_id {
+            keys.extend([Self::of_customer(customer), Self::of_customer_in_batch(customer, batch)]);
+        }
+        keys
+    }
+
+    fn code(&self) -> Option<&str> {
+        Some(&self.code)
+    }
+}

@@ -1,0 +1,142 @@
+//! A coupon batch: who can get coupons for a promotion, how many, and for how long.
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    faults::{CheckedRule, RuleCheck, RuleFault},
+    promotion::{BATCH_KIND, Promotion},
+    status::RuleWindow,
+};
+use crate::{
+    document::{
+        CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction,
+        SELLING_LEVEL,
+    },
+    id::{AccountId, PrefixedId, Uid},
+    pricing::reason::RejectionReason,
+    quota::{QuotaKey, QuotaUse},
+    time::{TimeSpan, Timestamp},
+};
+
+/// Maximum number of codes that are generated with a batch.
+pub const PRINTED_COUPONS_MAX: u32 = 1_000;
+const VALID_FOR_MIN: TimeSpan = TimeSpan { ms: 1_000 };
+const VALID_FOR_MAX: TimeSpan = TimeSpan { ms: 3_650 * 24 * 60 * 60 * 1_000 };
+
+pub(super) const COUPON_KIND: u16 = 14;
+/// The list of the coupons of a batch. The value is the id of the batch.
+pub(super) const COUPONS_BY_BATCH: u8 = 1;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CouponBatch {
+    pub code: String,
+    pub promotion_id: DocumentId<Promotion>,
+    /// Whether any customer can claim a coupon with the code of the batch.
+    #[serde(default)]
+    pub public: bool,
+    /// Number of individual codes that are generated without an owner.
+    #[serde(default)]
+    pub print: u32,
+    /// Maximum number of coupons ever claimed, whatever their status is now.
+    pub total_max: Option<u64>,
+    /// `None` for no limit. The API's default of 1 is not applied here, because a merge patch
+    /// removes the field to set it to `null`.
+    pub per_customer_max: Option<u64>,
+    pub claim_starts_at: Option<Timestamp>,
+    pub claim_ends_at: Option<Timestamp>,
+    pub starts_at: Option<Timestamp>,
+    pub ends_at: Option<Timestamp>,
+    /// Time after its claim at which a coupon expires, unless the batch ends earlier.
+    pub valid_for: Option<TimeSpan>,
+    /// Whether a coupon becomes available again when its order is refunded in full.
+    #[serde(default)]
+    pub return_on_refund: bool,
+}
+
+impl CouponBatch {
+    /// Returns the quotas that a claim uses, the customer's first. They are never released.
+    pub fn claim_uses(&self, id: Uid, customer: AccountId) -> Vec<QuotaUse> {
+        let one = |quota, limit: Option<u64>| QuotaUse { quota, amount: 1, limit: limit.unwrap_or(u64::MAX) };
+        vec![one(QuotaKey::CustomerUses(id, customer), self.per_customer_max), one(QuotaKey::Uses(id), self.total_max)]
+    }
+
+    /// Checks that a coupon can be claimed. An unknown customer counts as one who has none yet.
+    ///
+    /// # Errors
+    /// It is too early or too late, or a limit is reached.
+    pub fn check_claim(
+        &self,
+        id: Uid,
+        customer: Option<AccountId>,
+        now_ms: i64,
+        used: impl Fn(QuotaKey) -> u64,
+    ) -> Result<(), RejectionReason> {
+        RuleWindow(self.claim_starts_at, self.claim_ends_at).check(now_ms)?;
+        RuleWindow(None, self.ends_at).check(now_ms)?;
+        let own = || customer.map_or(0, |customer| used(QuotaKey::CustomerUses(id, customer)));
+        if self.per_customer_max.is_some_and(|limit| own() >= limit) {
+            return Err(RejectionReason::CustomerLimit);
+        }
+        if self.total_max.is_some_and(|limit| used(QuotaKey::Uses(id)) >= limit) {
+            return Err(RejectionReason::UsesExhausted);
+        }
+        Ok(())
+    }
+}
+
+impl CheckedRule for CouponBatch {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        check.code("/code", &self.code);
+        check.range("/print", Some(self.print), 0, PRINTED_COUPONS_MAX);
+        check.require(!self.public || self.print == 0, "/print", "must be 0 for a public batch");
+        check.require(
+            self.total_max.is_none_or(|max| u64::from(self.print) <= max),
+            "/print",
+            "must not exceed total_max",
+        );
+        check.window("/", RuleWindow(self.starts_at, self.ends_at));
+        check.window("/claim_", RuleWindow(self.claim_starts_at, self.claim_ends_at));
+        check.require(
+            !RuleWindow(self.claim_starts_at, self.ends_at).is_empty(),
+            "/claim_starts_at",
+            "must be before ends_at",
+        );
+        check.range("/valid_for", self.valid_for, VALID_FOR_MIN, VALID_FOR_MAX);
+        check.0
+    }
+}
+
+impl DocumentBody for CouponBatch {
+    const KIND: DocumentKind = DocumentKind {
+        number: BATCH_KIND,
+        name: "coupon_batch",
+        id_prefix: "cpb_",
+        event_prefix: "marketing.coupon_batch",
+        event_verbs: &["created", "changed", "deleted"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        vec![ListKey::ALL, Promotion::batches_of(self.promotion_id.uid())]
+    }
+
+    fn code(&self) -> Option<&str> {
+        Some(&self.code)
+    }
+
+    fn references(&self) -> Vec<DocumentReference> {
+        vec![DocumentReference { kind: Promotion::KIND.number, id: self.promotion_id.uid() }]
+    }
+
+    fn referrers(id: Uid) -> Vec<DocumentList> {
+        vec![DocumentList { kind: COUPON_KIND, key: ListKey { list: COUPONS_BY_BATCH, value: id.0 } }]
+    }
+}

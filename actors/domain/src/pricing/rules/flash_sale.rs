@@ -1,0 +1,100 @@
+//! A flash sale: a limited number of units of one SKU at a lower price.
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    faults::{CheckedRule, RuleCheck, RuleFault},
+    promotion::{MemberPrice, Promotion, PromotionType},
+    status::{RuleStatus, RuleWindow},
+};
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
+    id::{SkuId, as_text},
+    json_text::currency_text,
+    money::Currency,
+    sku::ON_HAND_UNITS_MAX,
+    time::Timestamp,
+};
+
+/// Maximum number of buyers that a queue admits per second.
+const ADMISSIONS_PER_SECOND_MAX: u32 = 100_000;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FlashSale {
+    pub code: String,
+    pub name: String,
+    #[serde(with = "as_text")]
+    pub sku_id: SkuId,
+    pub price_minor: i64,
+    #[serde(with = "currency_text")]
+    pub currency: Currency,
+    /// Maximum number of units that are sold at this price.
+    pub quota: u64,
+    /// Maximum number of these units for one customer.
+    pub per_user_cap: Option<u64>,
+    pub starts_at: Option<Timestamp>,
+    pub ends_at: Option<Timestamp>,
+    /// Whether buyers need a queue token.
+    #[serde(default)]
+    pub queue: bool,
+    /// Number of buyers that the queue admits per second.
+    #[serde(default = "default_admissions")]
+    pub admissions_per_second: u32,
+    #[serde(default)]
+    pub status: RuleStatus,
+}
+
+fn default_admissions() -> u32 {
+    100
+}
+
+impl FlashSale {
+    /// Returns the promotion as which it is priced. Its limits count units, not orders.
+    pub(crate) fn as_promotion(&self) -> Promotion {
+        Promotion {
+            name: self.name.clone(),
+            status: self.status,
+            prices: vec![MemberPrice { sku_id: self.sku_id, price_minor: self.price_minor }],
+            starts_at: self.starts_at,
+            ends_at: self.ends_at,
+            uses_max: Some(self.quota),
+            uses_per_customer_max: self.per_user_cap,
+            ..Promotion::new(&self.code, PromotionType::MemberPrice, self.currency)
+        }
+    }
+}
+
+impl CheckedRule for FlashSale {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        check.code_and_name(&self.code, &self.name);
+        check.amount("/price_minor", self.price_minor, 0);
+        check.range("/quota", Some(self.quota), 0, ON_HAND_UNITS_MAX);
+        check.range("/per_user_cap", self.per_user_cap, 0, ON_HAND_UNITS_MAX);
+        check.range("/admissions_per_second", Some(self.admissions_per_second), 1, ADMISSIONS_PER_SECOND_MAX);
+        check.window("/", RuleWindow(self.starts_at, self.ends_at));
+        check.0
+    }
+}
+
+impl DocumentBody for FlashSale {
+    const KIND: DocumentKind = DocumentKind {
+        number: 15,
+        name: "flash_sale",
+        id_prefix: "fls_",
+        event_prefix: "marketing.flash_sale",
+        event_verbs: &["created", "changed", "deleted"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn code(&self) -> Option<&str> {
+        Some(&self.code)
+    }
+}

@@ -1,0 +1,13 @@
+//! The documents from which prices are calculated, and the checks that they must pass to be stored.
+
+pub mod coupon;
+pub mod coupon_batch;
+pub mod faults;
+pub mod flash_sale;
+pub mod promotion;
+mod promotion_check;
+pub mod scope;
+pub mod shipping;
+pub mod status;
+pub mod tax;
+pub mod trade;

@@ -1,0 +1,185 @@
+//! Shipping methods, which buyers choose, and the templates that contain their fees.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    faults::{CheckedRule, RuleCheck, RuleFault, country_of_region, is_country},
+    status::RuleStatus,
+    tax::STANDARD_TAX_CLASS,
+};
+use crate::{
+    document::{
+        CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction,
+        SELLING_LEVEL,
+    },
+    id::{PrefixedId, Uid},
+    json_text::currency_text,
+    money::Currency,
+};
+
+/// Stands for all places that no other zone lists.
+const EVERYWHERE: &str = "*";
+const ZONES_MAX: usize = 100;
+/// Maximum number of countries and regions in one zone.
+const ZONE_REGIONS_MAX: usize = 300;
+/// The list of the methods that use a template. The value is the id of the template.
+const BY_TEMPLATE: u8 = 1;
+
+/// The size of a shipment is its weight in grams or its number of units.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum ShippingMeasure {
+    Weight,
+    Quantity,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ShippingZone {
+    /// Countries such as `CN`, regions such as `CN-54`, or `*`.
+    pub regions: Vec<String>,
+    /// The size that the first fee covers.
+    #[serde(default)]
+    pub first: u32,
+    pub first_fee_minor: i64,
+    /// The further size that each step fee covers. Without it, the first fee covers any size.
+    pub step: Option<u32>,
+    pub step_fee_minor: Option<i64>,
+    /// The total of the items from which there is no fee.
+    pub free_over_minor: Option<i64>,
+    /// Whether promotions of free shipping are rejected.
+    #[serde(default)]
+    pub never_free: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ShippingTemplate {
+    pub code: String,
+    pub by: ShippingMeasure,
+    #[serde(with = "currency_text")]
+    pub currency: Currency,
+    #[serde(default = "standard_class")]
+    pub tax_class: String,
+    pub zones: Vec<ShippingZone>,
+}
+
+fn standard_class() -> String {
+    STANDARD_TAX_CLASS.to_owned()
+}
+
+impl ShippingTemplate {
+    /// Returns the zone that lists the region, otherwise the country, otherwise `*`.
+    pub fn zone(&self, country: &str, region: Option<&str>) -> Option<&ShippingZone> {
+        let listing = |place: &str| self.zones.iter().find(|zone| zone.regions.iter().any(|listed| listed == place));
+        region.into_iter().chain([country, EVERYWHERE]).find_map(listing)
+    }
+}
+
+impl CheckedRule for ShippingTemplate {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        check.code("/code", &self.code);
+        check.label("/tax_class", &self.tax_class);
+        check.require(!self.zones.is_empty(), "/zones", "must have at least one zone");
+        let mut places = BTreeSet::new();
+        for (number, zone) in check.list("/zones", &self.zones, ZONES_MAX) {
+            let at = |field: &str| format!("/zones/{number}/{field}");
+            check.require(!zone.regions.is_empty(), at("regions"), "must have at least one region, or *");
+            for (row, place) in check.list(at("regions"), &zone.regions, ZONE_REGIONS_MAX) {
+                let at = format!("/zones/{number}/regions/{row}");
+                let is_valid = place == EVERYWHERE || is_country(place) || country_of_region(place).is_some();
+                check.require(is_valid, &at, "must be a country such as CN, a region such as CN-54, or *");
+                check.unique(at, place, &mut places);
+            }
+            check.amount(at("first_fee_minor"), zone.first_fee_minor, 0);
+            check.range(at("step"), zone.step, 1, u32::MAX);
+            check.amount(at("step_fee_minor"), zone.step_fee_minor, 0);
+            let is_unused = zone.step.is_none() && zone.step_fee_minor.is_some_and(|fee| fee > 0);
+            check.require(!is_unused, at("step_fee_minor"), "requires step");
+            check.amount(at("free_over_minor"), zone.free_over_minor, 1);
+        }
+        check.0
+    }
+}
+
+impl DocumentBody for ShippingTemplate {
+    const KIND: DocumentKind = DocumentKind {
+        number: 18,
+        name: "shipping_template",
+        id_prefix: "stp_",
+        event_prefix: "shop.shipping_template",
+        event_verbs: &["created", "changed", "deleted"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn code(&self) -> Option<&str> {
+        Some(&self.code)
+    }
+
+    fn referrers(id: Uid) -> Vec<DocumentList> {
+        vec![DocumentList { kind: ShippingMethod::KIND.number, key: ListKey { list: BY_TEMPLATE, value: id.0 } }]
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ShippingMethod {
+    pub code: String,
+    pub name: String,
+    pub template_id: DocumentId<ShippingTemplate>,
+    #[serde(default = "manual_carrier")]
+    pub carrier: String,
+    #[serde(default)]
+    pub status: RuleStatus,
+}
+
+fn manual_carrier() -> String {
+    "manual".to_owned()
+}
+
+impl CheckedRule for ShippingMethod {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        check.code_and_name(&self.code, &self.name);
+        check.label("/carrier", &self.carrier);
+        check.0
+    }
+}
+
+impl DocumentBody for ShippingMethod {
+    const KIND: DocumentKind = DocumentKind {
+        number: 19,
+        name: "shipping_method",
+        id_prefix: "shm_",
+        event_prefix: "shop.shipping_method",
+        event_verbs: &["created", "changed", "deleted"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        vec![ListKey::ALL, ListKey { list: BY_TEMPLATE, value: self.template_id.uid().0 }]
+    }
+
+    fn code(&self) -> Option<&str> {
+        Some(&self.code)
+    }
+
+    fn references(&self) -> Vec<DocumentReference> {
+        vec![DocumentReference { kind: ShippingTemplate::KIND.number, id: self.template_id.uid() }]
+    }
+}

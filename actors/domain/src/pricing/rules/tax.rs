@@ -1,0 +1,128 @@
+//! Tax rates, by class of products, place and time.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    faults::{CheckedRule, RuleCheck, RuleFault, country_of_region},
+    status::RuleWindow,
+};
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, SELLING_LEVEL},
+    time::Timestamp,
+};
+
+/// The class of products and shipping fees that name none.
+pub const STANDARD_TAX_CLASS: &str = "standard";
+/// 100 % in parts per million.
+pub const WHOLE_PPM: u32 = 1_000_000;
+const CLASSES_MAX: usize = 50;
+/// Maximum number of rates in one class.
+const RATES_MAX: usize = 500;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TaxRate {
+    /// `None` for all countries without a rate of their own.
+    pub country: Option<String>,
+    /// ISO 3166-2 code, such as `US-NY`.
+    pub region: Option<String>,
+    pub rate_ppm: u32,
+    pub starts_at: Option<Timestamp>,
+    pub ends_at: Option<Timestamp>,
+}
+
+impl TaxRate {
+    fn place(&self) -> Option<&str> {
+        self.region.as_deref().or(self.country.as_deref())
+    }
+
+    fn window(&self) -> RuleWindow {
+        RuleWindow(self.starts_at, self.ends_at)
+    }
+
+    fn check(&self, check: &mut RuleCheck, at: &str) {
+        if let Some(country) = &self.country {
+            check.country(format_args!("{at}/country"), country);
+        }
+        if let Some(region) = &self.region {
+            let is_own = |country| self.country.as_deref().is_none_or(|own| own == country);
+            let message = "must be the ISO 3166-2 code of a region in the country, such as US-NY";
+            check.require(country_of_region(region).is_some_and(is_own), format_args!("{at}/region"), message);
+        }
+        check.range(format_args!("{at}/rate_ppm"), Some(self.rate_ppm), 0, WHOLE_PPM);
+        check.window(format_args!("{at}/"), self.window());
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TaxClass {
+    pub code: String,
+    #[serde(default)]
+    pub rates: Vec<TaxRate>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct TaxSettings {
+    pub classes: Vec<TaxClass>,
+}
+
+impl TaxSettings {
+    /// Returns the rate for the region, otherwise for the country, otherwise the one without a
+    /// place, otherwise 0.
+    pub fn rate_ppm(&self, class: &str, country: &str, region: Option<&str>, now_ms: i64) -> u32 {
+        let Some(class) = self.classes.iter().find(|known| known.code == class) else { return 0 };
+        let rate_in =
+            |place| class.rates.iter().find(|rate| rate.place() == place && rate.window().check(now_ms).is_ok());
+        region.map(Some).into_iter().chain([Some(country), None]).find_map(rate_in).map_or(0, |rate| rate.rate_ppm)
+    }
+}
+
+impl CheckedRule for TaxSettings {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        let mut codes = BTreeSet::new();
+        for (number, class) in check.list("/classes", &self.classes, CLASSES_MAX) {
+            check.label(format_args!("/classes/{number}/code"), &class.code);
+            check.unique(format_args!("/classes/{number}/code"), &class.code, &mut codes);
+            for (row, rate) in check.list(format_args!("/classes/{number}/rates"), &class.rates, RATES_MAX) {
+                let at = format!("/classes/{number}/rates/{row}");
+                rate.check(&mut check, &at);
+                let collides =
+                    |other: &TaxRate| other.place() == rate.place() && other.window().overlaps(rate.window());
+                if class.rates[..row].iter().any(collides) {
+                    check.add(at, "DUPLICATE", "another rate applies at the same place and time: end one of them");
+                }
+            }
+        }
+        check.0
+    }
+}
+
+impl DocumentBody for TaxSettings {
+    const KIND: DocumentKind = DocumentKind {
+        number: 17,
+        name: "tax_settings",
+        id_prefix: "tax_",
+        event_prefix: "shop.tax_settings",
+        event_verbs: &["changed"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn initial() -> Option<Self> {
+        Some(Self::default())
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        Vec::new()
+    }
+}

@@ -1,0 +1,88 @@
+//! The settings of the calculation. Currency and rounding are in [`crate::shop::GeneralSettings`].
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    faults::{CheckedRule, RuleCheck, RuleFault},
+    promotion::WHOLE_BPS,
+};
+use crate::document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, SELLING_LEVEL};
+
+/// Whether tax is rounded once per line or once per unit. Stored in bills by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum TaxCalculation {
+    LineItemLevel,
+    UnitPriceLevel,
+}
+
+/// The amounts with which thresholds are compared. Stored in bills by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum ThresholdMode {
+    /// The totals after all earlier discounts.
+    Sequential,
+    /// The totals after the automatic promotions of stage `ITEM` (平行满减).
+    Parallel,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct TradeSettings {
+    /// The country for tax and shipping of orders without an address.
+    pub country: String,
+    pub prices_include_tax: bool,
+    pub tax_calculation: TaxCalculation,
+    pub thresholds: ThresholdMode,
+    /// Maximum of all discounts together, as a part of the total of the purchased items.
+    pub max_total_discount_bps: u32,
+    /// Whether discounts may take the last minor unit of the purchased items.
+    pub allow_free_orders: bool,
+}
+
+impl Default for TradeSettings {
+    fn default() -> Self {
+        Self {
+            country: "CN".to_owned(),
+            prices_include_tax: true,
+            tax_calculation: TaxCalculation::LineItemLevel,
+            thresholds: ThresholdMode::Sequential,
+            max_total_discount_bps: WHOLE_BPS,
+            allow_free_orders: false,
+        }
+    }
+}
+
+impl CheckedRule for TradeSettings {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        check.country("/country", &self.country);
+        check.range("/max_total_discount_bps", Some(self.max_total_discount_bps), 0, WHOLE_BPS);
+        check.0
+    }
+}
+
+impl DocumentBody for TradeSettings {
+    const KIND: DocumentKind = DocumentKind {
+        number: 16,
+        name: "trade_settings",
+        id_prefix: "trd_",
+        event_prefix: "shop.trade_settings",
+        event_verbs: &["changed"],
+        level: SELLING_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn initial() -> Option<Self> {
+        Some(Self::default())
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        Vec::new()
+    }
+}
