@@ -1,0 +1,45 @@
+// Countries (ISO 3166-1) and their regions (ISO 3166-2). Browsers know the names of countries, but not of regions.
+
+import { lang } from './i18n.js';
+
+const COUNTRIES = `AD AE AF AG AI AL AM AO AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BW BY BZ CA CC CD
+  CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET FI FJ FK FM FO FR GA GB GD GE GF GG GH GI
+  GL GM GN GP GQ GR GT GU GW GY HK HN HR HT HU ID IE IL IM IN IQ IR IS IT JE JM JO JP KE KG KH KI KM KN KP KR KW KY KZ LA LB LC LI
+  LK LR LS LT LU LV LY MA MC MD ME MF MG MH MK ML MM MN MO MP MQ MR MS MT MU MV MW MX MY MZ NA NC NE NF NG NI NL NO NP NR NU NZ OM
+  PA PE PF PG PH PK PL PM PN PR PS PT PW PY QA RE RO RS RU RW SA SB SC SD SE SG SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD
+  TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG US UY UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW`.split(/\s+/);
+
+/** Code, English name and Chinese name of each region. @type {Record<string, string>} */
+const REGIONS = {
+  CN: `11:Beijing:北京, 12:Tianjin:天津, 13:Hebei:河北, 14:Shanxi:山西, 15:Inner Mongolia:内蒙古, 21:Liaoning:辽宁, 22:Jilin:吉林,
+    23:Heilongjiang:黑龙江, 31:Shanghai:上海, 32:Jiangsu:江苏, 33:Zhejiang:浙江, 34:Anhui:安徽, 35:Fujian:福建, 36:Jiangxi:江西,
+    37:Shandong:山东, 41:Henan:河南, 42:Hubei:湖北, 43:Hunan:湖南, 44:Guangdong:广东, 45:Guangxi:广西, 46:Hainan:海南,
+    50:Chongqing:重庆, 51:Sichuan:四川, 52:Guizhou:贵州, 53:Yunnan:云南, 54:Tibet:西藏, 61:Shaanxi:陕西, 62:Gansu:甘肃,
+    63:Qinghai:青海, 64:Ningxia:宁夏, 65:Xinjiang:新疆`,
+};
+
+/** @typedef {[code: string, name: string]} NamedPlace */
+
+/** @param {NamedPlace[]} places */
+const byName = places => places.sort(([, a], [, b]) => a.localeCompare(b, lang.value));
+
+/** Cached by language. @type {Record<string, NamedPlace[]>} */
+const named = {};
+
+export function countries() {
+  const names = new Intl.DisplayNames(lang.value, { type: 'region' });
+  return (named[lang.value] ??= byName(COUNTRIES.map(code => [code, names.of(code) ?? code])));
+}
+
+/** Returns the regions of a country. If there are none, their codes have to be typed. @param {string} country */
+export const regionsOf = country =>
+  byName(
+    (REGIONS[country]?.split(/,\s+/) ?? []).map(entry => {
+      const [code, english, chinese] = entry.split(':');
+      return [`${country}-${code}`, lang.value === 'zh-CN' ? chinese : english];
+    }),
+  );
+
+/** Returns the name of a country or region, or its code if the name is unknown. @param {string} code */
+export const placeName = code =>
+  (code.includes('-') ? regionsOf(code.slice(0, 2)) : countries()).find(([one]) => one === code)?.[1] ?? code;
