@@ -61,7 +61,7 @@ fn pay(order: &Order, payment: &PaymentRequest, now_ms: i64, levels: &CustomerLe
     let Some(amount) = order.amount_due().filter(|_| !is_repeated_deposit) else {
         return match from {
             _ if from.is_cancelled() => Err(invalid_transition(order, Paid)),
-            _ if method.is_manual() && order.receipts().any(|(_, receipt)| receipt.method == method) => NO_CHANGE,
+            _ if !order.is_plain() && order.receipts().any(|(_, receipt)| receipt.method == method) => NO_CHANGE,
             _ if method.is_manual() => {
                 Err(not_allowed(order, "was paid in another way: return this money to the buyer"))
             }

@@ -21,6 +21,7 @@ mod claim;
 mod document;
 mod drive;
 mod order;
+mod order_books;
 mod plain;
 mod quota;
 mod shop;

@@ -3,7 +3,7 @@
 use agora_domain::{
     AccountId, At, Currency, Entity, Money, Order, OrderCommand, OrderEvent, OrderStatus, ShippingDetails, SkuId, Uid,
     media::PictureHash,
-    order::{Cause, Line, OrderRefusal, Part, Provider},
+    order::{Cause, Line, OrderRefusal, Overtimes, Part, PaymentMethod, PaymentReceipt, StaffAction},
 };
 use proptest::{prelude::*, sample::select};
 
@@ -11,13 +11,12 @@ use crate::subject::{Subject, at, evolve, opened, order_id};
 
 const TTL_MS: u64 = 5_000;
 
-#[derive(Clone, Debug)]
-pub enum Action {
-    Pay,
-    Cancel,
-    Expire { due: bool },
-    Ship { details: ShippingDetails },
-    Confirm,
+pub fn pay(method: PaymentMethod) -> OrderCommand {
+    OrderCommand::Pay { payment: method.into(), now_ms: 0, levels: Default::default() }
+}
+
+pub fn ship() -> OrderCommand {
+    OrderCommand::Ship { details: ShippingDetails::default(), overtimes: None }
 }
 
 fn placed(line_minor: i64, total_minor: i64) -> OrderEvent {
@@ -52,25 +51,47 @@ fn shipping_details() -> impl Strategy<Value = ShippingDetails> {
 }
 
 impl Subject for Order {
-    type Action = Action;
+    type Action = OrderCommand;
     type Book = ();
 
-    fn action() -> BoxedStrategy<Action> {
+    fn action() -> BoxedStrategy<OrderCommand> {
+        let expire_ms = at(1).time_ms + TTL_MS as i64;
+        let overtimes = proptest::option::of(Just(Overtimes { confirm_ms: 2_000, finish_ms: 10_000 }));
+        let staff = vec![
+            StaffAction::Hold(None),
+            StaffAction::Release,
+            StaffAction::Deliver,
+            StaffAction::Close,
+            StaffAction::CancelWithRefund { reason: String::new() },
+            StaffAction::ConfirmRefund { reference: String::new() },
+            StaffAction::Tag(vec!["gift".into()]),
+        ];
         prop_oneof![
-            3 => Just(Action::Pay),
-            1 => Just(Action::Cancel),
-            2 => any::<bool>().prop_map(|due| Action::Expire { due }),
-            2 => shipping_details().prop_map(|details| Action::Ship { details }),
-            2 => Just(Action::Confirm),
+            4 => select(&PaymentMethod::ALL[..]).prop_map(pay),
+            1 => Just(OrderCommand::PayOnDelivery { expected_total: None }),
+            1 => Just(OrderCommand::Cancel { reason: "changed my mind".into() }),
+            1 => (expire_ms - 1..=expire_ms).prop_map(|now_ms| OrderCommand::Expire { now_ms }),
+            3 => (shipping_details(), overtimes).prop_map(|(details, overtimes)| OrderCommand::Ship { details, overtimes }),
+            2 => Just(OrderCommand::ConfirmReceipt),
+            3 => Just(OrderCommand::ProcessDue { now_ms: 9_000 }),
+            5 => select(staff).prop_map(OrderCommand::Staff),
         ]
         .boxed()
     }
 
     fn event() -> BoxedStrategy<OrderEvent> {
         let minor = || prop_oneof![2 => Just(5i64), 1 => Just(i64::MAX), 1 => Just(i64::MIN)];
+        let status = || select(&OrderStatus::ALL[..]);
+        let stepped = |(from, to, paid): (_, _, Option<i64>)| {
+            let receipt =
+                |minor| PaymentReceipt { method: PaymentMethod::Mock, amount: Money::new(minor, Currency::CNY) };
+            let parts = paid.map(receipt).map(Part::Receipt).into_iter().collect();
+            OrderEvent::Stepped { from, to, cause: Cause::Request, note: String::new(), parts }
+        };
         prop_oneof![
+            9 => (status(), status(), proptest::option::of(minor())).prop_map(stepped),
             1 => (minor(), minor()).prop_map(|(line, total)| placed(line, total)),
-            5 => (select(&OrderStatus::ALL[..]), select(vec![Cause::Request, Cause::Expired]))
+            5 => (status(), select(vec![Cause::Request, Cause::Expired]))
                 .prop_map(|(to, cause)| OrderEvent::Moved { to, cause, note: String::new() }),
             1 => shipping_details().prop_map(OrderEvent::Shipped),
         ]
@@ -81,19 +102,15 @@ impl Subject for Order {
         vec![placed(500, 500)]
     }
 
-    fn command(action: &Action, _book: &mut (), state: Option<&Self>) -> Option<OrderCommand> {
-        let expire_ms = state.map_or(0, |order| order.expire_ms);
-        Some(match action {
-            Action::Pay => OrderCommand::Pay { provider: Provider::Balance },
-            Action::Cancel => OrderCommand::Cancel { reason: "changed my mind".into() },
-            Action::Expire { due } => OrderCommand::Expire { now_ms: expire_ms - i64::from(!due) },
-            Action::Ship { details } => OrderCommand::Ship(details.clone()),
-            Action::Confirm => OrderCommand::ConfirmReceipt,
-        })
+    fn command(command: &OrderCommand, _book: &mut (), _state: Option<&Self>) -> Option<OrderCommand> {
+        Some(command.clone())
     }
 
     fn sound(&self) -> bool {
-        let legal = self.steps.windows(2).all(|pair| pair[0].status.next().contains(&pair[1].status));
+        // A shipment and a cancellation are final, and nothing is paid twice.
+        let is_final = |is: fn(OrderStatus) -> bool| self.steps.is_sorted_by_key(|step| is(step.status));
+        let legal =
+            is_final(OrderStatus::is_shipped) && is_final(OrderStatus::is_cancelled) && self.receipts().count() <= 1;
         // The first release must be able to read the whole shipment.
         let texts = (1..).zip(&self.steps).all(|(number, step)| {
             let details = self.shipping(number);
@@ -112,6 +129,7 @@ impl Subject for Order {
                 let (from, to) = (OrderStatus::Cancelled, OrderStatus::Cancelled);
                 Err(OrderRefusal::InvalidTransition { from, to })
             }
+            OrderCommand::ProcessDue { .. } => Err(OrderRefusal::NotDue),
             _ => Ok(Vec::new()),
         }
     }
@@ -119,7 +137,7 @@ impl Subject for Order {
 
 /// Checks that an order can be restored to each of its versions, which results under idempotency
 /// keys refer to.
-pub fn every_version_is_remembered(actions: &[Action]) -> Result<(), String> {
+pub fn every_version_is_remembered(actions: &[OrderCommand]) -> Result<(), String> {
     let (mut state, mut index) = opened::<Order>();
     let mut seen = vec![state.clone().expect("placed")];
     for action in actions {

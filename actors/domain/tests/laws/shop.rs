@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use agora_domain::{
     Account, AccountCommand, AccountEvent, AccountId, Change, Currency, Decision, Entity, Live, Money, Order,
-    OrderCommand, OrderEvent, OrderId, OrderStatus, ShippingDetails, Sku, SkuCommand, SkuId, Uid,
-    order::{Line, Provider},
+    OrderCommand, OrderEvent, OrderId, OrderStatus, Sku, SkuCommand, SkuId, Uid,
+    order::{Line, PaymentMethod},
 };
 use proptest::{collection::vec, prelude::*, sample::Index};
 
@@ -285,7 +285,7 @@ impl Shop {
             Request::Pay(index) => {
                 let id = pick(&self.rows.orders, *index)?;
                 let order = self.rows.orders[&id].clone()?;
-                let pay = OrderCommand::Pay { provider: Provider::Balance };
+                let pay = crate::order::pay(PaymentMethod::Balance);
                 if self.fault == Fault::PaysWithoutDecision {
                     let events = Order::decide(Some(&order), &pay).ok().filter(|events| !events.is_empty())?;
                     into.changes.extend(events.into_iter().map(|event| Change::Order(id, event)));
@@ -311,7 +311,7 @@ impl Shop {
             }
             Request::Ship(index) => {
                 let id = pick(&self.rows.orders, *index)?;
-                self.actors.ask_order(id, &OrderCommand::Ship(ShippingDetails::default()), into)?;
+                self.actors.ask_order(id, &crate::order::ship(), into)?;
                 for Line { sku, quantity, .. } in self.rows.orders[&id].clone()?.lines.iter() {
                     self.actors.ask_sku(sku_of(*sku), &SkuCommand::Ship { order: id, quantity: *quantity }, into)?;
                 }

@@ -42,7 +42,7 @@ fn a_paid_order_cannot_expire() {
 fn an_expired_order_cannot_be_paid() {
     check::<Order>(
         "
-        expire at 60 => refused: not due before second 61 | CREATED
+        expire at 60 => refused: not due | CREATED
         expire at 61 => Moved to CANCELLED, expired | CANCELLED
         pay          => refused: CANCELLED cannot become PAID | CANCELLED
         ",
@@ -98,6 +98,68 @@ fn an_unpaid_order_is_not_shipped() {
         pay     => no change | PAID
         cancel  => Moved to CANCELLED | CANCELLED
         ship    => refused: CANCELLED cannot become SHIPPED | CANCELLED
+        ",
+    );
+}
+
+#[test]
+fn retries_stay_harmless_after_the_timer_has_closed_the_order() {
+    check::<Order>(
+        "
+        pay              => Moved to PAID | PAID
+        ship with timers => Stepped to SHIPPED | SHIPPED, due at 13
+        due at 12        => refused: not due | SHIPPED, due at 13
+        deliver          => Stepped to DELIVERED | DELIVERED, due at 13
+        due at 13        => Stepped to COMPLETED | COMPLETED, due at 25
+        due at 25        => Stepped to CLOSED | CLOSED
+        ship             => no change | CLOSED
+        deliver          => no change | CLOSED
+        confirm          => no change | CLOSED
+        close            => no change | CLOSED
+        ",
+    );
+}
+
+#[test]
+fn a_hold_blocks_only_the_shipment() {
+    check::<Order>(
+        "
+        hold            => refused: CREATED cannot become ON_HOLD | CREATED
+        pay on delivery => Stepped to CONFIRMED | CONFIRMED
+        hold            => Stepped to ON_HOLD | ON_HOLD
+        ship            => refused: the order is ON_HOLD and cannot become SHIPPED | ON_HOLD
+        pay             => Stepped to ON_HOLD | ON_HOLD
+        pay             => no change | ON_HOLD
+        release         => Stepped to PAID | PAID
+        ship            => Moved to SHIPPED | SHIPPED
+        ",
+    );
+}
+
+#[test]
+fn cash_on_delivery_has_no_deadline_until_it_is_paid() {
+    check::<Order>(
+        "
+        pay on delivery      => Stepped to CONFIRMED | CONFIRMED
+        expire at 61         => refused: the order is CONFIRMED and cannot become CANCELLED | CONFIRMED
+        ship with timers     => Stepped to SHIPPED | SHIPPED
+        confirm              => Moved to COMPLETED | COMPLETED
+        pay cash_on_delivery => Stepped to COMPLETED | COMPLETED, due at 24
+        pay cash_on_delivery => no change | COMPLETED, due at 24
+        ",
+    );
+}
+
+#[test]
+fn a_bank_transfer_is_owed_until_staff_have_paid_it_back() {
+    check::<Order>(
+        "
+        pay bank_transfer => Stepped to PAID | PAID
+        refund            => refused: the order is PAID and does not wait for a refund | PAID
+        cancel            => Stepped to REFUNDING | REFUNDING
+        cancel            => no change | REFUNDING
+        refund            => Stepped to CANCELLED | CANCELLED
+        refund            => no change | CANCELLED
         ",
     );
 }

@@ -10,7 +10,7 @@ use agora_domain::{
     catalogue::{Category, CategoryStatus, ScheduledStatus},
     claim::ClaimRefusal,
     document::{BODY_BYTES_MAX, DocumentBody, DocumentOperation, DocumentRefusal, DocumentRequest},
-    order::{Cause, Line, OrderRefusal, Provider},
+    order::{Cause, Line, OrderRefusal, Overtimes, PaymentMethod, StaffAction},
     quota::QuotaRefusal,
     sku::SkuRefusal,
     time::Timestamp,
@@ -133,16 +133,31 @@ impl Words for Order {
     }
 
     fn command(words: &[&str]) -> OrderCommand {
+        let pay =
+            |method: PaymentMethod| OrderCommand::Pay { payment: method.into(), now_ms: 0, levels: Default::default() };
+        let ship = |overtimes| OrderCommand::Ship { details: ShippingDetails::default(), overtimes };
         match words {
-            ["pay"] => OrderCommand::Pay { provider: Provider::Balance },
+            ["pay"] => pay(PaymentMethod::Balance),
+            ["pay", method] => pay(serde_json::from_value(json!(method)).unwrap()),
+            ["pay", "on", "delivery"] => OrderCommand::PayOnDelivery { expected_total: None },
             ["cancel"] => OrderCommand::Cancel { reason: String::new() },
             ["expire", "at", second] => OrderCommand::Expire { now_ms: number::<i64>(second) * 1_000 },
-            ["ship"] => OrderCommand::Ship(ShippingDetails::default()),
-            ["ship", "with", carrier, tracking_no] => OrderCommand::Ship(ShippingDetails {
-                carrier: carrier.to_string(),
-                tracking_no: tracking_no.to_string(),
-                note: String::new(),
-            }),
+            ["due", "at", second] => OrderCommand::ProcessDue { now_ms: number::<i64>(second) * 1_000 },
+            ["ship"] => ship(None),
+            ["ship", "with", "timers"] => ship(Some(Overtimes { confirm_ms: 10_000, finish_ms: 20_000 })),
+            ["ship", "with", carrier, tracking_no] => OrderCommand::Ship {
+                details: ShippingDetails {
+                    carrier: carrier.to_string(),
+                    tracking_no: tracking_no.to_string(),
+                    note: String::new(),
+                },
+                overtimes: None,
+            },
+            ["hold"] => OrderCommand::Staff(StaffAction::Hold(None)),
+            ["release"] => OrderCommand::Staff(StaffAction::Release),
+            ["deliver"] => OrderCommand::Staff(StaffAction::Deliver),
+            ["close"] => OrderCommand::Staff(StaffAction::Close),
+            ["refund"] => OrderCommand::Staff(StaffAction::ConfirmRefund { reference: String::new() }),
             ["confirm"] => OrderCommand::ConfirmReceipt,
             _ => panic!("{words:?} is no command of an order"),
         }
@@ -150,10 +165,11 @@ impl Words for Order {
 
     fn event(event: &OrderEvent) -> String {
         match event {
-            OrderEvent::Placed { .. } | OrderEvent::PlacedWithPictures { .. } => "Placed".into(),
             OrderEvent::Moved { to, cause: Cause::Request, .. } => format!("Moved to {}", to.as_str()),
             OrderEvent::Moved { to, cause: Cause::Expired, .. } => format!("Moved to {}, expired", to.as_str()),
             OrderEvent::Shipped(details) => format!("Shipped with {} {}", details.carrier, details.tracking_no),
+            OrderEvent::Stepped { to, .. } => format!("Stepped to {}", to.as_str()),
+            other => format!("{other:?}"),
         }
     }
 
@@ -161,12 +177,14 @@ impl Words for Order {
         match refusal {
             OrderRefusal::NotFound => "no such order".into(),
             OrderRefusal::InvalidTransition { from, to } => format!("{} cannot become {}", from.as_str(), to.as_str()),
-            OrderRefusal::NotDue { expire_ms } => format!("not due before second {}", expire_ms / 1_000),
+            OrderRefusal::NotDue => "not due".into(),
+            OrderRefusal::Coded(refusal) => refusal.to_string(),
         }
     }
 
     fn state(&self) -> String {
-        self.status().as_str().into()
+        let due = self.due().map(|due| format!(", due at {}", due.at_ms / 1_000));
+        format!("{}{}", self.status().as_str(), due.unwrap_or_default())
     }
 }
 

@@ -1,0 +1,247 @@
+//! Orders with a bill, paid in any way: the books follow every step, every version can be restored,
+//! and the order can always be finished.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use agora_domain::{
+    AccountCommand, AccountId, Currency, Entity, Money, Order, OrderCommand, OrderEvent, OrderStatus, SkuId, Uid,
+    address::Address,
+    ledger::{self, LedgerAccount},
+    order::{Line, Part, PaymentMethod, REVISIONS_MAX, STAFF_STEPS_MAX, Settlement, StaffAction},
+    pricing::{Bill, BillLine, BillPresale, BillSettings, BillShipping, MissedBalance, TradeSettings},
+    shop::Rounding,
+};
+use proptest::{collection::vec, option, prelude::*, sample::select};
+
+use crate::{
+    order::{pay, ship},
+    subject::{Subject, at, order_id},
+};
+
+const BUYER: AccountId = AccountId(Uid(7));
+
+fn cny(minor: i64) -> Money {
+    Money::new(minor, Currency::CNY)
+}
+
+/// The deposit of a presale whose balance is due from second 5 to second 12, and its policy.
+type Presale = Option<(i64, MissedBalance)>;
+
+/// Units at 100 with 10 of tax each, and shipping at 50 with 5 of tax.
+fn contents(quantity: u32, presale: Presale) -> (Arc<[Line]>, Money, Vec<Part>) {
+    let (sku, items) = (SkuId(Uid(1)), 100 * i64::from(quantity));
+    let TradeSettings { country, tax_calculation, thresholds, max_total_discount_bps, allow_free_orders, .. } =
+        TradeSettings::default();
+    let bill = Bill {
+        currency: Currency::CNY,
+        lines: vec![BillLine {
+            sku,
+            quantity,
+            list_price_minor: 100,
+            unit_price_minor: 100,
+            price_list: None,
+            total_minor: items,
+            discounts: Vec::new(),
+            tax_rate_ppm: 111_111,
+            tax_minor: items / 10,
+            payable_minor: items,
+            gift: false,
+        }],
+        shipping: Some(BillShipping {
+            method: Uid(2),
+            name: "Post".into(),
+            fee_minor: 50,
+            discount_minor: 0,
+            tax_rate_ppm: 111_111,
+            tax_minor: 5,
+            payable_minor: 50,
+        }),
+        promotions: Vec::new(),
+        presale: presale.map(|(deposit_minor, missed)| BillPresale {
+            deposit_minor,
+            balance_minor: items + 50 - deposit_minor,
+            balance_from_ms: 5_000,
+            balance_until_ms: 12_000,
+            missed,
+        }),
+        country,
+        region: None,
+        settings: BillSettings {
+            prices_include_tax: true,
+            rounding: Rounding::HalfEven,
+            tax_calculation,
+            thresholds,
+            max_total_discount_bps,
+            allow_free_orders,
+        },
+    };
+    let line = Line { sku, code: "T-1".into(), name: "Tea".into(), quantity, unit_price: cny(100), total: cny(items) };
+    ([line].into(), bill.grand_total(), vec![Part::Bill(Arc::new(bill))])
+}
+
+/// An order with everything that its steps have moved. Each command takes one second.
+struct Books {
+    order: Order,
+    earlier: Vec<Order>,
+    index: u64,
+    ledger: BTreeMap<LedgerAccount, i64>,
+    held_minor: i64,
+    spent_minor: i64,
+}
+
+impl Books {
+    fn new(presale: Presale, held: bool) -> Self {
+        let (lines, total, parts) = contents(1, presale);
+        let placed = OrderEvent::PlacedWithParts {
+            id: order_id(1),
+            account: BUYER,
+            lines,
+            total,
+            held,
+            ttl_ms: 20_000,
+            note: String::new(),
+            parts,
+        };
+        let mut state = None;
+        Order::evolve(&mut state, &placed, at(1)).unwrap();
+        let order = state.unwrap();
+        Self {
+            held_minor: held_minor(&order),
+            order,
+            earlier: Vec::new(),
+            index: 1,
+            ledger: BTreeMap::new(),
+            spent_minor: 0,
+        }
+    }
+
+    /// Returns whether the command changed the order.
+    fn run(&mut self, mut command: OrderCommand) -> bool {
+        self.index += 1;
+        if let OrderCommand::Pay { now_ms, .. } | OrderCommand::ProcessDue { now_ms } = &mut command {
+            *now_ms = at(self.index).time_ms;
+        }
+        let before = self.order.clone();
+        let Some(event) = Order::decide(Some(&before), &command).unwrap_or_default().pop() else { return false };
+        self.order.advance(&event, at(self.index)).unwrap();
+        assert_eq!(event.completes_payment(), self.order.is_paid() && !before.is_paid(), "{event:?}");
+        assert!(self.order.due().is_none_or(|due| due.at_ms >= at(self.index).time_ms));
+        match event {
+            OrderEvent::Edited { .. } => self.held_minor = held_minor(&self.order),
+            _ => self.post(Settlement::of_step(&before, &self.order)),
+        }
+        self.earlier.push(before);
+        self.check();
+        true
+    }
+
+    fn post(&mut self, Settlement { wallet, legs }: Settlement) {
+        ledger::balanced(&legs).unwrap();
+        legs.iter().for_each(|leg| *self.ledger.entry(leg.account).or_default() += leg.amount.minor);
+        self.ledger.retain(|_, minor| *minor != 0);
+        for command in wallet {
+            let (amount, held, spent) = match command {
+                AccountCommand::Capture { amount, .. } => (amount, -1, 1),
+                AccountCommand::Pay { amount, .. } => (amount, 0, 1),
+                AccountCommand::ReleaseHold { amount, .. } => (amount, -1, 0),
+                AccountCommand::Refund { amount, .. } => (amount, 0, -1),
+                other => panic!("{other:?} is no part of a step"),
+            };
+            self.held_minor += held * amount.minor;
+            self.spent_minor += spent * amount.minor;
+        }
+    }
+
+    fn check(&self) {
+        let (order, status) = (&self.order, self.order.status());
+        let credit = |account| -self.ledger.get(&account).copied().unwrap_or(0);
+        assert!(self.spent_minor >= 0 && order.received_minor() <= Some(order.total.minor));
+        assert_eq!((self.held_minor, self.spent_minor), (held_minor(order), -credit(LedgerAccount::Wallet(BUYER))));
+        let units = i64::from(order.lines[0].quantity);
+        let sale = if order.is_paid() && !status.is_cancelled() { [90 * units, 10 * units + 5, 45] } else { [0; 3] };
+        assert_eq!(
+            [LedgerAccount::SalesRevenue, LedgerAccount::TaxPayable, LedgerAccount::ShippingIncome].map(credit),
+            sale
+        );
+        assert_eq!(credit(LedgerAccount::RefundsPayable) > 0, status == OrderStatus::Refunding);
+        assert!(status != OrderStatus::Cancelled || order.is_deposit_forfeited() || self.ledger.is_empty());
+        assert!(
+            !status.is_shipped() || order.is_paid() || order.payment_method() == Some(PaymentMethod::CashOnDelivery)
+        );
+    }
+
+    fn finish(&mut self) {
+        self.run(OrderCommand::Cancel { reason: String::new() });
+        self.run(OrderCommand::Staff(StaffAction::ConfirmRefund { reference: String::new() }));
+        self.run(OrderCommand::ConfirmReceipt);
+        self.run(OrderCommand::Staff(StaffAction::Close));
+        assert!(self.order.transitions().is_empty() && self.order.due().is_none(), "{:?}", self.order);
+        assert_eq!(self.ledger.get(&LedgerAccount::CustomerDeposits), None);
+        for then in &self.earlier {
+            assert_eq!(self.order.clone().at_version(then.version()), *then);
+        }
+    }
+
+    fn edit(&mut self, quantity: u32, presale: Presale) -> bool {
+        let (lines, total, parts) = contents(quantity, presale);
+        self.run(OrderCommand::Edit { expected_version: self.order.version(), lines, total, parts })
+    }
+
+    fn process_due_at(&mut self, second: u64) -> OrderStatus {
+        self.index = second - 1;
+        self.run(OrderCommand::ProcessDue { now_ms: 0 });
+        self.order.status()
+    }
+}
+
+fn held_minor(order: &Order) -> i64 {
+    order.held_amount().map_or(0, |held| held.minor)
+}
+
+#[test]
+fn the_books_follow_every_step_and_the_order_can_be_finished() {
+    let presale =
+        || option::of((select(vec![0, 30, 150]), select(vec![MissedBalance::Forfeit, MissedBalance::Refund])));
+    let runs = (presale(), any::<bool>(), vec((1..4_u32, presale()), 0..3), vec(Order::action(), 0..30));
+    crate::holds(&runs, |(presale, held, edits, commands)| {
+        let mut books = Books::new(presale, held);
+        assert!(edits.into_iter().all(|(quantity, presale)| books.edit(quantity, presale)));
+        for command in commands {
+            books.run(command);
+        }
+        books.finish();
+        Ok(())
+    });
+}
+
+#[test]
+fn a_missed_balance_costs_the_deposit_only_by_policy_and_if_it_could_be_paid() {
+    for (missed, opened_at, lost_minor) in
+        [(MissedBalance::Forfeit, 5, 30), (MissedBalance::Refund, 5, 0), (MissedBalance::Forfeit, 12, 0)]
+    {
+        let mut books = Books::new(Some((30, missed)), true);
+        assert!(books.run(pay(PaymentMethod::Balance)));
+        assert!(!books.run(pay(PaymentMethod::Balance)), "the balance is not due yet");
+        assert_eq!(books.process_due_at(4), OrderStatus::DepositPaid);
+        assert_eq!(books.process_due_at(opened_at), OrderStatus::AwaitingBalance);
+        assert_eq!((books.process_due_at(12), books.spent_minor), (OrderStatus::Cancelled, lost_minor));
+    }
+}
+
+#[test]
+fn an_order_at_all_its_limits_is_still_shipped() {
+    let mut books = Books::new(None, false);
+    assert_eq!((0..2 * REVISIONS_MAX).filter(|_| books.edit(2, None)).count(), REVISIONS_MAX);
+    let home_country = TradeSettings::default().country;
+    let address = Box::new(Address { country: home_country.clone(), ..Address::default() });
+    assert!(!books.run(OrderCommand::ChangeAddress { address, home_country, has_tax_rates: true }));
+    assert!(books.run(pay(PaymentMethod::Mock)) && books.run(OrderCommand::Staff(StaffAction::Hold(None))));
+    for tag in 0..STAFF_STEPS_MAX {
+        books.run(OrderCommand::Staff(StaffAction::Tag(vec![tag.to_string()])));
+    }
+    assert_eq!(books.order.steps.len(), STAFF_STEPS_MAX);
+    assert!(books.run(OrderCommand::Staff(StaffAction::Release)));
+    assert!(!books.run(OrderCommand::Staff(StaffAction::Hold(None))));
+    assert!(books.run(ship()));
+    books.finish();
+}
