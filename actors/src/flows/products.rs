@@ -94,9 +94,9 @@ fn check_version(checkout: &Checkout<'_>, document: &Document, request: &Documen
 /// a number.
 fn free_slug(checkout: &Checkout<'_>, title: &str, id: Uid) -> FlowResult<String> {
     let realm = Product::KIND.code_realm();
-    let is_taken = |slug: &str| {
+    let is_taken = |slug: &str| -> FlowResult<bool> {
         let claim = schema::load::<Claim>(checkout.rows.as_ref(), claim_id(&realm, slug).0.0);
-        let owner = claim.map_err(|error| failed(error.to_string()))?.map(|claim| claim.owner);
+        let owner = claim?.map(|claim| claim.owner);
         Ok(owner.is_some_and(|owner| owner != id))
     };
     let slug = Some(slug_of(title)).filter(|slug| !slug.is_empty()).unwrap_or_else(|| SLUG_WITHOUT_TITLE.to_owned());

@@ -200,9 +200,8 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
     };
     let mut decided = Decided::nothing(Outcome::Order(id), 0);
     let total = quote.priced.bill.grand_total();
-    let more_minor =
-        quote.priced.bill.due_first().minor - order.bill().map_or(order.total, |bill| bill.due_first()).minor;
-    if order.held && more_minor != 0 {
+    let more_minor = order.held_amount().map_or(0, |held| quote.priced.bill.due_first().minor - held.minor);
+    if more_minor != 0 {
         let amount = Money::new(more_minor.abs(), total.currency);
         let command = if more_minor > 0 {
             AccountCommand::Hold { order: id, amount }

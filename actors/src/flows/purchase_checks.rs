@@ -1,10 +1,9 @@
 //! The findings of a quote that reject an order, in order of precedence.
 
 use agora_domain::{
-    Money, Rejection, Uid,
+    Rejection, Uid,
     document::{CodedRefusal, DocumentId, RefusalCode},
-    order::PaymentMethod,
-    pricing::{FlashSale, RejectedRule, RuleReason},
+    pricing::{FlashSale, RejectedRule, RejectionReason},
     purchase::Purchase,
     rejection::InvalidCoupon,
 };
@@ -33,17 +32,12 @@ pub(super) fn checked_quote(
         Err(QuoteError::Rejected(rejection)) => return Err(Halt::Refuse(rejection, view.index())),
         Err(QuoteError::Storage(error)) => return Err(error.into()),
     };
-    if let Some(sale) = unpassed_queue(rules, &quote) {
+    let queue = quote.priced.rejected.iter().find(|rule| rule.reason == RejectionReason::QueueRequired);
+    if let Some(sale) = queue.and_then(|rule| rule.id).map(DocumentId::<FlashSale>::from) {
         return Err(Halt::Undecided(Undecided::QueueRequired { flash_sale_id: sale.to_string() }));
     }
     check(rules, purchase, &quote).map_err(|rejection| Halt::Refuse(rejection, view.index()))?;
     Ok(quote)
-}
-
-fn unpassed_queue(rules: &ShopRules, quote: &Quote) -> Option<DocumentId<FlashSale>> {
-    let rejected = quote.priced.rejected.iter().find(|rule| rule.reason == RuleReason::QueueRequired)?;
-    let mut sales = rules.pricing.set().flash_sales.iter();
-    sales.find(|(_, sale)| sale.code == rejected.code).map(|(id, _)| DocumentId::from(*id))
 }
 
 fn check(rules: &ShopRules, purchase: &Purchase, quote: &Quote) -> Result<(), Rejection> {
@@ -66,13 +60,14 @@ fn check(rules: &ShopRules, purchase: &Purchase, quote: &Quote) -> Result<(), Re
     let bill = &quote.priced.bill;
     if let Some(method) = purchase.payment_method {
         rules.checkout.check_method(method)?;
-        if method == PaymentMethod::CashOnDelivery && bill.presale.is_some() {
-            let detail = "the deposit of a presale cannot be paid on delivery: choose another payment method";
-            return Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &json!({})).into());
+        if bill.presale.is_some() {
+            method.check_for_presale()?;
         }
     }
     match purchase.expected_total {
-        Some(expected) if expected != bill.grand_total() => Err(price_changed(expected, bill.grand_total()).into()),
+        Some(expected) if expected != bill.grand_total() => {
+            Err(CodedRefusal::price_changed(expected, bill.grand_total()).into())
+        }
         _ => Ok(()),
     }
 }
@@ -86,14 +81,4 @@ fn describe_coupon(code: &str, rule: &RejectedRule) -> Value {
         ("by", json!(rule.by)),
     ];
     fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
-}
-
-fn price_changed(expected: Money, total: Money) -> CodedRefusal {
-    let money = |money: Money| json!({"amount": money.minor, "currency": money.currency.as_str()});
-    let detail = format!("the total is {total}, not {expected}: show it to the buyer and order again");
-    CodedRefusal::new(
-        RefusalCode::PriceChanged,
-        detail,
-        &json!({"expected_total": money(expected), "grand_total": money(total)}),
-    )
 }
