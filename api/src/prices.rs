@@ -2,7 +2,7 @@
 
 use agora_domain::{
     AccountId, Currency, SkuId,
-    catalogue::{PRICE_CODE_CHARS_MAX, PriceList, PriceQuery, PriceReason, price_candidates},
+    catalogue::{PRICE_CODE_CHARS_MAX, PriceQuery, PriceReason, price_candidates},
     id::PrefixedId,
     sku::QUANTITY_UNITS_MAX,
 };
@@ -11,18 +11,17 @@ use serde_json::{Value, json};
 
 use crate::{
     auth::Access,
-    cursor::now_s,
+    cursor::now_ms,
     endpoint::{Call, Endpoint},
     headers::Reading,
     money::MoneyView,
-    price_lists::shop_settings,
     problem::{ApiResult, Code, Details, FieldError, Problem, Success},
     reply::Reply,
     schema::{count, list, object, of, one_of},
     time::timestamp,
 };
 
-/// Maximum number of price lists that may be active for a price to be found.
+/// Maximum number of active price lists up to which an import creates more.
 pub const ACTIVE_LISTS_MAX: usize = 1_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -86,25 +85,22 @@ async fn resolve(call: Call) -> ApiResult<Reply> {
     {
         return Err(Problem::not_found(AccountId::KIND, customer.to_string()));
     }
-    let mut lists = Vec::new();
-    for id in view.document_ids::<PriceList>(PriceList::ACTIVE, None, false) {
-        if lists.len() == ACTIVE_LISTS_MAX {
-            let detail = format!("there are more than {ACTIVE_LISTS_MAX} active price lists: pause some");
-            return Err(Problem::new(Code::LimitExceeded, detail));
-        }
-        let document = view.document(id.map_err(Problem::storage)?).map_err(Problem::storage)?;
-        lists.extend(document.map(|document| document.read::<PriceList>()).transpose().map_err(Problem::storage)?);
-    }
+    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let level = match (level, customer) {
+        (None, Some(customer)) => view.customer_level(&rules, customer).map_err(Problem::storage)?,
+        (level, _) => level,
+    };
+    let rules = rules.pricing.set();
     let query = PriceQuery {
         sku: sku_id,
         own_price: sku.terms.price,
-        currency: currency.or(shop_settings(&call.api.shop, &view)?.currency).unwrap_or(sku.terms.price.currency),
+        currency: currency.unwrap_or(rules.currency),
         quantity: quantity.unwrap_or(1),
         customer_level: level.as_deref(),
         agent_tier: tier.as_deref(),
-        at_ms: at.map_or_else(|| i64::try_from(now_s()).unwrap_or(i64::MAX).saturating_mul(1_000), |at| at.ms()),
+        at_ms: at.map_or_else(now_ms, |at| at.ms()),
     };
-    let candidates = price_candidates(&query, &lists);
+    let candidates = price_candidates(&query, rules.price_lists.values().map(|list| &**list));
     let chosen = candidates.first().filter(|first| first.why == PriceReason::Chosen).map(|first| first.price);
     let views = candidates.into_iter().map(|one| CandidateView {
         price_list: one.price_list,

@@ -27,7 +27,7 @@ use crate::{
     problem::{ApiResult, Problem, Success},
     product_bodies::{PROPERTY_CHARS_MAX, ProductBody},
     reply::Reply,
-    schema::{body, count, hex, id, label, list, object, of, one_of, string, text},
+    schema::{body, count, hex, id, label, list, object, of, one_of, or_null, string, text},
 };
 
 pub const PATH: &str = "/api/v2/products";
@@ -62,7 +62,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    let or_null = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
     let texts = |schema: Value, max: usize| json!({"type": "array", "items": schema, "maxItems": max});
     let attributes = || json!({"type": "object", "additionalProperties": text(PROPERTY_CHARS_MAX)});
     let slug = || json!({"type": ["string", "null"], "maxLength": SLUG_CHARS_MAX, "examples": ["longjing-green-tea"]});

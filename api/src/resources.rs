@@ -4,13 +4,13 @@ use agora_actors::Shop;
 use serde_json::Value;
 
 use crate::{
-    accounts, addresses, api_keys, backups, body, categories, changes, cluster,
+    accounts, addresses, api_keys, backups, bill_views, body, categories, changes, cluster,
     config::ApiConfig,
     console, cors, customers, documents,
     endpoint::{self, Endpoint},
     exports, files, health, imports, items, locations, media, metrics, money, openapi, order_status, orders,
-    postal_address, price_lists, prices, problem, product_list, product_search, products, reports, schema, search,
-    sessions, settings, sign_in, skus, staff,
+    postal_address, price_lists, prices, problem, product_list, product_search, products, quotes, reports, schema,
+    search, sessions, settings, sign_in, simulator, skus, staff,
     state::ApiState,
     stock, stock_levels, storefront, upgrade, wallets,
 };
@@ -34,6 +34,8 @@ const RESOURCES: &[Resource] = &[
     (product_list::endpoints, product_list::schemas),
     (price_lists::endpoints, price_lists::schemas),
     (prices::endpoints, prices::schemas),
+    (quotes::endpoints, quotes::schemas),
+    (simulator::endpoints, simulator::schemas),
     (categories::endpoints, categories::schemas),
     (locations::endpoints, locations::schemas),
     (settings::endpoints, settings::schemas),
@@ -55,6 +57,7 @@ const RESOURCES: &[Resource] = &[
 
 /// Schemas that are used by several resources.
 const SHARED_SCHEMAS: &[fn() -> Value] = &[
+    bill_views::schemas,
     body::schemas,
     documents::schemas,
     items::schemas,

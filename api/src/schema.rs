@@ -24,7 +24,7 @@ pub fn list(name: &str) -> Value {
 
 /// An object in a response. All fields are required unless their name ends in `?`. A later release
 /// may send more fields, which clients ignore.
-pub fn object<const N: usize>(fields: [(&str, Value); N]) -> Value {
+pub fn object<'a>(fields: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
     let mut properties = Map::new();
     let mut required = Vec::new();
     for (name, schema) in fields {
@@ -54,6 +54,10 @@ pub fn body<const N: usize>(fields: [(&str, Value); N]) -> Value {
     let mut schema = object(fields);
     schema["additionalProperties"] = false.into();
     schema
+}
+
+pub fn or_null(schema: Value) -> Value {
+    json!({"oneOf": [schema, {"type": "null"}]})
 }
 
 pub fn string() -> Value {

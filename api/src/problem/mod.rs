@@ -194,7 +194,7 @@ pub enum Details {
     },
 }
 
-fn write_shortages<S: Serializer>(shortages: &[Shortage], serializer: S) -> Result<S::Ok, S::Error> {
+pub fn write_shortages<S: Serializer>(shortages: &[Shortage], serializer: S) -> Result<S::Ok, S::Error> {
     #[derive(Serialize)]
     struct View {
         sku_id: Text<SkuId>,
