@@ -12,11 +12,9 @@ use std::{borrow::Cow, time::Duration};
 
 use agora_actors::{FeedItem, ReadView};
 use agora_domain::{
-    AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderEvent, OrderId, OrderStatus, QuotaEvent, SkuEvent,
-    SkuId, SkuTerms, Uid,
+    AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
     claim::{self, SKU_CODES},
     document::{DocumentRules, KINDS, hide_secrets},
-    order::{Cause, Line},
     people::{Permission, Permissions},
 };
 use serde::Serialize;
@@ -28,7 +26,7 @@ use crate::{
     auth::Access,
     endpoint::{Call, Endpoint},
     headers::{Reading, duration},
-    orders::{ShipmentView, cause},
+    orders::{describe_order, order_event_types},
     problem::{ApiResult, Code, Details, FieldError, Problem, Success},
     reply::Reply,
     schema::{self, count, object, one_of, open_object, string, time},
@@ -55,8 +53,8 @@ const SOON: Duration = Duration::from_secs(1);
 /// Tells a consumer that lost its position how to continue.
 const HINT: &str =
     "read the current state with Min-Index set to head_index, then continue with after=head_index and this lineage";
-/// All event types except those of documents, which their kinds define.
-const TYPES: [&str; 24] = [
+/// All event types except those of orders and documents.
+const TYPES: [&str; 19] = [
     "catalog.sku.created",
     "catalog.sku.changed",
     "catalog.sku_code.taken",
@@ -65,11 +63,6 @@ const TYPES: [&str; 24] = [
     "inventory.stock.reserved",
     "inventory.stock.released",
     "inventory.stock.deducted",
-    "order.order.created",
-    "order.order.paid",
-    "order.order.shipped",
-    "order.order.completed",
-    "order.order.cancelled",
     "customer.account.created",
     "wallet.balance.adjusted",
     "wallet.balance.held",
@@ -86,7 +79,7 @@ const TYPES: [&str; 24] = [
 /// Returns all event types. Requests for other ones are rejected.
 fn all_types() -> impl Iterator<Item = Cow<'static, str>> {
     let of_documents = KINDS.iter().flat_map(|rules| rules.kind.event_types());
-    TYPES.into_iter().map(Cow::Borrowed).chain(of_documents.map(Cow::Owned))
+    TYPES.into_iter().chain(order_event_types()).map(Cow::Borrowed).chain(of_documents.map(Cow::Owned))
 }
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -513,50 +506,6 @@ fn describe_sku(event: &SkuEvent) -> (&'static str, Value) {
     }
 }
 
-fn describe_order(event: &OrderEvent) -> (&'static str, Value) {
-    match event {
-        OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
-        | OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, .. } => {
-            let line = |line: &Line| {
-                json!({
-                    "sku_id": line.sku.to_string(),
-                    "sku_code": line.code,
-                    "quantity": line.quantity,
-                    "unit_price": money(&line.unit_price),
-                    "total": money(&line.total),
-                })
-            };
-            let data = json!({
-                "order_id": id.to_string(),
-                "order_no": id.number(),
-                "user_id": account.to_string(),
-                "lines": lines.iter().map(line).collect::<Vec<_>>(),
-                "grand_total": money(total),
-                "held": held,
-                "ttl_ms": ttl_ms,
-                "note": note,
-            });
-            ("order.order.created", data)
-        }
-        OrderEvent::Moved { to, cause: why, note } => {
-            let kind = match to {
-                OrderStatus::Created => "order.order.created",
-                OrderStatus::Paid => "order.order.paid",
-                OrderStatus::Shipped => "order.order.shipped",
-                OrderStatus::Completed => "order.order.completed",
-                OrderStatus::Cancelled => "order.order.cancelled",
-            };
-            (kind, json!({"status": to.as_str(), "cause": cause(*why), "note": note}))
-        }
-        OrderEvent::Shipped(details) => {
-            let (status, why) = (OrderStatus::Shipped.as_str(), cause(Cause::Request));
-            let shipment = ShipmentView::from(details);
-            let data = json!({"status": status, "cause": why, "note": details.text(), "shipment": shipment});
-            ("order.order.shipped", data)
-        }
-    }
-}
-
 fn describe_account(event: &AccountEvent) -> (&'static str, Value) {
     let of_order = |order: &OrderId, amount| of_order(*order, "amount", &money(amount));
     match event {
@@ -628,7 +577,7 @@ mod tests {
         let name = || "location_code:WH-1".to_owned();
         let (order, amount) = (OrderId(Uid(1)), Money::new(1, agora_domain::Currency::CNY));
         let reason = String::new;
-        let mut told = vec![
+        let told = [
             describe_sku(&SkuEvent::Received { quantity: 1, reason: reason() }).0,
             describe_sku(&SkuEvent::Adjusted { delta: 1, reason: reason() }).0,
             describe_sku(&SkuEvent::Reserved { order, quantity: 1 }).0,
@@ -651,11 +600,6 @@ mod tests {
             describe_quota(&QuotaEvent::Used { by, amount: 1, limit: 1 }).0,
             describe_quota(&QuotaEvent::Released { by, amount: 1 }).0,
         ];
-        for to in OrderStatus::ALL {
-            told.push(
-                describe_order(&OrderEvent::Moved { to, cause: agora_domain::order::Cause::Expired, note: reason() }).0,
-            );
-        }
         for kind in told {
             assert!(TYPES.contains(&kind), "{kind}");
         }

@@ -15,7 +15,7 @@ use agora_domain::{
     AccountId, AccountKind, Command, Money, OrderId, PlaceOrder, SkuId, Uid,
     coupon_request::CouponRequest,
     document::{DocumentOperation, DocumentRequest},
-    order::Provider,
+    order::{OrderAction, Provider},
     rule_request::RuleRequest,
 };
 use serde::Serialize;
@@ -48,6 +48,7 @@ enum Request<'a> {
     Document { kind: u16, id: Option<Uid>, if_version: Option<u64>, operation: DocumentChange<'a> },
     Coupon(&'a CouponRequest),
     Rule(&'a RuleRequest),
+    OrderAction { order: OrderId, action: &'a OrderAction },
 }
 
 /// Contents are JSON text, as the API has written it.
@@ -117,6 +118,7 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::PayOrder { order, provider } => Self::PayOrder { order: *order, provider: *provider },
             Command::ShipOrder { order, note } => Self::ShipOrder { order: *order, note: note.into() },
             Command::ConfirmReceipt { order } => Self::ConfirmReceipt { order: *order },
+            Command::OrderAction { order, action } => Self::OrderAction { order: *order, action },
             Command::ExpireOrder { order } => Self::ExpireOrder { order: *order },
             Command::Document(DocumentRequest { kind, id, if_version, operation }) => {
                 Self::Document { kind: *kind, id: *id, if_version: *if_version, operation: operation.into() }

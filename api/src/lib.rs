@@ -52,6 +52,7 @@ mod locations;
 mod media;
 mod metrics;
 mod money;
+mod only_document;
 mod openapi;
 mod order_status;
 mod orders;

@@ -260,6 +260,7 @@ fn query_schema(name: &str, path: &str) -> Value {
         "total_gte" | "total_lte" => {
             json!({"type": "integer", "minimum": 0, "description": "An amount in minor units."})
         }
+        "details" => json!({"type": "string", "enum": ["0", "1"], "description": "1 adds taxes and addresses."}),
         "low" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for SKUs that are low in stock."}),
         "span" => json!({"type": "string", "enum": ["hour", "day", "week", "month"], "default": "day"}),
         "kind" => json!({"type": "string", "enum": ["customer", "house"]}),

@@ -1,6 +1,6 @@
 //! The statuses of an order: their schema, their names for people, and the allowed transitions.
 
-use agora_domain::OrderStatus;
+use agora_domain::{Order, OrderStatus};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -12,27 +12,53 @@ pub fn schemas() -> Value {
     })
 }
 
-/// The statuses that may follow this one, serialized as a list of names.
+/// The statuses that may follow the current one, serialized as a list of names.
 #[derive(Clone, Copy, Debug)]
-pub struct Transitions(pub OrderStatus);
+pub struct Transitions(pub &'static [OrderStatus]);
 
 impl Serialize for Transitions {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.next().iter().map(|status| status.as_str()))
+        serializer.collect_seq(self.0.iter().map(|status| status.as_str()))
     }
 }
 
 pub fn status_text(status: OrderStatus, language: Language) -> &'static str {
-    match (language, status) {
-        (Language::Chinese, OrderStatus::Created) => "待支付",
-        (Language::Chinese, OrderStatus::Paid) => "待发货",
-        (Language::Chinese, OrderStatus::Shipped) => "已发货",
-        (Language::Chinese, OrderStatus::Completed) => "已完成",
-        (Language::Chinese, OrderStatus::Cancelled) => "已取消",
-        (Language::English, OrderStatus::Created) => "awaiting payment",
-        (Language::English, OrderStatus::Paid) => "to be shipped",
-        (Language::English, OrderStatus::Shipped) => "shipped",
-        (Language::English, OrderStatus::Completed) => "completed",
-        (Language::English, OrderStatus::Cancelled) => "cancelled",
+    let (chinese, english) = match status {
+        OrderStatus::Created => ("待支付", "awaiting payment"),
+        OrderStatus::Confirmed => ("待发货（货到付款）", "to be shipped, cash on delivery"),
+        OrderStatus::DepositPaid => ("已付定金", "deposit paid"),
+        OrderStatus::AwaitingBalance => ("待付尾款", "awaiting balance"),
+        OrderStatus::Paid => ("待发货", "to be shipped"),
+        OrderStatus::OnHold => ("已挂起", "on hold"),
+        OrderStatus::Shipped => ("已发货", "shipped"),
+        OrderStatus::Delivered => ("已签收", "delivered"),
+        OrderStatus::Completed => ("已完成", "completed"),
+        OrderStatus::Closed => ("交易关闭", "closed"),
+        OrderStatus::Refunding => ("退款中", "being refunded"),
+        OrderStatus::Cancelled => ("已取消", "cancelled"),
+    };
+    match language {
+        Language::Chinese => chinese,
+        Language::English => english,
+    }
+}
+
+pub fn payment_and_refund_status(order: &Order) -> (&'static str, &'static str) {
+    let paid = if order.is_paid() { "PAID" } else { "PARTIALLY_PAID" };
+    match order.status() {
+        _ if order.received_minor().is_none() => ("UNPAID", "NONE"),
+        OrderStatus::Refunding => (paid, "PENDING"),
+        OrderStatus::Cancelled if !order.is_deposit_forfeited() => ("REFUNDED", "FULL"),
+        _ => (paid, "NONE"),
+    }
+}
+
+pub fn fulfilment_status(order: &Order) -> &'static str {
+    if order.step_to(OrderStatus::Delivered).or(order.step_to(OrderStatus::Completed)).is_some() {
+        "DELIVERED"
+    } else if order.status().is_shipped() {
+        "SHIPPED"
+    } else {
+        "UNFULFILLED"
     }
 }

@@ -53,6 +53,8 @@ pub fn schemas() -> Value {
             ("to_ship?", count()),
             ("to_ship_since?", time()),
             ("unpaid?", count()),
+            ("on_hold?", count()),
+            ("to_refund?", count()),
             ("low_stock?", count()),
             ("as_of_index", count()),
         ]),
@@ -91,34 +93,47 @@ pub fn schemas() -> Value {
 /// Numbers that the caller may not read are missing.
 #[derive(Serialize)]
 struct TasksView {
-    /// Orders with the status PAID.
+    /// Orders with the status PAID or CONFIRMED.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship: Option<u64>,
-    /// Time at which the oldest of them was paid.
+    /// Time at which the oldest of them got that status.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship_since: Option<Time>,
     /// Orders with the status CREATED.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
+    /// Orders with the status ON_HOLD, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on_hold: Option<u64>,
+    /// Orders with the status REFUNDING, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to_refund: Option<u64>,
     /// SKUs in the list of stock with `low=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     low_stock: Option<usize>,
     as_of_index: u64,
 }
 
+const TO_SHIP: [OrderStatus; 2] = [OrderStatus::Paid, OrderStatus::Confirmed];
+
 async fn tasks(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::Many).await?;
     let (has_orders, has_stock) = (call.may(Permission::OrdersRead), call.may(Permission::StockRead));
     let read = move |tables: &ShopTables| {
         let count = |status| has_orders.then(|| tables.orders.count_of(status));
-        (count(OrderStatus::Paid), count(OrderStatus::Created), has_stock.then(|| tables.skus.low_count()))
+        let to_ship: Option<u64> = TO_SHIP.into_iter().map(count).sum();
+        let rare = [OrderStatus::OnHold, OrderStatus::Refunding].map(|status| count(status).filter(|count| *count > 0));
+        (to_ship, count(OrderStatus::Created), rare, has_stock.then(|| tables.skus.low_count()))
     };
-    let ((to_ship, unpaid, low_stock), as_of_index) = call.tables(rows.index(), read).await?;
-    let oldest = OrderFilter { account: None, status: Some(OrderStatus::Paid) };
-    let oldest = rows.orders(oldest, None, false, 1).map_err(Problem::storage)?.0.items.pop();
-    let paid = oldest.and_then(|order| order.steps.into_iter().find(|step| step.status == OrderStatus::Paid));
-    let to_ship_since = paid.filter(|_| to_ship > Some(0)).map(|step| Time(step.at_ms));
-    let body = TasksView { to_ship, to_ship_since, unpaid, low_stock, as_of_index };
+    let ((to_ship, unpaid, [on_hold, to_refund], low_stock), as_of_index) = call.tables(rows.index(), read).await?;
+    let mut since_ms = Vec::new();
+    for status in TO_SHIP {
+        let oldest = OrderFilter { account: None, status: Some(status) };
+        let oldest = rows.orders(oldest, None, false, 1).map_err(Problem::storage)?.0.items.pop();
+        since_ms.extend(oldest.and_then(|order| Some(order.step_to(status)?.at_ms)));
+    }
+    let to_ship_since = since_ms.into_iter().min().filter(|_| to_ship > Some(0)).map(Time);
+    let body = TasksView { to_ship, to_ship_since, unpaid, on_hold, to_refund, low_stock, as_of_index };
     Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
 }
 

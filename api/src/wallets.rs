@@ -238,6 +238,14 @@ fn balance(rows: &[LedgerRow], as_of_index: u64) -> TrialBalanceView {
             LedgerAccount::Wallet(_) => "customer_wallets",
             LedgerAccount::SalesRevenue => "sales_revenue",
             LedgerAccount::WalletFunding => "wallet_funding",
+            LedgerAccount::TaxPayable => "tax_payable",
+            LedgerAccount::ShippingIncome => "shipping_income",
+            LedgerAccount::CustomerDeposits => "customer_deposits",
+            LedgerAccount::ForfeitedDeposits => "forfeited_deposits",
+            LedgerAccount::RefundsPayable => "refunds_payable",
+            LedgerAccount::Cash => "cash",
+            LedgerAccount::Bank => "bank",
+            LedgerAccount::MockPayments => "mock_payments",
         };
         let sum = sums.entry((account, row.currency)).or_default();
         let total = totals.entry(row.currency).or_default();

@@ -2,20 +2,35 @@
 
 use std::fmt;
 
-use agora_domain::{Command, OrderId, ShippingDetails, command::TEXT_CHARS_MAX, order::Provider};
+use agora_domain::{
+    Command, OrderId, ShippingDetails,
+    command::TEXT_CHARS_MAX,
+    order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, Provider, StaffAction},
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::staff_bodies::staff_command;
 use crate::{
     check::Check,
+    fields::Object,
+    money::Amount,
+    postal_address::AddressBody,
     problem::ApiResult,
-    schema::{body, one_of, string, text},
+    schema::{body, boolean, of, one_of, string, text},
 };
 
 pub fn schemas() -> Value {
     json!({
-        "Cancellation": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "Payment": body([("provider", one_of(&["balance"]))]),
+        "Cancellation": body([("reason?", text(TEXT_CHARS_MAX)), ("refund_deposit?", boolean())]),
+        "Payment": body([
+            ("provider", one_of(&["balance", "cash_on_delivery", "mock"])),
+            ("expected_total?", of("Money")),
+            ("kind?", of("Instalment")),
+        ]),
+        "PaymentMethod": one_of(&PaymentMethod::ALL.map(PaymentMethod::as_str)),
+        "Instalment": one_of(&["DEPOSIT", "BALANCE"]),
+        "AddressChange": body([("address", of("NewAddress"))]),
         "Shipment": body([("carrier?", string()), ("tracking_no?", string()), ("note?", text(TEXT_CHARS_MAX))]),
     })
 }
@@ -25,13 +40,18 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 pub struct Cancellation {
     reason: Option<String>,
+    /// Returns a deposit that the presale would keep. Only for staff.
+    refund_deposit: Option<bool>,
 }
 
 /// `POST /orders/{no}/pay`
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Payment {
+pub struct Payment<'a> {
     provider: String,
+    #[serde(borrow)]
+    expected_total: Option<Object<Amount<'a>>>,
+    kind: Option<Instalment>,
 }
 
 /// `POST /orders/{no}/ship`
@@ -43,13 +63,21 @@ pub struct Shipment {
     note: Option<String>,
 }
 
+/// `POST /orders/{no}/address`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AddressChange {
+    address: Object<AddressBody>,
+}
+
 impl Check {
-    fn provider(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<Provider> {
-        if text.eq_ignore_ascii_case("balance") {
-            return Some(Provider::Balance);
+    pub fn payment_method(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<PaymentMethod> {
+        let method = PaymentMethod::ALL.into_iter().find(|method| text.eq_ignore_ascii_case(method.as_str()));
+        if method.is_none() {
+            let names = PaymentMethod::ALL.map(PaymentMethod::as_str).join(", ");
+            self.wrong(at, "INVALID", format_args!("must be one of {names}"));
         }
-        self.wrong(at, "INVALID", format_args!("the only payment provider is balance"));
-        None
+        method
     }
 }
 
@@ -59,17 +87,48 @@ impl Cancellation {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
         let reason = check.text(format_args!("/reason"), self.reason);
-        check.done(reason.map(|reason| Command::CancelOrder { order, reason }))
+        check.done(reason.map(|reason| match self.refund_deposit {
+            Some(true) => staff_command(order, StaffAction::CancelWithRefund { reason }),
+            _ => Command::CancelOrder { order, reason },
+        }))
     }
 }
 
-impl Payment {
+impl Payment<'_> {
+    /// Returns the oldest command for this payment. It never confirms cash or a bank transfer.
+    ///
     /// # Errors
     /// 400 with all errors of the body.
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let provider = check.provider(format_args!("/provider"), &self.provider);
-        check.done(provider.map(|provider| Command::PayOrder { order, provider }))
+        let expected_total = check.expected_total("", self.expected_total);
+        let action = |action| Some(Command::OrderAction { order, action });
+        let command = match check.payment_method(format_args!("/provider"), &self.provider) {
+            Some(PaymentMethod::Balance) if expected_total.is_none() && self.kind.is_none() => {
+                Some(Command::PayOrder { order, provider: Provider::Balance })
+            }
+            Some(method @ (PaymentMethod::Balance | PaymentMethod::Mock)) => {
+                action(OrderAction::Pay(PaymentRequest { expected_total, instalment: self.kind, ..method.into() }))
+            }
+            Some(PaymentMethod::CashOnDelivery) => action(OrderAction::PayOnDelivery { expected_total }),
+            Some(PaymentMethod::BankTransfer) => {
+                let message = format_args!("must not be bank_transfer: staff confirm a transfer with /confirm-payment");
+                check.wrong(format_args!("/provider"), "INVALID", message);
+                None
+            }
+            None => None,
+        };
+        check.done(command)
+    }
+}
+
+impl AddressChange {
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
+        let mut check = Check::default();
+        let address = check.address("/address", self.address.0);
+        Ok(Command::OrderAction { order, action: OrderAction::ChangeAddress(Box::new(check.done(address)?)) })
     }
 }
 

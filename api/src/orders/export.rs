@@ -2,7 +2,12 @@
 
 use std::io;
 
-use agora_domain::people::Permission;
+use agora_domain::{
+    Money, Order,
+    order::Line,
+    people::Permission,
+    pricing::{Bill, BillLine},
+};
 use agora_files::export::{TableColumn, TableWriter};
 use agora_views::{OrderQuery, orders::OrderEntry};
 
@@ -11,6 +16,7 @@ use crate::{
     download::{download, table_format},
     endpoint::Call,
     headers::Reading,
+    order_status::payment_and_refund_status,
     problem::ApiResult,
     reply::Reply,
     settings::settings_in,
@@ -23,6 +29,7 @@ pub const EXPORT_PARAMETERS: &[&str] = &[
     "status",
     "status_in",
     "q",
+    "tag",
     "sku_id",
     "created_gte",
     "created_lt",
@@ -32,6 +39,7 @@ pub const EXPORT_PARAMETERS: &[&str] = &[
     "sort",
     "format",
     "bom",
+    "details",
 ];
 /// Maximum number of orders that are read at once.
 const PAGE: usize = 200;
@@ -50,12 +58,61 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("order_total"),
     TableColumn::code("currency"),
     TableColumn::text("note"),
+    TableColumn::number("line_discount"),
+    TableColumn::number("line_tax"),
+    TableColumn::number("line_payable"),
+    TableColumn::number("order_shipping"),
+    TableColumn::number("order_tax"),
+    TableColumn::code("payment_status"),
+    TableColumn::code("payment_provider"),
+    TableColumn::text("recipient"),
+    TableColumn::text("phone"),
+    TableColumn::text("country"),
+    TableColumn::text("region"),
+    TableColumn::text("city"),
+    TableColumn::text("district"),
+    TableColumn::text("line1"),
+    TableColumn::text("line2"),
+    TableColumn::text("postal_code"),
 ];
+
+/// Number of the last [`COLUMNS`] that only `details=1` adds, for accounting and shipping labels.
+const DETAIL_COLUMNS: usize = 16;
+
+/// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
+fn details(order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
+    let money = |minor| Money::new(minor, order.total.currency).major().to_string();
+    let (bill, address) = (order.bill(), order.address().cloned().unwrap_or_default());
+    let billed = bill.and_then(|bill| bill.lines.get(at));
+    [
+        money(billed.map_or(0, BillLine::discount_minor)),
+        money(billed.map_or(0, |billed| billed.tax_minor)),
+        money(billed.map_or(line.total.minor, |billed| billed.payable_minor)),
+        money(bill.map_or(0, Bill::shipping_minor)),
+        money(bill.map_or(0, Bill::tax_minor)),
+        payment_and_refund_status(order).0.to_owned(),
+        order
+            .payment_method()
+            .or(order.receipts().last().map(|(_, paid)| paid.method))
+            .map_or("", |method| method.as_str())
+            .to_owned(),
+        address.name,
+        address.phone,
+        address.country,
+        address.region.unwrap_or_default(),
+        address.city,
+        address.district,
+        address.line1,
+        address.line2,
+        address.postal_code,
+    ]
+}
 
 /// `GET /exports/orders`, and `GET /orders/export`, its older name.
 pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let format = table_format(&query)?;
+    let has_details = query.read_switch("details", "discounts, taxes and addresses")?;
     let rows = call.view(Reading::Many).await?;
     let settings = settings_in(&rows, &call.api.shop)?;
     let zone = ShopZone::named(settings.time_zone.as_deref());
@@ -65,7 +122,8 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
         query.text = Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names)).await?.0);
     }
     download(&call, rows, "orders", format, move |rows, output| {
-        let mut file = TableWriter::begin(output, format, "Orders", COLUMNS)?;
+        let columns = if has_details { COLUMNS } else { &COLUMNS[..COLUMNS.len() - DETAIL_COLUMNS] };
+        let mut file = TableWriter::begin(output, format, "Orders", columns)?;
         let mut after = None;
         loop {
             let OrderQuery { ids, .. } = query.clone().after(after, newest_first);
@@ -73,8 +131,8 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
             let (page, last) = rows.find_orders(ids, newest_first, PAGE, matches).map_err(io::Error::other)?;
             for order in &page.items {
                 let customer = if has_names { rows.account(order.account).map_err(io::Error::other)? } else { None };
-                for line in order.lines.iter() {
-                    file.row(&[
+                for (at, line) in order.lines.iter().enumerate() {
+                    let mut cells = vec![
                         order.id.number(),
                         zone.local_text(order.created_ms()),
                         order.status().as_str().to_owned(),
@@ -88,7 +146,11 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                         order.total.major().to_string(),
                         order.total.currency.to_string(),
                         order.note.clone(),
-                    ])?;
+                    ];
+                    if has_details {
+                        cells.extend(details(order, at, line));
+                    }
+                    file.row(&cells)?;
                 }
             }
             after = last;

@@ -17,7 +17,7 @@ use agora_views::{
     orders::{OrderEntry, RowCount, first_id_at},
 };
 
-use super::views::{OrderView, last_index};
+use super::views::{OrderView, sees_remarks};
 use crate::{
     auth::Caller,
     cursor::{Cursor, now_s},
@@ -37,6 +37,7 @@ pub const LIST_PARAMETERS: &[&str] = &[
     "status",
     "status_in",
     "q",
+    "tag",
     "sku_id",
     "created_gte",
     "created_lt",
@@ -116,11 +117,17 @@ impl Selection {
         };
         let total_minor = amount("total_gte")?.unwrap_or(i64::MIN)..=amount("total_lte")?.unwrap_or(i64::MAX);
         let text = query.search_text()?;
-        let query = OrderQuery { ids: from..end, statuses, account, sku, total_minor, text: None };
+        let tag = query.given("tag").map(str::to_owned);
+        if tag.is_some() && !sees_remarks(caller) {
+            return Err(Problem::new(Code::Forbidden, "only the shop's staff can filter orders by tag"));
+        }
+        let query = OrderQuery { ids: from..end, statuses, account, sku, total_minor, text: None, tag };
         // Cursors of older releases have the first part alone.
         let mut name = format!("orders {account:?} {:?} {newest_first}", query.single_status());
         if text.is_some() || !query.is_by_account_and_status() {
-            name = format!("{name} {query:?} {text:?}");
+            // Cursors of releases without tags stay valid.
+            let filters = format!("{query:?}").replace(", tag: None }", " }");
+            name = format!("{name} {filters} {text:?}");
         }
         Ok(Self { query, text, has_names, newest_first, name })
     }
@@ -251,8 +258,11 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     } else {
         None
     };
-    let mut data: Vec<OrderView<'_>> =
-        found.orders.iter().map(|order| OrderView::new(order, false, last_index(order), call.language)).collect();
+    let mut data: Vec<OrderView<'_>> = found
+        .orders
+        .iter()
+        .map(|order| OrderView::for_buyer(order, call.language).seen_by(order, call.caller))
+        .collect();
     if expands_customer {
         let rows = call.api.shop.read_local()?;
         for (view, order) in data.iter_mut().zip(&found.orders) {

@@ -1,20 +1,26 @@
 //! `/orders`: placing and reading orders, and changing their status.
 
-pub mod bodies;
+mod bodies;
+mod checkout_settings;
+mod events;
 mod export;
+mod history;
 mod list;
 pub mod place;
+mod progress_views;
 pub mod replies;
+mod schemas;
+mod staff_bodies;
+mod steps;
 mod views;
 
 use agora_actors::ReadView;
-use agora_domain::{Answer, Command, Order, OrderId, id::PrefixedId};
+use agora_domain::{Answer, Order, OrderId, id::PrefixedId};
 use http::Method;
 use serde_json::Value;
 
 use crate::{
     auth::{Access, key_hash},
-    body::{Nothing, parse, parse_or_empty},
     endpoint::{Call, Endpoint},
     headers::{self, Reading},
     problem::{ApiResult, Problem, Success},
@@ -22,16 +28,15 @@ use crate::{
     schema::merge,
 };
 
-use bodies::{Cancellation, Payment, Shipment};
 use list::{LIST_PARAMETERS, expands_customer, list};
-use replies::{ORDERS, order_of, show_written};
-use views::{OrderView, last_index};
+use replies::{ORDERS, order_of};
 
+pub use events::{describe_order, order_event_types};
 pub use export::{EXPORT_PARAMETERS, export_orders};
-pub use views::{ShipmentView, cause};
+pub use views::OrderView;
 
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
+    let reads = [
         Endpoint::get(ORDERS, Access::Shop, "listOrders", list)
             .about("Lists orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
@@ -46,66 +51,20 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/orders/by-idempotency-key/{key}", Access::Shop, "getOrderByKey", by_key)
             .about("Returns the order that was placed under an idempotency key, or the rejection of the request.")
             .gives("Order"),
-        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/cancel", "cancelOrder", cancel)
-            .about("Cancels an order and releases its stock and money. Repeating this has no further effect.")
-            .may_take("Cancellation")
-            .gives("Order"),
-        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/pay", "payOrder", pay)
-            .about("Pays an order from the buyer's wallet.")
-            .takes("Payment")
-            .gives("Order"),
-        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/ship", "shipOrder", ship)
-            .about("Marks a paid order as shipped.")
-            .may_take("Shipment")
-            .gives("Order"),
-        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", confirm)
-            .about("Confirms that a shipped order has arrived, and completes it.")
-            .may_take("Nothing")
-            .gives("Order"),
-    ]
+    ];
+    reads.into_iter().chain(steps::endpoints()).chain(checkout_settings::endpoints()).collect()
 }
 
 pub fn schemas() -> Value {
-    merge([bodies::schemas(), views::schemas()])
-}
-
-async fn move_on(call: &Call, order: OrderId, command: Command) -> ApiResult<Reply> {
-    call.check_order(order).await?;
-    let written = call.write(command).await?;
-    show_written(call, Success::Ok, &written)
-}
-
-async fn cancel(mut call: Call) -> ApiResult<Reply> {
-    let order = order_of(&call)?;
-    let body = call.body().await?;
-    move_on(&call, order, parse_or_empty::<Cancellation>(&body)?.into_command(order)?).await
-}
-
-async fn pay(mut call: Call) -> ApiResult<Reply> {
-    let order = order_of(&call)?;
-    let body = call.body().await?;
-    move_on(&call, order, parse::<Payment>(&body)?.into_command(order)?).await
-}
-
-async fn ship(mut call: Call) -> ApiResult<Reply> {
-    let order = order_of(&call)?;
-    let body = call.body().await?;
-    move_on(&call, order, parse_or_empty::<Shipment>(&body)?.into_command(order)?).await
-}
-
-async fn confirm(mut call: Call) -> ApiResult<Reply> {
-    let order = order_of(&call)?;
-    let body = call.body().await?;
-    let Nothing {} = parse_or_empty(&body)?;
-    move_on(&call, order, Command::ConfirmReceipt { order }).await
+    merge([bodies::schemas(), checkout_settings::schemas(), staff_bodies::schemas(), schemas::schemas()])
 }
 
 /// `rows` contain the customer, if the response is to include their name.
-fn show(call: &Call, order: &Order, rows: Option<&ReadView>) -> ApiResult<Reply> {
+pub fn show(call: &Call, order: &Order, rows: Option<&ReadView>) -> ApiResult<Reply> {
     if headers::has_already(&call.headers, order.version()) {
         return Ok(Reply::not_modified(order.version()));
     }
-    let mut body = OrderView::new(order, false, last_index(order), call.language);
+    let mut body = OrderView::for_buyer(order, call.language).seen_by(order, call.caller);
     if let Some(rows) = rows {
         body.add_customer(order, rows)?;
     }

@@ -1,76 +1,25 @@
-//! JSON views of orders, and their schemas.
+//! JSON views of orders. A plain order has exactly the fields that it had before there were bills.
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId, Order, OrderId, OrderStatus, ShippingDetails, SkuId, Uid, media::PictureHash, order::Cause,
+    AccountId, Order, OrderId, SkuId, Uid, media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
 };
 use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
 
+use super::{
+    history::History,
+    progress_views::{OrderProgressView, StaffRemarksView},
+};
 use crate::{
+    auth::Caller,
+    bill_views::{BillLineView, BillView},
     language::Language,
     money::MoneyView,
-    order_status::{Transitions, status_text},
-    page,
+    order_status::{Transitions, fulfilment_status, payment_and_refund_status, status_text},
     problem::{ApiResult, Problem, ProblemView},
-    schema::{boolean, count, id, list, object, of, one_of, string, time},
     text::Text,
     time::Time,
 };
-
-pub fn schemas() -> Value {
-    json!({
-        "Order": object([
-            ("id", id("ord_")),
-            ("order_no", id("")),
-            ("user_id", id("acc_")),
-            // Present if it was requested with `expand=customer`.
-            ("customer?", of("OrderCustomer")),
-            ("status", of("OrderStatus")),
-            ("status_text", string()),
-            ("payment_status", one_of(&["UNPAID", "PAID", "REFUNDED"])),
-            ("fulfilment_status", one_of(&["UNFULFILLED", "SHIPPED", "DELIVERED"])),
-            ("refund_status", one_of(&["NONE", "FULL"])),
-            ("allowed_transitions", list("OrderStatus")),
-            ("payment_provider?", one_of(&["balance"])),
-            ("expire_time", time()),
-            ("totals", object([("items", of("Money")), ("grand_total", of("Money"))])),
-            ("lines", list("OrderLine")),
-            ("note", string()),
-            ("history", list("OrderStep")),
-            ("no_change?", boolean()),
-            ("version", count()),
-            ("log_index", count()),
-            ("created_at", time()),
-            ("updated_at", time()),
-        ]),
-        "OrderLine": object([
-            ("sku_id", id("sku_")),
-            ("sku_code", string()),
-            ("name", string()),
-            ("quantity", count()),
-            ("unit_price", of("Money")),
-            ("total", of("Money")),
-            // As it was at the time of the order, like everything else of a line.
-            ("picture", json!({"type": ["string", "null"]})),
-        ]),
-        "OrderStep": object([
-            ("status", of("OrderStatus")),
-            ("time", time()),
-            ("log_index", count()),
-            ("cause", one_of(&["REQUEST", "EXPIRED"])),
-            ("note?", string()),
-            // Present if a carrier or a tracking number was given. `note` above then contains all
-            // three in one text.
-            ("shipment?", of("OrderShipment")),
-        ]),
-        "OrderShipment": object([("carrier?", string()), ("tracking_no?", string()), ("note?", string())]),
-        "OrderCustomer": object([("id", id("acc_")), ("name", string())]),
-        "OrderPage": page::counted_schema("Order"),
-        "OrderResult": object([("status", count()), ("order?", of("Order")), ("problem?", of("Problem"))]),
-        "OrderResults": object([("results", list("OrderResult")), ("log_index", count())]),
-    })
-}
 
 #[derive(Debug, Serialize)]
 pub struct OrderView<'a> {
@@ -86,11 +35,19 @@ pub struct OrderView<'a> {
     refund_status: &'static str,
     allowed_transitions: Transitions,
     #[serde(skip_serializing_if = "Option::is_none")]
-    payment_provider: Option<&'static str>,
+    payment_provider: Option<PaymentMethod>,
     expire_time: Time,
-    totals: TotalsView,
+    /// A bill has totals of its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    totals: Option<TotalsView>,
+    #[serde(flatten)]
+    bill: Option<BillView<'a>>,
     lines: Lines<'a>,
     note: &'a str,
+    #[serde(flatten)]
+    progress: Option<OrderProgressView<'a>>,
+    #[serde(flatten)]
+    remarks: Option<StaffRemarksView<'a>>,
     history: History<'a>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     no_change: bool,
@@ -114,7 +71,7 @@ struct TotalsView {
 }
 
 #[derive(Debug)]
-struct Lines<'a>(&'a Order);
+struct Lines<'a>(&'a Order, Option<&'a Bill>);
 
 impl Serialize for Lines<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -128,6 +85,24 @@ impl Serialize for Lines<'_> {
             total: MoneyView,
             picture: Option<Text<PictureHash>>,
         }
+        #[derive(Serialize)]
+        struct Billed<'a> {
+            #[serde(flatten)]
+            amounts: BillLineView<'a>,
+            sku_code: &'a str,
+            name: &'a str,
+            picture: Option<Text<PictureHash>>,
+        }
+        if let Some(bill) = self.1 {
+            return serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| {
+                Billed {
+                    amounts: BillLineView::of(bill, at),
+                    sku_code: &line.code,
+                    name: &line.name,
+                    picture: picture.map(Text),
+                }
+            }));
+        }
         serializer.collect_seq(self.0.lines_with_pictures().map(|(line, picture)| View {
             sku_id: Text(line.sku),
             sku_code: &line.code,
@@ -140,74 +115,14 @@ impl Serialize for Lines<'_> {
     }
 }
 
-/// How an order was shipped, without the empty fields.
-#[derive(Debug, Serialize)]
-pub struct ShipmentView<'a> {
-    #[serde(skip_serializing_if = "str::is_empty")]
-    carrier: &'a str,
-    #[serde(skip_serializing_if = "str::is_empty")]
-    tracking_no: &'a str,
-    #[serde(skip_serializing_if = "str::is_empty")]
-    note: &'a str,
-}
-
-impl<'a> From<&'a ShippingDetails> for ShipmentView<'a> {
-    fn from(details: &'a ShippingDetails) -> Self {
-        Self { carrier: &details.carrier, tracking_no: &details.tracking_no, note: &details.note }
-    }
-}
-
-#[derive(Debug)]
-struct History<'a>(&'a Order);
-
-impl Serialize for History<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        struct View<'a> {
-            status: &'static str,
-            time: Time,
-            log_index: u64,
-            cause: &'static str,
-            #[serde(skip_serializing_if = "str::is_empty")]
-            note: &'a str,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            shipment: Option<ShipmentView<'a>>,
-        }
-        serializer.collect_seq((1..).zip(&self.0.steps).map(|(number, step)| View {
-            status: step.status.as_str(),
-            time: Time(step.at_ms),
-            log_index: step.index,
-            cause: cause(step.cause),
-            note: &step.note,
-            shipment: self.0.shipping(number).map(ShipmentView::from),
-        }))
-    }
-}
-
-/// The reason of a change of status, as a name for the API.
-pub fn cause(cause: Cause) -> &'static str {
-    match cause {
-        Cause::Request => "REQUEST",
-        Cause::Expired => "EXPIRED",
-    }
-}
-
 impl<'a> OrderView<'a> {
     /// `log_index` is the index of the write's entry, or for a read, of the entry that last changed
     /// the order.
     pub fn new(order: &'a Order, no_change: bool, log_index: u64, language: Language) -> Self {
         let status = order.status();
-        let was_paid = order.steps.iter().any(|step| step.status == OrderStatus::Paid);
-        let (payment_status, refund_status) = match (status, was_paid) {
-            (OrderStatus::Cancelled, true) => ("REFUNDED", "FULL"),
-            (_, true) => ("PAID", "NONE"),
-            (_, false) => ("UNPAID", "NONE"),
-        };
-        let fulfilment_status = match status {
-            OrderStatus::Created | OrderStatus::Paid | OrderStatus::Cancelled => "UNFULFILLED",
-            OrderStatus::Shipped => "SHIPPED",
-            OrderStatus::Completed => "DELIVERED",
-        };
+        let (payment_status, refund_status) = payment_and_refund_status(order);
+        let detailed = Some(order).filter(|order| !order.is_plain());
+        let bill = detailed.and_then(Order::bill);
         let total = MoneyView::from(order.total);
         Self {
             id: Text(order.id),
@@ -217,14 +132,17 @@ impl<'a> OrderView<'a> {
             status: status.as_str(),
             status_text: status_text(status, language),
             payment_status,
-            fulfilment_status,
+            fulfilment_status: fulfilment_status(order),
             refund_status,
-            allowed_transitions: Transitions(status),
-            payment_provider: order.held.then_some("balance"),
+            allowed_transitions: Transitions(order.allowed_transitions()),
+            payment_provider: order.payment_method(),
             expire_time: Time(order.expire_ms),
-            totals: TotalsView { items: total, grand_total: total },
-            lines: Lines(order),
+            totals: bill.is_none().then_some(TotalsView { items: total, grand_total: total }),
+            bill: bill.map(BillView::of),
+            lines: Lines(order, bill),
             note: &order.note,
+            progress: detailed.map(OrderProgressView::from),
+            remarks: None,
             history: History(order),
             no_change,
             version: order.version(),
@@ -233,9 +151,17 @@ impl<'a> OrderView<'a> {
             updated_at: Time(order.steps.last().map_or(0, |step| step.at_ms)),
         }
     }
-}
 
-impl OrderView<'_> {
+    /// Shows an order that was read, without the notes and tags of staff.
+    pub fn for_buyer(order: &'a Order, language: Language) -> Self {
+        Self::new(order, false, last_index(order), language)
+    }
+
+    /// Adds the notes and tags of staff, if the caller may see them.
+    pub fn seen_by(self, order: &'a Order, caller: Caller) -> Self {
+        Self { remarks: sees_remarks(caller).then(|| order.into()), ..self }
+    }
+
     /// Adds the name of the customer.
     ///
     /// # Errors
@@ -247,8 +173,14 @@ impl OrderView<'_> {
     }
 }
 
+/// Whether a client sees the notes and tags of staff. One that is restricted to an account acts for
+/// its buyer.
+pub fn sees_remarks(caller: Caller) -> bool {
+    caller.account.is_none() && caller.permissions.has(Permission::OrdersRead)
+}
+
 /// Returns the index of the entry that last changed an order.
-pub fn last_index(order: &Order) -> u64 {
+fn last_index(order: &Order) -> u64 {
     order.steps.last().map_or(0, |step| step.index)
 }
 
@@ -276,8 +208,8 @@ pub struct BatchView<'a> {
 #[cfg(test)]
 mod tests {
     use agora_domain::{
-        Currency, Money,
-        order::{Line, Part, Step},
+        Currency, Money, OrderStatus, ShippingDetails,
+        order::{Cause, Line, Part, Step},
     };
 
     use super::*;

@@ -426,7 +426,7 @@ impl From<&Rejection> for Problem {
                     order_no: order.number(),
                     status: from.as_str(),
                     requested: to.as_str(),
-                    allowed_transitions: Transitions(*from),
+                    allowed_transitions: Transitions(from.next()),
                 },
             ),
             Rejection::VersionMismatch { expected, current } => (

@@ -1,0 +1,122 @@
+//! The events of orders in the change feed.
+
+use agora_domain::{
+    OrderEvent, OrderStatus,
+    order::{Cause, Line, Part},
+};
+use serde_json::{Value, json};
+
+use super::history::{ShipmentView, cause};
+use crate::{bill_views::BillView, money::MoneyView};
+
+const EDITED: &str = "order.order.edited";
+const RELEASED: &str = "order.order.released";
+const ADDRESS_CHANGED: &str = "order.order.address_changed";
+const NOTED: &str = "order.order.noted";
+const TAGGED: &str = "order.order.tagged";
+/// A payment that does not change the status, such as cash after the delivery.
+const PAYMENT_RECEIVED: &str = "order.order.payment_received";
+
+pub fn order_event_types() -> impl Iterator<Item = &'static str> {
+    OrderStatus::ALL.map(type_of_status).into_iter().chain([
+        EDITED,
+        RELEASED,
+        ADDRESS_CHANGED,
+        NOTED,
+        TAGGED,
+        PAYMENT_RECEIVED,
+    ])
+}
+
+fn type_of_status(status: OrderStatus) -> &'static str {
+    match status {
+        OrderStatus::Created => "order.order.created",
+        OrderStatus::Confirmed => "order.order.confirmed",
+        OrderStatus::DepositPaid => "order.order.deposit_paid",
+        OrderStatus::AwaitingBalance => "order.order.balance_due",
+        OrderStatus::Paid => "order.order.paid",
+        OrderStatus::OnHold => "order.order.held",
+        OrderStatus::Shipped => "order.order.shipped",
+        OrderStatus::Delivered => "order.order.delivered",
+        OrderStatus::Completed => "order.order.completed",
+        OrderStatus::Closed => "order.order.closed",
+        OrderStatus::Refunding => "order.order.refunding",
+        OrderStatus::Cancelled => "order.order.cancelled",
+    }
+}
+
+fn event_type(event: &OrderEvent) -> &'static str {
+    match event {
+        OrderEvent::Edited { .. } => EDITED,
+        OrderEvent::Stepped { from, to, parts, .. } if from == to => match parts.first() {
+            Some(Part::Receipt(_)) => PAYMENT_RECEIVED,
+            Some(Part::Address(_)) => ADDRESS_CHANGED,
+            Some(Part::Tags(_)) => TAGGED,
+            _ => NOTED,
+        },
+        // Consumers must not see a second `paid` for the same order.
+        OrderEvent::Stepped { from: OrderStatus::OnHold, to, .. } if !to.is_cancelled() => RELEASED,
+        _ => type_of_status(event.status()),
+    }
+}
+
+/// Returns the type and the data of an event.
+pub fn describe_order(event: &OrderEvent) -> (&'static str, Value) {
+    let status = event.status().as_str();
+    let mut data = match event {
+        OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
+        | OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, .. }
+        | OrderEvent::PlacedWithParts { id, account, lines, total, held, ttl_ms, note, .. } => json!({
+            "order_id": id.to_string(),
+            "order_no": id.number(),
+            "user_id": account.to_string(),
+            "lines": describe_lines(lines),
+            "grand_total": MoneyView::from(*total),
+            "held": held,
+            "ttl_ms": ttl_ms,
+            "note": note,
+        }),
+        OrderEvent::Edited { lines, total, .. } => {
+            json!({"lines": describe_lines(lines), "grand_total": MoneyView::from(*total)})
+        }
+        OrderEvent::Moved { cause: why, note, .. } | OrderEvent::Stepped { cause: why, note, .. } => {
+            json!({"status": status, "cause": cause(*why), "note": note})
+        }
+        OrderEvent::Shipped(details) => {
+            let shipment = ShipmentView::from(details);
+            json!({"status": status, "cause": cause(Cause::Request), "note": details.text(), "shipment": shipment})
+        }
+    };
+    for (name, value) in event.parts().iter().filter_map(describe_part) {
+        data[name] = value;
+    }
+    (event_type(event), data)
+}
+
+fn describe_lines(lines: &[Line]) -> Value {
+    let describe = |line: &Line| {
+        json!({
+            "sku_id": line.sku.to_string(),
+            "sku_code": line.code,
+            "quantity": line.quantity,
+            "unit_price": MoneyView::from(line.unit_price),
+            "total": MoneyView::from(line.total),
+        })
+    };
+    lines.iter().map(describe).collect()
+}
+
+/// Returns the field that a part adds to the data of its event.
+fn describe_part(part: &Part) -> Option<(&'static str, Value)> {
+    Some(match part {
+        Part::ShippingDetails(details) => ("shipment", json!(ShipmentView::from(details))),
+        Part::Bill(bill) if !bill.is_plain() => ("bill", json!(BillView::of(bill))),
+        Part::Address(address) => ("address", json!(address)),
+        Part::PaymentMethod(method) => ("payment_provider", json!(method)),
+        Part::Receipt(paid) => ("payment", json!({"provider": paid.method, "amount": MoneyView::from(paid.amount)})),
+        Part::DepositForfeited => ("deposit_forfeited", json!(true)),
+        Part::StaffNote(note) => ("staff_note", json!(note)),
+        Part::Tags(tags) => ("tags", json!(tags)),
+        _ => return None,
+    })
+}

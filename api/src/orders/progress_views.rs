@@ -1,0 +1,102 @@
+//! The fields of an order that a plain order does not have, and those that only staff see.
+
+use std::collections::BTreeMap;
+
+use agora_domain::{
+    Order, OrderStatus, SkuId,
+    address::Address,
+    order::{Part, PaymentMethod},
+};
+use serde::Serialize;
+
+use crate::{money::MoneyView, text::Text, time::Time};
+
+/// Where the order goes, what has been paid, and what it waits for.
+#[derive(Debug, Serialize)]
+pub struct OrderProgressView<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    address: Option<&'a Address>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amount_due: Option<MoneyView>,
+    receipts: Vec<PaymentReceiptView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refund_due: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deposit_refundable: Option<bool>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    awaited_stock: Vec<AwaitedUnitsView>,
+    deadlines: BTreeMap<&'static str, Time>,
+}
+
+#[derive(Debug, Serialize)]
+struct PaymentReceiptView {
+    provider: PaymentMethod,
+    amount: MoneyView,
+    time: Time,
+}
+
+#[derive(Debug, Serialize)]
+struct AwaitedUnitsView {
+    sku_id: Text<SkuId>,
+    quantity: u32,
+}
+
+impl<'a> From<&'a Order> for OrderProgressView<'a> {
+    fn from(order: &'a Order) -> Self {
+        let (status, holdings) = (order.status(), order.holdings());
+        let receipts = order.receipts().map(|(step, paid)| PaymentReceiptView {
+            provider: paid.method,
+            amount: paid.amount.into(),
+            time: Time(step.at_ms),
+        });
+        let awaited = holdings.awaited().filter(|_| !status.is_shipped() && !status.is_cancelled());
+        Self {
+            address: order.address(),
+            amount_due: order.amount_due().map(MoneyView::from),
+            receipts: receipts.collect(),
+            refund_due: order.manual_refund().filter(|_| status == OrderStatus::Refunding).map(MoneyView::from),
+            deposit_refundable: order.presale().map(|_| order.is_deposit_refundable()),
+            awaited_stock: awaited.map(|(sku, quantity)| AwaitedUnitsView { sku_id: Text(sku), quantity }).collect(),
+            deadlines: deadlines(order).into_iter().map(|(name, at_ms)| (name, Time(at_ms))).collect(),
+        }
+    }
+}
+
+fn deadlines(order: &Order) -> Vec<(&'static str, i64)> {
+    match (order.status(), order.presale(), order.due()) {
+        (OrderStatus::Created, ..) => vec![("pay_by", order.expire_ms)],
+        (OrderStatus::DepositPaid | OrderStatus::AwaitingBalance, Some(presale), _) => {
+            vec![("balance_from", presale.balance_from_ms), ("balance_until", presale.balance_until_ms)]
+        }
+        (OrderStatus::Shipped | OrderStatus::Delivered, _, Some(due)) => vec![("confirm_at", due.at_ms)],
+        (OrderStatus::Completed, _, Some(due)) => vec![("close_at", due.at_ms)],
+        _ => Vec::new(),
+    }
+}
+
+#[derive(Debug, Serialize)]
+pub struct StaffRemarksView<'a> {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    staff_notes: Vec<StaffNoteView<'a>>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    tags: &'a [String],
+}
+
+#[derive(Debug, Serialize)]
+struct StaffNoteView<'a> {
+    text: &'a str,
+    author: &'a str,
+    time: Time,
+}
+
+impl<'a> From<&'a Order> for StaffRemarksView<'a> {
+    fn from(order: &'a Order) -> Self {
+        let notes = order.parts_with_steps().filter_map(|(step, part)| match part {
+            Part::StaffNote(note) => {
+                Some(StaffNoteView { text: &note.text, author: &note.author, time: Time(step.at_ms) })
+            }
+            _ => None,
+        });
+        Self { staff_notes: notes.collect(), tags: order.tags() }
+    }
+}
