@@ -28,7 +28,9 @@ pub enum QuotaKey {
     Budget(Uid),
     /// Units of a SKU that a customer has ordered.
     Purchased(SkuId, AccountId),
-    /// Units of a SKU that open orders wait for.
+    /// Units of a SKU that open orders wait for, from backorders and presales.
+    Awaited(SkuId),
+    /// The backorders among [`Self::Awaited`].
     Backordered(SkuId),
     /// Units of a SKU that were sold in presales.
     Presold(SkuId),
@@ -51,6 +53,7 @@ impl QuotaKey {
             Self::Presold(sku) => (6, sku.0, none),
             Self::Growth(account) => (7, account.0, none),
             Self::Admissions(rule, second) => (8, rule, Uid(second.into())),
+            Self::Awaited(sku) => (9, sku.0, none),
         };
         let mut bytes = [tag; 33];
         bytes[1..17].copy_from_slice(&first.0.to_be_bytes());

@@ -97,7 +97,12 @@ pub enum SkuCommand {
     Reserve { order: OrderId, quantity: u32 },
     /// Reserves units even if the SKU is not sellable: components of bundles, and units that were
     /// sold before they were in stock.
-    ReserveAny { order: OrderId, quantity: u32 },
+    ReserveAny {
+        order: OrderId,
+        quantity: u32,
+        /// Units that must stay available, because earlier orders wait for them.
+        leaving: u64,
+    },
     /// Releases units that were reserved for an order.
     Release { order: OrderId, quantity: u32 },
     /// Removes reserved units from the warehouse.
@@ -206,8 +211,9 @@ impl Entity for Sku {
         match command {
             SkuCommand::Use | SkuCommand::Reserve { .. } if !sku.terms.sellable => Err(SkuRefusal::NotSellable),
             SkuCommand::Use => Ok(Vec::new()),
-            SkuCommand::Reserve { order, quantity } | SkuCommand::ReserveAny { order, quantity } => {
-                let (requested, available) = (u64::from(*quantity), sku.available_units());
+            SkuCommand::Reserve { order, quantity } | SkuCommand::ReserveAny { order, quantity, .. } => {
+                let leaving = if let SkuCommand::ReserveAny { leaving, .. } = command { *leaving } else { 0 };
+                let (requested, available) = (u64::from(*quantity), sku.available_units().saturating_sub(leaving));
                 if requested > available {
                     return Err(SkuRefusal::Short { requested, available });
                 }

@@ -48,15 +48,17 @@ pub(super) fn held_by(view: &ReadView, holdings: &Holdings) -> FlowResult<OwnCha
     }
     Ok(OwnChanges {
         units: holdings.reserved.iter().map(|&(sku, units)| (sku, -i128::from(units))).collect(),
-        quotas: quota_amounts(holdings).map(|(id, amount)| (id, -i128::from(amount))).collect(),
+        quotas: quota_amounts(holdings).into_iter().map(|(id, amount)| (id, -i128::from(amount))).collect(),
         coupons,
     })
 }
 
-fn quota_amounts(holdings: &Holdings) -> impl Iterator<Item = (Uid, u64)> {
-    let backordered = holdings.backordered.iter().map(|&(sku, units)| (QuotaKey::Backordered(sku).id(), units.into()));
-    let presold = holdings.presold.iter().map(|&(sku, units)| (QuotaKey::Presold(sku).id(), units.into()));
-    holdings.quotas.iter().copied().chain(backordered).chain(presold)
+fn quota_amounts(holdings: &Holdings) -> BTreeMap<Uid, u64> {
+    let mut amounts = BTreeMap::new();
+    for (id, amount) in holdings.stock_quotas().chain(holdings.quotas.iter().copied()) {
+        *amounts.entry(id).or_default() += amount;
+    }
+    amounts
 }
 
 /// Adds the difference between what an order has and what its quote needs to a transaction. Writes
@@ -69,22 +71,7 @@ pub(super) async fn secure(
     decided: &mut Decided,
 ) -> FlowResult<Holdings> {
     secure_stock(checkout, holder, quote, decided).await?;
-    let mut holdings = Holdings { reserved: quote.needs.reserved.clone(), ..Holdings::default() };
-    let mut unneeded: BTreeMap<Uid, u64> = quota_amounts(holder.has).collect();
-    for needed in quote.priced.quota_uses.iter().chain(&quote.needs.quotas) {
-        let id = needed.quota.id();
-        resize_quota(checkout, holder, id, (unneeded.remove(&id).unwrap_or(0), needed.amount), needed.limit, decided)
-            .await?;
-        let units = || u32::try_from(needed.amount).map_err(|error| failed(error.to_string()));
-        match needed.quota {
-            QuotaKey::Backordered(sku) => holdings.backordered.push((sku, units()?)),
-            QuotaKey::Presold(sku) => holdings.presold.push((sku, units()?)),
-            _ => holdings.quotas.push((id, needed.amount)),
-        }
-    }
-    for (id, amount) in unneeded {
-        resize_quota(checkout, holder, id, (amount, 0), 0, decided).await?;
-    }
+    let mut holdings = secure_quotas(checkout, holder, quote, decided).await?;
     for coupon in std::mem::take(&mut quote.priced.coupons) {
         holdings.coupons.push(match coupon {
             CouponUse::Stored(id) if holder.has.coupons.contains(&id) => id,
@@ -106,15 +93,15 @@ async fn secure_stock(
     quote: &Quote,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    // Units before and after. A bundle has none, but its price must not change either.
-    let mut units: BTreeMap<SkuId, (u32, u32)> = quote.terms.keys().map(|sku| (*sku, (0, 0))).collect();
-    holder.has.reserved.iter().for_each(|&(sku, before)| units.entry(sku).or_default().0 = before);
-    quote.needs.reserved.iter().for_each(|&(sku, after)| units.entry(sku).or_default().1 = after);
+    // A bundle has no units of its own, but its price must not change either.
+    let needed = quote.terms.keys().map(|sku| (*sku, 0)).chain(quote.needs.reserved.iter().copied());
+    let units = before_and_after(holder.has.reserved.iter().copied(), needed);
     let order = holder.order;
     let asks = units.into_iter().filter_map(|(sku, (before, after))| {
         let quantity = before.abs_diff(after);
+        let leaving = quote.needs.awaited_by_others.get(&sku).copied().unwrap_or(0);
         match after.cmp(&before) {
-            Ordering::Greater => Some((sku, SkuCommand::ReserveAny { order, quantity })),
+            Ordering::Greater => Some((sku, SkuCommand::ReserveAny { order, quantity, leaving })),
             Ordering::Less => Some((sku, SkuCommand::Release { order, quantity })),
             Ordering::Equal => quote.terms.contains_key(&sku).then_some((sku, SkuCommand::Use)),
         }
@@ -131,6 +118,39 @@ async fn secure_stock(
     decided.changes.extend(granted.values().flat_map(sku_changes));
     decided.grants.skus.extend(granted.into_values());
     Ok(())
+}
+
+/// Returns the new holdings, without coupons.
+async fn secure_quotas(
+    checkout: &Checkout<'_>,
+    holder: &Holder<'_>,
+    quote: &Quote,
+    decided: &mut Decided,
+) -> FlowResult<Holdings> {
+    let mut holdings = Holdings { reserved: quote.needs.reserved.clone(), ..Holdings::default() };
+    let mut limits = BTreeMap::new();
+    for &QuotaUse { quota, amount, limit } in quote.priced.quota_uses.iter().chain(&quote.needs.quotas) {
+        let (id, units) = (quota.id(), || u32::try_from(amount).map_err(|error| failed(error.to_string())));
+        limits.insert(id, limit);
+        match quota {
+            QuotaKey::Backordered(sku) => holdings.backordered.push((sku, units()?)),
+            QuotaKey::Presold(sku) => holdings.presold.push((sku, units()?)),
+            _ => holdings.quotas.push((id, amount)),
+        }
+    }
+    for (id, amounts) in before_and_after(quota_amounts(holder.has), quota_amounts(&holdings)) {
+        resize_quota(checkout, holder, id, amounts, limits.get(&id).copied().unwrap_or(u64::MAX), decided).await?;
+    }
+    Ok(holdings)
+}
+
+fn before_and_after<K: Ord, V: Default>(
+    before: impl IntoIterator<Item = (K, V)>,
+    after: impl IntoIterator<Item = (K, V)>,
+) -> BTreeMap<K, (V, V)> {
+    let mut both: BTreeMap<K, (V, V)> = before.into_iter().map(|(key, amount)| (key, (amount, V::default()))).collect();
+    after.into_iter().for_each(|(key, amount)| both.entry(key).or_default().1 = amount);
+    both
 }
 
 async fn resize_quota(

@@ -128,17 +128,17 @@ impl StepEffects<'_> {
     async fn ship_stock(&mut self) -> FlowResult<()> {
         let (order, holdings) = (self.order.id, self.order.holdings());
         let awaited: Vec<(SkuId, u32)> = holdings.awaited().collect();
-        self.move_stock(&awaited, |quantity| SkuCommand::ReserveAny { order, quantity }).await?;
+        self.move_stock(&awaited, |quantity| SkuCommand::ReserveAny { order, quantity, leaving: 0 }).await?;
+        let quotas = holdings.waiting_quotas().collect();
         self.move_stock(&[holdings.reserved, awaited].concat(), |quantity| SkuCommand::Ship { order, quantity })
             .await?;
-        self.release_quotas(unit_quotas(&holdings.backordered, QuotaKey::Backordered)).await
+        self.release_quotas(quotas).await
     }
 
     async fn release_holdings(&mut self) -> FlowResult<()> {
         let (order, holdings) = (self.order.id, self.order.holdings());
         self.move_stock(&holdings.reserved, |quantity| SkuCommand::Release { order, quantity }).await?;
-        let mut quotas = unit_quotas(&holdings.backordered, QuotaKey::Backordered);
-        quotas.extend(unit_quotas(&holdings.presold, QuotaKey::Presold));
+        let mut quotas: Vec<_> = holdings.stock_quotas().collect();
         // After a payment, limits stay used, so that buying and cancelling cannot bypass them.
         if self.order.received_minor().is_none() {
             quotas.extend(holdings.quotas);
@@ -190,8 +190,4 @@ impl StepEffects<'_> {
         }
         Ok(())
     }
-}
-
-fn unit_quotas(units: &[(SkuId, u32)], key: fn(SkuId) -> QuotaKey) -> Vec<(Uid, u64)> {
-    units.iter().map(|(sku, quantity)| (key(*sku).id(), u64::from(*quantity))).collect()
 }

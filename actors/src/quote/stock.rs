@@ -25,6 +25,8 @@ type UnitsBySku = BTreeMap<SkuId, u64>;
 pub(crate) struct StockNeeds {
     /// In ascending order of SKU.
     pub(crate) reserved: Vec<(SkuId, u32)>,
+    /// Units that the reservations must leave.
+    pub(crate) awaited_by_others: UnitsBySku,
     /// Backorders, presales and purchase limits.
     pub(crate) quotas: Vec<QuotaUse>,
 }
@@ -91,6 +93,7 @@ impl StockCheck {
     fn reserve(&mut self, supply: &Supply<'_>, sku: SkuId, requested: u64) -> std::result::Result<(), QuoteError> {
         let in_stock = requested.min(supply.free_units(sku)?);
         if in_stock > 0 {
+            self.needs.awaited_by_others.insert(sku, supply.awaited_units(sku)?);
             self.needs.reserved.push((sku, u32::try_from(in_stock).map_err(|_| Rejection::too_many_units(sku))?));
         }
         if in_stock < requested {

@@ -123,11 +123,16 @@ impl<'a> Supply<'a> {
         Ok(clamp(i128::from(self.view.quota_used(quota)?) + own.unwrap_or(&0)))
     }
 
-    /// Returns the units that can be reserved. Deliveries belong to backorders first.
+    /// Returns the units that other orders wait for.
+    pub(super) fn awaited_units(&self, sku: SkuId) -> Result<u64> {
+        // Policies are never removed, so a SKU without one has never been sold without stock.
+        if self.rules.policies.contains_key(&sku) { self.used(QuotaKey::Awaited(sku)) } else { Ok(0) }
+    }
+
+    /// Returns the units that can be reserved. A delivery belongs to the orders that wait for it.
     pub(super) fn free_units(&self, sku: SkuId) -> Result<u64> {
         let available = self.sku(sku)?.map_or(0, |sku| sku.available_units());
-        // Policies are never removed, so a SKU without one has never been backordered.
-        let owed = if self.rules.policies.contains_key(&sku) { self.used(QuotaKey::Backordered(sku))? } else { 0 };
+        let owed = self.awaited_units(sku)?;
         Ok(clamp(i128::from(available.saturating_sub(owed)) - self.own.units.get(&sku).unwrap_or(&0)))
     }
 }

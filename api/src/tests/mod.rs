@@ -20,6 +20,7 @@ mod own_account;
 mod price_lists;
 mod problems;
 mod products;
+mod purchases;
 mod real_clients;
 mod sign_in;
 mod sockets;

@@ -11,6 +11,7 @@ use crate::{
     media::PictureHash,
     money::Money,
     pricing::Bill,
+    quota::QuotaKey,
 };
 
 /// Maximum number of lines in one order.
@@ -83,6 +84,18 @@ impl Holdings {
     /// Returns the units that have to be taken from the stock when the order is shipped.
     pub fn awaited(&self) -> impl Iterator<Item = (SkuId, u32)> {
         self.backordered.iter().chain(&self.presold).copied()
+    }
+
+    /// Returns ids and amounts of the quotas that the shipment releases.
+    pub fn waiting_quotas(&self) -> impl Iterator<Item = (Uid, u64)> {
+        let backordered = self.backordered.iter().map(|&(sku, units)| (QuotaKey::Backordered(sku).id(), units.into()));
+        self.awaited().map(|(sku, units)| (QuotaKey::Awaited(sku).id(), units.into())).chain(backordered)
+    }
+
+    /// Returns ids and amounts of the quotas that every cancellation releases.
+    pub fn stock_quotas(&self) -> impl Iterator<Item = (Uid, u64)> {
+        let presold = self.presold.iter().map(|&(sku, units)| (QuotaKey::Presold(sku).id(), units.into()));
+        self.waiting_quotas().chain(presold)
     }
 }
 
