@@ -11,7 +11,9 @@ use std::{
 use agora_actors::{Consistency, RaftConfig, ReadView, Shop, ShopConfig, World, WriteRequest};
 use agora_domain::{
     AccountId, AccountKind, Answer, Command, Currency, KeyRef, Money, OrderId, OrderStatus, PlaceOrder,
-    ShippingDetails, SkuId, order::Provider,
+    ShippingDetails, SkuId,
+    order::{OrderAction, PaymentMethod, Provider, StaffAction},
+    purchase::{OrderEdit, PurchaseRequest},
 };
 use agora_raft::{Boot, Member};
 use agora_storage::MemDisk;
@@ -79,7 +81,7 @@ async fn trade(shop: &Shop, goods: &Goods, numbers: std::ops::Range<usize>) {
             note: String::new(),
         };
         let Answer::Order { order, .. } = answer(shop, Command::PlaceOrder(order)).await else { panic!("an order") };
-        for command in steps(order.id, pick(7)) {
+        for command in steps(order.id, goods.skus[0], pick(10)) {
             assert!(!matches!(answer(shop, command).await, Answer::Refused(_)));
         }
     }
@@ -90,10 +92,20 @@ async fn trade(shop: &Shop, goods: &Goods, numbers: std::ops::Range<usize>) {
     answer(shop, Command::AdjustStock { sku, delta: -3, reason: String::new() }).await;
 }
 
-fn steps(order: OrderId, way: usize) -> Vec<Command> {
+fn steps(order: OrderId, sku: SkuId, way: usize) -> Vec<Command> {
     let pay = Command::PayOrder { order, provider: Provider::Balance };
     let cancel = Command::CancelOrder { order, reason: String::new() };
     let details = ShippingDetails { carrier: "SF".into(), ..ShippingDetails::default() };
+    let staff = |action| Command::OrderAction { order, action: OrderAction::Staff(action) };
+    let transfer = Command::OrderAction { order, action: OrderAction::Pay(PaymentMethod::BankTransfer.into()) };
+    let edit = OrderEdit {
+        order,
+        items: vec![(sku, 5)],
+        coupon_codes: None,
+        destination: None,
+        shipping_method: None,
+        expected_total: None,
+    };
     match way {
         0 => vec![],
         1 => vec![cancel],
@@ -101,6 +113,13 @@ fn steps(order: OrderId, way: usize) -> Vec<Command> {
         3 => vec![pay, cancel],
         4 => vec![pay, Command::ship(order, ShippingDetails::default())],
         5 => vec![pay, Command::ship(order, details)],
+        6 => vec![pay, staff(StaffAction::Hold(None)), staff(StaffAction::Release)],
+        7 => vec![transfer, cancel, staff(StaffAction::ConfirmRefund { reference: String::new() })],
+        8 => vec![
+            staff(StaffAction::Tag(vec!["gift".into()])),
+            Command::Purchase(PurchaseRequest::Edit(edit.into())),
+            pay,
+        ],
         _ => vec![pay, Command::ship(order, details), Command::ConfirmReceipt { order }],
     }
 }
@@ -130,7 +149,7 @@ async fn a_view_from_the_rows_equals_one_from_the_feed() {
     let follower = Follower::<ShopTables>::new(shop.clone());
     assert_eq!(follower.read(|_, index| index), None, "a view is built when it is first used");
     for round in 0..3 {
-        trade(&shop, &goods, round * 21..(round + 1) * 21).await;
+        trade(&shop, &goods, round * 20..(round + 1) * 20).await;
         let rows = rows(&shop).await;
         let expected = from_rows(&rows);
         assert_eq!(from_feed(&rows), expected);
@@ -138,7 +157,7 @@ async fn a_view_from_the_rows_equals_one_from_the_feed() {
         follower.read(|tables, _| assert_eq!(*tables, expected)).unwrap();
     }
     let count = |status| follower.read(|tables, _| tables.orders.count_of(status)).unwrap();
-    assert_eq!(OrderStatus::ALL.map(count), [9, 9, 18, 9, 18]);
+    assert_eq!(OrderStatus::ALL.map(count), [6, 0, 0, 0, 18, 0, 12, 0, 6, 0, 0, 18]);
     let spent = follower.read(|tables, _| tables.customers.get(goods.accounts[0]).unwrap().spent(Currency::CNY));
     assert!(spent.unwrap().minor > 0);
     shop.shutdown().await;
