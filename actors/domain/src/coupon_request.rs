@@ -2,19 +2,21 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{AccountId, Uid};
+use crate::{
+    id::{AccountId, Uid},
+    pricing::Coupon,
+};
 
-/// Maximum number of codes that one request prints, so that all of them fit into one log entry.
-pub const PRINTED_CODES_MAX: u64 = 1_000;
-
-/// A secret from which the codes of new coupons are derived. It is never stored.
+/// A secret from which the codes of printed coupons are derived. It is never stored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CodeSeed(pub [u8; 32]);
 
 impl CodeSeed {
-    /// Returns a number for the code of a coupon, which other codes and ids do not reveal.
-    pub fn random(&self, coupon: Uid) -> u128 {
-        Uid::hash_of(&[&self.0[..], &coupon.0.to_be_bytes()].concat()).0
+    /// Returns the code of a printed coupon. Anybody who knows it can use it, so it has 80 random
+    /// bits, twice as many as that of a coupon with an owner.
+    pub fn printed_code(&self, batch_code: &str, coupon: Uid) -> String {
+        let Uid(random) = Uid::hash_of(&[&self.0[..], &coupon.0.to_be_bytes()].concat());
+        Coupon::code_from(&Coupon::code_from(batch_code, random), random >> 64)
     }
 }
 
@@ -28,14 +30,13 @@ pub enum CouponRequest {
         seed: CodeSeed,
     },
     /// Adds coupons without an owner to a batch.
-    Print { batch: Uid, count: u64, seed: CodeSeed },
+    Print { batch: Uid, count: u32, seed: CodeSeed },
     /// Issues a coupon to a customer.
     Claim {
         batch_code: String,
         customer: AccountId,
         /// Whether the batch may be one that is not public.
         is_by_staff: bool,
-        seed: CodeSeed,
     },
     /// Revokes a coupon that is available.
     Revoke { coupon: Uid, reason: String },

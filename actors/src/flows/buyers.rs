@@ -24,7 +24,8 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
             let mut decided = Decided::nothing(Outcome::Document(id.0), 0);
             let created = AccountEvent::Created { id, kind: AccountKind::Customer, name: name.clone() };
             decided.changes.push(Change::Account(id, created));
-            create(checkout, id.0, &Customer::with_email(id, email, phone, password_hash.clone()), &mut decided).await?;
+            create(checkout, id.0, &Customer::with_email(id, email, phone, password_hash.clone()), &mut decided)
+                .await?;
             Ok(decided)
         }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,

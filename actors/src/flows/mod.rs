@@ -6,6 +6,8 @@
 //! [`Checkout`] calls the flow again later.
 
 mod basket;
+mod buyers;
+mod coupons;
 mod document_grants;
 mod documents;
 mod holdings;
@@ -15,8 +17,11 @@ mod orders;
 mod products;
 mod purchase;
 mod purchase_checks;
+mod queues;
 mod quotas;
+mod rule_checks;
 mod rule_locks;
+mod rules;
 mod stock;
 mod tree;
 mod wallets;
@@ -91,12 +96,15 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::ExpireOrder { order } => {
             Box::pin(order_steps::move_order(checkout, *order, OrderCommand::Expire { now_ms: checkout.now_ms })).await
         }
+        Command::Buyer(request) => Box::pin(buyers::request(checkout, request)).await,
+        Command::Coupon(request) => Box::pin(coupons::request(checkout, request)).await,
+        Command::Rule(request) => Box::pin(rules::request(checkout, request)).await,
         Command::Document(request) if request.kind == Product::KIND.number => {
             products::request(checkout, request).await
         }
         Command::Document(request) if is_rule(request.kind) => {
             let lock = checkout.change_rules().await?;
-            let mut decided = documents::request(checkout, request).await?;
+            let mut decided = Box::pin(rules::document(checkout, request)).await?;
             decided.grants.rules = Some(lock);
             Ok(decided)
         }

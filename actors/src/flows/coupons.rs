@@ -1,0 +1,167 @@
+//! Flows that issue and revoke coupons.
+//!
+//! Every coupon is created in one transaction with its use of the batch's quota, under the lock of
+//! the rules. So a batch never has more coupons than its limit allows.
+
+use agora_domain::{
+    AccountId, Kind, QuotaCommand, Uid,
+    coupon_request::{CodeSeed, CouponRequest},
+    document::{CodedRefusal, DocumentBody, RefusalCode, state::parse_body},
+    id::PrefixedId,
+    pricing::{Coupon, CouponAction, CouponBatch, CouponStatus, Promotion, RejectionReason, RuleStatus},
+    quota::{QuotaKey, QuotaRefusal, QuotaUse},
+    transaction::Outcome,
+};
+use serde_json::json;
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        document_grants::failed,
+        documents::{create, perform},
+        quotas::change_quota,
+        rule_checks::{check_customer, check_room, find_rule, refuse},
+    },
+    read::ReadView,
+};
+
+pub(super) async fn request(checkout: &Checkout<'_>, request: &CouponRequest) -> FlowResult<Decided> {
+    match request {
+        CouponRequest::CreateBatch { content, seed } => create_batch(checkout, content, seed).await,
+        CouponRequest::Print { batch, count, seed } => print_more(checkout, *batch, *count, seed).await,
+        CouponRequest::Claim { batch_code, customer, is_by_staff } => {
+            claim(checkout, batch_code, *customer, *is_by_staff).await
+        }
+        CouponRequest::Revoke { coupon, reason } => revoke(checkout, *coupon, reason).await,
+    }
+}
+
+async fn create_batch(checkout: &Checkout<'_>, content: &str, seed: &CodeSeed) -> FlowResult<Decided> {
+    let id = checkout.ids.next(checkout.now_ms, checkout.reign);
+    let batch: CouponBatch = parse_body(id, content).map_err(|error| failed(error.to_string()))?;
+    let mut decided = Decided::nothing(Outcome::Document(id), 0);
+    decided.grants.rules = Some(checkout.change_rules().await?);
+    let rules = checkout.applied_rules()?;
+    check_room(checkout, rules.pricing.set(), CouponBatch::KIND.number)?;
+    let promotion = find_rule(checkout, &rules.pricing.set().promotions, batch.promotion_id.uid())?;
+    if !promotion.needs_coupon {
+        let detail = format!("promotion {} applies without a coupon: set needs_coupon", promotion.code);
+        let details = json!({"promotion_id": batch.promotion_id});
+        return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)));
+    }
+    create(checkout, id, &batch, &mut decided).await?;
+    if batch.print > 0 {
+        CouponIssuer { checkout, id, batch: &batch, promotion }.print(batch.print, seed, &mut decided).await?;
+    }
+    Ok(decided)
+}
+
+async fn print_more(checkout: &Checkout<'_>, id: Uid, count: u32, seed: &CodeSeed) -> FlowResult<Decided> {
+    let rules = checkout.lock_rules().await?;
+    let batch = find_rule(checkout, &rules.pricing.set().batches, id)?;
+    if batch.public {
+        let detail = format!("batch {} is public, and customers enter its own code: create another batch", batch.code);
+        let details = json!({"code": batch.code});
+        return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)));
+    }
+    if batch.ends_at.is_some_and(|end| checkout.now_ms >= end.ms()) {
+        return Err(refuse(checkout, unavailable(&batch.code, RejectionReason::Ended)));
+    }
+    let promotion = find_rule(checkout, &rules.pricing.set().promotions, batch.promotion_id.uid())?;
+    let mut decided = Decided::nothing(Outcome::Document(id), 0);
+    CouponIssuer { checkout, id, batch, promotion }.print(count, seed, &mut decided).await?;
+    decided.grants.rules = Some(rules.into());
+    Ok(decided)
+}
+
+async fn claim(checkout: &Checkout<'_>, code: &str, customer: AccountId, is_by_staff: bool) -> FlowResult<Decided> {
+    let refused = |reason| refuse(checkout, unavailable(code, reason));
+    let rules = checkout.lock_rules().await?;
+    check_customer(checkout, customer)?;
+    let found = rules.pricing.batch(code).filter(|(_, batch)| batch.public || is_by_staff);
+    let (id, batch) = found.ok_or_else(|| refused(RejectionReason::Unknown))?;
+    // The quotas decide about the limits, because only they know the claims in flight.
+    batch.check_claim(id, Some(customer), checkout.now_ms, |_| 0).map_err(refused)?;
+    let promotion = find_rule(checkout, &rules.pricing.set().promotions, batch.promotion_id.uid())?;
+    if promotion.status != RuleStatus::Active {
+        return Err(refused(RejectionReason::Inactive));
+    }
+    if promotion.ends_at.is_some_and(|end| checkout.now_ms >= end.ms()) {
+        return Err(refused(RejectionReason::Ended));
+    }
+    let coupon = checkout.ids.next(checkout.now_ms, checkout.reign);
+    let mut decided = Decided::nothing(Outcome::Document(coupon), 0);
+    for QuotaUse { quota, amount, limit } in batch.claim_uses(id, customer) {
+        let command = QuotaCommand::Use { by: coupon, amount, limit };
+        if change_quota(checkout, quota.id(), command, &mut decided).await?.is_err() {
+            let is_total = quota == QuotaKey::Uses(id);
+            return Err(refused(if is_total {
+                RejectionReason::UsesExhausted
+            } else {
+                RejectionReason::CustomerLimit
+            }));
+        }
+    }
+    // The code need not be secret, because only its owner can use the coupon.
+    let own_code = Coupon::code_from(code, Uid::hash_of(&coupon.0.to_be_bytes()).0);
+    CouponIssuer { checkout, id, batch, promotion }.issue(coupon, own_code, Some(customer), &mut decided).await?;
+    decided.grants.rules = Some(rules.into());
+    Ok(decided)
+}
+
+async fn revoke(checkout: &Checkout<'_>, id: Uid, reason: &str) -> FlowResult<Decided> {
+    // An action does not know the time.
+    let coupon = ReadView::of(checkout.rows.as_ref())?.content::<Coupon>(id)?;
+    if let Some(coupon) = coupon.filter(|coupon| coupon.status_at(checkout.now_ms) == CouponStatus::Expired) {
+        return Err(refuse(checkout, unavailable(&coupon.code, RejectionReason::Ended)));
+    }
+    let mut decided = Decided::nothing(Outcome::Document(id), 0);
+    perform::<Coupon>(checkout, id, &CouponAction::Revoke { reason: reason.to_owned() }, &mut decided).await?;
+    Ok(decided)
+}
+
+fn unavailable(code: &str, reason: RejectionReason) -> CodedRefusal {
+    let detail = format!("coupon {code} is not available: {}", reason.as_str());
+    let coupon = json!({"code": code, "reason": reason});
+    match reason {
+        RejectionReason::CustomerLimit | RejectionReason::UsesExhausted => {
+            CodedRefusal::new(RefusalCode::CouponExhausted, detail, &coupon)
+        }
+        _ => CodedRefusal::new(RefusalCode::CouponInvalid, detail, &json!({"invalid_coupons": [coupon]})),
+    }
+}
+
+/// Creates coupons of the batch `id`.
+struct CouponIssuer<'a> {
+    checkout: &'a Checkout<'a>,
+    id: Uid,
+    batch: &'a CouponBatch,
+    promotion: &'a Promotion,
+}
+
+impl CouponIssuer<'_> {
+    async fn print(&self, count: u32, seed: &CodeSeed, decided: &mut Decided) -> FlowResult<()> {
+        let Self { checkout, id, batch, .. } = *self;
+        let command = QuotaCommand::Use { by: id, amount: count.into(), limit: batch.total_max.unwrap_or(u64::MAX) };
+        let used = change_quota(checkout, QuotaKey::Uses(id).id(), command, decided).await?;
+        if let Err(QuotaRefusal::Exhausted { requested, available }) = used {
+            let detail = format!("requested {requested} coupons, available {available}: raise total_max");
+            let details = json!({"code": batch.code, "reason": RejectionReason::UsesExhausted});
+            return Err(refuse(checkout, CodedRefusal::new(RefusalCode::CouponExhausted, detail, &details)));
+        }
+        for _ in 0..count {
+            let coupon = checkout.ids.next(checkout.now_ms, checkout.reign);
+            self.issue(coupon, seed.printed_code(&batch.code, coupon), None, decided).await?;
+        }
+        Ok(())
+    }
+
+    async fn issue(&self, id: Uid, code: String, owner: Option<AccountId>, decided: &mut Decided) -> FlowResult<()> {
+        let coupon = Coupon::claimed(self.id, self.batch, &self.promotion.code, code, owner, self.checkout.now_ms);
+        create(self.checkout, id, &coupon, decided).await.map_err(|halt| match halt {
+            // The code is taken. The next round has another one.
+            Halt::Refuse(..) => Halt::NotNow(Kind::Document, id.0),
+            other => other,
+        })
+    }
+}

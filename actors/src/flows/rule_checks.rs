@@ -1,0 +1,58 @@
+//! Checks that the flows of rules, coupons and queues share. They read applied state, which the lock
+//! of the rules keeps from changing.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use agora_domain::{
+    AccountId, Rejection, Uid,
+    document::{CodedRefusal, DocumentBody, DocumentId},
+    pricing::{CouponBatch, FlashSale, Promotion, RuleSet, ShippingMethod, ShippingTemplate},
+};
+
+use crate::{
+    checkout::{Checkout, FlowResult, Halt},
+    read::ReadView,
+};
+
+/// Maximum number of promotions, of coupon batches and of flash sales. Every node keeps all of them
+/// in memory.
+const CAMPAIGNS_MAX: usize = 20_000;
+/// Maximum number of shipping methods, and of templates. A checkout is priced once for each method.
+const SHIPPING_RULES_MAX: usize = 200;
+
+/// Rejects a request because of the applied state.
+pub(super) fn refuse(checkout: &Checkout<'_>, rejection: impl Into<Rejection>) -> Halt {
+    checkout.rows.view().map_or_else(Halt::from, |view| Halt::Refuse(rejection.into(), view.applied()))
+}
+
+pub(super) fn find_rule<'a, T: DocumentBody>(
+    checkout: &Checkout<'_>,
+    rules: &'a BTreeMap<Uid, Arc<T>>,
+    id: Uid,
+) -> FlowResult<&'a T> {
+    let missing = || CodedRefusal::not_found(T::KIND.name, &DocumentId::<T>::from(id).to_string());
+    rules.get(&id).map(Arc::as_ref).ok_or_else(|| refuse(checkout, missing()))
+}
+
+/// Checks that an account exists. Accounts are never removed, so no grant is needed.
+pub(super) fn check_customer(checkout: &Checkout<'_>, customer: AccountId) -> FlowResult<()> {
+    let rows = ReadView::of(checkout.rows.as_ref())?;
+    match rows.account(customer)? {
+        Some(_) => Ok(()),
+        None => Err(Halt::Refuse(Rejection::AccountNotFound(customer), rows.index())),
+    }
+}
+
+/// Checks that there may be another rule of a kind.
+pub(super) fn check_room(checkout: &Checkout<'_>, rules: &RuleSet, kind: u16) -> FlowResult<()> {
+    let counts = [
+        (Promotion::KIND, rules.promotions.len(), CAMPAIGNS_MAX),
+        (CouponBatch::KIND, rules.batches.len(), CAMPAIGNS_MAX),
+        (FlashSale::KIND, rules.flash_sales.len(), CAMPAIGNS_MAX),
+        (ShippingTemplate::KIND, rules.shipping_templates.len(), SHIPPING_RULES_MAX),
+        (ShippingMethod::KIND, rules.shipping_methods.len(), SHIPPING_RULES_MAX),
+    ];
+    let full = counts.into_iter().find(|(of, count, limit)| of.number == kind && count >= limit);
+    let Some((kind, _, limit)) = full else { return Ok(()) };
+    Err(refuse(checkout, CodedRefusal::limit(format!("the number of rules of kind {}", kind.name), limit)))
+}

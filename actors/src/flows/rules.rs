@@ -1,0 +1,138 @@
+//! Changes of rules, with the checks that involve other rules or orders.
+//!
+//! Every change holds the exclusive lock of the rules, so all other rules are applied and stay as
+//! they are.
+
+use agora_apply::schema;
+use agora_domain::{
+    Change, DocumentEvent, Quota, Rejection, SkuId, Uid,
+    document::{
+        CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, RefusalCode, state::parse_body,
+    },
+    id::PrefixedId,
+    pricing::{FlashSale, Promotion, TradeSettings},
+    quota::QuotaKey,
+    rule_request::RuleRequest,
+    shop::GeneralSettings,
+    stock::SkuPolicy,
+};
+use serde_json::json;
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult},
+    flows::{
+        document_grants::{failed, journal_applied},
+        documents::{self, write_also},
+        queues,
+        rule_checks::{check_room, refuse},
+    },
+    read::ReadView,
+};
+
+pub(super) async fn request(checkout: &Checkout<'_>, request: &RuleRequest) -> FlowResult<Decided> {
+    match request {
+        RuleRequest::ChangeTrade { trade, general } => {
+            let lock = checkout.change_rules().await?;
+            let mut decided = documents::request(checkout, trade).await?;
+            write_also(checkout, GeneralSettings::KIND.only_id(), general, &mut decided).await?;
+            decided.grants.rules = Some(lock);
+            Ok(decided)
+        }
+        RuleRequest::JoinQueue { flash_sale, customer } => queues::join(checkout, *flash_sale, *customer).await,
+    }
+}
+
+/// Decides a request for one rule. The caller must hold the exclusive lock.
+pub(super) async fn document(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
+    let mut decided = documents::request(checkout, request).await?;
+    let Some(id) = request.id else {
+        check_room(checkout, checkout.applied_rules()?.pricing.set(), request.kind)?;
+        return Ok(decided);
+    };
+    if request.operation == DocumentOperation::Remove
+        && let Some(kind) = [Promotion::KIND, FlashSale::KIND].into_iter().find(|kind| kind.number == request.kind)
+    {
+        check_never_used(checkout, kind, id).await?;
+    }
+    if let Some(promotion) = written(&decided)? {
+        check_batches(checkout, id, &promotion)?;
+    }
+    if let Some(policy) = written(&decided)? {
+        check_policy(checkout, SkuId(id), &policy)?;
+    }
+    if let Some(settings) = written(&decided)? {
+        renew_trade_version(checkout, settings, &mut decided).await?;
+    }
+    Ok(decided)
+}
+
+/// Returns the new content, if the transaction ends by writing a document of kind `T`.
+fn written<T: DocumentBody>(decided: &Decided) -> FlowResult<Option<T>> {
+    let Some(Change::Document(id, event)) = decided.changes.last() else { return Ok(None) };
+    match event.as_ref() {
+        DocumentEvent::Written { kind, body, .. } if *kind == T::KIND.number => {
+            parse_body(*id, body).map(Some).map_err(|error| failed(error.to_string()))
+        }
+        _ => Ok(None),
+    }
+}
+
+fn in_use(id: &str, user: &str, detail: String) -> CodedRefusal {
+    CodedRefusal::new(RefusalCode::InUse, detail, &json!({"id": id, "used_by": user}))
+}
+
+/// The row of a quota remains when all uses are released, so cancelled orders count, too.
+async fn check_never_used(checkout: &Checkout<'_>, kind: DocumentKind, id: Uid) -> FlowResult<()> {
+    journal_applied(checkout).await?;
+    if schema::load::<Quota>(checkout.rows.as_ref(), QuotaKey::Uses(id).id().0)?.is_none() {
+        return Ok(());
+    }
+    let id = format!("{}{id}", kind.id_prefix);
+    Err(refuse(checkout, in_use(&id, "orders", format!("{} {id} was used by orders: pause it instead", kind.name))))
+}
+
+/// Checks that a promotion with coupons does not become one for everybody.
+fn check_batches(checkout: &Checkout<'_>, id: Uid, promotion: &Promotion) -> FlowResult<()> {
+    let rules = checkout.applied_rules()?;
+    match rules.pricing.set().batches.values().find(|batch| batch.promotion_id.uid() == id) {
+        Some(batch) if !promotion.needs_coupon => {
+            let detail = format!("promotion {} has the batch {}: keep needs_coupon", promotion.code, batch.code);
+            Err(refuse(checkout, in_use(&batch.promotion_id.to_string(), &batch.code, detail)))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Checks that the SKU exists, and that no bundle would contain another one.
+fn check_policy(checkout: &Checkout<'_>, sku: SkuId, policy: &SkuPolicy) -> FlowResult<()> {
+    if ReadView::of(checkout.rows.as_ref())?.sku(sku)?.is_none() {
+        return Err(refuse(checkout, Rejection::SkusNotFound(vec![sku])));
+    }
+    if policy.bundle.is_empty() {
+        return Ok(());
+    }
+    let contains = |policy: &SkuPolicy, sku| policy.bundle.iter().any(|component| component.sku_id == sku);
+    let rules = checkout.applied_rules()?;
+    for (&other, other_policy) in rules.policies.iter().filter(|(_, policy)| !policy.bundle.is_empty()) {
+        for (outer, outer_policy, inner) in [(sku, policy, other), (other, other_policy.as_ref(), sku)] {
+            if contains(outer_policy, inner) {
+                let detail = format!("bundle {outer} would contain the bundle {inner}: list its components instead");
+                return Err(refuse(checkout, in_use(&inner.to_string(), &outer.to_string(), detail)));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Gives stored trade settings a new version when a general setting changes that clients read and
+/// write with them. Otherwise a client that has read the old value would restore it unnoticed.
+async fn renew_trade_version(checkout: &Checkout<'_>, after: GeneralSettings, decided: &mut Decided) -> FlowResult<()> {
+    let shared = |settings: GeneralSettings| (settings.currency, settings.time_zone, settings.rounding);
+    let (rows, id) = (ReadView::of(checkout.rows.as_ref())?, TradeSettings::KIND.only_id());
+    let before = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
+    let trade = rows.document::<TradeSettings>(id.into())?.filter(|_| shared(before) != shared(after));
+    let Some(trade) = trade else { return Ok(()) };
+    let operation = DocumentOperation::Put(trade.body.to_string());
+    let request = DocumentRequest { kind: trade.kind, id: Some(id), if_version: None, operation };
+    write_also(checkout, id, &request, decided).await
+}
