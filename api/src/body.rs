@@ -188,23 +188,19 @@ fn strip_place(text: &str) -> &str {
     text.rfind(" at line ").map_or(text, |at| &text[..at])
 }
 
+/// Returns the part of a JSON pointer (RFC 6901) that selects a field. The name is the client's own
+/// text of any length, so it is shortened.
+pub fn pointer_step(name: &str) -> String {
+    let shown: String = name.chars().take(KEY_CHARS_SHOWN).collect();
+    format!("/{}", shown.replace('~', "~0").replace('/', "~1"))
+}
+
 fn pointer(path: &Path) -> String {
     let mut pointer = String::new();
     for segment in path.iter() {
         match segment {
             Segment::Seq { index } => pointer.push_str(&format!("/{index}")),
-            Segment::Map { key } => {
-                pointer.push('/');
-                // A key is the client's own text of any length, so it is shortened. Escapes follow
-                // RFC 6901.
-                for letter in key.chars().take(KEY_CHARS_SHOWN) {
-                    match letter {
-                        '~' => pointer.push_str("~0"),
-                        '/' => pointer.push_str("~1"),
-                        other => pointer.push(other),
-                    }
-                }
-            }
+            Segment::Map { key } => pointer.push_str(&pointer_step(key)),
             Segment::Enum { .. } | Segment::Unknown => {}
         }
     }

@@ -19,7 +19,7 @@ use crate::{
     money::Amount,
     passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
     problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
-    time::{time_span, time_zone_name, timestamp},
+    time::{ShopZone, time_span, time_zone_name, timestamp},
 };
 
 /// Collects the errors of a request body.
@@ -33,6 +33,10 @@ impl Check {
         if self.errors.len() < FIELD_ERRORS_MAX {
             self.errors.push(FieldError::body(at.to_string(), code, message.to_string()));
         }
+    }
+
+    pub fn has_errors(&self) -> bool {
+        !self.errors.is_empty()
     }
 
     pub fn done<T>(self, value: Option<T>) -> ApiResult<T> {
@@ -101,6 +105,22 @@ impl Check {
         let time = timestamp(text);
         if time.is_none() {
             self.wrong(at, "INVALID", format_args!("must be a time from 1970 to 9999 such as 2026-11-10T16:00:00Z"));
+        }
+        time
+    }
+
+    /// Checks the start or the end of a window, see [`ShopZone::window_bound`].
+    pub fn window_bound(
+        &mut self,
+        at: fmt::Arguments<'_>,
+        text: &str,
+        is_end: bool,
+        zone: &ShopZone,
+    ) -> Option<Timestamp> {
+        let time = zone.window_bound(text, is_end);
+        if time.is_none() {
+            let message = format_args!("must be a time such as 2026-11-10T16:00:00Z, or a date such as 2026-11-11");
+            self.wrong(at, "INVALID", message);
         }
         time
     }

@@ -33,6 +33,9 @@ use crate::{
     time::Time,
 };
 
+/// Number of documents after which a filtered page ends, even if it is not full.
+const PAGE_READS_MAX: usize = 2_000;
+
 pub fn schemas() -> Value {
     json!({
         "Deleted": object([("id", string()), ("deleted", boolean()), ("log_index", count())]),
@@ -189,22 +192,39 @@ pub fn list_as<T: DocumentBody, V: Serialize + 'static>(
     show: fn(&ReadView, &Document) -> ApiResult<V>,
 ) -> Endpoint {
     Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
-        let query = call.query()?;
-        let (limit, key) = (query.limit()?, list(&query)?);
-        let name = format!("{path} {} {}", key.list, key.value);
-        let cursor = call.cursor(&query, &name)?;
-        let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-        let after = cursor.map(|cursor| Uid(cursor.after));
-        let page = view.documents::<T>(key, after, limit).map_err(Problem::storage)?;
-        let last = page.items.last().filter(|_| page.more).map(|document| document.id.0);
-        let body = PageView {
-            data: page.items.iter().map(|item| show(&view, item)).collect::<ApiResult<Vec<_>>>()?,
-            has_more: page.more,
-            next_cursor: last.map(|after| call.api.cursors.seal(&name, Cursor { after, index: view.index() }, now_s())),
-            as_of_index: view.index(),
-        };
-        Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+        let key = list(&call.query()?)?;
+        page::<T, V>(&call, key, |view, document| show(view, document).map(Some)).await
     })
+}
+
+/// Responds with a page of a list, without the documents for which `show` returns `None`.
+///
+/// # Errors
+/// 400 and 410 for an invalid limit or cursor, and those of `show`.
+pub async fn page<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    key: ListKey,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, name) = (query.limit()?, format!("{} {} {}", call.route(), key.list, key.value));
+    let cursor = call.cursor(&query, &name)?;
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let mut last = cursor.map(|cursor| Uid(cursor.after));
+    let (mut data, mut read, mut has_more) = (Vec::new(), 0, true);
+    while has_more && data.len() < limit && read < PAGE_READS_MAX {
+        let part = view.documents::<T>(key, last, limit - data.len()).map_err(Problem::storage)?;
+        for document in &part.items {
+            data.extend(show(&view, document)?);
+            last = Some(document.id);
+        }
+        read += part.items.len();
+        has_more = part.more;
+    }
+    let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
+    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+    let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
 /// `GET …/{…_id}`: returns a document.

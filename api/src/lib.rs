@@ -76,6 +76,7 @@ mod quotes;
 mod reply;
 mod reports;
 mod resources;
+mod rules;
 mod schema;
 mod scheme;
 mod seal;

@@ -11,8 +11,8 @@ use http::Method;
 
 use Permission::{
     ApiKeysRead, ApiKeysWrite, CatalogRead, CatalogWrite, ChangesRead, ClusterRead, ClusterWrite, CustomersRead,
-    CustomersWrite, OrdersRead, OrdersWrite, SettingsRead, SettingsWrite, ShipmentsWrite, StaffRead, StaffWrite,
-    StockRead, StockWrite, WalletsWrite,
+    CustomersWrite, OrdersRead, OrdersWrite, PromotionsRead, PromotionsWrite, SettingsRead, SettingsWrite,
+    ShipmentsWrite, StaffRead, StaffWrite, StockRead, StockWrite, WalletsWrite,
 };
 
 /// Beginning of a route template, and the permissions for reading and for everything else. The
@@ -24,6 +24,7 @@ const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/changes", ChangesRead, ChangesRead),
     ("/api/v2/cluster", ClusterRead, ClusterWrite),
     ("/api/v2/config", SettingsRead, SettingsWrite),
+    ("/api/v2/coupons", PromotionsRead, PromotionsWrite),
     ("/api/v2/exports/customers", CustomersRead, CustomersRead),
     ("/api/v2/exports/orders", OrdersRead, OrdersRead),
     ("/api/v2/exports/prices", CatalogRead, CatalogRead),
@@ -31,6 +32,8 @@ const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/exports/stock", StockRead, StockRead),
     ("/api/v2/files", CatalogRead, CatalogWrite),
     ("/api/v2/customers", CustomersRead, CustomersWrite),
+    ("/api/v2/flash-sales", PromotionsRead, PromotionsWrite),
+    ("/api/v2/flash-sales/{flash_sale_id}/queue-token", OrdersRead, OrdersWrite),
     ("/api/v2/imports", CatalogRead, CatalogWrite),
     ("/api/v2/ledger", CustomersRead, WalletsWrite),
     ("/api/v2/locations", StockRead, StockWrite),
@@ -43,6 +46,8 @@ const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/price-lists", CatalogRead, CatalogWrite),
     ("/api/v2/prices", CatalogRead, CatalogWrite),
     ("/api/v2/products", CatalogRead, CatalogWrite),
+    ("/api/v2/promotions", PromotionsRead, PromotionsWrite),
+    ("/api/v2/promotions/simulate", PromotionsRead, PromotionsRead),
     ("/api/v2/quotes", OrdersRead, OrdersRead),
     ("/api/v2/reports", OrdersRead, OrdersWrite),
     // Every role has this permission. The response contains only what the caller may read.
@@ -53,6 +58,8 @@ const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/search/products", CatalogRead, CatalogWrite),
     ("/api/v2/sessions", StaffRead, StaffWrite),
     ("/api/v2/settings", SettingsRead, SettingsWrite),
+    ("/api/v2/shipping-methods", SettingsRead, SettingsWrite),
+    ("/api/v2/shipping-templates", SettingsRead, SettingsWrite),
     ("/api/v2/shipping/quote", OrdersRead, OrdersRead),
     ("/api/v2/skus", CatalogRead, CatalogWrite),
     ("/api/v2/skus/{sku_id}/stock", StockRead, StockWrite),
@@ -69,8 +76,11 @@ const FOR_ONE_ACCOUNT: &[(Method, &str)] = &[
     (Method::GET, "/api/v2/categories"),
     (Method::GET, "/api/v2/categories/tree"),
     (Method::GET, "/api/v2/categories/{category_id}"),
+    (Method::GET, "/api/v2/coupons"),
+    (Method::POST, "/api/v2/coupons/claim"),
     (Method::GET, "/api/v2/customers/{account_id}"),
     (Method::GET, "/api/v2/exports/orders"),
+    (Method::POST, "/api/v2/flash-sales/{flash_sale_id}/queue-token"),
     (Method::GET, "/api/v2/openapi.json"),
     (Method::GET, "/api/v2/orders"),
     (Method::POST, "/api/v2/orders"),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agora_actors::{Consistency, ReadView, Shop};
+use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     Answer, Command, SkuId,
     catalogue::{LIST_CUSTOMERS_MAX, LIST_PRICES_MAX, ListPrice, PRICE_CODE_CHARS_MAX, PriceList, PriceListStatus},
@@ -14,7 +14,6 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
-use jiff::{civil::Date, tz::TimeZoneDatabase};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -28,7 +27,8 @@ use crate::{
     problem::{ApiResult, Problem, Success},
     reply::Reply,
     schema::{body, code, id, label, list, object, of, one_of, string, time},
-    time::timestamp,
+    settings::settings_in,
+    time::ShopZone,
 };
 
 const PATH: &str = "/api/v2/price-lists";
@@ -191,20 +191,13 @@ impl PriceListBody {
             changes.set(name, codes.map(|codes| checked_codes(&mut check, name, codes)));
         }
         changes.set("status", self.status);
-        let mut window = current;
+        let (mut window, zone) = (current, ShopZone::named(settings.time_zone.as_deref()));
         for (name, given, field) in
             [("starts_at", self.starts_at, &mut window.starts_at), ("ends_at", self.ends_at, &mut window.ends_at)]
         {
             let Some(given) = given else { continue };
-            *field = given.and_then(|text| {
-                let instant = instant(&text, name == "ends_at", settings);
-                if instant.is_none() {
-                    let message =
-                        format_args!("must be a time such as 2026-11-10T16:00:00Z, or a date such as 2026-11-11");
-                    check.wrong(format_args!("/{name}"), "INVALID", message);
-                }
-                instant
-            });
+            *field =
+                given.and_then(|text| check.window_bound(format_args!("/{name}"), &text, name == "ends_at", &zone));
             match field {
                 Some(instant) => changes.set(name, Some(*instant)),
                 None => changes.reset(name),
@@ -266,29 +259,6 @@ fn checked_codes(check: &mut Check, name: &str, codes: Vec<String>) -> Vec<Strin
     codes
 }
 
-/// Parses a time, or a date in the time zone of the shop. A date means the first instant of the day
-/// or, at the end of a period, the first instant after it.
-fn instant(text: &str, is_end: bool, settings: &GeneralSettings) -> Option<Timestamp> {
-    let Ok(date) = text.parse::<Date>() else { return timestamp(text) };
-    if text.len() != "2026-11-11".len() {
-        return timestamp(text);
-    }
-    let zone = TimeZoneDatabase::bundled().get(settings.time_zone.as_deref().unwrap_or("UTC")).ok()?;
-    let date = if is_end { date.tomorrow().ok()? } else { date };
-    Timestamp::from_ms(date.to_zoned(zone).ok()?.timestamp().as_millisecond())
-}
-
-/// Returns the general settings, with the defaults for those that were never set.
-///
-/// # Errors
-/// 500 when the settings cannot be read.
-pub fn shop_settings(shop: &Shop, rows: &ReadView) -> ApiResult<GeneralSettings> {
-    let document = rows.document::<GeneralSettings>(GeneralSettings::KIND.only_id().into());
-    let document = document.map_err(Problem::storage)?;
-    let stored = document.map_or(Ok(GeneralSettings::default()), |document| document.read());
-    Ok(stored.map_err(Problem::storage)?.or(&shop.default_settings()))
-}
-
 /// Returns the latest rows, which contain everything that a client can know.
 async fn latest_rows(call: &Call) -> ApiResult<ReadView> {
     Ok(call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)
@@ -296,7 +266,7 @@ async fn latest_rows(call: &Call) -> ApiResult<ReadView> {
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let body: PriceListBody = parse(&call.body().await?)?;
-    let settings = shop_settings(&call.api.shop, &latest_rows(&call).await?)?;
+    let settings = settings_in(&latest_rows(&call).await?, &call.api.shop)?;
     let operation = DocumentOperation::Create(body.into_new(&settings)?);
     let request = DocumentRequest { kind: PriceList::KIND.number, id: None, if_version: None, operation };
     let written = call.write(Command::Document(request)).await?;
@@ -312,7 +282,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let stored = rows.document(id).map_err(Problem::storage)?;
     let stored = stored.map(|document| document.read::<PriceList>()).transpose().map_err(Problem::storage)?;
     let window = stored.map(|list| Window { starts_at: list.starts_at, ends_at: list.ends_at }).unwrap_or_default();
-    let changes = body.into_changes(false, window, &shop_settings(&call.api.shop, &rows)?)?;
+    let changes = body.into_changes(false, window, &settings_in(&rows, &call.api.shop)?)?;
     let operation = DocumentOperation::Patch(changes.into_json());
     let written = change::<PriceList>(&call, id, Some(&expected), operation).await?;
     let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };

@@ -9,8 +9,8 @@ use crate::{
     console, cors, customers, documents,
     endpoint::{self, Endpoint},
     exports, files, health, imports, items, locations, media, metrics, money, openapi, order_status, orders,
-    postal_address, price_lists, prices, problem, product_list, product_search, products, quotes, reports, schema,
-    search, sessions, settings, sign_in, simulator, skus, staff,
+    postal_address, price_lists, prices, problem, product_list, product_search, products, quotes, reports, rules,
+    schema, search, sessions, settings, sign_in, simulator, skus, staff,
     state::ApiState,
     stock, stock_levels, storefront, upgrade, wallets,
 };
@@ -36,6 +36,7 @@ const RESOURCES: &[Resource] = &[
     (prices::endpoints, prices::schemas),
     (quotes::endpoints, quotes::schemas),
     (simulator::endpoints, simulator::schemas),
+    (rules::endpoints, rules::schemas),
     (categories::endpoints, categories::schemas),
     (locations::endpoints, locations::schemas),
     (settings::endpoints, settings::schemas),

@@ -71,6 +71,15 @@ impl ShopZone {
         timestamp(text).map(|time| (time.ms(), time.ms() + 1))
     }
 
+    /// Parses a time or a date. A date means the first instant of the day or, at the end of a window,
+    /// the first instant after it.
+    pub fn window_bound(&self, text: &str, is_end: bool) -> Option<Timestamp> {
+        timestamp(text).or_else(|| {
+            let (first, after) = self.period(text)?;
+            Timestamp::from_ms(if is_end { after } else { first })
+        })
+    }
+
     /// Writes a time as spreadsheets read it, such as `2026-11-20 08:53:20`.
     pub fn local_text(&self, time_ms: i64) -> String {
         let time = jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX);
@@ -121,6 +130,24 @@ mod tests {
         }
         for bad in ["", "Asia", "Asia/Atlantis", "+08:00", "Etc/Unknown", "../etc/passwd"] {
             assert_eq!(time_zone_name(bad), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_window_covers_whole_days_of_any_length() {
+        for (zone, day, from, until) in [
+            ("America/New_York", "2026-03-08", "2026-03-08T05:00:00Z", "2026-03-09T04:00:00Z"),
+            ("America/New_York", "2026-11-01", "2026-11-01T04:00:00Z", "2026-11-02T05:00:00Z"),
+            // This day began at 01:00.
+            ("America/Sao_Paulo", "2018-11-04", "2018-11-04T03:00:00Z", "2018-11-05T02:00:00Z"),
+            ("Asia/Shanghai", "2028-02-29", "2028-02-28T16:00:00Z", "2028-02-29T16:00:00Z"),
+            ("Asia/Shanghai", "2026-11-11T00:00:00+01:00", "2026-11-10T23:00:00Z", "2026-11-10T23:00:00Z"),
+        ] {
+            let window = [false, true].map(|is_end| ShopZone::named(Some(zone)).window_bound(day, is_end));
+            assert_eq!(window, [from, until].map(timestamp), "{day} in {zone}");
+        }
+        for bad in ["2026-02-29", "2100-02-29", "1969-12-30", "9999-12-31", "2026-11-11T00:00:00", "20261111"] {
+            assert_eq!(ShopZone::named(None).window_bound(bad, true), None, "{bad}");
         }
     }
 

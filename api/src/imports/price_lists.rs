@@ -24,9 +24,10 @@ use crate::{
     body::parse,
     cursor::now_s,
     documents::json_text,
-    price_lists::{PriceListBody, shop_settings},
+    price_lists::PriceListBody,
     prices::ACTIVE_LISTS_MAX,
     problem::{ApiResult, Problem},
+    settings::settings_in,
     state::ApiState,
 };
 
@@ -192,7 +193,7 @@ fn new_list(
     new: &ProductRequest,
     created: usize,
 ) -> ApiResult<Result<Option<Command>, Box<RowIssue>>> {
-    let settings = shop_settings(&api.shop, view)?;
+    let settings = settings_in(view, &api.shop)?;
     let content = parse::<PriceListBody>(new.body.to_string().as_bytes()).and_then(|body| body.into_new(&settings));
     let content = match content {
         Ok(content) => content,

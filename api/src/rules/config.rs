@@ -1,0 +1,155 @@
+//! `/config/trade` and `/config/tax`: how orders are calculated.
+//!
+//! Currency, time zone and rounding belong to the general settings. `/config/trade` shows them and
+//! writes them together with its own.
+
+use agora_domain::{
+    Command,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    pricing::{CheckedRule, STANDARD_TAX_CLASS, TaxSettings, TradeSettings},
+    rule_request::RuleRequest,
+    shop::GeneralSettings,
+};
+use http::Method;
+use serde_json::{Map, Value, json};
+
+use super::{
+    form::{FieldType, FormField, optional, preset, required, several},
+    reader::{RuleForm, RuleReader},
+    replace,
+    write::RuleWrite,
+};
+use crate::{
+    auth::Access,
+    documents::json_text,
+    endpoint::{Call, Endpoint},
+    headers::Reading,
+    problem::{ApiResult, Problem},
+    reply::Reply,
+    schema::merge,
+    settings::settings_in,
+};
+
+const TRADE: &str = "/api/v2/config/trade";
+const TAX: &str = "/api/v2/config/tax";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let put_tax = |call| replace::put::<TaxSettings>(call, TaxSettings::KIND.only_id(), |_| Ok(()));
+    vec![
+        Endpoint::get(TRADE, Access::Shop, "getTradeSettings", read_trade)
+            .about("Returns the settings by which orders are calculated.")
+            .gives("TradeSettings"),
+        Endpoint::write(Method::PUT, TRADE, "replaceTradeSettings", put_trade)
+            .about("Replaces the trade settings, if `If-Match` names their version. A missing one gets its default.")
+            .versioned()
+            .takes("NewTradeSettings")
+            .gives("TradeSettings"),
+        Endpoint::get(TAX, Access::Shop, "getTaxSettings", read_tax)
+            .about("Returns the tax classes and their rates.")
+            .gives("TaxSettings"),
+        Endpoint::write(Method::PUT, TAX, "replaceTaxSettings", put_tax)
+            .about("Replaces all tax classes and rates, if `If-Match` names their version.")
+            .versioned()
+            .takes("NewTaxSettings")
+            .gives("TaxSettings"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    merge([
+        replace::schemas::<TradeSettings>("TradeSettings", &[general_fields(), TradeSettings::fields()].concat()),
+        replace::schemas::<TaxSettings>("TaxSettings", &TaxSettings::fields()),
+    ])
+}
+
+fn general_fields() -> Vec<FormField> {
+    vec![
+        optional("currency", FieldType::Currency),
+        optional("time_zone", FieldType::TimeZone),
+        optional("rounding", FieldType::Choice(&["HALF_EVEN", "HALF_UP", "HALF_DOWN"])),
+    ]
+}
+
+/// Returns the values of [`general_fields`], with `null` for those that are not set.
+fn general_values(settings: &GeneralSettings) -> Value {
+    let all = json!(settings);
+    general_fields().iter().map(|field| (field.name, all[field.name].clone())).collect()
+}
+
+impl RuleForm for TradeSettings {
+    fn fields() -> Vec<FormField> {
+        let defaults = json!(Self::default());
+        let fields = [
+            ("country", FieldType::Text("CN")),
+            ("prices_include_tax", FieldType::Flag),
+            ("tax_calculation", FieldType::Choice(&["LINE_ITEM_LEVEL", "UNIT_PRICE_LEVEL"])),
+            ("thresholds", FieldType::Choice(&["SEQUENTIAL", "PARALLEL"])),
+            ("max_total_discount_bps", FieldType::Whole(0..=10_000)),
+            ("allow_free_orders", FieldType::Flag),
+        ];
+        fields.map(|(name, accepts)| preset(name, accepts, defaults[name].clone())).into()
+    }
+
+    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
+        reader.report(self.faults());
+        Ok(self)
+    }
+}
+
+impl RuleForm for TaxSettings {
+    fn fields() -> Vec<FormField> {
+        let rate = FieldType::Object(vec![
+            optional("country", FieldType::Text("US")),
+            optional("region", FieldType::Text("US-NY")),
+            required("rate_ppm", FieldType::Whole(0..=1_000_000)),
+            optional("starts_at", FieldType::Start),
+            optional("ends_at", FieldType::End),
+        ]);
+        let class = vec![required("code", FieldType::Text(STANDARD_TAX_CLASS)), several("rates", rate)];
+        vec![required("classes", FieldType::Object(class).list())]
+    }
+
+    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
+        reader.report(self.faults());
+        Ok(self)
+    }
+}
+
+async fn read_tax(call: Call) -> ApiResult<Reply> {
+    replace::show_stored::<TaxSettings>(&call.view(Reading::One).await?, TaxSettings::KIND.only_id(), json!({}))
+}
+
+async fn read_trade(call: Call) -> ApiResult<Reply> {
+    let rows = call.view(Reading::One).await?;
+    let general = general_values(&settings_in(&rows, &call.api.shop)?);
+    replace::show_stored::<TradeSettings>(&rows, TradeSettings::KIND.only_id(), general)
+}
+
+/// Splits the body of `PUT /config/trade` into the two documents.
+fn given_settings(write: &RuleWrite) -> ApiResult<(GeneralSettings, TradeSettings)> {
+    let fields = general_fields();
+    let given = write.given.as_object().cloned().unwrap_or_default().into_iter();
+    let (general, trade): (Map<_, _>, Map<_, _>) =
+        given.partition(|(name, _)| fields.iter().any(|field| field.name == name));
+    let (general, trade) = write.read(|reader| {
+        let general = reader.object("", &fields, &general.into(), &Value::Null)?;
+        Ok(reader.rule(&trade.into(), &Value::Null)?.map(|trade| (general, trade)))
+    })?;
+    Ok((serde_json::from_value(general).map_err(Problem::storage)?, trade))
+}
+
+async fn put_trade(mut call: Call) -> ApiResult<Reply> {
+    let write = replace::receive(&mut call, TradeSettings::KIND.only_id()).await?;
+    let (general, trade) = given_settings(&write)?;
+    let request = RuleRequest::ChangeTrade {
+        trade: write.request::<TradeSettings>(DocumentOperation::Put(json_text(&trade)))?,
+        general: DocumentRequest {
+            kind: GeneralSettings::KIND.number,
+            id: Some(GeneralSettings::KIND.only_id()),
+            if_version: None,
+            operation: DocumentOperation::Patch(general_values(&general).to_string()),
+        },
+    };
+    let written = write.submit(&call, |_| Ok(Command::Rule(request))).await?;
+    replace::show_written::<TradeSettings>(&written, general_values(&general.or(&call.api.shop.default_settings())))
+}
