@@ -35,7 +35,8 @@ createServer(async (request, reply) => {
   }
   // The storefront has files of its own, and shares some with the console.
   const folder = base === 'assets' && !/^(style|vendor)\//.test(name) ? '../storefront' : '';
-  const file = join(root, folder, name || 'index.html');
+  const [, versioned] = /^[\da-f]{16}\/((?:storefront|console)\/.*)$/.exec(name) ?? [];
+  const file = versioned ? join(root, '..', versioned) : join(root, folder, name || 'index.html');
   const type = types[/** @type {keyof types} */ (extname(file))];
   const body = type && (await readFile(file).catch(() => undefined));
   if (!body) return reply.writeHead(404).end();
