@@ -38,9 +38,16 @@ const glyphs = {
 /** @type {Record<string, [label: string, tone: string, glyph: keyof typeof glyphs]>} */
 const states = {
   CREATED: ['Awaiting payment', '', 'wait'],
+  DEPOSIT_PAID: ['Deposit paid', '', 'half'],
+  AWAITING_BALANCE: ['Balance due', 'warn', 'half'],
+  CONFIRMED: ['To ship, unpaid', 'info', 'wait'],
+  ON_HOLD: ['On hold', 'warn', 'alert'],
   PAID: ['To ship', 'info', 'half'],
   SHIPPED: ['Shipped', 'good', 'half'],
+  DELIVERED: ['Delivered', 'good', 'half'],
   COMPLETED: ['Completed', 'good', 'full'],
+  CLOSED: ['Closed', '', 'full'],
+  REFUNDING: ['To refund', 'warn', 'alert'],
   CANCELLED: ['Cancelled', '', 'stop'],
   ACTIVE: ['Active', 'good', 'full'],
   HIDDEN: ['Hidden', '', 'stop'],
@@ -132,4 +139,23 @@ export const Index = ({ of }) => html`
   <span class="index" title=${t('Log entry')}>
     #${of.toLocaleString('en')}
   </span>
+`;
+
+/**
+ * A small button with an icon.
+ * @param {{ icon: string, label: string, kind?: string, disabled?: boolean, onClick: () => void }} props
+ */
+export const Tool = ({ icon, label, kind, disabled, onClick }) => html`
+  <button
+    type="button"
+    class="btn"
+    data-kind=${kind}
+    data-size="s"
+    data-shape="square"
+    aria-label=${label}
+    title=${label}
+    disabled=${disabled}
+    onClick=${onClick}>
+    <${Icon} name=${icon} size="s" />
+  </button>
 `;

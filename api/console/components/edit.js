@@ -2,11 +2,12 @@
 // version that was loaded. If somebody else was faster, both versions are shown field by field.
 
 import { Problem, refresh, send } from '../lib/api.js';
+import { home, money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { beforeLeaving, go } from '../lib/router.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Icon } from './basic.js';
-import { SaveBar, useForm } from './form.js';
+import { bind, SaveBar, useForm } from './form.js';
 import { Dialog, DialogButtons } from './overlay.js';
 import { toast } from './toast.js';
 
@@ -17,10 +18,11 @@ import { toast } from './toast.js';
 
 /**
  * @param {any} loaded the resource with its `version`, as far as it has been read
- * @param {{ path: string, fields: EditField[], send?: (changes: any, version: number) => Promise<unknown> }} options
- *   `send` replaces the PATCH request. It may return the path of the page to show next.
+ * @param {{ path: string, fields?: EditField[], send?: (changes: any, version: number) => Promise<unknown> }} options
+ *   `fields` may omit those that are shown with `field`. `send` replaces the PATCH request. It may return the path of the page to show next.
  */
-export function useEditor(loaded, { path, fields, send: write }) {
+export function useEditor(loaded, { path, fields = [], send: write }) {
+  const [labels] = useState(new Map());
   // The values that the edits are based on stay the same until they are saved or discarded.
   const [base, setBase] = useState(/** @type {any} */ (null));
   const form = useForm(base ?? loaded);
@@ -66,7 +68,8 @@ export function useEditor(loaded, { path, fields, send: write }) {
   };
 
   const theirs = conflict && loaded?.version !== base?.version ? loaded : null;
-  const same = (/** @type {string} */ name) => JSON.stringify(theirs?.[name]) === JSON.stringify(base?.[name]);
+  const same = (/** @type {string} */ name) =>
+    [base, form.values].some(one => JSON.stringify(theirs?.[name]) === JSON.stringify(one?.[name]));
   const isClash = !!theirs && !form.changed.every(same);
   useEffect(() => {
     // The other person changed other fields, so both changes can be kept.
@@ -76,7 +79,14 @@ export function useEditor(loaded, { path, fields, send: write }) {
     <${SaveBar} form=${{ ...form, reset }} busy=${busy} onSave=${() => save()} />
     ${isClash && html`
       <${Conflict}
-        fields=${fields.filter(({ name }) => form.changed.includes(name))}
+        fields=${form.changed.map(
+          name =>
+            fields.find(one => one.name === name) ?? {
+              name,
+              label: labels.get(name) ?? name,
+              show: (/** @type {any} */ value) => describe(name, value, loaded.currency),
+            },
+        )}
         mine=${form.values}
         theirs=${theirs}
         busy=${busy}
@@ -88,7 +98,27 @@ export function useEditor(loaded, { path, fields, send: write }) {
   `;
   /** The error message for one field. @param {string} pointer JSON pointer, such as /title */
   const fault = pointer => (form.problem instanceof Problem ? form.problem.at(pointer) : undefined);
-  return { values: form.values, set, reset, save, busy, changed: form.changed, fault, problem: form.problem, view };
+  /** @type {import('./form.js').Binder} */
+  const field = (at, label) => {
+    labels.set(at, label);
+    return bind(form.values, set, form.problem)(at, label);
+  };
+  return { values: form.values, field, set, reset, save, busy, changed: form.changed, fault, problem: form.problem, view };
+}
+
+/** Returns a value as text. Names in the API end in their unit. @param {string} name @param {any} value @returns {string} */
+function describe(name, value, currency = home.value) {
+  if (value === null || value === '') return '';
+  if (typeof value === 'boolean') return value ? t('yes') : t('no');
+  if (typeof value === 'object')
+    return Object.entries(value)
+      .map(([key, part]) => describe(key, part, currency))
+      .filter(Boolean)
+      .join(Array.isArray(value) ? '\n' : ' · ');
+  if (name.endsWith('_minor')) return money({ amount: value, currency });
+  if (name.endsWith('_bps')) return `${value / 100}%`;
+  if (name.endsWith('_ppm')) return `${value / 10_000}%`;
+  return name.endsWith('_at') ? time(value) : String(value);
 }
 
 /** @param {{ fields: EditField[], mine: any, theirs: any, busy: boolean, onClose: () => void, onTheirs: () => void, onMine: () => void }} props */

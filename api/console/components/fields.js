@@ -41,14 +41,14 @@ export const Text = ({ label, value, onInput, help, fault, unseen, icon, unit, l
           rows=${lines}
           ...${props}
           ...${more}
-          value=${value}
+          value=${value ?? ''}
           onInput=${(/** @type {any} */ event) => onInput(event.target.value)}></textarea>
       ` : html`
         <input
           class="input"
           ...${props}
           ...${more}
-          value=${value}
+          value=${value ?? ''}
           onInput=${(/** @type {any} */ event) => onInput(event.target.value)}
         />
       `;
@@ -105,19 +105,19 @@ export const Select = ({ label, value, onInput, options, help, fault, unseen, ..
 `;
 
 /** @param {{ label: any, help?: any, value: boolean, onInput: (value: boolean) => void, look?: 'switch', [more: string]: any }} props */
-export const Check = ({ label, help, value, onInput, look, ...more }) => html`
+export const Check = ({ label, help, fault, value, onInput, look, ...more }) => html`
   <label class="check">
     <input
       type="checkbox"
       class=${look}
       role=${look}
-      checked=${value}
+      checked=${!!value}
       ...${more}
       onChange=${(/** @type {any} */ event) => onInput(event.target.checked)}
     />
     <span>
       ${label}
-      ${help && html`<span class="help">${help}</span>`}
+      ${(fault || help) && html`<span class=${fault ? 'help bad' : 'help'}>${fault || help}</span>`}
     </span>
   </label>
 `;

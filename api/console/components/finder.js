@@ -1,6 +1,7 @@
 // A search field that adds what it finds, such as products to an order.
 
 import { useResource } from '../lib/api.js';
+import { home, money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html, useEffect, useRef, useState } from '../lib/ui.js';
 import { Icon, Thumb } from './basic.js';
@@ -9,10 +10,10 @@ import { Text } from './fields.js';
 /**
  * Results are chosen with a click, or with the arrow keys and Enter.
  * @param {{ label: string, placeholder: string, path: string, onPick: (row: any) => void, show: (row: any) => [title: string, more: string],
- *   isOff?: (row: any) => boolean, onAdd?: false | ((text: string) => void), autofocus?: boolean }} props
+ *   isOff?: (row: any) => boolean, onAdd?: false | ((text: string) => void), autofocus?: boolean, fault?: string }} props
  * `onAdd` adds a customer who was not found.
  */
-export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, autofocus }) {
+export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, autofocus, fault }) {
   const [text, setText] = useState('');
   const [, redraw] = useState(0);
   const box = useRef(/** @type {HTMLElement | null} */ (null));
@@ -20,6 +21,8 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
   const { data, loading } = useResource(wanted && path, { q: wanted, limit: 6 });
   const rows = wanted ? (data?.data ?? []) : [];
   const field = () => box.current?.querySelector('input');
+  // Browsers do not focus a field that appears in an open menu.
+  useEffect(() => void (autofocus && field()?.focus()), []);
   /** @param {() => void} then */
   const choose = then => {
     then();
@@ -57,6 +60,7 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
         icon="search"
         autocomplete="off"
         autofocus=${autofocus}
+        fault=${fault}
         value=${text}
         onInput=${setText}
       />
@@ -85,3 +89,30 @@ export function Finder({ label, placeholder, path, onPick, show, isOff, onAdd, a
     </div>
   `;
 }
+
+/** @typedef {import('../types').Customer} Customer */
+
+/** @param {{ value?: Customer, onInput: (next: Customer | null) => void, [more: string]: any }} props */
+export const CustomerField = ({ value, onInput, ...more }) =>
+  value ? html`
+    <div class="line">
+      <span class="two-lines">
+        <b class="strong">${value.name}</b>
+        <small class="faint">
+          ${t('Wallet')}:${' '}
+          ${value.wallets.map(wallet => money(wallet.available)).join(', ') || money({ amount: 0, currency: home.value })}
+        </small>
+      </span>
+      <button type="button" class="btn end" data-size="s" onClick=${() => onInput(null)}>
+        ${t('Choose another')}
+      </button>
+    </div>
+  ` : html`
+    <${Finder}
+      placeholder=${t('Name or e-mail')}
+      path="/customers"
+      onPick=${onInput}
+      show=${(/** @type {Customer} */ one) => [one.name, one.email ?? t('{n} order|{n} orders', { n: one.orders })]}
+      ...${more}
+    />
+  `;

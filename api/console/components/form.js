@@ -33,6 +33,35 @@ export function useForm(loaded) {
   };
 }
 
+/**
+ * @typedef {{ label: string, value: any, onInput: (value: any) => void, fault?: string }} Bound
+ * @typedef {(path: string, label: string) => Bound} Binder returns the props of the field at a path such as tiers/0/off_minor
+ */
+
+/** @param {any} whole @param {string[]} path @param {unknown} value @returns {any} */
+function replaced(whole, [name, ...rest], value) {
+  if (name === undefined) return value;
+  const part = replaced(whole?.[name], rest, value);
+  return Array.isArray(whole) ? whole.with(Number(name), part) : { ...whole, [name]: part };
+}
+
+/** @param {any} values @param {(some: object) => void} set @param {any} problem @returns {Binder} */
+export const bind = (values, set, problem) => (path, label) => {
+  const [name, ...rest] = path.split('/');
+  return {
+    label,
+    value: rest.reduce((part, key) => part?.[key], values[name]),
+    onInput: value => set({ [name]: replaced(values[name], rest, value) }),
+    fault: problem?.at?.(`/${path}`),
+  };
+};
+
+/** Input that is not a stored resource. @param {any} defaults @param {any} [problem] the error of the latest attempt to send it */
+export function useDraft(defaults, problem) {
+  const { values, set } = useForm(defaults);
+  return { values, set, field: bind(values, set, problem) };
+}
+
 /** Asks before the page is left with unsaved input. @param {boolean} unsaved */
 export function useGuard(unsaved) {
   useEffect(() => {

@@ -102,6 +102,7 @@ export function Dialog({ title, note, size, onClose, footer, children }) {
   const press = event => {
     if (event.key !== 'Enter' || event.isComposing || !(event.target instanceof HTMLInputElement)) return;
     event.preventDefault();
+    event.stopPropagation();
     /** @type {HTMLElement | null | undefined} */ (element.current?.querySelector('footer [data-kind="main"]'))?.click();
   };
   return html`

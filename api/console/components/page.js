@@ -110,8 +110,8 @@ export const Pairs = ({ of, end }) => html`
 /** @param {{ of: { icon: string, tone?: string, what: any, detail?: any, quote?: string, at: string, by?: string, index?: number }[] }} props */
 export const Timeline = ({ of }) => html`
   <ol class="timeline">
-    ${of.map(entry => html`
-      <li key=${entry.index ?? entry.at} data-tone=${entry.tone}>
+    ${of.map((entry, at) => html`
+      <li key=${at} data-tone=${entry.tone}>
         <span class="mark">
           <${Icon} name=${entry.icon} />
         </span>

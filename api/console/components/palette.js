@@ -2,6 +2,7 @@
 
 import { get } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
+import { TO_SHIP } from '../lib/orders.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
@@ -54,8 +55,9 @@ export function Palette({ places, onClose }) {
   const actions = [
     { icon: 'plus', label: t('New order'), to: '#/orders/new', needs: 'orders:write' },
     { icon: 'plus', label: t('New product'), to: '#/products/new', needs: 'catalog:write' },
+    { icon: 'plus', label: t('New promotion'), to: '#/promotions/new', needs: 'promotions:write' },
     { icon: 'upload', label: t('Import products'), to: '#/import', needs: 'catalog:write' },
-    { icon: 'truck', label: t('Orders to ship'), to: '#/orders?status_in=PAID', needs: 'orders:read' },
+    { icon: 'truck', label: t('Orders to ship'), to: href('/orders', { status_in: TO_SHIP }), needs: 'orders:read' },
     { icon: 'boxes', label: t('Low stock'), to: '#/stock?low=1', needs: 'stock:read' },
     { icon: 'store', label: t('View the shop'), to: '/' },
     { icon: 'user', label: t('Your account'), to: '#/me' },

@@ -3,7 +3,7 @@
 import { sendFile } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
 import { html, useState } from '../lib/ui.js';
-import { Icon, Thumb } from './basic.js';
+import { Icon, Thumb, Tool } from './basic.js';
 import { Item, Menu } from './overlay.js';
 import { Card } from './page.js';
 import { Reason } from './state.js';
@@ -11,25 +11,6 @@ import { Reason } from './state.js';
 /** @typedef {{ hash: string, alt?: string }} Picture */
 
 const TYPES = 'image/jpeg,image/png,image/webp,image/gif';
-
-/**
- * A small button with an icon.
- * @param {{ icon: string, label: string, kind?: string, disabled?: boolean, onClick: () => void }} props
- */
-export const Tool = ({ icon, label, kind, disabled, onClick }) => html`
-  <button
-    type="button"
-    class="btn"
-    data-kind=${kind}
-    data-size="s"
-    data-shape="square"
-    aria-label=${label}
-    title=${label}
-    disabled=${disabled}
-    onClick=${onClick}>
-    <${Icon} name=${icon} size="s" />
-  </button>
-`;
 
 /** @param {{ of: Picture[], onInput: (next: Picture[]) => void, fault?: string }} props */
 export function Pictures({ of, onInput, fault }) {

@@ -38,6 +38,15 @@ const map = [
     ],
   ],
   [
+    'Marketing',
+    [
+      { path: '/promotions', label: 'Promotions', icon: 'percent', needs: 'promotions:read', keys: 'g m' },
+      { path: '/coupons/batches', label: 'Coupons', icon: 'ticket', needs: 'promotions:read' },
+      { path: '/flash-sales', label: 'Flash sales', icon: 'zap', needs: 'promotions:read' },
+      { path: '/price-lists', label: 'Price lists', icon: 'receipt-text', needs: 'catalog:read' },
+    ],
+  ],
+  [
     'System',
     [
       { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c' },

@@ -29,7 +29,8 @@ import { Empty, Fault, Ghost } from './state.js';
 
 /**
  * @param {{ id: string, path: string, columns: Column[], filters?: Filter[], views?: View[], search?: string, link?: (row: any) => string, fixed?: object,
- *   sort?: string, rowKey?: string, actions?: (rows: any[], clear: () => void) => any, feed?: string[], empty?: any, limit?: number, label: string, count?: boolean }} props
+ *   sort?: string, rowKey?: string, actions?: (rows: any[], clear: () => void) => any, feed?: string[], empty?: any, limit?: number, label: string, count?: boolean,
+ *   tools?: any }} props
  *   `fixed`: parameters that are not part of the URL. `feed`: events that add rows. `count`: asks for the number of all rows.
  */
 export function DataTable({
@@ -49,6 +50,7 @@ export function DataTable({
   limit = 50,
   label,
   count = true,
+  tools,
 }) {
   const { query } = route.value;
   // The server rejects parameters that it does not know.
@@ -191,6 +193,7 @@ export function DataTable({
                 ${t('{n} new', { n: fresh })}
               </button>
             `}
+            ${tools}
             <${ColumnMenu} columns=${columns} hidden=${hidden} onChange=${setHidden} />
           </div>
         `}
@@ -252,7 +255,7 @@ export function DataTable({
               (empty ?? html`<${Empty} title=${t('Nothing here yet')} />`)
             ))}
         </div>
-        ${rows.length > 0 && html`<${Pager} data=${data} size=${rows.length} />`}
+        ${(rows.length > 0 || data?.has_more) && html`<${Pager} data=${data} size=${rows.length} />`}
       `}
     </section>
   `;

@@ -93,13 +93,14 @@ async function exchange({ method, path, query, body, headers }, signal) {
 }
 
 /** @param {string} path @param {Record<string, any>} [query] @param {AbortSignal} [signal] */
-export function get(path, query = {}, signal) {
-  /** @type {Record<string, string>} */
-  const headers = {};
-  // Another node may answer than the one that confirmed the write.
-  if (Date.now() < written.until) headers['Min-Index'] = String(written.index);
-  return exchange({ method: 'GET', path, query, headers }, signal);
-}
+export const get = (path, query = {}, signal) => exchange({ method: 'GET', path, query, headers: afterWrite() }, signal);
+
+/** Sends a POST that changes nothing, such as a quote. @param {string} path @param {object} body @param {AbortSignal} signal */
+export const calculate = (path, body, signal) =>
+  exchange({ method: 'POST', path, query: {}, body, headers: { ...afterWrite(), 'Content-Type': 'application/json' } }, signal);
+
+/** Headers of a read. Another node may answer than the one that confirmed the latest write. @returns {Record<string, string>} */
+const afterWrite = () => (Date.now() < written.until ? { 'Min-Index': String(written.index) } : {});
 
 /**
  * Sends a write. `version` becomes If-Match.

@@ -2,14 +2,14 @@
 // describes errors of fields in English for developers, always with the values that it compared.
 // `tools/faults.mjs` checks that every such message of the API has a line here.
 
-import { money, period } from './format.js';
+import { home, money, period } from './format.js';
 import { t } from './i18n.js';
 
 /** @typedef {{ pointer: string, message: string }} FieldError */
 
 /** @type {[message: RegExp, say: (found: string[], pointer: string) => string][]} */
 const messages = [
-  [/^must have 1 to \d+ characters, has 0$|^missing field/, () => t('Fill this in')],
+  [/^must have 1 to \d+ characters, has 0$|^missing field|^is required|^must not be blank/, () => t('Fill this in')],
   [
     /^must have (\d+) to (\d+) characters, has (\d+)$/,
     ([, min, max, n]) =>
@@ -28,22 +28,18 @@ const messages = [
   [/^must have (?:at least one field|name, price or sellable)$/, () => t('There is nothing to save')],
   [/^must have one value for each of the/, () => t('Fill in every option')],
   [/^must have either `sku_id`|^a new SKU needs a price$/, () => t('Enter a SKU and a price')],
-  [/\bis there twice$/, () => t('This is there twice')],
+  [/\bis (?:there|listed) twice|^there is another price|^must differ from that of every/, () => t('This is there twice')],
   [/^another variant has the same SKU$/, () => t('Another variant has the same SKU')],
   [/^is only for a new SKU/, () => t('To change stock, add a stock movement')],
   [/^the total quantity of .+ must be at most (\d+)$/, ([, n]) => t('Order at most {n} units', { n })],
-  [
-    /^must be a whole number from (-?\d+) to (\d+)$/,
-    ([, min, max], pointer) =>
-      pointer.endsWith('/amount') ? t('This amount is too large') : t('Enter a whole number from {min} to {max}', { min, max }),
-  ],
+  [/^must be (?:a whole number )?from (-?\d+) to (\d+)/, ([, min, max], pointer) => range(pointer, Number(min), Number(max))],
   [/^must not be zero$/, () => t('Enter a number other than zero')],
   [
     /^must be a duration from (\w+) to (\w+)/,
     ([, min, max]) => t('Choose from {min} to {max}', { min: period(min), max: period(max) }),
   ],
   [/^must be a time\b/, () => t('Enter a date and time')],
-  [/^must be (?:in the future|after starts_at)/, () => t('Choose a later time')],
+  [/^must be (?:in the future|after )/, () => t('Choose a later time')],
   [/^must be an IANA time zone/, () => t('Choose a time zone')],
   [/^not a currency/, () => t('Choose a currency')],
   [/^must be an e-mail address/, () => t('Enter an e-mail address such as {example}', { example: 'ada@example.com' })],
@@ -53,7 +49,36 @@ const messages = [
   [/^node ids start at 1$/, () => t('Enter a number from 1')],
   [/^the picture takes too long to decode/, () => t('This picture is too large. Make it smaller and try again.')],
   [/^the picture cannot be decoded/, () => t('This is not a picture that browsers can show. Save it as JPEG or PNG.')],
+  [/^must be one line of 1 to (\d+)/, ([, n]) => `${t('Fill this in')} · ${t('Use at most {n} characters', { n })}`],
+  [/^has \d+ items, and no list may have more than (\d+)/, ([, n]) => t('There can be at most {n}', { n })],
+  [/^expected a whole number|^must be a duration such as/, () => t('Enter a whole number')],
+  [/^must have either (?:min|off)_minor|^must have the same two fields/, () => t('Fill in both fields')],
+  [/^must have a higher threshold/, () => t('Each tier needs a higher minimum and a higher discount')],
+  [/^must have at least one\b|^must not be empty/, () => t('Choose at least one')],
+  [/^must be before /, () => t('Choose an earlier time')],
+  [/^must be (?:a country code|an ISO 3166-1)/, () => t('Choose a country')],
+  [
+    /^must be (?:the .*code of a region|a country such as)/,
+    () => t('Enter a region of this country, such as {example}', { example: 'US-NY' }),
+  ],
+  [/^requires step/, () => t('Also enter the weight or quantity for which it is charged')],
+  [/^another rate applies/, () => t('Another rate applies at the same place and time')],
+  [/ does not exist$/, () => t('Something that you chose has been deleted. Remove it.')],
+  [/ cannot be changed:/, () => t('This can’t be changed after saving')],
+  [/^must be a promotion with needs_coupon/, () => t('Choose a promotion that needs a coupon')],
+  [/^must not exceed total_max/, () => t('This would exceed the total number of coupons')],
+  [/^must be 0 for a public batch/, () => t('A batch with printed codes can’t be public')],
 ];
+
+/** Says a range in the unit in which the field is typed. @param {string} pointer @param {number} min @param {number} max */
+function range(pointer, min, max) {
+  const inMoney = (/** @type {number} */ amount) => money({ amount, currency: home.value });
+  const scale = { _bps: 100, _ppm: 10_000 }[pointer.slice(-4)];
+  if (pointer.endsWith('/amount')) return t('This amount is too large');
+  if (pointer.endsWith('_minor')) return t('Enter an amount from {min} to {max}', { min: inMoney(min), max: inMoney(max) });
+  if (scale) return t('Enter a number from {min} to {max}', { min: min / scale, max: max / scale });
+  return t('Enter a whole number from {min} to {max}', { min, max });
+}
 
 /**
  * Returns what to tell the person about a field. Messages without a line above are shown as they are:
@@ -80,5 +105,16 @@ export function rejection({ code, details = {} }) {
   if (code === 'DUPLICATE_EXTERNAL_ID' && taken) return t('“{code}” is already in use', { code: taken });
   if (code === 'INSUFFICIENT_BALANCE' && details.available)
     return t('The wallet has only {amount}', { amount: money(details.available) });
+  if (code === 'PRICE_CHANGED')
+    return details.grand_total
+      ? t('The total is now {amount}. Check it and try again.', { amount: money(details.grand_total) })
+      : t('Tax or shipping may differ there. Use “Edit order” before payment, or place a new order.');
+  if (code === 'PURCHASE_CAP_EXCEEDED') return t('This customer may buy only {n} more', { n: details.available });
+  if (code === 'PRESALE_QUOTA_EXCEEDED') return t('The presale has only {n} left', { n: details.available });
+  if (code === 'COUPON_EXHAUSTED' && details.reason === 'CUSTOMER_LIMIT') return t('Exceeds the limit per customer');
+  if (details.invalid_coupons)
+    return t('These codes don’t apply: {codes}', {
+      codes: details.invalid_coupons.map((/** @type {{ code: string }} */ one) => one.code).join(', '),
+    });
   if (code === 'INVALID_TRANSITION' && details.product_id) return t('Publish the product first');
 }

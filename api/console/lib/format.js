@@ -70,9 +70,21 @@ export const today = () => new Date(clock()).toLocaleDateString('sv', { timeZone
  */
 export function fromShopTime(text) {
   const guess = Date.parse(`${text}Z`);
-  const there = Date.parse(`${new Date(guess).toLocaleString('sv', { timeZone: zone.value }).replace(' ', 'T')}Z`);
-  return 2 * guess - there;
+  const offset = (/** @type {number} */ at) => Date.parse(`${toShopTime(at).join('T')}Z`) - Math.floor(at / 60_000) * 60_000;
+  // The offset is read twice, because clocks may change between the guess and the result.
+  return guess - offset(guess - offset(guess));
 }
+
+/** Returns the values of a date field and a time field, in the shop's time zone. @param {string | number} at */
+export const toShopTime = at => new Date(at).toLocaleString('sv', { timeZone: zone.value }).slice(0, -3).split(' ');
+
+const CURRENCIES = ['CNY', 'HKD', 'TWD', 'JPY', 'KRW', 'SGD', 'MYR', 'THB', 'INR', 'USD', 'EUR', 'GBP', 'CHF', 'AUD', 'CAD'];
+
+/** Returns the options of a choice of currency. @param {string} current */
+export const currencies = current => [...new Set([current, ...CURRENCIES])].map(code => [code, code]);
+
+/** Returns the distinct entries of a list that was typed with commas. @param {string} text */
+export const split = text => [...new Set(text.split(/[,，]/).map(part => part.trim()))].filter(Boolean);
 
 /** The amount as text for a field, such as "12.50". @param {import('../types').Money} money */
 export const major = ({ amount, currency }) => (amount / 10 ** digits(currency)).toFixed(digits(currency));
@@ -82,9 +94,11 @@ export const major = ({ amount, currency }) => (amount / 10 ** digits(currency))
  * amounts are never rounded.
  * @param {string} text @param {string} currency
  */
-export function minor(text, currency) {
+export const minor = (text, currency) => scaled(text, digits(currency));
+
+/** Reads a number in units of its last decimal place. @param {string} text @param {number} places */
+export function scaled(text, places) {
   const [, whole, part = ''] = /^\s*(\d{0,12})(?:[.,](\d*))?\s*$/.exec(text) ?? [];
-  const places = digits(currency);
   if (whole === undefined || !(whole + part) || part.length > places) return;
   return Number(whole + part.padEnd(places, '0'));
 }

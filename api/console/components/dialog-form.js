@@ -1,0 +1,26 @@
+// A dialog whose fields are sent with one write.
+
+import { t } from '../lib/i18n.js';
+import { html, useState } from '../lib/ui.js';
+import { tidy, useWrite } from './edit.js';
+import { useDraft } from './form.js';
+import { ActionDialog } from './overlay.js';
+
+/**
+ * `initial` is read once, so a `version` in it stays the one on which the input is based.
+ * @param {{ initial?: object, required?: string[], write: (values: any) => Promise<unknown>, done?: string, onClose: () => void,
+ *   children?: (field: import('./form.js').Binder, values: any) => any, [more: string]: any }} props
+ */
+export function FormDialog({ initial = {}, required = [], write, done = t('Saved'), onClose, children, ...more }) {
+  const { busy, problem, run } = useWrite(onClose);
+  const { values, field } = useDraft(useState(initial)[0], problem);
+  return html`
+    <${ActionDialog}
+      verb=${t('Save')}
+      ready=${required.every(name => values[name])}
+      onRun=${() => run(() => write(tidy(values)), done)}
+      ...${{ busy, problem, onClose, ...more }}>
+      ${children?.(field, values)}
+    <//>
+  `;
+}

@@ -1,0 +1,150 @@
+// Choosing and showing SKUs. Rules and carts contain only their ids.
+
+import { useResource } from '../lib/api.js';
+import { money } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { html, useState } from '../lib/ui.js';
+import { Thumb, Tool } from './basic.js';
+import { Stepper } from './fields.js';
+import { Finder } from './finder.js';
+import { Count, Minor } from './inputs.js';
+
+/** @typedef {import('../types').StockLevel} StockLevel */
+/** @typedef {{ sku_id: string, quantity: number }} Units */
+
+/** Maximum number of ids in one filter of the API. */
+const IDS_MAX = 200;
+const PAGE_ROWS = 25;
+
+/** Reads SKUs, up to `IDS_MAX`. @param {string[]} ids @returns {Record<string, StockLevel | undefined>} */
+export function useSkus(ids) {
+  const wanted = [...new Set(ids)].slice(0, IDS_MAX).sort();
+  const { data } = useResource(wanted.length > 0 && '/stock', { sku_id_in: wanted.join(','), limit: IDS_MAX });
+  return Object.fromEntries((data?.data ?? []).map((/** @type {StockLevel} */ sku) => [sku.sku_id, sku]));
+}
+
+/** @param {{ onPick: (sku: StockLevel) => void, [more: string]: any }} props */
+export const SkuFinder = props => html`
+  <${Finder}
+    label=${t('Add a product')}
+    placeholder=${t('Name or SKU')}
+    path="/stock"
+    show=${(/** @type {StockLevel} */ sku) => [
+      sku.name,
+      `${sku.sku_code} · ${money(sku.price)} · ${t('{n} available', { n: sku.available })}`,
+    ]}
+    ...${props}
+  />
+`;
+
+/** @param {{ of?: StockLevel, fault?: string }} props */
+export const SkuLabel = ({ of, fault }) => html`
+  <span class="with-thumb">
+    <${Thumb} of=${of?.picture} name=${of?.name ?? ''} />
+    <span class="two-lines">
+      <b class="strong small">${of?.name ?? '…'}</b>
+      <small class=${fault ? 'bad' : 'faint'}>${fault ?? (of && `${money(of.price)} · ${of.sku_code}`)}</small>
+    </span>
+  </span>
+`;
+
+/**
+ * SKUs with their quantities: a cart, gifts, or the contents of a bundle.
+ * @param {{ value: Units[], onInput: (next: Units[]) => void, shortages?: { sku_id: string, available: number }[], [more: string]: any }} props
+ */
+export function Quantities({ value, onInput, shortages = [], ...finder }) {
+  const skus = useSkus(value.map(line => line.sku_id));
+  /** @param {number} at @param {number} quantity */
+  const put = (at, quantity) => onInput(quantity ? value.with(at, { ...value[at], quantity }) : value.toSpliced(at, 1));
+  /** @param {StockLevel} sku */
+  const add = ({ sku_id }) => {
+    const at = value.findIndex(line => line.sku_id === sku_id);
+    if (at < 0) onInput([...value, { sku_id, quantity: 1 }]);
+    else put(at, value[at].quantity + 1);
+  };
+  return html`
+    <${SkuFinder} onPick=${add} ...${finder} />
+    ${value.length > 0 && html`
+      <ul class="picked">
+        ${value.map(({ sku_id, quantity }, at) => {
+          const short = shortages.find(one => one.sku_id === sku_id);
+          return html`
+            <li key=${sku_id}>
+              <${SkuLabel} of=${skus[sku_id]} fault=${short && t('only {n} available', { n: short.available })} />
+              <${Stepper}
+                label=${t('Quantity of {title}', { title: skus[sku_id]?.name ?? '' })}
+                value=${quantity}
+                onInput=${(/** @type {number} */ next) => put(at, next)}
+              />
+            </li>
+          `;
+        })}
+      </ul>
+    `}
+  `;
+}
+
+/**
+ * The `prices` of a rule. `graded`: a SKU may have several, each from a quantity.
+ * @param {{ field: import('./form.js').Binder, currency: string, graded?: boolean }} props
+ */
+export function Prices({ field, currency, graded }) {
+  /** @type {{ value: { sku_id: string }[], onInput: (next: object[]) => void, fault?: string }} */
+  const { value, onInput, fault } = field('prices', t('Prices'));
+  const [wanted, setFirst] = useState(0);
+  const first = wanted < value.length ? wanted : 0;
+  const shown = value.slice(first, first + PAGE_ROWS);
+  const skus = useSkus(shown.map(row => row.sku_id));
+  /** @param {StockLevel} sku */
+  const add = ({ sku_id }) => {
+    onInput([{ sku_id, price_minor: null, ...(graded && { min_quantity: 1 }) }, ...value]);
+    setFirst(0);
+  };
+  return html`
+    <${SkuFinder}
+      fault=${fault}
+      onPick=${add}
+      isOff=${(/** @type {StockLevel} */ sku) => !graded && value.some(row => row.sku_id === sku.sku_id)}
+    />
+    ${shown.length > 0 && html`
+      <ul class="picked">
+        ${shown.map(({ sku_id }, n) => {
+          const [at, name] = [first + n, skus[sku_id]?.name ?? ''];
+          return html`
+            <li key=${value.length - at}>
+              <${SkuLabel} of=${skus[sku_id]} fault=${field(`prices/${at}`, '').fault} />
+              <div class="line">
+                ${graded && html`
+                  <${Count}
+                    unseen
+                    unit=${t('or more')}
+                    ...${field(`prices/${at}/min_quantity`, t('Quantity of {title}', { title: name }))}
+                  />
+                `}
+                <${Minor} unseen currency=${currency} ...${field(`prices/${at}/price_minor`, t('Price of {name}', { name }))} />
+                <${Tool}
+                  kind="quiet"
+                  icon="trash-2"
+                  label=${t('Remove {name}', { name })}
+                  onClick=${() => onInput(value.toSpliced(at, 1))}
+                />
+              </div>
+            </li>
+          `;
+        })}
+      </ul>
+    `}
+    ${value.length > PAGE_ROWS && html`
+      <div class="line small faint">
+        <${Tool} icon="chevron-left" label=${t('Previous')} disabled=${!first} onClick=${() => setFirst(first - PAGE_ROWS)} />
+        <${Tool}
+          icon="chevron-right"
+          label=${t('Next')}
+          disabled=${first + PAGE_ROWS >= value.length}
+          onClick=${() => setFirst(first + PAGE_ROWS)}
+        />
+        ${t('{from}–{to} of {total}', { from: first + 1, to: first + shown.length, total: value.length })}
+      </div>
+    `}
+  `;
+}
