@@ -5,6 +5,7 @@ import { heard, refresh, useResource } from '../lib/api.js';
 import { useFeed } from '../lib/feed.js';
 import { money, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { ORDER_EVENTS } from '../lib/orders.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { html, useState } from '../lib/ui.js';
 import { Copy, Icon, Index, OrderNo, Time } from '../components/basic.js';
@@ -24,7 +25,7 @@ const types = (prefix, names) => names.split(' ').map(name => `${prefix}.${name}
 /** Groups of events, each with the types that it contains. */
 const groups = () =>
   /** @type {Record<string, [label: string, types: string[]]>} */ ({
-    orders: [t('Orders'), types('order.order', 'created paid shipped completed cancelled')],
+    orders: [t('Orders'), ORDER_EVENTS],
     stock: [t('Stock'), types('inventory.stock', 'received adjusted reserved released deducted')],
     catalog: [
       t('Catalogue'),
@@ -33,6 +34,13 @@ const groups = () =>
         ...types('catalog.sku', 'created changed'),
         ...types('catalog.category', 'created changed moved deleted'),
         ...types('catalog.price_list', 'created changed'),
+      ],
+    ],
+    marketing: [
+      t('Marketing'),
+      [
+        ...['promotion', 'coupon_batch', 'flash_sale'].flatMap(kind => types(`marketing.${kind}`, 'created changed deleted')),
+        ...types('marketing.coupon', 'created locked unlocked redeemed returned revoked'),
       ],
     ],
     money: [t('Money'), types('wallet.balance', 'adjusted held released captured paid refunded')],
@@ -47,6 +55,13 @@ const groups = () =>
     ],
   });
 
+/** @param {string} prefix @param {string} what */
+const edits = (prefix, what) => ({
+  [`${prefix}.created`]: t('{what} created', { what }),
+  [`${prefix}.changed`]: t('{what} changed', { what }),
+  [`${prefix}.deleted`]: t('{what} deleted', { what }),
+});
+
 /** What has happened, in words. The names of types are for programs. */
 const names = () =>
   /** @type {Record<string, string>} */ ({
@@ -55,6 +70,46 @@ const names = () =>
     'order.order.shipped': t('Order shipped'),
     'order.order.completed': t('Order completed'),
     'order.order.cancelled': t('Order cancelled'),
+    'order.order.confirmed': t('Confirmed for cash on delivery'),
+    'order.order.deposit_paid': t('Deposit paid'),
+    'order.order.balance_due': t('Balance due'),
+    'order.order.payment_received': t('Payment received'),
+    'order.order.held': t('On hold'),
+    'order.order.released': t('Hold released'),
+    'order.order.delivered': t('Delivered'),
+    'order.order.closed': t('Closed'),
+    'order.order.refunding': t('To refund'),
+    'order.order.edited': t('Order edited'),
+    'order.order.address_changed': t('Address changed'),
+    'order.order.noted': t('Note added'),
+    'order.order.tagged': t('Tags changed'),
+    'marketing.coupon.created': t('Coupon issued'),
+    'marketing.coupon.locked': t('Coupon used in an order'),
+    'marketing.coupon.unlocked': t('Coupon given back'),
+    'marketing.coupon.returned': t('Coupon given back'),
+    'marketing.coupon.redeemed': t('Coupon redeemed'),
+    'marketing.coupon.revoked': t('Coupon revoked'),
+    'buyers.cart.merged': t('Carts merged'),
+    'buyers.cart.checked_out': t('Cart checked out'),
+    'buyers.customer.password_changed': t('Password changed'),
+    'buyers.customer.signed_out': t('Signed out on all devices'),
+    'buyers.session.created': t('Signed in'),
+    'buyers.session.refreshed': t('Sign-in extended'),
+    'buyers.session.revoked': t('Signed out'),
+    'buyers.session.deleted': t('Sign-in expired'),
+    ...edits('marketing.promotion', t('Promotion')),
+    ...edits('marketing.coupon_batch', t('Coupon batch')),
+    ...edits('marketing.flash_sale', t('Flash sale')),
+    ...edits('marketing.queue_place', t('Place in a queue')),
+    ...edits('buyers.cart', t('Cart')),
+    ...edits('buyers.customer', t('Customer')),
+    ...edits('buyers.levels', t('Customer levels')),
+    ...edits('shop.checkout', t('Checkout')),
+    ...edits('shop.trade_settings', t('Pricing')),
+    ...edits('shop.tax_settings', t('Tax')),
+    ...edits('shop.shipping_template', t('Fee template')),
+    ...edits('shop.shipping_method', t('Shipping method')),
+    ...edits('catalog.sku_policy', t('Limits and bundle')),
     'inventory.stock.received': t('Stock received'),
     'inventory.stock.adjusted': t('Stock corrected'),
     'inventory.stock.reserved': t('Stock reserved for an order'),
@@ -106,6 +161,8 @@ const icons = /** @type {Record<string, string>} */ ({
   catalog: 'tag',
   wallet: 'wallet',
   customer: 'users',
+  buyers: 'users',
+  marketing: 'percent',
   people: 'key-round',
 });
 /** @param {string} type */
@@ -118,6 +175,10 @@ const pageOf = ({ aggregate, aggregate_id: id }) =>
     sku: href(`/stock/${id}`),
     account: href(`/customers/${id}`),
     product: href(`/products/${id}`),
+    promotion: href(`/promotions/${id}`),
+    coupon_batch: href(`/coupons/batches/${id}`),
+    flash_sale: href(`/flash-sales/${id}`),
+    price_list: href(`/price-lists/${id}`),
     category: href('/categories'),
   })[aggregate];
 

@@ -1,4 +1,4 @@
-// One customer: the wallet, and all orders.
+// One customer: the wallet, the level, and all orders.
 
 import { send, useResource } from '../lib/api.js';
 import { home, money, number } from '../lib/format.js';
@@ -7,12 +7,14 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Copy, Icon, Money, OrderNo, Time } from '../components/basic.js';
+import { labelOf, useLevels } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
 import { Amount, Segments, Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Card, Figure, Page } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
 import { DataTable } from '../components/table.js';
+import { Coupons, Manage, Profile } from './customer/profile.js';
 
 /** @typedef {import('../types').Order} Order */
 
@@ -20,6 +22,7 @@ import { DataTable } from '../components/table.js';
 export default function CustomerPage({ id }) {
   const { data: customer, error } = useResource(`/customers/${id}`);
   const [changing, setChanging] = useState(false);
+  const levels = useLevels();
   const back = /** @type {[string, string]} */ (['/customers', t('Customers')]);
   if (error || !customer)
     return html`
@@ -34,7 +37,12 @@ export default function CustomerPage({ id }) {
     <${Page}
       back=${back}
       title=${customer.name}
-      badge=${html`<${Copy} text=${id} label=${t('Copy id')} />`}
+      badge=${
+        html`
+          ${customer.status === 'DISABLED' && html`<${Badge} of="DISABLED" />`}
+          <${Copy} text=${id} label=${t('Copy id')} />
+        `
+      }
       note=${
         html`
           ${t('Customer since')} <${Time} at=${customer.created_at} exact />
@@ -42,11 +50,14 @@ export default function CustomerPage({ id }) {
       }
       call=${{ path: `/customers/${id}` }}
       actions=${
-        may('wallets:write') && html`
-          <button type="button" class="btn" data-kind="main" onClick=${() => setChanging(true)}>
-            <${Icon} name="wallet" size="s" />
-            ${t('Change wallet')}
-          </button>
+        html`
+          ${may('wallets:write') && html`
+            <button type="button" class="btn" data-kind="main" onClick=${() => setChanging(true)}>
+              <${Icon} name="wallet" size="s" />
+              ${t('Change wallet')}
+            </button>
+          `}
+          ${may('customers:write') && html`<${Manage} customer=${customer} />`}
         `
       }>
       <div class="figures">
@@ -60,6 +71,16 @@ export default function CustomerPage({ id }) {
           }
         />
         <${Figure} name=${t('Spent')} value=${money(customer.spent)} />
+        ${(customer.level || levels.length > 0) && html`
+          <${Figure}
+            name=${t('Level')}
+            value=${customer.level ? labelOf(levels, customer.level) : '–'}
+            note=${
+              t('{n} point|{n} points', { n: customer.growth ?? 0 }) +
+              (customer.assigned_level ? ` · ${t('Assigned by staff')}` : '')
+            }
+          />
+        `}
         ${wallets.map((/** @type {any} */ wallet) => html`
           <${Figure}
             key=${wallet.available.currency}
@@ -69,16 +90,22 @@ export default function CustomerPage({ id }) {
           />
         `)}
       </div>
-      <${DataTable}
-        id="customer-orders"
-        label=${t('Orders')}
-        path="/orders"
-        sort="-created_at"
-        fixed=${{ user_id: id }}
-        link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
-        columns=${columns()}
-        empty=${html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
-      />
+      <div class="beside">
+        <${DataTable}
+          id="customer-orders"
+          label=${t('Orders')}
+          path="/orders"
+          sort="-created_at"
+          fixed=${{ user_id: id }}
+          link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
+          columns=${columns()}
+          empty=${html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
+        />
+        <aside class="stack">
+          <${Profile} customer=${customer} />
+          ${may('promotions:read') && html`<${Coupons} customer=${customer} />`}
+        </aside>
+      </div>
       ${changing && html`<${Change} customer=${customer} onClose=${() => setChanging(false)} />`}
     <//>
   `;

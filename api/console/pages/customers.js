@@ -5,6 +5,7 @@ import { go, href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Icon, Money, Time } from '../components/basic.js';
+import { labelOf, useLevels } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
 import { Export } from '../components/export.js';
 import { Text } from '../components/fields.js';
@@ -17,6 +18,7 @@ import { DataTable } from '../components/table.js';
 
 export default function Customers() {
   const [adding, setAdding] = useState(false);
+  const levels = useLevels();
   const { cursor, from, ...query } = route.value.query;
   return html`
     <${Page}
@@ -40,9 +42,9 @@ export default function Customers() {
         sort="-created_at"
         fixed=${{ kind: 'customer' }}
         feed=${['customer.account.created']}
-        search=${t('Name')}
+        search=${t('Name or e-mail')}
         link=${(/** @type {Customer} */ one) => href(`/customers/${one.id}`)}
-        columns=${columns()}
+        columns=${columns(levels)}
         empty=${
           html`<${Empty} icon="users" title=${t('No customers yet')}>
             ${t('Customers appear here with their first order, or when you add them.')}
@@ -54,14 +56,27 @@ export default function Customers() {
   `;
 }
 
-const columns = () => [
+/** @param {import('../components/choices.js').Options} levels */
+const columns = levels => [
   {
     id: 'name',
     label: t('Name'),
     cut: true,
-    width: '34%',
+    width: '24%',
     phone: 'title',
     cell: (/** @type {Customer} */ one) => one.name,
+  },
+  { id: 'email', label: t('E-mail'), cut: true, width: '24%', cell: (/** @type {Customer} */ one) => one.email },
+  {
+    id: 'level',
+    label: t('Level'),
+    tight: true,
+    cell: (/** @type {Customer} */ { level, registration }) =>
+      level ? html`
+        <span class="tag">${labelOf(levels, level)}</span>
+      ` : html`
+        <span class="faint">${registration === 'GUEST' ? t('Guest') : '–'}</span>
+      `,
   },
   {
     id: 'since',

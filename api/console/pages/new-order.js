@@ -1,190 +1,145 @@
-// An order that staff place for a customer, for example on the phone.
+// An order that staff place for a customer, for example on the phone. It is placed only at the quoted total.
 
 import { get, send } from '../lib/api.js';
-import { home, money } from '../lib/format.js';
+import { rejection } from '../lib/faults.js';
+import { money, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { beforeLeaving, go } from '../lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useState } from '../lib/ui.js';
-import { Money, Thumb } from '../components/basic.js';
+import { html } from '../lib/ui.js';
+import { AddressFields, addressText } from '../components/address.js';
+import { Explanation, useQuote } from '../components/bill.js';
+import { paymentMethods, useSetting, useShippingMethods } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
-import { Finder } from '../components/finder.js';
-import { Check, Stepper, Text } from '../components/fields.js';
-import { useGuard } from '../components/form.js';
+import { Text } from '../components/fields.js';
+import { CustomerField } from '../components/finder.js';
+import { useDraft, useGuard } from '../components/form.js';
+import { Code, Optional } from '../components/inputs.js';
 import { Card, Page } from '../components/page.js';
+import { Quantities } from '../components/skus.js';
 import { Empty, Reason } from '../components/state.js';
 
-/** @typedef {import('../types').StockLevel} StockLevel */
 /** @typedef {import('../types').Customer} Customer */
 
-export default function NewOrder() {
-  const [customer, setCustomer] = useState(/** @type {Customer | null} */ (null));
-  const [lines, setLines] = useState(/** @type {{ sku: StockLevel, quantity: number }[]} */ ([]));
-  const [note, setNote] = useState('');
-  const [pay, setPay] = useState(false);
-  const { busy, problem, run } = useWrite(() => {});
-  useGuard(lines.length > 0 && !busy);
-  const total = {
-    amount: lines.reduce((sum, { sku, quantity }) => sum + sku.price.amount * quantity, 0),
-    currency: lines[0]?.sku.price.currency ?? home.value,
-  };
-  const short = problem?.body?.details?.shortages ?? [];
+/** The choice of an address that is not in the customer's address book. */
+const TYPED = 'typed';
 
-  /** @param {StockLevel} sku */
-  const add = sku =>
-    setLines(
-      lines.some(line => line.sku.sku_id === sku.sku_id)
-        ? lines.map(line => (line.sku.sku_id === sku.sku_id ? { ...line, quantity: line.quantity + 1 } : line))
-        : [...lines, { sku, quantity: 1 }],
-    );
+export default function NewOrder() {
+  const { busy, problem, run } = useWrite(() => {});
+  const { values, set, field } = useDraft({ items: [], address: { country: useSetting('/config/trade')?.country } }, problem);
+  const { items, customer, address_id, payment_provider } = values;
+  const shipping = useShippingMethods();
+  /** @type {string[]} */
+  const providers = useSetting('/config/checkout')?.payment_methods ?? ['balance'];
+  useGuard(items.length > 0 && !busy);
+  const purchase = {
+    user_id: customer?.id,
+    items,
+    coupon_codes: split(values.coupon_codes ?? ''),
+    shipping_method_id: values.shipping_method_id,
+    ...(address_id === TYPED ? { address: values.address } : { address_id }),
+  };
+  const { quote, error, busy: isPricing } = useQuote('/quotes', items.length > 0 && purchase, problem);
+  const total = quote?.totals.grand_total;
+
   const place = () =>
     run(async () => {
       const order = await send('POST', '/orders', {
-        user_id: customer?.id,
-        items: lines.map(({ sku, quantity }) => ({ sku_id: sku.sku_id, quantity })),
-        note: note.trim() || undefined,
-        payment_provider: pay ? 'balance' : undefined,
+        ...purchase,
+        payment_provider,
+        expected_total: total,
+        note: values.note?.trim() || undefined,
       });
       // The wallet already holds the amount. If paying fails, the page of the order offers it again: here, a
       // second attempt would place a second order.
-      if (pay) await send('POST', `/orders/${order.order_no}/pay`, { provider: 'balance' }).catch(() => {});
+      if (payment_provider === 'balance' && order.status === 'CREATED')
+        await send('POST', `/orders/${order.order_no}/pay`, { provider: 'balance' }).catch(() => {});
       beforeLeaving(null);
       go(`/orders/${order.order_no}`);
     }, t('Order placed'));
 
+  /** @param {Customer | null} next */
+  const choose = next => set({ customer: next, address_id: address_id === TYPED ? TYPED : next?.addresses?.[0]?.id });
   /** @param {string} name */
   const addCustomer = name =>
     run(async () => {
       const { id } = await send('POST', '/accounts', { name, kind: 'customer' });
-      setCustomer((await get(`/customers/${id}`)).body);
+      choose((await get(`/customers/${id}`)).body);
     }, t('Customer added'));
+  const saved = /** @type {Customer | undefined} */ (customer)?.addresses?.map(one => [one.id, addressText(one.address)]) ?? [];
 
   return html`
-    <${Page} width="narrow" back=${/** @type {[string, string]} */ (['/orders', t('Orders')])} title=${t('New order')}>
-      <div class="beside">
+    <${Page} width="narrow" back=${['/orders', t('Orders')]} title=${t('New order')}>
+      <div class="with-simulator">
         <div class="stack">
-          <${Card} title=${t('Items')} flush>
-            <div class="card-part">
-              <${Finder}
-                label=${t('Add a product')}
-                placeholder=${t('Name or SKU')}
-                path="/stock"
+          <${Card} title=${t('Items')}>
+            <div class="stack">
+              <${Quantities}
                 autofocus
-                onPick=${add}
-                show=${(/** @type {StockLevel} */ sku) => [
-                  sku.name,
-                  `${sku.sku_code} · ${money(sku.price)} · ${t('{n} available', { n: sku.available })}`,
-                ]}
-                isOff=${(/** @type {StockLevel} */ sku) => !sku.sellable || sku.available <= 0}
+                ...${field('items', t('Add a product'))}
+                shortages=${quote?.shortages}
+                isOff=${(/** @type {{ sellable: boolean }} */ sku) => !sku.sellable}
               />
+              ${!items.length && html`<${Empty} icon="shopping-cart" title=${t('Nothing in this order yet')} />`}
             </div>
-            ${lines.length ? html`
-              <table class="table">
-                <tbody>
-                  ${lines.map(({ sku, quantity }) => {
-                    const missing = short.find((/** @type {any} */ one) => one.sku_id === sku.sku_id);
-                    return html`
-                      <tr key=${sku.sku_id}>
-                        <td class="cut">
-                          <span class="with-thumb">
-                            <${Thumb} of=${sku.picture} name=${sku.name} />
-                            <span class="two-lines">
-                              <b class="strong">${sku.name}</b>
-                              <span class=${missing ? 'sub bad' : 'sub'}>
-                                ${missing
-                                  ? t('only {n} available', { n: missing.available })
-                                  : `${sku.sku_code} · ${money(sku.price)}`}
-                              </span>
-                            </span>
-                          </span>
-                        </td>
-                        <td class="tight">
-                          <${Stepper}
-                            label=${t('Quantity of {title}', { title: sku.name })}
-                            min=${0}
-                            value=${quantity}
-                            onInput=${(/** @type {number} */ next) =>
-                              setLines(
-                                next
-                                  ? lines.map(line => (line.sku === sku ? { ...line, quantity: next } : line))
-                                  : lines.filter(line => line.sku !== sku),
-                              )
-                            }
-                          />
-                        </td>
-                        <td class="end tight strong">
-                          <${Money} of=${{ ...sku.price, amount: sku.price.amount * quantity }} />
-                        </td>
-                      </tr>
-                    `;
-                  })}
-                </tbody>
-              </table>
-              <div class="card-part sums">
-                <span class="not-phone"></span>
-                <dl class="sum small">
-                  <dt class="total">${t('Total')}</dt>
-                  <dd class="total">
-                    <${Money} of=${total} />
-                  </dd>
-                </dl>
-              </div>
-            ` : html`
-              <${Empty} icon="shopping-cart" title=${t('Nothing in this order yet')} />
-            `}
           <//>
-        </div>
-        <aside class="stack">
           <${Card} title=${t('Customer')}>
-            ${customer ? html`
-              <div class="line">
-                <span class="two-lines">
-                  <b class="strong">${customer.name}</b>
-                  <small class="faint">
-                    ${t('Wallet')}:${' '}
-                    ${customer.wallets.map(wallet => money(wallet.available)).join(', ') || money({ ...total, amount: 0 })}
-                  </small>
-                </span>
-                <button type="button" class="btn end" data-size="s" onClick=${() => setCustomer(null)}>
-                  ${t('Choose another')}
-                </button>
-              </div>
-            ` : html`
-              <${Finder}
+            <div class="stack">
+              <${CustomerField}
                 label=${t('Find a customer')}
-                placeholder=${t('Name')}
-                path="/customers"
-                onPick=${setCustomer}
-                show=${(/** @type {Customer} */ one) => [one.name, t('{n} order|{n} orders', { n: one.orders })]}
+                value=${customer}
+                onInput=${choose}
                 onAdd=${may('customers:write') && addCustomer}
               />
-            `}
-          <//>
-          <${Card} title=${t('Details')}>
-            <div class="stack">
-              <${Text} label=${t('Note')} lines=${2} value=${note} onInput=${setNote} fault=${problem?.at?.('/note')} />
-              <${Check}
-                label=${t('Pay from wallet')}
-                help=${t('Takes the amount right away. Otherwise the order waits for its payment.')}
-                value=${pay}
-                onInput=${setPay}
-              />
-              <${Reason} of=${problem} />
-              <button
-                type="button"
-                class="btn"
-                data-kind="main"
-                disabled=${busy || !customer || !lines.length}
-                aria-busy=${busy}
-                onClick=${place}>
-                ${lines.length ? t('Place order for {amount}', { amount: money(total) }) : t('Place order')}
-              </button>
-              ${(!customer || !lines.length) && html`
-                <p class="small faint">${lines.length ? t('Choose a customer first.') : t('Add a product first.')}</p>
-              `}
+              <div class="grid-2">
+                <${Optional}
+                  ...${field('address_id', t('Delivery address'))}
+                  none=${t('No address')}
+                  options=${[...saved, [TYPED, t('Enter an address')]]}
+                />
+                ${shipping.length > 0 && html`
+                  <${Optional} ...${field('shipping_method_id', t('Shipping method'))} none=${t('No shipping')} options=${shipping} />
+                `}
+              </div>
+              ${address_id === TYPED && html`<${AddressFields} field=${field} />`}
             </div>
           <//>
-        </aside>
+        </div>
+        <${Card} title=${t('Payment')} flush>
+          <div class="card-body stack">
+            <${Code} ...${field('coupon_codes', t('Coupon codes'))} help=${t('Separate them with commas.')} />
+            <${Optional}
+              ...${field('payment_provider', t('Payment method'))}
+              none=${t('Decide later')}
+              options=${providers.filter(one => one !== 'mock').map(one => [one, paymentMethods()[one].name])}
+              help=${
+                payment_provider === 'balance'
+                  ? t('The amount is taken from the customer’s wallet right away.')
+                  : paymentMethods()[payment_provider]?.help
+              }
+            />
+            <${Text} lines=${2} ...${field('note', t('Note'))} />
+          </div>
+          <div class="card-part explain" aria-live="polite" aria-busy=${isPricing}>
+            ${quote && html`<${Explanation} of=${quote} />`}
+            ${quote?.warnings.map(one => html`
+              <p class="small warn">${rejection(one) ?? one.detail}</p>
+            `)}
+            <${Reason} of=${error ?? problem} />
+            <button
+              type="button"
+              class="btn"
+              data-kind="main"
+              disabled=${busy || isPricing || !customer || !total}
+              aria-busy=${busy}
+              onClick=${place}>
+              ${total ? t('Place order for {amount}', { amount: money(total) }) : t('Place order')}
+            </button>
+            ${(!customer || !items.length) && html`
+              <p class="small faint">${items.length ? t('Choose a customer first.') : t('Add a product first.')}</p>
+            `}
+          </div>
+        <//>
       </div>
     <//>
   `;

@@ -1,32 +1,33 @@
-// One order. The server decides which actions are available (`allowed_transitions`).
+// One order: what was bought, by whom, and where it goes.
 
 import { refresh, send, useResource } from '../lib/api.js';
 import { useFeed } from '../lib/feed.js';
-import { money } from '../lib/format.js';
+import { money, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { ORDER_EVENTS } from '../lib/orders.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
-import { Badge, Copy, Icon, Index, Money, OrderNo, Thumb, Time } from '../components/basic.js';
+import { AddressLines, addressText } from '../components/address.js';
+import { Badge, Copy, Icon, Index, Money, OrderNo, Thumb, Time, Tool } from '../components/basic.js';
+import { Applied, Totals } from '../components/bill.js';
+import { FormDialog } from '../components/dialog-form.js';
 import { Text } from '../components/fields.js';
-import { ActionDialog, Item, Menu } from '../components/overlay.js';
-import { Card, Page, Pairs, Steps, Timeline } from '../components/page.js';
+import { Card, Page, Pairs } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';
-import { toast } from '../components/toast.js';
+import { Actions } from './order/actions.js';
+import { EditOrder } from './order/edit.js';
+import { Deadlines, History, Progress, step } from './order/history.js';
+import { Payment } from './order/payment.js';
 
 /** @typedef {import('../types').Order} Order */
-
-/** Events after which the order on display may have changed. */
-const EVENTS = ['paid', 'shipped', 'completed', 'cancelled'].map(name => `order.order.${name}`);
 
 /** @param {{ no: string }} props */
 export default function OrderPage({ no }) {
   const { data: order, error } = useResource(`/orders/${no}`, { expand: 'customer' });
-  const [asking, ask] = useState(/** @type {keyof typeof steps | ''} */ (''));
-  const [shipped, setShipped] = useState(false);
+  const [editing, setEditing] = useState(false);
   const back = /** @type {[string, string]} */ (['/orders', t('Orders')]);
-  const steps = actions();
-  useFeed(EVENTS, changes => changes.some(change => change.aggregate_id === order?.id) && refresh());
+  useFeed(ORDER_EVENTS, changes => changes.some(change => change.aggregate_id === order?.id) && refresh());
   if (error)
     return html`
       <${Page} title=${no} back=${back}>
@@ -49,8 +50,6 @@ export default function OrderPage({ no }) {
       <//>
     `;
 
-  const can = (/** @type {keyof typeof steps} */ name) =>
-    order.allowed_transitions.includes(steps[name].to) && may(steps[name].needs);
   return html`
     <${Page}
       width="narrow"
@@ -65,94 +64,31 @@ export default function OrderPage({ no }) {
         `
       }
       note=${html`<${Time} at=${order.created_at} exact />`}
-      actions=${
-        html`
-          ${shipped && html`<${NextToShip} />`}
-          ${can('pay') && html`
-            <button type="button" class="btn" data-kind="main" onClick=${() => ask('pay')}>
-              <${Icon} name="wallet" size="s" />
-              ${t('Pay from wallet')}
-            </button>
-          `}
-          ${can('confirm') && html`
-            <button type="button" class="btn" onClick=${() => ask('confirm')}>
-              ${t('Confirm receipt')}
-            </button>
-          `}
-          ${can('ship') && html`
-            <button type="button" class="btn" data-kind="main" onClick=${() => ask('ship')}>
-              <${Icon} name="truck" size="s" />
-              ${t('Ship')}
-            </button>
-          `}
-          ${can('cancel') && html`
-            <${Menu} shape="square" title=${t('More actions')} label=${html`<${Icon} name="ellipsis" />`}>
-              <${Item} icon="circle-x" tone="bad" onClick=${() => ask('cancel')}>
-                ${t('Cancel order')}
-              <//>
-            <//>
-          `}
-        `
-      }>
-      <div class="card card-body bare">
-        <${Steps} of=${way(order)} />
-      </div>
-
+      actions=${html`<${Actions} order=${order} />`}>
+      <${Progress} order=${order} />
       <div class="beside">
         <div class="stack">
-          <${Lines} order=${order} />
-          <${Card} title=${t('Payment')} end=${html`<${PaymentBadge} of=${order.payment_status} />`} flush>
-            ${order.payment_status === 'UNPAID' ? html`
-              <p class="card-part dim small">
-                ${order.status === 'CREATED' ? html`
-                  ${t('Reserved until')} <${Time} at=${order.expire_time} exact />
-                ` : (
-                  t('No payment was made.')
-                )}
-              </p>
-              ${can('pay') && may('wallets:write') && html`
-                <p class="card-part dim small">
-                  ${t('Paid in cash or by bank transfer? Add the amount to the wallet, then pay from it.')}${' '}
-                  <a href=${href(`/customers/${order.user_id}`)}>${t('Open the wallet')}</a>
-                </p>
-              `}
-            ` : html`
-              <div class="card-part line" data-gap="l">
-                <${Icon} name="wallet" />
-                <span class="two-lines">
-                  <b class="strong">${t('Wallet')}</b>
-                  <small class="faint">
-                    <${Time} at=${step(order, 'PAID')?.time ?? order.created_at} exact />
-                  </small>
-                </span>
-                <b class="end strong">
-                  <${Money} of=${order.totals.grand_total} />
-                </b>
-              </div>
-              ${order.refund_status === 'FULL' && html`
-                <div class="card-part line" data-gap="l">
-                  <${Icon} name="undo-2" />
-                  <span>${t('Refunded')}</span>
-                  <b class="end strong">
-                    <${Money} of=${{ ...order.totals.grand_total, amount: -order.totals.grand_total.amount }} />
-                  </b>
-                </div>
-              `}
-            `}
-          <//>
+          <${Lines} order=${order} onEdit=${() => setEditing(true)} />
+          <${Payment} order=${order} />
           <${Parcel} order=${order} />
-          <${Card} title=${t('Timeline')}>
-            <${Timeline} of=${order.history.map(told)} />
-          <//>
+          <${History} order=${order} />
         </div>
-
         <aside class="stack">
           <${Customer} order=${order} />
+          ${order.address && html`
+            <${Card}
+              title=${t('Delivery address')}
+              end=${html`<${Copy} text=${[order.address.name, order.address.phone, addressText(order.address)].join('\n')} />`}>
+              <${AddressLines} of=${order.address} />
+            <//>
+          `}
           ${order.note && html`
             <${Card} title=${t('Note from the buyer')}>
               <p class="small pre">${order.note}</p>
             <//>
           `}
+          <${Deadlines} order=${order} />
+          <${Tags} order=${order} />
           <${Card} title=${t('Record')}>
             <${Pairs}
               end
@@ -165,52 +101,26 @@ export default function OrderPage({ no }) {
           <//>
         </aside>
       </div>
-      ${asking && html`
-        <${Ask}
-          key=${asking}
-          order=${order}
-          step=${steps[asking]}
-          onDone=${() => setShipped(asking === 'ship')}
-          onClose=${() => ask('')}
-        />
-      `}
+      ${editing && html`<${EditOrder} order=${order} onClose=${() => setEditing(false)} />`}
     <//>
   `;
 }
 
-/** @param {Order} order @param {string} status */
-const step = (order, status) => order.history.findLast(one => one.status === status);
-
-/** @param {{ of: string }} props */
-const PaymentBadge = ({ of }) =>
-  of === 'PAID' ? html`
-    <${Badge} tone="good" glyph="full">
-      ${t('Paid')}
-    <//>
-  ` : of === 'REFUNDED' ? html`
-    <${Badge} glyph="stop">${t('Refunded')}<//>
-  ` : html`
-    <${Badge} glyph="wait">${t('Unpaid')}<//>
-  `;
-
-/** @param {Order} order */
-function way(order) {
-  const labels = { CREATED: t('Ordered'), PAID: t('Paid'), SHIPPED: t('Shipped'), COMPLETED: t('Completed') };
-  const last = Object.keys(labels).findLastIndex(status => step(order, status));
-  const next = order.status === 'CANCELLED' ? -1 : last + 1;
-  return Object.entries(labels).map(([status, label], n) => {
-    const when = step(order, status)?.time;
-    return {
-      label,
-      state: n <= last ? 'done' : n === next ? 'now' : 'next',
-      note: when && html`<${Time} at=${when} exact />`,
-    };
-  });
-}
-
-/** @param {{ order: Order }} props */
-const Lines = ({ order }) => html`
-  <${Card} title=${t('Items')} note=${t('{n} unit|{n} units', { n: order.lines.reduce((sum, line) => sum + line.quantity, 0) })} flush>
+/** @param {{ order: Order, onEdit: () => void }} props */
+const Lines = ({ order, onEdit }) => html`
+  <${Card}
+    title=${t('Items')}
+    note=${t('{n} unit|{n} units', { n: order.lines.reduce((sum, line) => sum + line.quantity, 0) })}
+    end=${
+      order.status === 'CREATED' &&
+      may('orders:write') && html`
+        <button type="button" class="btn" data-size="s" onClick=${onEdit}>
+          <${Icon} name="pencil" size="s" />
+          ${t('Edit order')}
+        </button>
+      `
+    }
+    flush>
     <table class="table">
       <thead>
         <tr>
@@ -222,7 +132,7 @@ const Lines = ({ order }) => html`
       </thead>
       <tbody>
         ${order.lines.map(line => html`
-          <tr key=${line.sku_id}>
+          <tr key=${line.line_id ?? line.sku_id}>
             <td class="cut">
               <span class="with-thumb">
                 <${Thumb} of=${line.picture} name=${line.name} />
@@ -234,7 +144,13 @@ const Lines = ({ order }) => html`
                     <span class="only-phone">
                       ${line.quantity} × ${money(line.unit_price)} ·${' '}
                     </span>
-                    ${line.sku_code}
+                    ${[
+                      line.sku_code,
+                      line.gift && t('Free gift'),
+                      line.price_list && t('Price list {code}', { code: line.price_list }),
+                    ]
+                      .filter(Boolean)
+                      .join(' · ')}
                   </span>
                 </span>
               </span>
@@ -243,24 +159,39 @@ const Lines = ({ order }) => html`
               <${Money} of=${line.unit_price} />
             </td>
             <td class="end tight not-phone">${line.quantity}</td>
-            <td class="end tight strong">
-              <${Money} of=${line.total} />
+            <td class="end tight">
+              <span class="two-lines">
+                <b class="strong">
+                  <${Money} of=${{ ...line.total, amount: line.total.amount - (line.discount?.amount ?? 0) }} />
+                </b>
+                ${!!line.discount?.amount && html`<s class="sub">${money(line.total)}</s>`}
+              </span>
             </td>
           </tr>
         `)}
       </tbody>
     </table>
     <div class="card-part sums">
-      <span class="not-phone"></span>
-      <dl class="sum small">
-        <dt class="total">${t('Total')}</dt>
-        <dd class="total">
-          <${Money} of=${order.totals.grand_total} />
-        </dd>
-      </dl>
+      <div class="stack" data-gap="s">
+        <${Applied} of=${order} />
+      </div>
+      <${Totals} of=${order} label=${t('Total')} />
     </div>
   <//>
 `;
+
+/** @param {Order} order */
+function readiness({ status, allowed_transitions, awaited_stock = [] }) {
+  const n = awaited_stock.reduce((sum, one) => sum + one.quantity, 0);
+  if (status === 'ON_HOLD') return t('Nobody can ship the order until the hold is released.');
+  if (!allowed_transitions.includes('SHIPPED')) return t('Nothing to ship yet.');
+  return n
+    ? t(
+        '{n} unit was sold without stock. Receive it before you ship.|{n} units were sold without stock. Receive them before you ship.',
+        { n },
+      )
+    : t('Ready to ship.');
+}
 
 /** @param {{ order: Order }} props */
 function Parcel({ order }) {
@@ -269,13 +200,8 @@ function Parcel({ order }) {
   return html`
     <${Card}
       title=${t('Shipment')}
-      end=${
-        sent ? html`
-          <${Badge} of=${order.status === 'COMPLETED' ? 'COMPLETED' : 'SHIPPED'} />
-        ` : html`
-          <${Badge} glyph="wait">${t('Not shipped')}<//>
-        `
-      }
+      foot=${order.shipping_method && `${t('Shipping method')}: ${order.shipping_method.name}`}
+      end=${sent ? html`<${Badge} of=${order.fulfilment_status} />` : html`<${Badge} glyph="wait">${t('Not shipped')}<//>`}
       flush>
       ${sent ? html`
         <div class="card-part line" data-gap="l">
@@ -291,7 +217,7 @@ function Parcel({ order }) {
           `}
         </div>
       ` : html`
-        <p class="card-part dim small">${order.status === 'PAID' ? t('Ready to ship.') : t('Nothing to ship yet.')}</p>
+        <p class="card-part dim small">${readiness(order)}</p>
       `}
     <//>
   `;
@@ -313,6 +239,7 @@ function Customer({ order }) {
       }>
       <div class="stack" data-gap="s">
         <b class="strong">${may('customers:read') ? html`<a href=${href(`/customers/${order.user_id}`)}>${name ?? '…'}</a>` : name}</b>
+        ${customer?.email && html`<span class="small dim cut">${customer.email}</span>`}
         ${customer?.wallets.map((/** @type {any} */ wallet) => html`
           <span class="small dim">
             ${t('Available in the wallet')}: <${Money} of=${wallet.available} />
@@ -323,130 +250,33 @@ function Customer({ order }) {
   `;
 }
 
-/** @param {Order['history'][number]} entry */
-const told = ({ status, time, log_index, cause, note, shipment }) => ({
-  at: time,
-  index: log_index,
-  quote: shipment ? shipment.note : note,
-  ...{
-    CREATED: { icon: 'shopping-bag', tone: 'info', what: t('Order placed') },
-    PAID: { icon: 'credit-card', tone: 'good', what: t('Payment received') },
-    SHIPPED: { icon: 'truck', tone: 'good', what: t('Shipped') },
-    COMPLETED: { icon: 'check', tone: 'good', what: t('Completed') },
-    CANCELLED: { icon: 'circle-x', what: cause === 'EXPIRED' ? t('Expired without payment') : t('Cancelled') },
-  }[status],
-});
-
-/**
- * @typedef {{ to: string, needs: string, path: string, title: string, note: string, verb: string, done: string, danger?: boolean,
- *   fields: [name: string, label: string][], body?: object }} Action
- * @returns {Record<'pay' | 'ship' | 'confirm' | 'cancel', Action>}
- */
-const actions = () => ({
-  pay: {
-    to: 'PAID',
-    needs: 'orders:write',
-    path: 'pay',
-    title: t('Pay from wallet'),
-    note: t('The amount is taken from the customer’s wallet right away.'),
-    verb: t('Pay'),
-    done: t('Paid'),
-    fields: [],
-    body: { provider: 'balance' },
-  },
-  ship: {
-    to: 'SHIPPED',
-    needs: 'shipments:write',
-    path: 'ship',
-    title: t('Ship order'),
-    note: t('The buyer sees the tracking number. All fields may stay empty.'),
-    verb: t('Ship'),
-    done: t('Shipped'),
-    fields: [
-      ['carrier', t('Carrier')],
-      ['tracking_no', t('Tracking number')],
-      ['note', t('Note')],
-    ],
-  },
-  confirm: {
-    to: 'COMPLETED',
-    needs: 'orders:write',
-    path: 'confirm-receipt',
-    title: t('Confirm receipt'),
-    note: t('Completes the order. Do this when the buyer has told you that everything arrived.'),
-    verb: t('Confirm receipt'),
-    done: t('Completed'),
-    fields: [],
-  },
-  cancel: {
-    to: 'CANCELLED',
-    needs: 'orders:write',
-    path: 'cancel',
-    title: t('Cancel this order?'),
-    note: t('Its stock is released, and a payment goes back to the wallet. This cannot be undone.'),
-    verb: t('Cancel order'),
-    done: t('Cancelled'),
-    danger: true,
-    fields: [['reason', t('Reason')]],
-  },
-});
-
-/** Leads to the order that has waited longest, so that nobody has to return to the list after each parcel. */
-function NextToShip() {
-  const { data } = useResource('/orders', { status_in: 'PAID', sort: 'created_at', limit: 1 });
-  const next = data?.data[0];
-  return (
-    next && html`
-      <a class="btn" data-kind="main" href=${href(`/orders/${next.order_no}`)}>
-        ${t('Next order to ship')}
-        <${Icon} name="arrow-right" size="s" />
-      </a>
-    `
-  );
-}
-
-/** @param {{ order: Order, step: Action, onDone: () => void, onClose: () => void }} props */
-function Ask({ order, step, onDone, onClose }) {
-  const [values, setValues] = useState(/** @type {Record<string, string>} */ ({}));
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState(/** @type {any} */ (null));
-  const run = async () => {
-    setBusy(true);
-    try {
-      const given = Object.entries(values).filter(([, text]) => text.trim());
-      await send('POST', `/orders/${order.order_no}/${step.path}`, { ...step.body, ...Object.fromEntries(given) });
-      toast(step.done);
-      onDone();
-      onClose();
-    } catch (fault) {
-      setProblem(fault);
-    } finally {
-      setBusy(false);
-      refresh();
-    }
-  };
-  const verb = step.path === 'pay' ? t('Pay {amount}', { amount: money(order.totals.grand_total) }) : step.verb;
+/** @param {{ order: Order }} props */
+function Tags({ order: { order_no: no, tags = [] } }) {
+  const [editing, setEditing] = useState(false);
   return html`
-    <${ActionDialog}
-      title=${step.title}
-      note=${step.note}
-      onClose=${onClose}
-      verb=${verb}
-      busy=${busy}
-      danger=${step.danger}
-      cancel=${step.danger ? t('Keep the order') : undefined}
-      problem=${problem}
-      onRun=${run}>
-      ${step.fields.map(([name, label], n) => html`
-        <${Text}
-          key=${name}
-          label=${label}
-          autofocus=${n === 0}
-          value=${values[name] ?? ''}
-          fault=${problem?.at?.(`/${name}`)}
-          onInput=${(/** @type {string} */ text) => setValues({ ...values, [name]: text })}
-        />
-      `)}
+    <${Card}
+      title=${t('Tags')}
+      end=${may('orders:write') && html`<${Tool} kind="quiet" icon="pencil" label=${t('Edit tags')} onClick=${() => setEditing(true)} />`}>
+      <div class="line" data-wrap>
+        ${tags.map(tag => html`
+          <a class="chip" data-on key=${tag} href=${href('/orders', { tag })}>
+            ${tag}
+          </a>
+        `)}
+        ${!tags.length && html`<span class="small faint">${t('No tags')}</span>`}
+      </div>
     <//>
+    ${editing && html`
+      <${FormDialog}
+        title=${t('Edit tags')}
+        note=${t('Only staff see this.')}
+        initial=${{ tags: tags.join(', ') }}
+        write=${(/** @type {{ tags: string }} */ values) => send('POST', `/orders/${no}/tags`, { tags: split(values.tags) })}
+        onClose=${() => setEditing(false)}>
+        ${(/** @type {import('../components/form.js').Binder} */ field) => html`
+          <${Text} autofocus ...${field('tags', t('Tags'))} help=${t('Separate them with commas.')} />
+        `}
+      <//>
+    `}
   `;
 }

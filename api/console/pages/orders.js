@@ -1,5 +1,6 @@
 import { refresh, send, useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
+import { IN_PRESALE, NOT_CANCELLED, TO_SHIP } from '../lib/orders.js';
 import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -12,7 +13,7 @@ import { toast } from '../components/toast.js';
 
 /** @typedef {import('../types').Order} Order */
 
-const STATES = ['CREATED', 'PAID', 'SHIPPED', 'COMPLETED', 'CANCELLED'];
+const STATES = [...NOT_CANCELLED.split(','), 'REFUNDING', 'CANCELLED'];
 
 export default function Orders() {
   const { data: tasks } = useResource('/reports/tasks');
@@ -42,15 +43,19 @@ export default function Orders() {
         link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
         views=${[
           { label: t('All'), query: {} },
-          { label: t('To ship'), query: { status_in: 'PAID' }, count: tasks?.to_ship },
+          { label: t('To ship'), query: { status_in: TO_SHIP }, count: tasks?.to_ship },
           { label: t('Unpaid'), query: { status_in: 'CREATED' }, count: tasks?.unpaid },
-          { label: t('Shipped'), query: { status_in: 'SHIPPED' } },
+          { label: t('Shipped'), query: { status_in: 'SHIPPED,DELIVERED' } },
+          { label: t('Presale'), query: { status_in: IN_PRESALE } },
+          { label: t('On hold'), query: { status_in: 'ON_HOLD' }, count: tasks?.on_hold },
+          { label: t('To refund'), query: { status_in: 'REFUNDING' }, count: tasks?.to_refund },
         ]}
         filters=${[
           { id: 'status', label: t('Status'), options: STATES.map(state => [state, html`<${Badge} of=${state} bare />`]) },
           { id: 'total', label: t('Total'), type: 'money' },
           { id: 'created', label: t('Date'), type: 'date' },
           { id: 'user_id', label: t('One customer'), type: 'exact' },
+          { id: 'tag', label: route.value.query.tag, type: 'exact' },
           { id: 'sku_id', label: t('One product'), type: 'exact' },
         ]}
         columns=${columns()}
@@ -74,7 +79,7 @@ const filters = ({ cursor, from, ...rest }) => rest;
 /** The filters of the page, for the export. */
 const exported = () => {
   const { sort, ...query } = filters(route.value.query);
-  return query;
+  return { ...query, details: '1' };
 };
 
 const columns = () => [
@@ -105,7 +110,10 @@ const columns = () => [
     label: t('Items'),
     cut: true,
     width: '37%',
-    cell: (/** @type {Order} */ { lines }) => html`
+    cell: (/** @type {Order} */ { lines, tags = [] }) => html`
+      ${tags.slice(0, 2).map(tag => html`
+        <span class="tag">${tag}</span>${' '}
+      `)}
       ${lines[0].quantity > 1 ? `${lines[0].quantity} × ` : ''}
       ${lines[0].name}
       ${lines.length > 1 ? html`

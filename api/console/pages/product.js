@@ -2,16 +2,18 @@
 
 import { refresh, send, useResource } from '../lib/api.js';
 import { uuid } from '../lib/browser.js';
-import { home, money, number } from '../lib/format.js';
+import { home, money, number, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useMemo, useRef, useState } from '../lib/ui.js';
-import { Badge, Icon, Time } from '../components/basic.js';
+import { Badge, Icon, Time, Tool } from '../components/basic.js';
+import { useTaxClasses } from '../components/choices.js';
 import { tidy, useEditor, useWrite } from '../components/edit.js';
-import { Amount, Check, Parsed, Text } from '../components/fields.js';
+import { Amount, Check, Parsed, Select, Text } from '../components/fields.js';
+import { Count } from '../components/inputs.js';
 import { Confirm, Dialog, Item, Menu } from '../components/overlay.js';
-import { PictureOf, Pictures, Tool } from '../components/pictures.js';
+import { PictureOf, Pictures } from '../components/pictures.js';
 import { Card, Page } from '../components/page.js';
 import { Fault, Loading, Reason } from '../components/state.js';
 import { toast } from '../components/toast.js';
@@ -117,7 +119,9 @@ function Edit({ product }) {
       return `/products/${(await send('POST', '/products', body)).id}`;
     },
   });
-  const { values, set, fault } = editor;
+  const { values, field, set, fault } = editor;
+  const taxClass = values.tax_class ?? 'standard';
+  const taxClasses = useTaxClasses(taxClass);
   /** A SKU that another product has. */
   const taken = /** @type {any} */ (editor.problem?.body?.details)?.sku_code;
   const locked = !may('catalog:write');
@@ -224,6 +228,19 @@ function Edit({ product }) {
               `}
             </div>
           <//>
+          <${Card} title=${t('Tax and shipping')}>
+            <div class="stack">
+              <${Select} ...${field('tax_class', t('Tax class'))} value=${taxClass} options=${taxClasses} />
+              <div class="inputs">
+                ${values.variants.map((/** @type {Variant} */ one, /** @type {number} */ at) => html`
+                  <${Count}
+                    unit="g"
+                    ...${field(`variants/${at}/weight_g`, [t('Weight'), ...one.options].filter(Boolean).join(' · '))}
+                  />
+                `)}
+              </div>
+            </div>
+          <//>
         </aside>
       </fieldset>
       ${editor.view}
@@ -245,9 +262,6 @@ function Edit({ product }) {
 /** @param {Variant} variant */
 const told = ({ options, code, sku_id: id, price }) =>
   [options.join(' / ') || code || id, price && money(price)].filter(Boolean).join(': ');
-
-/** @param {string} text */
-const split = text => [...new Set(text.split(/[,，]/).map(part => part.trim()))].filter(Boolean);
 
 /** @param {Record<string, string>} attributes */
 const lines = attributes =>

@@ -1,5 +1,5 @@
 import { refresh, send, useResource } from '../lib/api.js';
-import { home, period, zone } from '../lib/format.js';
+import { currencies, home, period, zone } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -7,17 +7,16 @@ import { Icon, Time } from '../components/basic.js';
 import { tidy, useEditor, useWrite } from '../components/edit.js';
 import { Period, Select, Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
-import { Card, Page } from '../components/page.js';
+import { Card } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';
+import { SettingsPage } from './settings/frame.js';
 
 /** @typedef {import('../types').Location} Location */
-
-const CURRENCIES = ['CNY', 'HKD', 'TWD', 'JPY', 'KRW', 'SGD', 'MYR', 'THB', 'INR', 'USD', 'EUR', 'GBP', 'CHF', 'AUD', 'CAD'];
 
 export default function Settings() {
   const { data: settings, error } = useResource('/settings');
   return html`
-    <${Page} width="narrow" title=${t('Settings')} call=${{ path: '/settings' }}>
+    <${SettingsPage} path="/settings">
       ${settings ? html`<${General} settings=${settings} />` : html`<${Card}>${error ? html`<${Fault} error=${error} />` : html`<${Loading} />`}<//>`}
       ${may('stock:read') && html`<${Locations} />`}
     <//>
@@ -81,7 +80,7 @@ function General({ settings }) {
             fault=${fault('/currency')}
             help=${t('For new prices and reports. Existing prices keep theirs.')}
             onInput=${(/** @type {string} */ currency) => set({ currency })}
-            options=${[...new Set([values.currency, ...CURRENCIES])].map(code => [code, code])}
+            options=${currencies(values.currency)}
           />
           <${Select}
             label=${t('Rounding')}

@@ -15,6 +15,7 @@ import { Card, Page } from '../components/page.js';
 import { Fault, Loading } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
+import { Policy } from './sku/policy.js';
 import { levelTone } from './stock.js';
 
 /** @typedef {import('../types').Movement} Movement */
@@ -91,6 +92,7 @@ export default function SkuPage({ id }) {
         <aside class="stack">
           <${Sum} rows=${recent?.data} stock=${stock} />
           <${Terms} sku=${sku} />
+          ${may('catalog:read') && html`<${Policy} sku=${sku} />`}
         </aside>
       </div>
       ${changing && stock && html`<${Change} sku=${sku} stock=${stock} onClose=${() => setChanging(false)} />`}

@@ -5,11 +5,12 @@ import { fromShopTime } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
-import { Badge, Copy, Icon, Time } from '../components/basic.js';
+import { Badge, Icon, Time } from '../components/basic.js';
 import { tidy, useWrite } from '../components/edit.js';
 import { Check, Select, Text } from '../components/fields.js';
-import { ActionDialog, Confirm, Dialog, Item, Menu } from '../components/overlay.js';
+import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page } from '../components/page.js';
+import { Secret } from '../components/secret.js';
 import { Empty, Fault, Loading, Reason } from '../components/state.js';
 
 /** @typedef {import('../types').Staff} Staff */
@@ -21,7 +22,7 @@ const roles = () =>
     MANAGER: [t('Manager'), t('Orders, shipping and customers.')],
     CATALOG: [t('Catalogue'), t('Products, categories and prices.')],
     WAREHOUSE: [t('Warehouse'), t('Stock and shipping.')],
-    MARKETING: [t('Marketing'), t('Sees products and stock.')],
+    MARKETING: [t('Marketing'), t('Promotions, coupons and flash sales.')],
     SUPPORT: [t('Support'), t('Sees orders and customers.')],
     FINANCE: [t('Finance'), t('Sees orders, changes wallets.')],
     AUDITOR: [t('Auditor'), t('Sees everything except customers, changes nothing.')],
@@ -37,22 +38,7 @@ export default function StaffPage() {
     <${Page} width="narrow" title=${t('Staff')} call=${{ path: '/staff' }}>
       <${People} onSecret=${setSecret} />
       ${may('api_keys:read') && html`<${Keys} onSecret=${setSecret} />`}
-      ${secret && html`
-        <${Dialog}
-          title=${secret.title}
-          note=${secret.note}
-          onClose=${() => setSecret(null)}
-          footer=${
-            html`<button type="button" class="btn" data-kind="main" onClick=${() => setSecret(null)}>
-              ${t('I have copied it')}
-            </button>`
-          }>
-          <div class="line">
-            <code class="code secret pre">${secret.text}</code>
-            <${Copy} text=${secret.text} />
-          </div>
-        <//>
-      `}
+      ${secret && html`<${Secret} ...${secret} onClose=${() => setSecret(null)} />`}
     <//>
   `;
 }

@@ -4,6 +4,7 @@ import { refresh, useResource } from '../lib/api.js';
 import { ago, money, now, number, time, today } from '../lib/format.js';
 import { useFeed } from '../lib/feed.js';
 import { t } from '../lib/i18n.js';
+import { AFTER_PAYMENT, NOT_CANCELLED, ORDER_EVENTS, TO_SHIP } from '../lib/orders.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -14,8 +15,6 @@ import { Card, Figure, Meter, Page } from '../components/page.js';
 import { Empty, Fault, Ghost, Loading } from '../components/state.js';
 
 /** @typedef {import('../types').LiveSales} LiveSales */
-
-const EVENTS = ['created', 'paid', 'shipped', 'cancelled'].map(name => `order.order.${name}`);
 
 /** Names of the periods, and how times are shown on the chart. */
 const spans = () =>
@@ -36,7 +35,7 @@ export default function Today() {
   const { data, error } = useResource('/reports/live', { span });
   const { data: tasks } = useResource('/reports/tasks');
   const { since, per, clock } = spans()[span];
-  useFeed(EVENTS, refresh);
+  useFeed(ORDER_EVENTS, refresh);
   if (error)
     return html`
       <${Page} title=${t('Today')}>
@@ -85,8 +84,8 @@ export default function Today() {
       }>
       <${FirstSteps} />
       <div class="figures">
-        ${figure(t('Orders'), of => of.orders, number, rows('CREATED,PAID,SHIPPED,COMPLETED'))}
-        ${figure(t('Revenue'), of => of.revenue.amount, inShop, rows('PAID,SHIPPED,COMPLETED'))}
+        ${figure(t('Orders'), of => of.orders, number, rows(NOT_CANCELLED))}
+        ${figure(t('Revenue'), of => of.revenue.amount, inShop, rows(AFTER_PAYMENT))}
         ${figure(t('Average order'), of => of.average.amount, inShop)}
         ${figure(t('Customers'), of => of.customers, number)}
       </div>
@@ -213,7 +212,7 @@ function Tasks({ of }) {
       count: of.to_ship,
       label: t('order to ship|orders to ship', { n: of.to_ship }),
       more: of.to_ship_since && t('oldest: {time}', { time: ago(of.to_ship_since) }),
-      to: href('/orders', { status_in: 'PAID' }),
+      to: href('/orders', { status_in: TO_SHIP }),
       icon: 'truck',
     },
     {
@@ -228,7 +227,19 @@ function Tasks({ of }) {
       to: may('stock:read') ? href('/stock', { low: 1 }) : undefined,
       icon: 'boxes',
     },
-  ];
+    {
+      count: of.on_hold,
+      label: t('order on hold|orders on hold', { n: of.on_hold }),
+      to: href('/orders', { status_in: 'ON_HOLD' }),
+      icon: 'pause',
+    },
+    {
+      count: of.to_refund,
+      label: t('order to refund|orders to refund', { n: of.to_refund }),
+      to: href('/orders', { status_in: 'REFUNDING' }),
+      icon: 'undo-2',
+    },
+  ].filter(row => row.count !== undefined);
   return html`
     <ul class="tasks">
       ${rows.map(({ count, label, more, to, icon }) => html`

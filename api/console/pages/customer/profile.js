@@ -1,0 +1,147 @@
+// A customer's sign-in, level, addresses and coupons.
+
+import { send, useResource } from '../../lib/api.js';
+import { t } from '../../lib/i18n.js';
+import { may } from '../../lib/session.js';
+import { html, useState } from '../../lib/ui.js';
+import { AddressLines } from '../../components/address.js';
+import { Icon } from '../../components/basic.js';
+import { useLevels } from '../../components/choices.js';
+import { CouponBadge, Issue, Revoke } from '../../components/coupons.js';
+import { FormDialog } from '../../components/dialog-form.js';
+import { AddButton, Optional } from '../../components/inputs.js';
+import { Item, Menu } from '../../components/overlay.js';
+import { Card, Pairs } from '../../components/page.js';
+import { scheduleText } from '../../components/rule.js';
+import { Secret } from '../../components/secret.js';
+import { Reason } from '../../components/state.js';
+
+/** @typedef {{ customer: import('../../types').Customer }} Props */
+
+/** @param {Props} props */
+export const Profile = ({ customer: { email, phone, registration, addresses = [] } }) => html`
+  <${Card} title=${t('Contact')} flush>
+    <div class="card-body">
+      <${Pairs}
+        end
+        of=${[
+          [t('Type'), registration ? { REGISTERED: t('Registered'), GUEST: t('Guest') }[registration] : t('Added by the shop')],
+          email && [t('E-mail'), email],
+          phone && [t('Phone'), phone],
+        ]}
+      />
+    </div>
+    ${addresses.map(({ id, address, is_default }) => html`
+      <div class="card-part line" key=${id}>
+        <${AddressLines} of=${address} />
+        ${is_default && html`<span class="tag end">${t('Default')}</span>`}
+      </div>
+    `)}
+  <//>
+`;
+
+/** @param {Props} props */
+export function Coupons({ customer }) {
+  const [cursor, setCursor] = useState('');
+  const { data, error } = useResource('/coupons', { customer_id: customer.id, limit: 10, cursor });
+  const [issuing, setIssuing] = useState(false);
+  const turn = (cursor || data?.has_more) && html`
+    <button type="button" class="btn" data-size="s" onClick=${() => setCursor(data?.next_cursor ?? '')}>
+      ${data?.has_more ? t('Next') : t('Back to the first')}
+    </button>
+  `;
+  return html`
+    <${Card}
+      flush
+      title=${t('Coupons')}
+      foot=${turn}
+      end=${may('promotions:write') && html`<${AddButton} onClick=${() => setIssuing(true)}>${t('Issue')}<//>`}>
+      <${Reason} of=${error} />
+      ${data?.data.length === 0 && html`<p class="card-part small dim">${t('No coupons yet')}</p>`}
+      ${data?.data.map((/** @type {import('../../types').Coupon} */ one) => html`
+        <div class="card-part line" key=${one.id}>
+          <span class="two-lines small">
+            <code title=${one.code}>${one.code}</code>
+            <span class="tiny faint">${scheduleText(one)}</span>
+          </span>
+          <span class="end">
+            <${CouponBadge} of=${one} />
+          </span>
+          <${Revoke} of=${one} />
+        </div>
+      `)}
+    <//>
+    ${issuing && html`<${Issue} customer=${customer} onClose=${() => setIssuing(false)} />`}
+  `;
+}
+
+/** @param {Props} props */
+export function Manage({ customer }) {
+  const path = `/customers/${customer.id}`;
+  const levels = useLevels();
+  const [asking, ask] = useState('');
+  const [password, setPassword] = useState('');
+  const close = () => ask('');
+  const isDisabled = customer.status === 'DISABLED';
+  const toggle = isDisabled ? t('Allow sign-in') : t('Block sign-in');
+  return html`
+    <${Menu} shape="square" title=${t('More actions')} label=${html`<${Icon} name="ellipsis" />`}>
+      <${Item} icon="star" onClick=${() => ask('level')}>
+        ${t('Change level')}
+      <//>
+      ${customer.registration === 'REGISTERED' && html`
+        <${Item} icon="key-round" onClick=${() => ask('password')}>
+          ${t('Reset password')}
+        <//>
+        <${Item} icon=${isDisabled ? 'check' : 'ban'} onClick=${() => ask('status')}>
+          ${toggle}
+        <//>
+      `}
+    <//>
+    ${asking === 'level' && html`
+      <${FormDialog}
+        title=${t('Change level')}
+        note=${customer.name}
+        initial=${{ level: customer.assigned_level ?? null }}
+        write=${(/** @type {object} */ values) => send('PATCH', path, values)}
+        onClose=${close}>
+        ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
+          <${Optional}
+            ...${field('level', t('Level'))}
+            none=${t('By growth points')}
+            options=${levels}
+            help=${html`<a href="#/settings/levels">${t('Customer levels')}</a>`}
+          />
+        `}
+      <//>
+    `}
+    ${asking === 'password' && html`
+      <${FormDialog}
+        danger
+        title=${t('Reset password')}
+        note=${t('The customer is signed out everywhere. Make sure that the request really comes from them.')}
+        verb=${t('Reset password')}
+        write=${async () => setPassword((await send('POST', `${path}/reset-password`, {})).password)}
+        onClose=${close}
+      />
+    `}
+    ${asking === 'status' && html`
+      <${FormDialog}
+        danger=${!isDisabled}
+        title=${toggle}
+        note=${t('Orders and the wallet stay as they are.')}
+        verb=${toggle}
+        write=${() => send('PATCH', path, { status: isDisabled ? 'ACTIVE' : 'DISABLED' })}
+        onClose=${close}
+      />
+    `}
+    ${password && html`
+      <${Secret}
+        title=${t('Sign-in details for {name}', customer)}
+        note=${t('It is shown only once.')}
+        text=${password}
+        onClose=${() => setPassword('')}
+      />
+    `}
+  `;
+}

@@ -1,0 +1,80 @@
+// One flash sale. Its figures follow the orders as they arrive.
+
+import { refresh, useResource } from '../lib/api.js';
+import { useFeed } from '../lib/feed.js';
+import { home, number } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { href } from '../lib/router.js';
+import { html } from '../lib/ui.js';
+import { Check } from '../components/fields.js';
+import { Count, Minor } from '../components/inputs.js';
+import { Card, Figure } from '../components/page.js';
+import { gauge, NameFields, RulePage, ScheduleFields } from '../components/rule.js';
+import { SkuFinder, SkuLabel, useSkus } from '../components/skus.js';
+
+/** @param {{ id: string }} props */
+export default function FlashSale({ id }) {
+  const blank = { name: '', currency: home.value, per_user_cap: 1, queue: false, admissions_per_second: 50 };
+  return html`
+    <${RulePage} path="/flash-sales" id=${id} list=${t('Flash sales')} untitled=${t('New flash sale')} blank=${blank} form=${Form} />
+  `;
+}
+
+/** @param {import('../components/rule.js').RuleForm} form */
+function Form({ rule, values, field, set, locked }) {
+  const sku = useSkus(values.sku_id ? [values.sku_id] : [])[values.sku_id];
+  const { data: usage } = useResource(rule.id && `/flash-sales/${rule.id}/usage`);
+  useFeed(rule.id ? ['order.order.created', 'order.order.cancelled'] : [], refresh);
+  const { label, fault } = field('sku_id', t('Product'));
+  return html`
+    ${rule.id && html`
+      <div class="figures">
+        <${Figure}
+          name=${t('Sold')}
+          value=${usage ? number(usage.sold) : '…'}
+          note=${t('including unpaid orders')}
+          spark=${usage && gauge(usage.sold, rule.quota)}
+        />
+        <${Figure} name=${t('Remaining')} value=${usage ? number(usage.left) : '…'} note=${t('of {all}', { all: rule.quota })} />
+        <${Figure} name=${t('Stock')} value=${sku ? number(sku.available) : '…'} href=${href(`/stock/${rule.sku_id}`)} />
+      </div>
+    `}
+    <fieldset class="beside bare" disabled=${locked}>
+      <div class="stack">
+        <${Card} title=${t('Offer')}>
+          <div class="stack">
+            <${NameFields} field=${field} help=${t('Shown to buyers in the cart.')} />
+            ${!rule.id && html`
+              <${SkuFinder}
+                label=${label}
+                fault=${fault}
+                onPick=${(/** @type {import('../types').StockLevel} */ one) =>
+                  set({ sku_id: one.sku_id, currency: one.price.currency })
+                }
+              />
+            `}
+            ${values.sku_id && html`<${SkuLabel} of=${sku} />`}
+            <div class="inputs">
+              <${Minor} currency=${values.currency} ...${field('price_minor', t('Sale price'))} />
+              <${Count} ...${field('quota', t('Units at this price'))} help=${t('After that, the usual price applies.')} />
+              <${Count} ...${field('per_user_cap', t('Units per customer'))} placeholder=${t('No limit')} />
+            </div>
+          </div>
+        <//>
+        <${Card} title=${t('Schedule')}>
+          <${ScheduleFields} field=${field} />
+        <//>
+      </div>
+      <${Card} title=${t('Queue')}>
+        <div class="stack">
+          <${Check}
+            look="switch"
+            ...${field('queue', t('Let buyers queue'))}
+            help=${t('For a large rush: first come, first served. Buyers have to sign in.')}
+          />
+          ${values.queue && html`<${Count} ...${field('admissions_per_second', t('Buyers admitted per second'))} />`}
+        </div>
+      <//>
+    </fieldset>
+  `;
+}

@@ -1,0 +1,116 @@
+// The progress of an order, its deadlines, and its timeline with the notes of staff.
+
+import { send } from '../../lib/api.js';
+import { t } from '../../lib/i18n.js';
+import { may } from '../../lib/session.js';
+import { html, useState } from '../../lib/ui.js';
+import { Time } from '../../components/basic.js';
+import { useWrite } from '../../components/edit.js';
+import { Text } from '../../components/fields.js';
+import { Card, Pairs, Steps, Timeline } from '../../components/page.js';
+import { Reason } from '../../components/state.js';
+
+/** @typedef {import('../../types').Order} Order */
+
+/** Returns the step with which the order first got a status. @param {Order} order @param {string} status */
+export const step = (order, status) => order.history.find(one => one.status === status);
+
+/** @param {{ order: Order }} props */
+export function Progress({ order }) {
+  const labels = {
+    CREATED: t('Ordered'),
+    ...(order.payments?.length && { DEPOSIT_PAID: t('Deposit paid') }),
+    ...(step(order, 'CONFIRMED') ? { CONFIRMED: t('Confirmed') } : { PAID: t('Paid') }),
+    SHIPPED: t('Shipped'),
+    DELIVERED: t('Delivered'),
+    COMPLETED: t('Completed'),
+  };
+  const last = Object.keys(labels).findLastIndex(status => step(order, status));
+  const next = ['CANCELLED', 'REFUNDING', 'CLOSED', 'ON_HOLD'].includes(order.status) ? -1 : last + 1;
+  const steps = Object.entries(labels).map(([status, label], n) => {
+    const when = step(order, status)?.time;
+    return { label, state: n <= last ? 'done' : n === next ? 'now' : 'next', note: when && html`<${Time} at=${when} exact />` };
+  });
+  return html`
+    <div class="card card-body bare">
+      <${Steps} of=${steps} />
+    </div>
+  `;
+}
+
+/** @param {{ order: Order }} props */
+export function Deadlines({ order: { deadlines = {}, status, expire_time } }) {
+  const rows = [
+    [t('Reserved until'), status === 'CREATED' && expire_time],
+    [t('Balance due from'), deadlines.balance_from],
+    [t('Balance due until'), deadlines.balance_until],
+    [t('Completes on'), deadlines.confirm_at],
+    [t('Closes on'), deadlines.close_at],
+  ].filter(([, at]) => at);
+  return (
+    rows.length > 0 && html`
+      <${Card} title=${t('Deadlines')}>
+        <${Pairs} end of=${rows.map(([label, at]) => [label, html`<${Time} at=${at} exact />`])} />
+      <//>
+    `
+  );
+}
+
+/** @param {Order['history'][number]} entry @param {number} at @param {Order['history']} history */
+function described({ status, change, time, log_index, cause, note, shipment }, at, history) {
+  const isRelease = history[at - 1]?.status === 'ON_HOLD' && ['PAID', 'CONFIRMED'].includes(status);
+  const [what, icon, tone] = {
+    CREATED: [t('Order placed'), 'shopping-bag', 'info'],
+    CONFIRMED: [t('Confirmed for cash on delivery'), 'banknote', 'info'],
+    DEPOSIT_PAID: [t('Deposit paid'), 'credit-card', 'good'],
+    AWAITING_BALANCE: [t('Balance due'), 'clock'],
+    PAID: [t('Payment received'), 'credit-card', 'good'],
+    ON_HOLD: [t('On hold'), 'pause', 'warn'],
+    RELEASED: [t('Hold released'), 'play'],
+    SHIPPED: [t('Shipped'), 'truck', 'good'],
+    DELIVERED: [t('Delivered'), 'house', 'good'],
+    COMPLETED: [t('Completed'), 'check', 'good'],
+    CLOSED: [t('Closed'), 'archive'],
+    REFUNDING: [t('To refund'), 'undo-2', 'warn'],
+    CANCELLED: [cause === 'EXPIRED' ? t('Expired without payment') : t('Cancelled'), 'circle-x'],
+    LINES: [t('Order edited'), 'pencil'],
+    ADDRESS: [t('Address changed'), 'pencil'],
+    PAYMENT: [t('Payment received'), 'credit-card', 'good'],
+  }[change ?? (isRelease ? 'RELEASED' : status)];
+  return { what, icon, tone, at: time, index: log_index, quote: shipment ? shipment.note : note };
+}
+
+/** @param {{ order: Order }} props */
+export function History({ order }) {
+  const [text, setText] = useState('');
+  const { busy, problem, run } = useWrite(() => setText(''));
+  const notes = (order.staff_notes ?? []).map(note => ({
+    what: t('Note'),
+    icon: 'file-text',
+    by: note.author,
+    at: note.time,
+    quote: note.text,
+  }));
+  const entries = [...order.history.map(described), ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  /** @param {Event} event */
+  const add = event => {
+    event.preventDefault();
+    run(() => send('POST', `/orders/${order.order_no}/notes`, { text: text.trim() }), t('Note added'));
+  };
+  return html`
+    <${Card} title=${t('Timeline')}>
+      <div class="stack">
+        <${Timeline} of=${entries} />
+        ${may('orders:write') && html`
+          <form class="form-row" onSubmit=${add}>
+            <${Text} label=${t('Add a note')} placeholder=${t('Only staff see this.')} value=${text} onInput=${setText} />
+            <button class="btn" disabled=${busy || !text.trim()}>
+              ${t('Add')}
+            </button>
+          </form>
+        `}
+        <${Reason} of=${problem} />
+      </div>
+    <//>
+  `;
+}

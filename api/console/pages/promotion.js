@@ -1,0 +1,189 @@
+// One promotion, next to a simulator. A new one begins with the choice of its type.
+
+import { useResource } from '../lib/api.js';
+import { home, money, number } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { href, route } from '../lib/router.js';
+import { html } from '../lib/ui.js';
+import { Icon } from '../components/basic.js';
+import { Check, Parsed, Select } from '../components/fields.js';
+import { Code, Count, Minor } from '../components/inputs.js';
+import { Card, Figure, Page } from '../components/page.js';
+import { gauge, LevelsField, NameFields, RulePage, ScheduleFields } from '../components/rule.js';
+import { Conflicts } from './promotion/conflicts.js';
+import { Offer } from './promotion/offer.js';
+import { Scope } from './promotion/scope.js';
+import { Simulator } from './promotion/simulator.js';
+import { types } from './promotion/types.js';
+
+/** @typedef {import('../components/rule.js').RuleForm} RuleForm */
+
+/** @param {{ id: string }} props */
+export default function Promotion({ id }) {
+  const { type, needs_coupon } = route.value.query;
+  const own = types()[type]?.blank;
+  if (id === 'new' && !own) return html`<${ChooseType} />`;
+  const blank = {
+    type,
+    name: '',
+    currency: home.value,
+    customer_levels: [],
+    priority: 0,
+    exclusive: false,
+    needs_coupon: !!needs_coupon,
+    ...own,
+  };
+  return html`
+    <${RulePage}
+      key=${type}
+      path="/promotions"
+      id=${id}
+      list=${t('Promotions')}
+      untitled=${t('New promotion')}
+      blank=${blank}
+      form=${Form}
+    />
+  `;
+}
+
+function ChooseType() {
+  const { query } = route.value;
+  const offered = Object.entries(types()).filter(([type]) => !query.needs_coupon || type !== 'PRESALE');
+  return html`
+    <${Page} back=${['/promotions', t('Promotions')]} title=${t('New promotion')} note=${t('What do you want to offer?')}>
+      <div class="kinds">
+        ${offered.map(([type, { name, example, icon }]) => html`
+          <a class="card" key=${type} href=${href('/promotions/new', { ...query, type })}>
+            <${Icon} name=${icon} size="l" />
+            <b class="strong">${name}</b>
+            <span class="small dim">${example}</span>
+          </a>
+        `)}
+      </div>
+    <//>
+  `;
+}
+
+/** @param {RuleForm} form */
+function Form(form) {
+  const { rule, values, field, set, locked } = form;
+  return html`
+    ${rule.id && html`
+      <${Conflicts} code=${rule.code} />
+      <${Usage} of=${rule} />
+    `}
+    <div class="with-simulator">
+      <fieldset class="stack bare" disabled=${locked}>
+        <${Card} title=${t('Discount rule')} note=${types()[rule.type].name}>
+          <div class="stack">
+            <${NameFields} field=${field} help=${t('Shown to buyers in the cart.')} />
+            <${Offer} ...${form} />
+          </div>
+        <//>
+        <${Card}
+          title=${t('Applies to')}
+          end=${
+            rule.id &&
+            rule.needs_coupon &&
+            !locked && html`
+              <a class="small" href=${href('/coupons/batches/new', { promotion_id: rule.id })}>
+                ${t('New coupon batch')}
+              </a>
+            `
+          }>
+          <div class="stack">
+            ${rule.type !== 'MEMBER_PRICE' && html`<${Scope} ...${field('scope', t('Products'))} />`}
+            <${LevelsField} field=${field} />
+            ${rule.type !== 'PRESALE' && html`
+              <${Check}
+                look="switch"
+                ...${field('needs_coupon', t('Only with a coupon'))}
+                help=${t('Otherwise it applies automatically. Create the coupons after saving.')}
+                onInput=${(/** @type {boolean} */ on) => set({ needs_coupon: on, goes_first: false })}
+              />
+            `}
+          </div>
+        <//>
+        <${Card} title=${t('Schedule and budget')}>
+          <div class="stack">
+            <${ScheduleFields} field=${field} />
+            <div class="inputs">
+              <${Minor}
+                currency=${rule.currency}
+                placeholder=${t('No limit')}
+                ...${field('budget_minor', t('Budget'))}
+                help=${t('The sum of all discounts.')}
+              />
+              <${Count} placeholder=${t('No limit')} ...${field('uses_max', t('Orders in total'))} />
+              <${Count} placeholder=${t('No limit')} ...${field('uses_per_customer_max', t('Orders per customer'))} />
+            </div>
+          </div>
+        <//>
+        <${Stacking} ...${form} />
+      </fieldset>
+      <${Simulator} promotion=${values} />
+    </div>
+  `;
+}
+
+/** @param {RuleForm} form */
+const Stacking = ({ values, field }) => html`
+  <${Card} title=${t('With other offers')}>
+    <div class="stack">
+      <${Check}
+        look="switch"
+        ...${field('exclusive', t('Can’t be combined'))}
+        help=${t('It skips products that already have an offer, and its products get no further one.')}
+      />
+      ${values.needs_coupon && !['GIFT', 'FREE_SHIPPING'].includes(values.type) && html`
+        <${Check}
+          look="switch"
+          ...${field('goes_first', t('Apply before automatic promotions'))}
+          help=${t('The coupon can then replace a sale, or take the cart below a minimum.')}
+        />
+      `}
+      <div class="inputs">
+        <${Parsed}
+          type="number"
+          show=${String}
+          read=${Number}
+          ...${field('priority', t('Priority'))}
+          help=${t('Higher numbers are applied first.')}
+        />
+        <${Code} ...${field('stack_group', t('Group'))} help=${t('A product gets only one offer of a group.')} />
+        ${['PERCENT', 'FIXED', 'THRESHOLD_OFF'].includes(values.type) && html`
+          <${Select}
+            ...${field('stage', t('Counts as'))}
+            help=${t('Product discounts come before order discounts.')}
+            options=${[
+              ['ITEM', t('Product discount')],
+              ['ORDER', t('Order discount')],
+            ]}
+          />
+        `}
+      </div>
+    </div>
+  <//>
+`;
+
+/** @param {{ of: { id: string, currency: string, uses_max: number | null, budget_minor: number | null } }} props */
+function Usage({ of: { id, currency, uses_max, budget_minor } }) {
+  const { data } = useResource(`/promotions/${id}/usage`);
+  return html`
+    <div class="figures">
+      <${Figure}
+        name=${t('Orders')}
+        value=${data ? number(data.uses) : '…'}
+        note=${uses_max === null ? t('including unpaid orders') : t('of {all}', { all: uses_max })}
+        spark=${data && gauge(data.uses, uses_max)}
+      />
+      <${Figure} name=${t('Discounts given')} value=${data ? money(data.spent) : '…'} />
+      <${Figure}
+        name=${t('Budget left')}
+        value=${data?.left ? money(data.left) : '–'}
+        note=${budget_minor === null ? t('No limit') : t('of {all}', { all: money({ amount: budget_minor, currency }) })}
+        spark=${data && gauge(data.spent.amount, budget_minor)}
+      />
+    </div>
+  `;
+}

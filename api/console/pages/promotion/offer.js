@@ -1,0 +1,144 @@
+// The fields that differ between the types of promotions.
+
+import { t } from '../../lib/i18n.js';
+import { html } from '../../lib/ui.js';
+import { Check, Select } from '../../components/fields.js';
+import { Count, Minor, Moment, Percent, Rows } from '../../components/inputs.js';
+import { Prices, Quantities } from '../../components/skus.js';
+import { Scope } from './scope.js';
+
+/** @typedef {import('../../components/rule.js').RuleForm} RuleForm */
+
+/** @type {Record<string, (form: RuleForm) => any>} */
+const offers = {
+  PERCENT: ({ field }) => html`
+    <div class="inputs">
+      <${Percent} ...${field('off_bps', t('Discount'))} />
+    </div>
+  `,
+  FIXED: ({ field, set, values: { currency } }) => html`
+    <div class="inputs">
+      <${Minor} currency=${currency} ...${field('off_minor', t('Discount'))} />
+    </div>
+    <${Check}
+      ...${field('each', t('For each unit, not once per order'))}
+      onInput=${(/** @type {boolean} */ each) => set({ each, stage: each ? 'ITEM' : 'ORDER' })}
+    />
+  `,
+  THRESHOLD_OFF: Tiers,
+  BUY_X_GET_Y: ({ field, set, values }) => html`
+    <div class="inputs">
+      <${Count} ...${field('buy_quantity', t('Units to buy'))} />
+      <${Count} ...${field('get_quantity', t('Units to get'))} help=${t('The cheapest ones in the cart.')} />
+      <${Percent} ...${field('get_off_bps', t('Discount on them'))} help=${t('100% makes them free.')} />
+      <${Count} ...${field('times_max', t('Times per order'))} placeholder=${t('No limit')} />
+    </div>
+    <${Check}
+      label=${t('Buyers get other products than they buy')}
+      value=${!!values.get_scope}
+      onInput=${(/** @type {boolean} */ on) =>
+        set({ get_scope: on ? { sku_ids: [], category_ids: [], except_sku_ids: [], except_category_ids: [] } : null })
+      }
+    />
+    ${values.get_scope && html`<${Scope} ...${field('get_scope', t('Products to get'))} />`}
+  `,
+  GIFT: ({ field }) => html`
+    <${Quantities} ...${field('gifts', t('Gifts'))} />
+    <${Check} ...${field('gift_is_kept', t('Buyers keep the gift if they return their purchase'))} />
+  `,
+  FREE_SHIPPING: () => null,
+  MEMBER_PRICE: ({ field, values }) => html`<${Prices} field=${field} currency=${values.currency} />`,
+  PRESALE: ({ field, values: { currency } }) => html`
+    <div class="grid-2" data-wide>
+      <${Minor} currency=${currency} ...${field('deposit_minor', t('Deposit per unit'))} />
+      <${Minor}
+        currency=${currency}
+        ...${field('worth_minor', t('It counts as'))}
+        help=${t('The difference is the buyer’s discount.')}
+      />
+      <${Moment} ...${field('balance_starts_at', t('Balance due from'))} />
+      <${Moment} end ...${field('balance_ends_at', t('Balance due until'))} />
+      <${Select}
+        ...${field('missed', t('If the balance is not paid'))}
+        options=${[
+          ['FORFEIT', t('Keep the deposit')],
+          ['REFUND', t('Refund the deposit')],
+        ]}
+      />
+    </div>
+  `,
+};
+
+/** @param {RuleForm} form */
+export function Offer(form) {
+  const { field, values } = form;
+  const { type, currency } = values;
+  const Own = offers[type];
+  return html`
+    <${Own} ...${form} />
+    ${type !== 'PRESALE' && html`
+      <div class="inputs">
+        ${type !== 'THRESHOLD_OFF' && html`
+          <${Minor} currency=${currency} placeholder=${t('No minimum')} ...${field('min_minor', t('Minimum spend'))} />
+          <${Count} placeholder=${t('No minimum')} ...${field('min_quantity', t('Minimum quantity'))} />
+        `}
+        ${type !== 'GIFT' && html`
+          <${Minor} currency=${currency} placeholder=${t('No limit')} ...${field('off_max_minor', t('Maximum discount'))} />
+        `}
+      </div>
+    `}
+  `;
+}
+
+/** All tiers have the same two fields: a measure and a discount. @param {RuleForm} form */
+function Tiers({ field, set, values: { tiers, repeat, currency } }) {
+  const has = (/** @type {string} */ name, /** @type {string} */ other) => name in tiers[0] && !tiers[0][other];
+  const measure = has('min_quantity', 'min_minor') ? 'min_quantity' : 'min_minor';
+  const saving = has('off_bps', 'off_minor') ? 'off_bps' : 'off_minor';
+  const switchKeeping = (/** @type {string} */ kept) => (/** @type {string} */ name) =>
+    set({ repeat: false, tiers: tiers.map((/** @type {any} */ tier) => ({ [kept]: tier[kept], [name]: null })) });
+  return html`
+    <div class="inputs">
+      <${Select}
+        label=${t('Tiers by')}
+        value=${measure}
+        onInput=${switchKeeping(saving)}
+        options=${[
+          ['min_minor', t('Amount')],
+          ['min_quantity', t('Quantity')],
+        ]}
+      />
+      <${Select}
+        label=${t('Kind of discount')}
+        value=${saving}
+        onInput=${switchKeeping(measure)}
+        options=${[
+          ['off_minor', t('Amount off')],
+          ['off_bps', t('Percentage off')],
+        ]}
+      />
+    </div>
+    <${Rows}
+      unseen
+      ...${field('tiers', t('Tiers'))}
+      min=${1}
+      add=${!repeat && t('Add a tier')}
+      blank=${{ [measure]: null, [saving]: null }}>
+      ${(/** @type {number} */ at) => {
+        const off = { unseen: at > 0, ...field(`tiers/${at}/${saving}`, t('Discount')) };
+        off.fault ??= field(`tiers/${at}`, '').fault;
+        return html`
+          ${measure === 'min_minor' ? html`
+            <${Minor} unseen=${at > 0} currency=${currency} ...${field(`tiers/${at}/min_minor`, t('Minimum spend'))} />
+          ` : html`
+            <${Count} unseen=${at > 0} ...${field(`tiers/${at}/min_quantity`, t('Minimum quantity'))} />
+          `}
+          ${saving === 'off_minor' ? html`<${Minor} currency=${currency} ...${off} />` : html`<${Percent} ...${off} />`}
+        `;
+      }}
+    <//>
+    ${tiers.length === 1 && saving === 'off_minor' && html`
+      <${Check} ...${field('repeat', t('Repeat for every multiple'))} help=${t('50 off 300 then also means 100 off 600.')} />
+    `}
+  `;
+}

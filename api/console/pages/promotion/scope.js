@@ -1,0 +1,58 @@
+// The products to which a promotion applies: categories and SKUs, with exceptions.
+
+import { useResource } from '../../lib/api.js';
+import { t } from '../../lib/i18n.js';
+import { html } from '../../lib/ui.js';
+import { Icon } from '../../components/basic.js';
+import { Chips, Group } from '../../components/inputs.js';
+import { Item, Menu } from '../../components/overlay.js';
+import { SkuFinder, useSkus } from '../../components/skus.js';
+
+/** @typedef {import('../../components/form.js').Bound} Bound */
+
+/** @param {Bound} props */
+export const Scope = ({ value, onInput, ...group }) => html`
+  <${Selection} ...${{ value, onInput, ...group }} prefix="" empty=${t('All products')} />
+  <${Selection} ...${{ value, onInput }} label=${t('Except')} prefix="except_" empty=${t('No exceptions')} />
+`;
+
+/** @param {Bound & { prefix: string, empty: string }} props */
+function Selection({ value, onInput, prefix, empty, ...group }) {
+  const [categories, products] = [`${prefix}category_ids`, `${prefix}sku_ids`].map(name => ({
+    value: /** @type {string[]} */ (value?.[name] ?? []),
+    onInput: (/** @type {string[]} */ ids) => onInput({ ...value, [name]: [...new Set(ids)] }),
+  }));
+  /** @type {{ id: string, name: string, depth: number }[]} */
+  const tree = useResource('/categories/tree', { limit: 200 }).data?.data ?? [];
+  const skus = useSkus(products.value);
+  const adding = (/** @type {string} */ label) => html`
+    <${Icon} name="plus" size="s" />
+    ${label}
+  `;
+  return html`
+    <${Group} ...${group}>
+      <div class="line" data-wrap>
+        ${!categories.value.length && !products.value.length && html`<span class="dim">${empty}</span>`}
+        <${Chips} ...${categories} name=${(/** @type {string} */ id) => tree.find(one => one.id === id)?.name ?? id} />
+        <${Chips} ...${products} name=${(/** @type {string} */ id) => skus[id]?.name ?? id} />
+        ${tree.length > 0 && html`
+          <${Menu} look="chip" label=${adding(t('Category'))}>
+            ${tree.map(({ id, name, depth }) => html`
+              <${Item} key=${id} onClick=${() => categories.onInput([...categories.value, id])}>
+                ${'\u2003'.repeat(depth - 1) + name}
+              <//>
+            `)}
+          <//>
+        `}
+        <${Menu} look="chip" label=${adding(t('Product'))}>
+          <div class="pad search-pad">
+            <${SkuFinder}
+              autofocus
+              onPick=${(/** @type {{ sku_id: string }} */ sku) => products.onInput([...products.value, sku.sku_id])}
+            />
+          </div>
+        <//>
+      </div>
+    <//>
+  `;
+}

@@ -1,0 +1,42 @@
+import { t } from '../../lib/i18n.js';
+import { html } from '../../lib/ui.js';
+import { paymentMethods } from '../../components/choices.js';
+import { Period, Text } from '../../components/fields.js';
+import { Choices } from '../../components/inputs.js';
+import { Card } from '../../components/page.js';
+import { SettingsEditor } from './frame.js';
+
+export default function Checkout() {
+  return html`<${SettingsEditor} path="/config/checkout" form=${Form} />`;
+}
+
+/** @param {import('./frame.js').Editor} editor */
+const Form = ({ values, field }) => html`
+  <div class="stack">
+    <${Card} title=${t('Payment methods')}>
+      <${Choices}
+        unseen
+        ...${field('payment_methods', t('Payment methods'))}
+        options=${Object.entries(paymentMethods()).map(([method, { name, help }]) => [method, name, help])}
+      />
+    <//>
+    ${values.payment_methods.includes('bank_transfer') && html`
+      <${Card} title=${t('Bank transfer')}>
+        <div class="grid-2" data-wide>
+          <${Text} lines=${4} ...${field('bank_details', t('Bank details'))} help=${t('Shown to buyers after they order.')} />
+          <${Period} ...${field('bank_transfer_overtime', t('Unpaid orders expire after'))} />
+        </div>
+      <//>
+    `}
+  </div>
+  <${Card} title=${t('Deadlines')}>
+    <div class="stack">
+      <${Period} ...${field('flash_order_overtime', t('Time to pay in a flash sale'))} />
+      <${Period}
+        ...${field('confirm_overtime', t('Complete shipped orders after'))}
+        help=${t('Unless the buyer confirms receipt earlier.')}
+      />
+      <${Period} ...${field('finish_overtime', t('Close completed orders after'))} />
+    </div>
+  <//>
+`;

@@ -1,0 +1,83 @@
+import { t } from '../../lib/i18n.js';
+import { html } from '../../lib/ui.js';
+import { PlaceFields } from '../../components/address.js';
+import { Tool } from '../../components/basic.js';
+import { Text } from '../../components/fields.js';
+import { AddButton, Percent, Rows } from '../../components/inputs.js';
+import { Card } from '../../components/page.js';
+import { ScheduleFields, scheduleText } from '../../components/rule.js';
+import { Empty } from '../../components/state.js';
+import { SettingsEditor } from './frame.js';
+
+const RATE = { country: null, region: null, rate_ppm: null, starts_at: null, ends_at: null };
+
+export default function Tax() {
+  return html`<${SettingsEditor} whole path="/config/tax" form=${Form} />`;
+}
+
+/** @param {import('./frame.js').Editor} editor */
+function Form({ field }) {
+  const { value: classes, onInput } = field('classes', t('Tax class'));
+  const add = html`
+    <${AddButton} onClick=${() => onInput([...classes, { code: classes.length ? '' : 'standard', rates: [RATE] }])}>
+      ${t('Add a tax class')}
+    <//>
+  `;
+  return html`
+    <div class="stack">
+      ${[...classes.keys()].map(n => html`
+        <${Card}
+          key=${n}
+          title=${classes[n].code === 'standard' ? t('Standard rate') : classes[n].code || t('Tax class')}
+          end=${
+            html`<${Tool}
+              kind="quiet"
+              icon="trash-2"
+              label=${t('Remove {name}', { name: classes[n].code })}
+              onClick=${() => onInput(classes.toSpliced(n, 1))}
+            />`
+          }>
+          <div class="stack">
+            <div class="inputs">
+              <${Text} autocapitalize="none" placeholder="reduced" ...${field(`classes/${n}/code`, t('Code'))} />
+            </div>
+            <${Rows} unseen ...${field(`classes/${n}/rates`, t('Tax rate'))} add=${t('Add a rate')} blank=${RATE}>
+              ${(/** @type {number} */ at) => html`<${Rate} field=${field} at=${`classes/${n}/rates/${at}`} />`}
+            <//>
+          </div>
+        <//>
+      `)}
+      ${classes.length ? html`
+        <div>${add}</div>
+      ` : html`
+        <${Card}>
+          <${Empty} icon="landmark" title=${t('No tax is calculated')} action=${add} />
+        <//>
+      `}
+    </div>
+    <${Card} title=${t('Which rate applies')}>
+      <div class="stack small dim" data-gap="s">
+        <p>${t('Products are in the class “standard” unless you choose another on their page.')}</p>
+        <p>${t('An order gets the rate of its province, otherwise of its country, otherwise the one for anywhere.')}</p>
+        <p>
+          <a href="#/settings/trade">${t('Choose whether prices include tax')}</a>
+        </p>
+      </div>
+    <//>
+  `;
+}
+
+/** @param {{ field: import('../../components/form.js').Binder, at: string }} props */
+function Rate({ field, at }) {
+  const { value, fault } = field(at, '');
+  /** @type {typeof field} */
+  const own = (name, label) => field(`${at}/${name}`, label);
+  return html`
+    <${PlaceFields} field=${field} at=${at} none=${t('Anywhere else')} />
+    <${Percent} places=${4} ...${own('rate_ppm', t('Tax rate'))} ...${(fault && { fault })} />
+    <details class="more whole" open=${!!(value.starts_at || value.ends_at) || undefined}>
+      <summary>${scheduleText(value)}</summary>
+      <${ScheduleFields} field=${own} />
+    </details>
+  `;
+}

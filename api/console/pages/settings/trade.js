@@ -1,0 +1,65 @@
+// How prices are calculated. Currency, time zone and rounding are on the page of general settings.
+
+import { t } from '../../lib/i18n.js';
+import { countries } from '../../lib/regions.js';
+import { html } from '../../lib/ui.js';
+import { Check, Select } from '../../components/fields.js';
+import { Percent } from '../../components/inputs.js';
+import { Card } from '../../components/page.js';
+import { SettingsEditor } from './frame.js';
+
+export default function Trade() {
+  return html`<${SettingsEditor} whole path="/config/trade" form=${Form} />`;
+}
+
+/** @param {import('./frame.js').Editor} editor */
+const Form = ({ values, field }) => html`
+  <${Card} title=${t('Discounts')}>
+    <div class="stack">
+      <div class="grid-2" data-wide>
+        <${Select}
+          ...${field('thresholds', t('Compare a minimum spend with'))}
+          options=${[
+            ['SEQUENTIAL', t('The amount after all earlier discounts')],
+            ['PARALLEL', t('The amount before order discounts')],
+          ]}
+          help=${
+            values.thresholds === 'PARALLEL'
+              ? t('An order of 300 gets both “50 off 300” and “30 off 300”.')
+              : t('After “50 off 300”, an order of 300 is too small for “30 off 300”.')
+          }
+        />
+        <${Percent}
+          ...${field('max_total_discount_bps', t('Maximum discount'))}
+          help=${t('Of an order’s products, for all promotions together.')}
+        />
+      </div>
+      <${Check}
+        look="switch"
+        ...${field('allow_free_orders', t('Allow free orders'))}
+        help=${t('Otherwise discounts always leave something to pay.')}
+      />
+    </div>
+  <//>
+  <${Card} title=${t('Tax')}>
+    <div class="stack">
+      <${Check}
+        look="switch"
+        ...${field('prices_include_tax', t('Prices include tax'))}
+        help=${t('Otherwise it is added at checkout.')}
+      />
+      <${Select}
+        ...${field('tax_calculation', t('Round tax'))}
+        options=${[
+          ['LINE_ITEM_LEVEL', t('Once per line')],
+          ['UNIT_PRICE_LEVEL', t('For each unit')],
+        ]}
+      />
+      <${Select}
+        ...${field('country', t('Country or region'))}
+        options=${countries()}
+        help=${t('For tax and shipping of orders without an address.')}
+      />
+    </div>
+  <//>
+`;
