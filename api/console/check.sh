@@ -51,9 +51,10 @@ PORT
 cluster=$!
 
 echo "installing the tools"
-cp -r "$here" "$work/console"
-cp -r "$here/../src" "$here/../files" "$here/../storefront" "$work/"
-cd "$work/console"
+mkdir "$work/api"
+cp -r "$here" "$here/../src" "$here/../files" "$here/../storefront" "$work/api/"
+ln -s "$here/../../actors" "$work/actors"
+cd "$work/api/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts
 npm run --silent check
 

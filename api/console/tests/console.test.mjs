@@ -93,7 +93,7 @@ test('staff place an order for a customer', async () => {
   await page.getByLabel('Add a product').fill(`JAS-${run}`);
   await page.getByRole('button', { name: `JAS-${run}` }).click();
   await page.getByRole('button', { name: 'Increase' }).click();
-  await page.getByLabel('Pay from wallet').check();
+  await page.getByLabel('Payment method').selectOption('Wallet');
   await page.getByRole('button', { name: 'Place order for ¥98.00' }).click();
   await page.getByText('2 units').waitFor();
   await page.locator('h1 + .badge', { hasText: 'To ship' }).waitFor();
@@ -104,15 +104,15 @@ test('a customer who is not known yet is added with the order', async () => {
   // A barcode scanner presses Enter before the results are there.
   await page.keyboard.type(`JAS-${run}`);
   await page.keyboard.press('Enter');
-  await page.getByRole('row', { name: `茉莉龙珠 ${run}` }).waitFor();
+  await page.getByRole('listitem').getByText(`茉莉龙珠 ${run}`).waitFor();
   await page.getByLabel('Find a customer').fill(`New ${run}`);
   await page.getByRole('button', { name: `Add “New ${run}”` }).click();
   await page.getByText('Wallet: ¥0.00').waitFor();
-  await page.getByLabel('Pay from wallet').check();
+  await page.getByLabel('Payment method').selectOption('Wallet');
   await page.getByRole('button', { name: 'Place order for ¥49.00' }).click();
   await page.getByRole('alert').getByText('The wallet has only ¥0.00').waitFor();
   assert.match(trouble.splice(0).join(), /409/);
-  await page.getByLabel('Pay from wallet').uncheck();
+  await page.getByLabel('Payment method').selectOption('Decide later');
   await page.getByRole('button', { name: 'Place order for ¥49.00' }).click();
   await page.locator('h1 + .badge', { hasText: 'Awaiting payment' }).waitFor();
 });

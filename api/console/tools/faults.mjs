@@ -1,6 +1,6 @@
 // Checks that every error which the API reports about a field has a translation in `lib/faults.js`, and
 // every problem of an imported row one in `pages/import-problems.js`. Both are read from the source of
-// the API, next to this folder.
+// the API and of the domain.
 //
 //   node tools/faults.mjs
 
@@ -14,36 +14,50 @@ Object.assign(globalThis, {
 });
 const { isKnown } = await import('../lib/faults.js');
 
-const source = new URL('../../src/', import.meta.url);
-/** Messages of requests that no page of the console sends, by the file that has them. */
+const FORMATTED = /format_args!\(\s*"((?:\\.|[^"\\])*)"/gs;
+/** The checks of rules also report plain texts. */
+const PLAIN = /"((?:must|is|requires|another) (?:\\.|[^"\\])*)"/gs;
+const sources = [
+  ['../../src/', FORMATTED],
+  ['../../src/rules/', PLAIN],
+  ['../../../actors/domain/src/pricing/rules/', PLAIN],
+];
+/** Messages of requests that no page of the console sends, by the name of the file that has them. */
 const elsewhere = {
   'accounts.rs': [/^must be customer or house$/],
-  'orders/bodies.rs': [/^the only payment provider is balance$/, /^must have 1 to \d+ orders/],
-  'price_lists.rs': [/^SKU .+ does not exist$/, /^there is another price of this SKU/],
+  'bodies.rs': [/^must be one of/, /^must not be bank_transfer/, /^must have 1 to \d+ orders/],
   'product_bodies.rs': [/^must be a hash of 64/],
+  'promotion_check.rs': [/^requires (needs_coupon|exactly one tier)/],
+  'reader.rs': [/^must be one of/, /^must be an id/, /^expected/],
+  'simulator.rs': [/^another promotion has/, /^must name only codes/],
+  'sku_policies.rs': [/^is the bundle itself/],
+  'staff_bodies.rs': [/^must be cash_on_delivery or/],
 };
 
-const messages = readdirSync(source, { recursive: true })
-  .map(name => String(name).replaceAll('\\', '/'))
-  .filter(name => name.endsWith('.rs') && !/(^|\/)tests?(\/|\.rs)/.test(name))
-  .flatMap(file => {
-    const [code] = readFileSync(new URL(file, source), 'utf8').split('#[cfg(test)]');
-    return (
-      [...code.matchAll(/format_args!\(\s*"((?:\\.|[^"\\])*)"/gs)]
+const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
+const messages = sources.flatMap(([folder, pattern]) =>
+  readdirSync(new URL(folder, import.meta.url), { recursive: true })
+    .map(name => String(name).replaceAll('\\', '/'))
+    .filter(name => name.endsWith('.rs') && !/(^|\/)tests?(\/|\.rs)/.test(name))
+    .flatMap(path =>
+      [
+        ...read(folder + path)
+          .split('#[cfg(test)]')[0]
+          .matchAll(pattern),
+      ]
         // Joined lines, and an example for each value.
         .map(([, text]) => text.replace(/\\\n\s*/g, '').replace(/\{[^}]*\}/g, '7'))
         // Pointers, addresses and values alone are not messages.
         .filter(text => / /.test(text) && !/^(\/|https?:)/.test(text))
-        .map(text => ({ file, text }))
-    );
-  });
+        .map(text => ({ file: path.split('/').at(-1), text })),
+    ),
+);
 const missing = messages.filter(
   ({ file, text }) => !isKnown(text) && !elsewhere[/** @type {keyof typeof elsewhere} */ (file)]?.some(one => one.test(text)),
 );
 for (const { file, text } of missing) console.log(`missing  ${JSON.stringify(text)}   ${file}`);
 console.log(`${messages.length - missing.length} errors of fields passed, ${missing.length} failed`);
 
-const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
 const codes = /enum ProblemCode \{([^}]*)/
   .exec(read('../../files/src/problem.rs'))[1]
   .match(/\w+/g)
