@@ -9,10 +9,12 @@ use serde_json::json;
 
 use crate::{
     command::COUPONS_MAX,
-    document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, RefusalCode, SELLING_LEVEL},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, RefusalCode, SELLING_LEVEL},
     id::{AccountId, PrefixedId, SkuId, as_text},
-    money::Money,
+    json_text::currency_text,
+    money::{Currency, Money},
     order::LINES_MAX,
+    pricing::ShippingMethod,
     time::Timestamp,
 };
 
@@ -30,20 +32,23 @@ pub enum CartStatus {
 }
 
 /// The price of one unit when the buyer last set the quantity. It is used only for warnings.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SeenPrice {
     amount_minor: i64,
-    currency: String,
+    #[serde(with = "currency_text")]
+    currency: Currency,
 }
 
-impl SeenPrice {
-    pub fn new(price: Money) -> Self {
-        Self { amount_minor: price.minor, currency: price.currency.to_string() }
+impl From<Money> for SeenPrice {
+    fn from(price: Money) -> Self {
+        Self { amount_minor: price.minor, currency: price.currency }
     }
+}
 
-    pub fn money(&self) -> Option<Money> {
-        Some(Money::new(self.amount_minor, self.currency.parse().ok()?))
+impl From<SeenPrice> for Money {
+    fn from(price: SeenPrice) -> Self {
+        Self::new(price.amount_minor, price.currency)
     }
 }
 
@@ -75,7 +80,7 @@ pub struct Cart {
     pub coupon_codes: Vec<String>,
     pub destination: Option<CartArea>,
     /// The method may have been deleted since.
-    pub shipping_method_id: Option<String>,
+    pub shipping_method_id: Option<DocumentId<ShippingMethod>>,
     /// The e-mail address of a guest.
     pub email: Option<String>,
     pub order_no: Option<String>,
@@ -88,7 +93,7 @@ pub struct Cart {
 pub enum CartChoice {
     CouponCodes(Vec<String>),
     Destination(Option<CartArea>),
-    ShippingMethod(Option<String>),
+    ShippingMethod(Option<DocumentId<ShippingMethod>>),
     Email(Option<String>),
 }
 
@@ -163,7 +168,8 @@ impl Cart {
         Self { expires_at: Timestamp::from_ms(now_ms.saturating_add(lifetime_ms)).unwrap_or(self.expires_at), ..self }
     }
 
-    fn set_line(&mut self, line: CartLine) {
+    /// Adds a line, or replaces the one with the same SKU.
+    pub fn set_line(&mut self, line: CartLine) {
         match self.lines.iter_mut().find(|known| known.sku_id == line.sku_id) {
             Some(known) => *known = line,
             None => self.lines.push(line),
@@ -190,7 +196,7 @@ impl Cart {
         self.coupon_codes.splice(..0, guest.coupon_codes);
         self.coupon_codes.truncate(COUPONS_MAX);
         self.destination = guest.destination.or(self.destination.take());
-        self.shipping_method_id = guest.shipping_method_id.or(self.shipping_method_id.take());
+        self.shipping_method_id = guest.shipping_method_id.or(self.shipping_method_id);
     }
 }
 
@@ -257,10 +263,10 @@ impl DocumentBody for Cart {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{id::Uid, money::Currency};
+    use crate::id::Uid;
 
     fn set(cart: Cart, sku: u128, quantity: u32, now_ms: i64) -> Result<Cart, CodedRefusal> {
-        let price = Some(SeenPrice::new(Money::new(100, Currency::CNY)));
+        let price = Some(SeenPrice::from(Money::new(100, Currency::CNY)));
         Ok(cart.perform((CartAction::SetLine { sku_id: SkuId(Uid(sku)), quantity, price }, now_ms))?.0)
     }
 

@@ -193,6 +193,10 @@ impl DocumentBody for Customer {
             CustomerAction::SetPassword { password_hash } => {
                 return Ok((Self { password_hash: Some(password_hash), ..self.signed_out() }, "password_changed"));
             }
+            CustomerAction::Manage { level: Some(level), .. } if self.is_guest() && !level.is_empty() => {
+                let detail = "a guest cannot have a level, because anybody can enter the e-mail address";
+                return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+            }
             CustomerAction::SignOut => return Ok((self.signed_out(), "signed_out")),
             CustomerAction::Manage { level, status } => {
                 self.level = level.or(self.level).filter(|level| !level.is_empty());
