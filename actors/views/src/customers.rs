@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::{Account, AccountId, AccountKind, Currency, Money};
+use agora_domain::{
+    Account, AccountId, AccountKind, Currency, Money, Uid, buyers::Customer, document::state::parse_body,
+};
 
 use crate::{
     sorting::{SortedPage, sorted_page},
@@ -39,7 +41,7 @@ impl CustomerEntry {
         Money::new(self.spent_minor.get(&currency).copied().unwrap_or(0), currency)
     }
 
-    /// Whether the name contains a text, which must be [`folded`].
+    /// Whether the name, e-mail address or telephone number contains a text, which must be [`folded`].
     pub fn contains(&self, text: &str) -> bool {
         self.search_text.contains(text)
     }
@@ -78,6 +80,18 @@ impl CustomerTable {
         if self.customers.len() < CUSTOMERS_MAX {
             self.customers.insert(id, CustomerEntry::new(kind, name));
         }
+    }
+
+    /// Adds the content of a [`Customer`] to its account.
+    pub(crate) fn write(&mut self, id: Uid, body: &str) {
+        let (Some(entry), Ok(customer)) = (self.get_mut(AccountId(id)), parse_body::<Customer>(id, body)) else {
+            return;
+        };
+        if let Some(name) = customer.name {
+            entry.name = name.into();
+        }
+        let email = customer.email.unwrap_or_default();
+        entry.search_text = folded(&format!("{} {email} {}", entry.name, customer.phone)).into();
     }
 
     pub(crate) fn get_mut(&mut self, id: AccountId) -> Option<&mut CustomerEntry> {

@@ -3,6 +3,7 @@
 use agora_actors::{FeedItem, ReadView, StoredEntity};
 use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
+    buyers::Customer,
     catalogue::{Category, Product},
     document::DocumentBody,
     id::PrefixedId,
@@ -30,6 +31,7 @@ pub struct ShopTables {
 
 /// Numbers of the kinds of documents in the tables.
 const PRODUCTS: u16 = Product::KIND.number;
+const CUSTOMERS: u16 = Customer::KIND.number;
 const CATEGORIES: u16 = Category::KIND.number;
 /// Maximum number of customers, and of SKUs, that a search text for orders stands for.
 const TEXT_MATCHES_MAX: usize = 10_000;
@@ -64,6 +66,7 @@ impl ShopTables {
     fn write_document(&mut self, kind: u16, id: Uid, body: &str, index: u64) {
         match kind {
             PRODUCTS => self.products.write(id, body, index, &self.skus),
+            CUSTOMERS => self.customers.write(id, body),
             CATEGORIES => self.products.write_category(id, body),
             _ => {}
         }
