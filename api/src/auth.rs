@@ -4,7 +4,8 @@
 //! opens the endpoints of its part. The administrator's key does not give access to the shop,
 //! because operators of the cluster do not need to read its orders. Staff and other programs have
 //! [`Permission`]s, which [`crate::permissions`] compares with the endpoint; [`crate::identity`]
-//! recognizes them. Only health probes and signing in work without any of these.
+//! recognizes them. Customers and guests have tokens for the endpoints in [`crate::buyer_routes`].
+//! Only health probes, signing in and creating a cart work without any of these.
 //!
 //! Keys are compared as keyed hashes in constant time, so that the response time reveals neither
 //! their bytes nor their length. A missing or unknown key gives 401, and one without the permission
@@ -13,7 +14,7 @@
 use std::borrow::Cow;
 
 use agora_domain::{
-    AccountId, KeyRef, Uid,
+    AccountId, KeyRef, OrderId, Uid,
     people::{Permissions, Role},
 };
 use http::{HeaderMap, header::AUTHORIZATION};
@@ -32,6 +33,10 @@ pub enum Access {
     SignIn,
     /// The session of a member of staff, regardless of the role.
     Staff,
+    /// The session of a customer.
+    Customer,
+    /// Nothing. A key that is sent is checked as for [`Self::Shop`].
+    Visitor,
     /// The shop's key, or the endpoint's permission.
     Shop,
     /// The administrator's key, or the endpoint's permission.
@@ -51,6 +56,12 @@ pub enum Principal {
     Staff(Uid),
     /// A program with an [`agora_domain::people::ApiKey`].
     Program(Uid),
+    /// A customer who has signed in.
+    Customer(AccountId),
+    /// A guest with the token of this cart.
+    GuestCart(Uid),
+    /// A guest with the token of this order.
+    GuestOrder(OrderId),
 }
 
 impl Principal {
@@ -63,6 +74,9 @@ impl Principal {
             Self::Admin => "admin".into(),
             Self::Staff(id) => format!("staff {id}").into(),
             Self::Program(id) => format!("program {id}").into(),
+            Self::Customer(id) => format!("customer {id}").into(),
+            Self::GuestCart(id) => format!("cart {id}").into(),
+            Self::GuestOrder(id) => format!("order {id}").into(),
         }
     }
 }
@@ -77,7 +91,13 @@ pub struct Caller {
 }
 
 impl Caller {
-    pub const ANYONE: Self = Self { principal: Principal::Anyone, permissions: Permissions::NONE, account: None };
+    pub const ANYONE: Self = Self::buyer(Principal::Anyone);
+
+    /// Returns a customer or a guest. A guest is restricted to an account that does not exist.
+    pub const fn buyer(principal: Principal) -> Self {
+        let account = if let Principal::Customer(own) = principal { own } else { AccountId(Uid(0)) };
+        Self { principal, permissions: Permissions::NONE, account: Some(account) }
+    }
 
     fn with_key(principal: Principal) -> Self {
         let permissions = match principal {
@@ -86,6 +106,22 @@ impl Caller {
             _ => Permissions::NONE,
         };
         Self { principal, permissions, account: None }
+    }
+
+    /// Whether the client is a member of the public, and not one of the shop's programs or staff.
+    pub fn is_buyer(&self) -> bool {
+        !matches!(self.principal, Principal::Shop | Principal::Admin | Principal::Staff(_) | Principal::Program(_))
+    }
+
+    /// Returns the id of the member of staff or the customer who has signed in.
+    ///
+    /// # Errors
+    /// 401 for any other client.
+    pub fn person(&self) -> ApiResult<Uid> {
+        match self.principal {
+            Principal::Staff(id) | Principal::Customer(AccountId(id)) => Ok(id),
+            _ => Err(unauthenticated("sign in first")),
+        }
     }
 
     /// Whether the client may use the data of an account.
@@ -154,10 +190,13 @@ impl Keys {
 /// 403 when the endpoint requires the other key, or a session.
 pub fn check_key(access: Access, caller: Caller) -> ApiResult<Caller> {
     let detail = match (access, caller.principal) {
-        (Access::Open | Access::SignIn, _) | (Access::Shop, Principal::Shop) | (Access::Admin, Principal::Admin) => {
+        (Access::Open | Access::SignIn, _)
+        | (Access::Shop | Access::Visitor, Principal::Shop)
+        | (Access::Admin, Principal::Admin) => {
             return Ok(caller);
         }
-        (Access::Shop, _) => "this endpoint requires the shop's key",
+        (Access::Customer, _) => "this endpoint requires that a customer has signed in",
+        (Access::Shop | Access::Visitor, _) => "this endpoint requires the shop's key",
         (Access::Admin, _) => "this endpoint requires the administrator's key",
         (Access::Staff, _) => "this endpoint requires that a member of staff has signed in",
     };

@@ -203,13 +203,14 @@ impl Wanted {
 
 /// Returns the permission to read the resource of an event.
 fn permission(event: &EventView) -> Permission {
-    let is_staff_code = || event.data["name"].as_str().is_some_and(|name| name.starts_with("staff_code:"));
+    let realm = || Some(event.data["name"].as_str()?.split_once(':')?.0);
     match event.aggregate {
-        "account" => Permission::CustomersRead,
+        "account" | "customer" | "customer_session" | "cart" => Permission::CustomersRead,
         "order" => Permission::OrdersRead,
         "staff" | "session" => Permission::StaffRead,
         "api_key" => Permission::ApiKeysRead,
-        "claim" if is_staff_code() => Permission::StaffRead,
+        "claim" if matches!(realm(), Some("customer_code" | "cart_code")) => Permission::CustomersRead,
+        "claim" if realm() == Some("staff_code") => Permission::StaffRead,
         _ => Permission::ChangesRead,
     }
 }

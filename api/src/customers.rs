@@ -1,30 +1,48 @@
-//! `/customers`: accounts with the number and the value of their orders.
+//! `/customers`: accounts with the number and the value of their orders, and how staff manage the
+//! people behind them.
 
 use std::sync::Arc;
 
-use agora_domain::{Account, AccountId, Currency, Uid, id::PrefixedId};
+use agora_actors::{Consistency, ReadView, Written};
+use agora_domain::{
+    Account, AccountId, Currency, Uid,
+    buyers::{Customer, CustomerAction, CustomerStatus, Registration},
+    command::CODE_CHARS_MAX,
+    document::DocumentOperation,
+    id::PrefixedId,
+    quota::QuotaKey,
+};
 use agora_views::{
     ShopTables,
     customers::{CustomerEntry, CustomerSorting},
 };
-use serde::Serialize;
+use http::Method;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
     account_search::AccountSelection,
     accounts::{account_kind, read_kind},
     auth::Access,
+    body::{Nothing, parse, parse_or_empty},
+    buyers::address_book::SavedAddressView,
+    check::Check,
     cursor::{Cursor, now_s},
-    endpoint::{Call, Endpoint},
+    documents::{change, json_text},
+    endpoint::{Call, Endpoint, written_document},
+    fields::{nullable, present},
     headers::Reading,
+    identity,
     money::MoneyView,
     page::{self, CountedPageView, PageView, is_counted},
-    problem::{ApiResult, Problem, Success},
+    problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
-    schema::{self, count, id, object, of, one_of, string, time},
+    schema::{self, body, code, count, id, object, of, one_of, or_null, string, time},
+    session_steps::write_unkeyed,
     settings::settings_in,
     text::Text,
     time::Time,
+    tokens::readable_password,
     wallets::{WalletView, wallets},
 };
 
@@ -37,11 +55,27 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
             .about("Returns an account with the number and the value of its orders.")
             .gives("Customer"),
+        Endpoint::write(Method::PATCH, "/api/v2/customers/{account_id}", "changeCustomer", patch)
+            .about("Assigns a level, or disables a customer. A level of `null` restores the level by growth points.")
+            .takes("CustomerPatch")
+            .gives("Customer"),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/customers/{account_id}/reset-password",
+            "resetCustomerPassword",
+            reset_password,
+        )
+        .about("Gives a registered customer a new password, which only this response contains. All sessions end.")
+        .may_take("Nothing")
+        .gives("CustomerPassword"),
     ]
 }
 
 pub fn schemas() -> Value {
+    let status = || one_of(&["ACTIVE", "DISABLED"]);
     json!({
+        "CustomerPatch": body([("level?", or_null(code(CODE_CHARS_MAX))), ("status?", status())]),
+        "CustomerPassword": object([("password", string())]),
         "Customer": object([
             ("id", id("acc_")),
             ("name", string()),
@@ -53,9 +87,26 @@ pub fn schemas() -> Value {
             ("version", count()),
             ("log_index", count()),
             ("created_at", time()),
+            ("level?", string()),
+            ("growth?", count()),
+            ("registration?", one_of(&["REGISTERED", "GUEST"])),
+            ("email?", string()),
+            ("phone?", string()),
+            ("status?", status()),
+            ("assigned_level?", string()),
+            ("addresses?", schema::list("SavedAddress")),
         ]),
         "CustomerPage": page::counted_schema("Customer"),
     })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CustomerPatch {
+    #[serde(default, deserialize_with = "nullable")]
+    level: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present")]
+    status: Option<CustomerStatus>,
 }
 
 #[derive(Serialize)]
@@ -73,11 +124,39 @@ struct CustomerView {
     version: u64,
     log_index: u64,
     created_at: Time,
+    /// The assigned level, or else the one reached with `growth`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    level: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    growth: Option<u64>,
+    #[serde(flatten)]
+    person: Option<CustomerPersonView>,
+}
+
+/// The fields of an account that has a [`Customer`].
+#[derive(Serialize)]
+struct CustomerPersonView {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    registration: Option<Registration>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    email: Option<String>,
+    phone: String,
+    status: CustomerStatus,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    assigned_level: Option<String>,
+    addresses: Vec<SavedAddressView>,
 }
 
 impl CustomerView {
-    fn new(account: &Account, figures: &CustomerEntry, currency: Currency) -> Self {
-        Self {
+    fn read(
+        call: &Call,
+        rows: &ReadView,
+        account: &Account,
+        figures: &CustomerEntry,
+        currency: Currency,
+    ) -> ApiResult<Self> {
+        let growth = rows.quota_used(QuotaKey::Growth(account.id)).map_err(Problem::storage)?;
+        let view = Self {
             id: Text(account.id),
             name: account.name.clone(),
             kind: account_kind(account.kind),
@@ -88,7 +167,25 @@ impl CustomerView {
             version: account.version,
             log_index: account.index,
             created_at: Time(account.created_ms),
+            level: None,
+            growth: Some(growth).filter(|growth| *growth > 0),
+            person: None,
+        };
+        view.with_person(call, rows.content(account.id.0).map_err(Problem::storage)?)
+    }
+
+    fn with_person(mut self, call: &Call, customer: Option<Customer>) -> ApiResult<Self> {
+        let rules = call.api.shop.rules().map_err(Problem::storage)?;
+        let assigned = customer.as_ref().and_then(|customer| customer.level.as_deref());
+        let level = rules.levels.level_of(assigned, self.growth.unwrap_or(0));
+        self.level = level.filter(|_| !customer.as_ref().is_some_and(Customer::is_guest));
+        if let Some(Customer { registration, email, name, phone, status, level, addresses, .. }) = customer {
+            self.name = name.unwrap_or(self.name);
+            let addresses = SavedAddressView::all(addresses);
+            self.person =
+                Some(CustomerPersonView { registration, email, phone, status, assigned_level: level, addresses });
         }
+        Ok(self)
     }
 }
 
@@ -112,7 +209,11 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let seal =
         |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index }, now_s());
     let page = PageView {
-        data: found.accounts.iter().map(|(account, figures)| CustomerView::new(account, figures, currency)).collect(),
+        data: found
+            .accounts
+            .iter()
+            .map(|(account, figures)| CustomerView::read(&call, &rows, account, figures, currency))
+            .collect::<ApiResult<_>>()?,
         has_more: found.next.is_some(),
         next_cursor: found.next.map(seal),
         as_of_index: found.index,
@@ -124,12 +225,55 @@ async fn list(call: Call) -> ApiResult<Reply> {
 async fn read(call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let rows = call.view(Reading::One).await?;
+    let (body, index) = describe(&call, &rows, id).await?;
+    Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
+}
+
+/// Returns a customer, and the log index of the figures.
+async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<(CustomerView, u64)> {
     let account = rows.account(id).map_err(Problem::storage)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
-    let currency = settings_in(&rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
+    let currency = settings_in(rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
     let (figures, index) =
         call.tables(rows.index(), move |tables: &ShopTables| tables.customers.get(id).cloned()).await?;
     let figures = figures.unwrap_or_else(|| CustomerEntry::new(account.kind, &account.name));
-    let body = CustomerView::new(&account, &figures, currency);
-    Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
+    Ok((CustomerView::read(call, rows, &account, &figures, currency)?, index))
+}
+
+async fn patch(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let CustomerPatch { level, status } = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    if level.is_none() && status.is_none() {
+        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+    }
+    let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));
+    let action = check.done(Some(CustomerAction::Manage { level: level.map(Option::unwrap_or_default), status }))?;
+    let (body, written) = perform(&call, id, &action).await?;
+    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+}
+
+async fn reset_password(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let password = readable_password(&call.secret("password", &id.to_string())?);
+    let action = CustomerAction::SetPassword { password_hash: call.hash_password(password.clone()).await? };
+    let (_, written) = perform(&call, id, &action).await?;
+    Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
+}
+
+/// Performs an action. An account without a [`Customer`] first gets an empty one.
+async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResult<(CustomerView, Written)> {
+    let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    let (before, _) = describe(call, &rows, id).await?;
+    if before.person.is_none() {
+        let create = DocumentOperation::Put(json_text(&Customer::of_account(id)));
+        match write_unkeyed::<Customer>(call, Some(id.0), Some(0), create).await {
+            Err(problem) if problem.code != Code::VersionMismatch => return Err(problem),
+            _ => {}
+        }
+    }
+    let written = change::<Customer>(call, id.0.into(), None, DocumentOperation::Perform(json_text(action))).await?;
+    let customer = written_document(&written)?.read().map_err(Problem::storage)?;
+    Ok((before.with_person(call, Some(customer))?, written))
 }

@@ -8,11 +8,11 @@
 //! result is then converted to an HTTP response. Middleware would spread the same steps over more
 //! places.
 
-use std::{collections::BTreeMap, future::Future, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, future::Future, net::IpAddr, sync::Arc, time::Duration};
 
 use agora_actors::{ReadView, WriteRequest, Written};
 use agora_domain::{
-    Answer, Command, KeyRef,
+    Answer, Command, Document, KeyRef,
     id::{BadId, PrefixedId},
     people::Permission,
 };
@@ -216,7 +216,7 @@ impl Endpoint {
     fn parse_query<'a>(&self, uri: &'a Uri) -> ApiResult<Query<'a>> {
         match self.access {
             Access::Open => Ok(Query::of_probe(uri.query(), self.query)),
-            Access::SignIn | Access::Staff | Access::Shop | Access::Admin => Query::parse(uri.query(), self.query),
+            _ => Query::parse(uri.query(), self.query),
         }
     }
 }
@@ -225,6 +225,8 @@ impl Endpoint {
 pub struct Call {
     pub api: ApiState,
     pub caller: Caller,
+    /// The address or IPv6 network of a buyer. `None` for other clients.
+    pub network: Option<IpAddr>,
     pub trace: u128,
     /// Language of the `message` in problems.
     pub language: Language,
@@ -416,6 +418,15 @@ impl Call {
     }
 }
 
+/// Returns the document that a command has written.
+///
+/// # Errors
+/// 500 for any other answer.
+pub fn written_document(written: &Written) -> ApiResult<&Document> {
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(written)) };
+    Ok(document)
+}
+
 /// Logs and reports an answer that does not belong to the command that was written. This is a bug,
 /// and the write may have been applied.
 pub fn odd_answer(written: &Written) -> Box<Problem> {
@@ -532,7 +543,9 @@ async fn run(
         return Err(Problem::new(Code::UriTooLong, detail));
     }
     endpoint.parse_query(&parts.uri)?;
+    let network = if caller.is_buyer() { api.limits.client_network(&parts.headers, &parts.extensions) } else { None };
     if endpoint.is_keyed {
+        api.limits.count_write(caller.principal, network)?;
         let key = headers::idempotency_key(&parts.headers)?;
         let hash = || key_hash(caller.principal, endpoint.method.as_str(), endpoint.path, key);
         api.shop.admit(hash)?;
@@ -541,6 +554,7 @@ async fn run(
     let call = Call {
         api: api.clone(),
         caller,
+        network,
         trace,
         language,
         started,

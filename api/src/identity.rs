@@ -1,24 +1,27 @@
-//! Recognizes staff by their access token and programs by their key.
+//! Recognizes staff, customers and guests by their tokens, and programs by their keys.
 //!
-//! Both are looked up in this node's rows for every request, so signing out, disabling somebody and
-//! deleting a key take effect at once on every node that has applied the change.
+//! Sessions and keys are looked up in this node's rows for every request, so signing out, disabling
+//! somebody and deleting a key take effect at once on every node that has applied the change.
 
 use std::time::Duration;
 
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
-    Uid,
+    AccountId, OrderId, Uid,
+    buyers::Customer,
     document::DocumentId,
     id::PrefixedId,
-    people::{ApiKey, Permissions, Session, Staff},
+    people::{ApiKey, Permissions, Staff},
 };
-use http::{HeaderMap, Method};
+use http::{HeaderMap, Method, header::AUTHORIZATION};
 use tokio::time::Instant;
 
 use crate::{
     auth::{Access, Bearer, Caller, Principal, check_key, unauthenticated, unknown_key},
+    buyer_routes,
     cursor::now_s,
     permissions,
+    person::{Person, person_of},
     problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
@@ -35,7 +38,8 @@ pub async fn admit(
     (access, method, route): (Access, &Method, &str),
     headers: &HeaderMap,
 ) -> ApiResult<Caller> {
-    if matches!(access, Access::Open | Access::SignIn) {
+    let is_visitor = access == Access::Visitor && !headers.contains_key(AUTHORIZATION);
+    if is_visitor || matches!(access, Access::Open | Access::SignIn) {
         return Ok(Caller::ANYONE);
     }
     let token = match api.keys.bearer(headers)? {
@@ -43,9 +47,12 @@ pub async fn admit(
         Bearer::Token(token) => token,
     };
     let caller = of_token(api, token).await?;
-    if access == Access::Staff {
-        let is_staff = matches!(caller.principal, Principal::Staff(_));
-        return if is_staff { Ok(caller) } else { Err(forbidden("a member of staff")) };
+    match (access, caller.principal) {
+        (Access::Staff, Principal::Staff(_)) | (Access::Customer, Principal::Customer(_)) => return Ok(caller),
+        (Access::Staff, _) => return Err(forbidden("a member of staff")),
+        (Access::Customer, _) => return Err(forbidden("a customer who has signed in")),
+        (_, buyer) if caller.is_buyer() && buyer_routes::is_open_to(buyer, method, route) => return Ok(caller),
+        _ => {}
     }
     match permissions::required(method, route) {
         Some(permission) if caller.permissions.has(permission) => {
@@ -76,14 +83,18 @@ fn forbidden(needed: &str) -> Box<Problem> {
 }
 
 async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
-    if let Some(access) = api.tokens.access(token) {
-        if access.expires_s <= now_s() {
-            return Err(Problem::new(Code::TokenExpired, "the access token has expired: refresh the session"));
-        }
-        let view = read_session(api, access.index).await?;
-        let (_, id, staff) = staff_of(&view, access.session)?;
+    if let Some((id, staff)) = signed_in::<Staff>(api, token).await? {
         let permissions = staff.role.permissions();
         return Ok(Caller { principal: Principal::Staff(id), permissions, account: staff.account_id });
+    }
+    if let Some((id, _)) = signed_in::<Customer>(api, token).await? {
+        return Ok(Caller::buyer(Principal::Customer(AccountId(id))));
+    }
+    if let Some(cart) = api.tokens.carts.open(token) {
+        return Ok(Caller::buyer(Principal::GuestCart(cart)));
+    }
+    if let Some(order) = api.tokens.orders.open(token) {
+        return Ok(Caller::buyer(Principal::GuestOrder(OrderId(order))));
     }
     let (id, secret) = key_parts(token).ok_or_else(unknown_key)?;
     let local = read(api, Consistency::Local, None).await?;
@@ -118,17 +129,13 @@ fn key_parts(token: &str) -> Option<(DocumentId<ApiKey>, &str)> {
     Some((id.parse::<Uid>().ok()?.into(), secret))
 }
 
-/// Returns a session with its member of staff, if it has not ended.
-///
-/// # Errors
-/// 401 when it has.
-pub fn staff_of(view: &ReadView, session: Uid) -> ApiResult<(Session, Uid, Staff)> {
-    let ended = || unauthenticated("the session has ended: sign in again");
-    let document = view.document::<Session>(session.into()).map_err(Problem::storage)?.ok_or_else(ended)?;
-    let session: Session = document.read().map_err(Problem::storage)?;
-    let document = view.document(session.staff_id).map_err(Problem::storage)?.ok_or_else(ended)?;
-    let staff: Staff = document.read().map_err(Problem::storage)?;
-    if session.end(&staff).is_none() { Ok((session, document.id, staff)) } else { Err(ended()) }
+/// Returns the person with an access token, or `None` if the text is no token of such a person.
+async fn signed_in<P: Person>(api: &ApiState, token: &str) -> ApiResult<Option<(Uid, P)>> {
+    let Some(access) = api.tokens.of(P::AUDIENCE).access(token) else { return Ok(None) };
+    if access.expires_s <= now_s() {
+        return Err(Problem::new(Code::TokenExpired, "the access token has expired: refresh the session"));
+    }
+    person_of(&read_session(api, access.index).await?, access.session).map(Some)
 }
 
 /// Returns a view that contains the session of a token, if there is one. `index` is the log index in

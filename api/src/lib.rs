@@ -9,8 +9,8 @@
 //! in [`resources`].
 //!
 //! **Invariants.** A response reports success (2xx), a definite rejection or error (4xx, and 5xx
-//! with `applied: false`), or that the outcome is unknown. Only health probes, signing in, pictures,
-//! the files of the console and the pages of the storefront work without a key. Every buffer, every
+//! with `applied: false`), or that the outcome is unknown. Only health probes, signing in, new carts,
+//! pictures, the files of the console and the pages of the storefront work without a key. Every buffer, every
 //! wait and the number of connections are bounded. Deliberately absent: caches, and any state that a
 //! node would have to share with another.
 
@@ -22,6 +22,8 @@ mod auth;
 mod backups;
 mod bill_views;
 mod body;
+mod buyer_routes;
+mod buyers;
 mod categories;
 mod changes;
 mod check;
@@ -60,6 +62,7 @@ mod own_account;
 mod page;
 mod passwords;
 mod permissions;
+mod person;
 mod postal_address;
 mod price_lists;
 mod prices;
@@ -82,6 +85,7 @@ mod scheme;
 mod seal;
 mod search;
 mod serve;
+mod session_steps;
 mod sessions;
 mod settings;
 mod sign_in;

@@ -1,7 +1,7 @@
 //! Limits on the number of requests that one client may send to this node.
 //!
-//! A client is the key of a program, a member of staff, or an address that sends no valid key. Each
-//! has a number of requests per minute, and may send them at any pace. For each client one time is
+//! A client is the key of a program, a member of staff, a customer, or the address of anybody else.
+//! Each has a number of requests per minute, and may send them at any pace. For each client one time is
 //! stored: when all its requests would be over if they were spread evenly (the generic cell rate
 //! algorithm). After that time the client need not be remembered.
 
@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use agora_domain::Uid;
+use agora_domain::{AccountId, Uid};
 use http::{Extensions, HeaderMap, HeaderName, HeaderValue};
 use parking_lot::Mutex;
 use serde_json::json;
@@ -37,10 +37,14 @@ pub struct LimitsConfig {
     pub shop_key_per_minute: u64,
     /// For each key of a program.
     pub key_per_minute: u64,
-    /// For each member of staff.
+    /// For each member of staff and each customer.
     pub staff_per_minute: u64,
     /// For each address that sends no valid key. An IPv6 client has a whole /64 network.
     pub address_per_minute: u64,
+    /// Writes of each customer, and of the guests at each address.
+    pub buyer_writes_per_minute: u64,
+    /// Unknown coupon codes from each customer and from each address.
+    pub coupon_guesses_per_minute: u64,
     /// Maximum number of clients whose requests are counted.
     pub clients_max: usize,
     /// Proxies whose `X-Forwarded-For` is trusted.
@@ -54,6 +58,8 @@ impl Default for LimitsConfig {
             key_per_minute: 600_000,
             staff_per_minute: 12_000,
             address_per_minute: 60_000,
+            buyer_writes_per_minute: 600,
+            coupon_guesses_per_minute: 10,
             clients_max: 100_000,
             proxies: Vec::new(),
         }
@@ -101,7 +107,7 @@ pub struct PeerAddress(pub IpAddr);
 enum LimitedClient {
     ShopKey,
     Key(Uid),
-    Staff(Uid),
+    Person(Uid),
     Address(IpAddr),
 }
 
@@ -113,11 +119,21 @@ impl LimitedClient {
         match self {
             Self::ShopKey => 0,
             Self::Key(_) => 1,
-            Self::Staff(_) => 2,
+            Self::Person(_) => 2,
             Self::Address(_) => 3,
         }
     }
 }
+
+/// The things of which a client has a limited number per minute.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum LimitedAction {
+    Request,
+    Write,
+    CouponGuess,
+}
+
+type CounterKey = (LimitedClient, LimitedAction);
 
 /// What a client may still send, for the headers of the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -145,12 +161,12 @@ impl Allowance {
 /// have sent requests, and no request has to search for one to forget.
 #[derive(Default)]
 struct BusyClients {
-    recent: HashMap<LimitedClient, u64>,
-    earlier: HashMap<LimitedClient, u64>,
+    recent: HashMap<CounterKey, u64>,
+    earlier: HashMap<CounterKey, u64>,
 }
 
 impl BusyClients {
-    fn get_mut(&mut self, client: LimitedClient, clients_max: usize) -> &mut u64 {
+    fn get_mut(&mut self, client: CounterKey, clients_max: usize) -> &mut u64 {
         if !self.recent.contains_key(&client) {
             let busy_until = self.earlier.remove(&client).unwrap_or(0);
             if self.recent.len() >= (clients_max / 2).max(1) {
@@ -191,35 +207,71 @@ impl RequestLimits {
             Principal::Admin => return Ok(None),
             Principal::Shop => (LimitedClient::ShopKey, config.shop_key_per_minute),
             Principal::Program(id) => (LimitedClient::Key(id), config.key_per_minute),
-            Principal::Staff(id) => (LimitedClient::Staff(id), config.staff_per_minute),
-            Principal::Anyone if config.address_per_minute == 0 => return Ok(None),
-            Principal::Anyone => match self.client_address(headers, extensions) {
-                Some(address) => (LimitedClient::Address(network_of(address)), config.address_per_minute),
-                None => return Ok(None),
-            },
+            Principal::Staff(id) | Principal::Customer(AccountId(id)) => {
+                (LimitedClient::Person(id), config.staff_per_minute)
+            }
+            Principal::Anyone | Principal::GuestCart(_) | Principal::GuestOrder(_) => {
+                let Some(network) = self.client_network(headers, extensions) else { return Ok(None) };
+                (LimitedClient::Address(network), config.address_per_minute)
+            }
         };
-        if limit == 0 { Ok(None) } else { self.count_client(client, limit).map(Some) }
+        self.count_client((client, LimitedAction::Request), limit, 1)
     }
 
-    fn count_client(&self, client: LimitedClient, limit: u64) -> ApiResult<Allowance> {
+    /// Counts a write of a buyer. Other clients have no `network`, and are not counted.
+    ///
+    /// # Errors
+    /// 429 with the time until the next write is allowed.
+    pub fn count_write(&self, principal: Principal, network: Option<IpAddr>) -> ApiResult<()> {
+        let Some(client) = buyer_clients(principal, network).next() else { return Ok(()) };
+        self.count_client((client, LimitedAction::Write), self.config.buyer_writes_per_minute, 1).map(drop)
+    }
+
+    /// Counts unknown coupon codes. Those of a customer also count for the address, because anybody
+    /// can register many times.
+    ///
+    /// # Errors
+    /// 429 if the buyer had no guess left, whatever the value of `unknown`.
+    pub fn count_guesses(&self, principal: Principal, network: Option<IpAddr>, unknown: u64) -> ApiResult<()> {
+        for client in buyer_clients(principal, network) {
+            self.count_client((client, LimitedAction::CouponGuess), self.config.coupon_guesses_per_minute, unknown)?;
+        }
+        Ok(())
+    }
+
+    /// Counts `times` actions, if the client is allowed at least one more.
+    fn count_client(&self, (client, action): CounterKey, limit: u64, times: u64) -> ApiResult<Option<Allowance>> {
+        if limit == 0 {
+            return Ok(None);
+        }
         let now = u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX);
         let interval = (MINUTE_NS / limit).max(1);
         let mut busy = self.busy.lock();
-        let busy_until = busy.get_mut(client, self.config.clients_max);
-        let until = now.max(*busy_until).saturating_add(interval);
-        let ahead = until.saturating_sub(now);
+        let busy_until = busy.get_mut((client, action), self.config.clients_max);
+        let from = now.max(*busy_until);
+        let ahead = from.saturating_add(interval).saturating_sub(now);
         if ahead <= MINUTE_NS {
-            *busy_until = until;
+            *busy_until = from.saturating_add(interval.saturating_mul(times));
             let remaining = (MINUTE_NS - ahead) / interval;
-            return Ok(Allowance { limit, remaining, reset: Duration::from_nanos(ahead) });
+            return Ok(Some(Allowance { limit, remaining, reset: Duration::from_nanos(ahead) }));
         }
         drop(busy);
         let number = client.number();
         self.rejected[number].fetch_add(1, Ordering::Relaxed);
-        let detail = format!("more than {limit} requests in a minute: wait, and send them more slowly");
+        let what = match action {
+            LimitedAction::Request => "requests",
+            LimitedAction::Write => "writes",
+            LimitedAction::CouponGuess => "unknown coupon codes",
+        };
+        let detail = format!("more than {limit} {what} in a minute: wait, and send them more slowly");
         let details = json!({"scope": LimitedClient::SCOPES[number], "limit": limit});
         let problem = Problem::new(Code::RateLimited, detail).with(Details::Coded(details));
         Err(problem.after(Duration::from_nanos(ahead - MINUTE_NS)))
+    }
+
+    /// Returns the part of the client's address by which it is counted.
+    pub fn client_network(&self, headers: &HeaderMap, extensions: &Extensions) -> Option<IpAddr> {
+        self.client_address(headers, extensions).map(network_of)
     }
 
     /// Returns the address of the client. Every proxy appends the address from which it has received
@@ -245,6 +297,12 @@ impl RequestLimits {
             page.sample(NAME, &format!("scope=\"{scope}\""), rejected.load(Ordering::Relaxed));
         }
     }
+}
+
+/// Returns the customer, if one has signed in, and then the address.
+fn buyer_clients(principal: Principal, network: Option<IpAddr>) -> impl Iterator<Item = LimitedClient> {
+    let customer = if let Principal::Customer(id) = principal { Some(LimitedClient::Person(id.0)) } else { None };
+    customer.into_iter().chain(network.map(LimitedClient::Address))
 }
 
 /// Reads an address from `X-Forwarded-For`. Some proxies add the port.

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     auth::Access,
+    buyer_routes::is_for_customers,
     endpoint::{Call, Endpoint},
     headers::KEY_CHARS_MAX,
     permissions,
@@ -73,6 +74,11 @@ pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
                     "description": "The administrator's key in the configuration, or an access token or API key with \
                         the permission in `x-permission`.",
                 },
+                "buyerToken": {
+                    "type": "http",
+                    "scheme": "bearer",
+                    "description": "From `/auth/customer/login`, or a guest's token of the cart or order in the path.",
+                },
                 "accessToken": {"type": "http", "scheme": "bearer", "description": "From `/auth/login`."},
             },
         },
@@ -97,6 +103,9 @@ fn operation(endpoint: &Endpoint) -> Value {
         "security": match endpoint.access {
             Access::Open | Access::SignIn => json!([]),
             Access::Staff => json!([{"accessToken": []}]),
+            Access::Customer => json!([{"buyerToken": []}]),
+            Access::Visitor => json!([{}, {"shopKey": []}, {"buyerToken": []}]),
+            Access::Shop if is_for_customers(&endpoint.method, endpoint.path) => json!([{"shopKey": []}, {"buyerToken": []}]),
             Access::Shop => json!([{"shopKey": []}]),
             Access::Admin => json!([{"adminKey": []}]),
         },
@@ -165,7 +174,7 @@ fn is_stored(status: u16) -> bool {
 fn refusals(endpoint: &Endpoint) -> &'static [u16] {
     match endpoint.access {
         Access::Open => &[503],
-        Access::SignIn => &[400, 401, 413, 415, 429, 500, 503, 504],
+        Access::SignIn => &[400, 401, 409, 413, 415, 429, 500, 503, 504],
         Access::Staff if endpoint.is_keyed => &[400, 401, 403, 409, 413, 415, 422, 429, 500, 503, 504],
         _ if endpoint.needs_version => &[400, 401, 403, 404, 409, 412, 413, 415, 422, 428, 429, 500, 503, 504],
         _ if endpoint.is_keyed => &[400, 401, 403, 404, 409, 413, 415, 422, 429, 500, 503, 504],

@@ -2,9 +2,10 @@
 //! of others do not exist.
 
 use agora_actors::Consistency;
-use agora_domain::{AccountId, Command, Order, OrderId, id::PrefixedId};
+use agora_domain::{AccountId, Order, OrderId, id::PrefixedId};
 
 use crate::{
+    auth::Principal,
     check::Check,
     endpoint::Call,
     identity::read,
@@ -22,25 +23,15 @@ impl Call {
         Ok(id)
     }
 
-    fn check_account(&self, id: AccountId) -> ApiResult<()> {
+    /// # Errors
+    /// 404 for an account that the client may not use.
+    pub fn check_account(&self, id: AccountId) -> ApiResult<()> {
         if self.caller.may_use(id) { Ok(()) } else { Err(Problem::not_found(AccountId::KIND, id.to_string())) }
     }
 
-    /// Checks that new orders are for an account that the client may use.
-    ///
-    /// # Errors
-    /// 404 if they are not.
-    pub fn check_buyers(&self, command: &Command) -> ApiResult<()> {
-        match command {
-            Command::PlaceOrder(order) => self.check_account(order.account),
-            Command::PlaceOrders(orders) => orders.iter().try_for_each(|order| self.check_account(order.account)),
-            _ => Ok(()),
-        }
-    }
-
-    /// Returns an order that was read, unless the client may not use its account.
+    /// Returns an order that was read, unless the client may not use it.
     pub fn own_order(&self, order: Option<Order>) -> Option<Order> {
-        order.filter(|order| self.caller.may_use(order.account))
+        order.filter(|order| self.caller.may_use(order.account) || self.principal() == Principal::GuestOrder(order.id))
     }
 
     /// Reads the account to which a key or a member of staff is to be restricted.

@@ -20,6 +20,7 @@ use Permission::{
 const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/accounts", CustomersRead, CustomersWrite),
     ("/api/v2/api-keys", ApiKeysRead, ApiKeysWrite),
+    ("/api/v2/carts", OrdersRead, OrdersWrite),
     ("/api/v2/categories", CatalogRead, CatalogWrite),
     ("/api/v2/changes", ChangesRead, ChangesRead),
     ("/api/v2/cluster", ClusterRead, ClusterWrite),
@@ -127,7 +128,7 @@ mod tests {
             let is_required = required(&endpoint.method, endpoint.path).is_some();
             assert_eq!(
                 is_required,
-                matches!(endpoint.access, Access::Shop | Access::Admin),
+                matches!(endpoint.access, Access::Shop | Access::Visitor | Access::Admin),
                 "{} {}",
                 endpoint.method,
                 endpoint.path

@@ -4,7 +4,7 @@ use agora_actors::Shop;
 use serde_json::Value;
 
 use crate::{
-    accounts, addresses, api_keys, backups, bill_views, body, categories, changes, cluster,
+    accounts, addresses, api_keys, backups, bill_views, body, buyers, categories, changes, cluster,
     config::ApiConfig,
     console, cors, customers, documents,
     endpoint::{self, Endpoint},
@@ -24,6 +24,7 @@ const RESOURCES: &[Resource] = &[
     (stock_levels::endpoints, stock_levels::schemas),
     (accounts::endpoints, accounts::schemas),
     (customers::endpoints, customers::schemas),
+    (buyers::endpoints, buyers::schemas),
     (wallets::endpoints, wallets::schemas),
     (orders::place::endpoints, orders::place::schemas),
     (orders::endpoints, orders::schemas),

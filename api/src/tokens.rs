@@ -1,4 +1,4 @@
-//! The tokens of sessions, and secrets that are returned once.
+//! The tokens of sessions and of guests, and secrets that are returned once.
 //!
 //! An access token identifies a session for a few minutes. A refresh token continues it, see
 //! [`agora_domain::people::Session`]. Both are sealed with a key that only the nodes know, so no
@@ -11,7 +11,6 @@ use crate::seal::{number, open, seal};
 
 /// Lifetime of an access token, in seconds.
 pub const ACCESS_TOKEN_S: u64 = 15 * 60;
-const ACCESS_PREFIX: &str = "at_";
 const VERSION: u8 = 1;
 const ACCESS_BYTES: usize = 1 + 16 + 8 + 8;
 const REFRESH_BYTES: usize = 1 + 16 + 8 + 4;
@@ -35,36 +34,51 @@ pub struct RefreshToken {
     pub generation: u32,
 }
 
-/// The keys that make tokens and secrets. The same on all nodes.
-pub struct TokenKeys {
-    access: [u8; 32],
-    refresh: [u8; 32],
-    secrets: [u8; 32],
+/// The people for whom a session's tokens are made. Each audience has its own keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Audience {
+    Staff,
+    Customers,
 }
 
-impl TokenKeys {
-    /// Derives the keys from a secret that only the nodes know.
-    pub fn new(node_secret: &str) -> Self {
-        let derive = |context| blake3::derive_key(context, node_secret.as_bytes());
-        Self {
-            access: derive("agora-api 2026 access tokens"),
-            refresh: derive("agora-api 2026 refresh tokens"),
-            secrets: derive("agora-api 2026 generated secrets"),
-        }
+/// Makes the tokens that give a guest access to one cart or one order, whose ids can be guessed.
+pub struct GuestKey {
+    prefix: &'static str,
+    key: [u8; 32],
+}
+
+impl GuestKey {
+    pub fn token(&self, id: Uid) -> String {
+        format!("{}{}", self.prefix, seal(&self.key, id.0.to_be_bytes().into()))
     }
 
+    /// Returns the id in a token, or `None` for any other text.
+    pub fn open(&self, text: &str) -> Option<Uid> {
+        let bytes = open(&self.key, text.strip_prefix(self.prefix)?)?;
+        Some(Uid(u128::from_be_bytes(bytes.try_into().ok()?)))
+    }
+}
+
+/// Makes the tokens of one [`Audience`].
+pub struct SessionKeys {
+    access_prefix: &'static str,
+    access: [u8; 32],
+    refresh: [u8; 32],
+}
+
+impl SessionKeys {
     pub fn access_text(&self, token: AccessToken) -> String {
         let mut bytes = Vec::with_capacity(ACCESS_BYTES + 16);
         bytes.push(VERSION);
         bytes.extend_from_slice(&token.session.0.to_be_bytes());
         bytes.extend_from_slice(&token.index.to_be_bytes());
         bytes.extend_from_slice(&token.expires_s.to_be_bytes());
-        format!("{ACCESS_PREFIX}{}", seal(&self.access, bytes))
+        format!("{}{}", self.access_prefix, seal(&self.access, bytes))
     }
 
     /// Returns an access token, which may have expired, or `None` for any other text.
     pub fn access(&self, text: &str) -> Option<AccessToken> {
-        let bytes = open(&self.access, text.strip_prefix(ACCESS_PREFIX)?)?;
+        let bytes = open(&self.access, text.strip_prefix(self.access_prefix)?)?;
         (bytes.len() == ACCESS_BYTES && bytes[0] == VERSION).then(|| AccessToken {
             session: Uid(number::<16>(&bytes, 1)),
             index: number::<8>(&bytes, 17) as u64,
@@ -89,6 +103,44 @@ impl TokenKeys {
             index: number::<8>(&bytes, 17) as u64,
             generation: number::<4>(&bytes, 25) as u32,
         })
+    }
+}
+
+/// The keys that make tokens and secrets. The same on all nodes.
+pub struct TokenKeys {
+    staff: SessionKeys,
+    customers: SessionKeys,
+    pub carts: GuestKey,
+    pub orders: GuestKey,
+    secrets: [u8; 32],
+}
+
+impl TokenKeys {
+    /// Derives the keys from a secret that only the nodes know.
+    pub fn new(node_secret: &str) -> Self {
+        let derive = |context| blake3::derive_key(context, node_secret.as_bytes());
+        Self {
+            staff: SessionKeys {
+                access_prefix: "at_",
+                access: derive("agora-api 2026 access tokens"),
+                refresh: derive("agora-api 2026 refresh tokens"),
+            },
+            customers: SessionKeys {
+                access_prefix: "cu_",
+                access: derive("agora-api 2026 access tokens of customers"),
+                refresh: derive("agora-api 2026 refresh tokens of customers"),
+            },
+            carts: GuestKey { prefix: "ct_", key: derive("agora-api 2026 cart tokens") },
+            orders: GuestKey { prefix: "ot_", key: derive("agora-api 2026 order tokens") },
+            secrets: derive("agora-api 2026 generated secrets"),
+        }
+    }
+
+    pub fn of(&self, audience: Audience) -> &SessionKeys {
+        match audience {
+            Audience::Staff => &self.staff,
+            Audience::Customers => &self.customers,
+        }
     }
 
     /// Returns a secret for the request with this idempotency key. A retry gets the same one, so
@@ -119,7 +171,7 @@ mod tests {
 
     #[test]
     fn tokens_are_valid_on_all_nodes_of_a_cluster_and_no_others() {
-        let (keys, other) = (TokenKeys::new("a"), TokenKeys::new("b"));
+        let (keys, other) = (TokenKeys::new("a").staff, TokenKeys::new("b").staff);
         let access = AccessToken { session: Uid(u128::MAX - 7), index: 120_331, expires_s: 1_763_600_000 };
         let text = keys.access_text(access);
         assert_eq!(keys.access(&text), Some(access));
@@ -127,11 +179,20 @@ mod tests {
         let refresh = RefreshToken { session: Uid(7), index: u64::MAX, generation: 3 };
         let text = keys.refresh_text(refresh);
         assert_eq!(keys.refresh(&text), Some(refresh));
-        assert_eq!((other.refresh(&text), keys.access(&format!("{ACCESS_PREFIX}{text}"))), (None, None));
+        assert_eq!((other.refresh(&text), keys.access(&format!("at_{text}"))), (None, None));
         // A JSON Web Token without a signature, and other texts.
         for wrong in ["", "at_", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJvd25lciJ9.", "at_eyJhbGciOiJub25lIn0"] {
             assert_eq!((keys.access(wrong), keys.refresh(wrong)), (None, None), "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_token_cannot_be_renamed_into_one_of_another_kind() {
+        let keys = TokenKeys::new("a");
+        let customer = keys.customers.access_text(AccessToken { session: Uid(7), index: 1, expires_s: 1 });
+        assert_eq!(keys.staff.access(&customer.replacen("cu_", "at_", 1)), None);
+        let cart = keys.carts.token(Uid(7));
+        assert_eq!((keys.carts.open(&cart), keys.orders.open(&cart.replacen("ct_", "ot_", 1))), (Some(Uid(7)), None));
     }
 
     #[test]

@@ -5,7 +5,7 @@ mod checkout_settings;
 mod events;
 mod export;
 mod history;
-mod list;
+pub mod list;
 pub mod place;
 mod progress_views;
 pub mod replies;

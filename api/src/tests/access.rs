@@ -29,18 +29,21 @@ async fn every_route_opens_with_its_own_key_and_no_other() {
             continue;
         }
         for authorization in ["", "Bearer", "Bearer wrong", "Basic c2hvcDpzaG9w", SHOP_KEY] {
+            if authorization.is_empty() && endpoint.access == Access::Visitor {
+                continue;
+            }
             let got = bench.send(with(authorization)).await;
             got.problem(401, "UNAUTHENTICATED");
             assert_eq!(got.header("www-authenticate"), Some("Bearer"), "{path}");
         }
         let (own, other) = match endpoint.access {
-            Access::Staff => {
+            Access::Staff | Access::Customer => {
                 for key in [SHOP_KEY, ADMIN_KEY] {
                     bench.send(with(&format!("Bearer {key}"))).await.problem(403, "FORBIDDEN");
                 }
                 continue;
             }
-            Access::Shop => (SHOP_KEY, ADMIN_KEY),
+            Access::Shop | Access::Visitor => (SHOP_KEY, ADMIN_KEY),
             _ => (ADMIN_KEY, SHOP_KEY),
         };
         bench.send(with(&format!("Bearer {other}"))).await.problem(403, "FORBIDDEN");

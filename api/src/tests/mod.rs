@@ -5,6 +5,7 @@
 
 mod access;
 mod bad_input;
+mod buyers;
 mod carriers;
 mod console;
 mod documents;

@@ -9,7 +9,7 @@ const LOGIN: &str = "/api/v2/auth/login";
 const REFRESH: &str = "/api/v2/auth/refresh";
 
 /// A request that identifies itself with this bearer key.
-fn with(ask: Ask, bearer: &str) -> Ask {
+pub fn with(ask: Ask, bearer: &str) -> Ask {
     ask.without("authorization").header("authorization", &format!("Bearer {bearer}"))
 }
 
@@ -19,7 +19,7 @@ fn credentials(email: &str, password: &str) -> Ask {
 
 /// Returns the cookie that a response sets, as a browser sends it back.
 #[track_caller]
-fn cookie(got: &Got) -> String {
+pub fn cookie(got: &Got) -> String {
     let cookie = got.header("set-cookie").expect("a cookie");
     for part in ["Path=/api/v2/auth", "HttpOnly", "SameSite=Strict"] {
         assert!(cookie.contains(part), "{cookie}");
@@ -28,13 +28,13 @@ fn cookie(got: &Got) -> String {
     cookie.split(';').next().unwrap().to_owned()
 }
 
-fn with_cookie(path: &str, cookie: &str) -> Ask {
+pub fn with_cookie(path: &str, cookie: &str) -> Ask {
     post(path, json!({})).without("authorization").header("cookie", &format!("theme=dark; {cookie}"))
 }
 
 impl Bench {
     /// Creates a member of staff, and returns the id and the password.
-    async fn staff(&self, email: &str, role: &str) -> (String, String) {
+    pub async fn staff(&self, email: &str, role: &str) -> (String, String) {
         let body = json!({"email": email, "name": "Ada", "role": role});
         let created = self.write(post("/api/v2/staff", body)).await.expect(201);
         (text(&created["id"]), text(&created["password"]))

@@ -307,7 +307,15 @@ pub const KEYS: &[Key] = &[
         "For all programs that use keys.shop. Counting takes a lock, so 0 is best for many orders.",
     ),
     number("limits", "key_per_minute", 600_000, 0, REQUESTS_MAX, "requests", "For each key of a program."),
-    number("limits", "staff_per_minute", 12_000, 0, REQUESTS_MAX, "requests", "For each member of staff."),
+    number(
+        "limits",
+        "staff_per_minute",
+        12_000,
+        0,
+        REQUESTS_MAX,
+        "requests",
+        "For each member of staff and each customer.",
+    ),
     number(
         "limits",
         "address_per_minute",
@@ -317,6 +325,24 @@ pub const KEYS: &[Key] = &[
         "requests",
         "For each address without a valid key: pages of the shop, signing in, wrong keys. Lower it only when proxies is \
          right, because all visitors behind an unknown proxy share its limit.",
+    ),
+    number(
+        "limits",
+        "buyer_writes_per_minute",
+        600,
+        0,
+        REQUESTS_MAX,
+        "requests",
+        "Writes of each customer, and of all guests at one address.",
+    ),
+    number(
+        "limits",
+        "coupon_guesses_per_minute",
+        10,
+        0,
+        REQUESTS_MAX,
+        "codes",
+        "Unknown coupon codes from each customer and from each address.",
     ),
     number(
         "limits",

@@ -9,6 +9,8 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
     let key_per_minute = reader.number("limits", "key_per_minute");
     let staff_per_minute = reader.number("limits", "staff_per_minute");
     let address_per_minute = reader.number("limits", "address_per_minute");
+    let buyer_writes_per_minute = reader.number("limits", "buyer_writes_per_minute");
+    let coupon_guesses_per_minute = reader.number("limits", "coupon_guesses_per_minute");
     let clients_max = reader.size("limits", "clients_max");
     let proxies = proxies(reader);
     Some(LimitsConfig {
@@ -16,6 +18,8 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
         key_per_minute: key_per_minute?,
         staff_per_minute: staff_per_minute?,
         address_per_minute: address_per_minute?,
+        buyer_writes_per_minute: buyer_writes_per_minute?,
+        coupon_guesses_per_minute: coupon_guesses_per_minute?,
         clients_max: clients_max?,
         proxies: proxies?,
     })

@@ -1,0 +1,125 @@
+//! Checks that apply to customers and guests, but not to the shop's own programs and staff.
+
+use agora_actors::{Consistency, ShopRules};
+use agora_domain::{
+    address::Address,
+    order::PaymentMethod,
+    pricing::{Coupon, RuleStatus},
+    purchase::{Destination, Purchase},
+};
+
+use crate::{
+    auth::Principal,
+    check::Check,
+    endpoint::Call,
+    identity::read,
+    problem::{ApiResult, Code, Problem},
+};
+
+impl Call {
+    /// Checks that the client may place an order.
+    ///
+    /// # Errors
+    /// 404 for another customer's account, and those of [`Self::check_delivery`] and
+    /// [`Self::check_guesses`].
+    pub async fn check_purchase(&self, purchase: &Purchase) -> ApiResult<()> {
+        purchase.account.map_or(Ok(()), |account| self.check_account(account))?;
+        self.check_delivery(purchase)?;
+        self.check_guesses(&purchase.coupon_codes).await
+    }
+
+    /// Checks that a buyer does not avoid the shipping fee by omitting the method.
+    ///
+    /// # Errors
+    /// 400 if the shop has shipping methods, and the method or a part of the address is missing.
+    pub(super) fn check_delivery(&self, purchase: &Purchase) -> ApiResult<()> {
+        if !self.caller.is_buyer() {
+            return Ok(());
+        }
+        let rules = self.api.shop.rules().map_err(Problem::storage)?;
+        if !needs_shipping(&rules) {
+            return Ok(());
+        }
+        let mut check = Check::default();
+        if purchase.shipping_method.is_none() {
+            check.needed_for_delivery("/shipping_method_id");
+        }
+        match &purchase.destination {
+            None => check.needed_for_delivery("/address"),
+            Some(Destination::Address(address)) => check.complete_address(&rules, address),
+            // It was checked when it was saved.
+            Some(Destination::Saved(_)) => {}
+        }
+        check.done(Some(()))
+    }
+
+    /// Counts a write without an idempotency key. The others are counted before their handlers run.
+    pub(super) fn count_write(&self) -> ApiResult<()> {
+        self.api.limits.count_write(self.principal(), self.network)
+    }
+
+    /// Counts the coupon codes of a buyer that do not exist.
+    ///
+    /// # Errors
+    /// 429 after too many of them, also for right codes: otherwise the response would still tell
+    /// which are right.
+    pub async fn check_guesses(&self, codes: &[String]) -> ApiResult<()> {
+        if codes.is_empty() || !self.caller.is_buyer() {
+            return Ok(());
+        }
+        let view = read(&self.api, Consistency::Local, None).await?;
+        let rules = self.api.shop.rules().map_err(Problem::storage)?;
+        let mut unknown = 0;
+        for code in codes.iter().map(|code| code.trim().to_uppercase()) {
+            let exists = rules.pricing.batch(&code).is_some()
+                || view.document_by_code::<Coupon>(&code).map_err(Problem::storage)?.is_some();
+            unknown += u64::from(!exists);
+        }
+        self.api.limits.count_guesses(self.principal(), self.network, unknown)
+    }
+
+    /// Checks that a guest does not use the wallet, which all guests with one e-mail address share.
+    /// The leader checks whether the shop offers the method.
+    ///
+    /// # Errors
+    /// 409 if a guest does.
+    pub fn check_payment(&self, method: PaymentMethod) -> ApiResult<()> {
+        let is_guest = matches!(self.principal(), Principal::GuestCart(_) | Principal::GuestOrder(_));
+        if is_guest && method == PaymentMethod::Balance {
+            let detail = "guests have no wallet: sign in, or choose another payment method";
+            return Err(Problem::new(Code::PaymentMethodUnavailable, detail));
+        }
+        Ok(())
+    }
+}
+
+impl Check {
+    /// Checks that the field `address` is enough for a parcel, and for its tax and shipping fee.
+    pub(super) fn complete_address(&mut self, rules: &ShopRules, address: &Address) {
+        if address.region.is_none() && has_regional_rules(rules, &address.country) {
+            self.needed_for_delivery("/address/region");
+        }
+        for (at, text) in [("/address/name", &address.name), ("/address/line1", &address.line1)] {
+            if text.is_empty() {
+                self.needed_for_delivery(at);
+            }
+        }
+    }
+
+    fn needed_for_delivery(&mut self, at: &str) {
+        self.wrong(format_args!("{at}"), "REQUIRED", format_args!("is required for the delivery"));
+    }
+}
+
+/// Whether tax or shipping fees differ between the regions of a country.
+fn has_regional_rules(rules: &ShopRules, country: &str) -> bool {
+    let set = rules.pricing.set();
+    let zones = set.shipping_templates.values().flat_map(|template| &template.zones).flat_map(|zone| &zone.regions);
+    let rates = set.tax.classes.iter().flat_map(|class| &class.rates).filter_map(|rate| rate.region.as_ref());
+    zones.chain(rates).any(|place| place.split_once('-').is_some_and(|(of, _)| of == country))
+}
+
+/// Whether buyers must choose a shipping method.
+pub(super) fn needs_shipping(rules: &ShopRules) -> bool {
+    rules.pricing.set().shipping_methods.values().any(|method| method.status == RuleStatus::Active)
+}

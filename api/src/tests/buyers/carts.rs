@@ -1,0 +1,95 @@
+//! Filling and merging carts.
+
+use super::*;
+use crate::LimitsConfig;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cart_warns_about_prices_and_stock_and_survives_a_withdrawn_sku() {
+    let (bench, tea) = open_shop().await;
+    let (pot, guest) = (bench.sku("POT", 500, 3).await, Shopper::guest(&bench).await);
+    let two = guest.line(&tea, json!({"quantity": 2})).key("two");
+    let first = guest.send(two.clone()).await.expect(200);
+    let again = guest.put(&tea, 2).await;
+    assert_eq!((&again["version"], &again["warnings"]), (&first["version"], &json!([])));
+    assert_eq!(column(&guest.put(&pot, 4).await["warnings"], "code"), json!(["INVENTORY_SHORTAGE"]));
+    assert_eq!(column(&guest.put(&pot, 3).await["warnings"], "code"), json!(["LOW_STOCK"]));
+
+    bench.write(patch(&format!("/api/v2/skus/{tea}"), 1, json!({"price": money(1_200)}))).await.expect(200);
+    bench.write(patch(&format!("/api/v2/skus/{pot}"), 1, json!({"sellable": false}))).await.expect(200);
+    assert_eq!(guest.send(two).await.expect(200)["version"], first["version"], "a retry, despite the new price");
+    let cart = guest.read().await;
+    assert_eq!(column(&cart["warnings"], "code"), json!(["PRICE_CHANGED", "SKU_NOT_SELLABLE"]));
+    assert_eq!(cart["warnings"][0]["previous"], money(1_000));
+    assert_eq!(cart["quote"]["totals"]["grand_total"], money(2_400));
+    guest.send(guest.line(&pot, json!({"quantity": 1}))).await.problem(409, "SKU_NOT_SELLABLE");
+    guest.check_out(as_guest()).await.problem(409, "SKU_NOT_SELLABLE");
+    guest.send(ask(Method::DELETE, &format!("{}/lines/{pot}", guest.cart))).await.expect(200);
+    assert_eq!(guest.put(&tea, 2).await["warnings"], json!([]));
+
+    let sale = json!({"code": "FLASH", "sku_id": tea, "price_minor": 700, "quota": 5});
+    bench.write(post("/api/v2/flash-sales", sale)).await.expect(201);
+    assert_eq!(guest.read().await["warnings"][0]["current"], money(700));
+    for body in [json!({"quantity": -1}), json!({"quantity": 1_u64 << 32}), json!({"quantity": 1, "price": money(1)})] {
+        guest.send(guest.line(&tea, body)).await.expect(400);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn buyers_share_neither_carts_nor_idempotency_keys() {
+    let (bench, tea) = open_shop().await;
+    let (ada, account) = Shopper::customer(&bench, "ada@example.com").await;
+    let all = [ada, Shopper::guest(&bench).await, Shopper::guest(&bench).await];
+    for (at, one) in all.iter().enumerate() {
+        let cart = one.send(one.line(&tea, json!({"quantity": 1})).key("same")).await.expect(200);
+        assert!(one.cart.ends_with(&text(&cart["id"])));
+        let other = &all[(at + 1) % all.len()];
+        for ask in [get(&other.cart), other.line(&tea, json!({"quantity": 1})), other.checkout(as_guest())] {
+            one.send(ask).await.problem(404, "NOT_FOUND");
+        }
+        assert_eq!(bench.send(get(&one.cart)).await.expect(200).get("token"), None);
+    }
+    let of_ada = post("/api/v2/carts", json!({"user_id": account}));
+    bench.send(of_ada.clone().without("authorization")).await.problem(404, "NOT_FOUND");
+    assert_eq!(bench.send(of_ada).await.expect(201)["id"], all[0].read().await["id"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn merging_keeps_the_larger_quantity_and_closes_the_cart_of_the_guest() {
+    let (bench, tea) = open_shop().await;
+    let (pot, cup) = (bench.sku("POT", 500, 9).await, bench.sku("CUP", 100, 9).await);
+    let ((ada, _), guest) = (Shopper::customer(&bench, "ada@example.com").await, Shopper::guest(&bench).await);
+    for (sku, own, of_guest) in [(&tea, 3, 1), (&pot, 1, 2), (&cup, 0, 4)] {
+        ada.put(sku, own).await;
+        guest.put(sku, of_guest).await;
+    }
+    guest.send(change(&guest.cart, json!({"coupon_codes": [" new ", "NEW"]}))).await.expect(200);
+    ada.merge(&text(&guest.read().await["id"])).await.expect(400);
+    let merged = ada.merge(&guest.token).await.expect(200);
+    assert_eq!((column(&merged["lines"], "quantity"), &merged["coupon_codes"]), (json!([3, 2, 4]), &json!(["NEW"])));
+    ada.put(&cup, 0).await;
+    assert_eq!(column(&ada.merge(&guest.token).await.expect(200)["lines"], "quantity"), json!([3, 2]));
+    assert_eq!(guest.check_out(as_guest()).await.problem(409, "QUOTE_STALE")["details"]["reason"], "MERGED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guessed_codes_and_new_carts_are_limited_by_address() {
+    let limits = LimitsConfig { buyer_writes_per_minute: 4, coupon_guesses_per_minute: 2, ..LimitsConfig::default() };
+    let bench = Bench::with(ApiConfig { limits, ..ApiConfig::default() }).await;
+    let promotion = json!({"code": "TEN", "type": "THRESHOLD_OFF", "needs_coupon": true, "tiers": [{"min_minor": 100, "off_minor": 10}]});
+    let promotion = bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    let batch = json!({"code": "TEN", "promotion_id": promotion["id"], "public": true});
+    bench.write(post("/api/v2/coupons/batches", batch)).await.expect(201);
+    let guest = Shopper::guest(&bench).await;
+    let enter = |codes: Value, peer| change(&guest.cart, json!({"coupon_codes": codes})).from(peer);
+    guest.send(enter(json!(["A", "B", "C"]), "203.0.113.1")).await.expect(200);
+    // A right code is rejected too, or the status would reveal it. Removing codes is no guess.
+    guest.send(enter(json!(["TEN"]), "203.0.113.1")).await.problem(429, "RATE_LIMITED");
+    guest.send(enter(json!(["A"]), "203.0.113.1")).await.expect(200);
+    bench.write(enter(json!(["D"]), "203.0.113.1")).await.expect(200);
+    for code in ["E", "TEN", "F"] {
+        guest.send(enter(json!([code]), "203.0.113.2")).await.expect(200);
+    }
+    let another = new_cart().without("authorization").from("203.0.113.1");
+    bench.send(another.clone()).await.expect(201);
+    bench.send(another).await.problem(429, "RATE_LIMITED");
+}

@@ -1,0 +1,96 @@
+//! Ordering the contents of a cart.
+
+use futures_util::future::join_all;
+
+use super::*;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn many_tabs_give_one_order_and_a_retry_gets_the_same() {
+    let (bench, tea) = open_shop().await;
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&tea, 10).await;
+    let tab = |number: usize| guest.send(guest.checkout(as_guest()).key(&format!("tab-{number}")));
+    let mut answers = join_all((0..8).map(tab)).await;
+    let winner = answers.iter().position(|got| got.status == 201).unwrap();
+    let order = answers.remove(winner).json();
+    for got in answers {
+        let details = json!({"reason": "CHECKED_OUT", "order_no": order["order_no"]});
+        assert_eq!(got.problem(409, "QUOTE_STALE")["details"], details);
+    }
+    assert_eq!(tab(winner).await.expect(201), order);
+    let other = json!({"email": "bob@example.com", "payment_provider": "mock"});
+    guest.send(guest.checkout(other).key(&format!("tab-{winner}"))).await.expect(422);
+    assert_eq!(bench.stock(&tea).await, (10, 10, 0));
+    assert_eq!(guest.read().await["order_token"], order["order_token"]);
+    guest.send(guest.line(&tea, json!({"quantity": 1}))).await.problem(409, "QUOTE_STALE");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_program_orders_only_the_cart_and_the_total_that_it_has_seen() {
+    let (bench, tea) = open_shop().await;
+    let open = post("/api/v2/carts", json!({"user_id": bench.account(0).await}));
+    let (one, two) = tokio::join!(bench.send(open.clone()), bench.send(open.clone()));
+    assert_eq!(one.expect(201)["id"], two.expect(201)["id"]);
+    let program = Shopper::new(&bench, SHOP_KEY.to_owned(), &one.json());
+    assert_eq!(program.check_out(json!({})).await.problem(409, "QUOTE_STALE")["details"]["reason"], "EMPTY");
+    let (seen, current) = (program.put(&tea, 1).await, program.put(&tea, 2).await);
+    let body = |cart: &Value, total| json!({"cart_version": cart["version"], "expected_total": money(total)});
+    assert_eq!(program.check_out(body(&seen, 1_000)).await.problem(409, "QUOTE_STALE")["details"]["reason"], "CHANGED");
+    program.check_out(body(&current, 1_000)).await.problem(409, "PRICE_CHANGED");
+    assert_eq!(program.check_out(body(&current, 2_000)).await.expect(201).get("order_token"), None);
+    assert_ne!(bench.send(open).await.expect(201)["id"], current["id"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guests_with_one_address_share_an_account_but_not_its_orders_or_wallet() {
+    let (bench, tea) = open_shop().await;
+    let mut orders = Vec::new();
+    for email in ["ada@example.com", " ADA@example.com"] {
+        let guest = Shopper::guest(&bench).await;
+        assert_eq!(guest.put(&tea, 1).await["payment_methods"], json!(["mock"]));
+        let paying = |provider| guest.check_out(json!({"email": email, "payment_provider": provider}));
+        paying("balance").await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+        orders.push(paying("mock").await.expect(201));
+    }
+    assert_eq!(text(&orders[0]["user_id"]), text(&orders[1]["user_id"]));
+    let [own, other] = [0, 1].map(|at| format!("/api/v2/orders/{}", text(&orders[at]["order_no"])));
+    let send = |ask| bench.write(with(ask, &text(&orders[0]["order_token"])));
+    send(get(&other)).await.problem(404, "NOT_FOUND");
+    send(post(&format!("{other}/cancel"), json!({}))).await.problem(404, "NOT_FOUND");
+    send(get("/api/v2/orders")).await.problem(403, "FORBIDDEN");
+    let pay = |provider| send(post(&format!("{own}/pay"), json!({"provider": provider})));
+    pay("balance").await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+    pay("cash_on_delivery").await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+    pay("mock").await.expect(200);
+    assert_eq!(send(get(&own)).await.expect(200)["status"], "PAID");
+
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    ada.send(get(&own)).await.problem(404, "NOT_FOUND");
+    assert_eq!(ada.send(get("/api/v2/me/orders")).await.expect(200)["data"], json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_avoid_the_shipping_fee() {
+    let (bench, tea) = open_shop().await;
+    let zone = |region, fee| json!({"regions": [region], "first": 1, "first_fee_minor": fee});
+    let template = json!({"code": "POST", "by": "QUANTITY", "zones": [zone("CN", 300), zone("CN-33", 800)]});
+    let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
+    let method = json!({"code": "POST", "name": "Post", "template_id": template["id"]});
+    let method = bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
+    let (ada, account) = Shopper::customer(&bench, "ada@example.com").await;
+    ada.put(&tea, 1).await;
+    for ask in [ada.checkout(json!({})), post("/api/v2/orders", order(&account, &[(&tea, 1)]))] {
+        let problem = ada.send(ask).await.expect(400);
+        assert_eq!(column(&problem["errors"], "pointer"), json!(["/shipping_method_id", "/address"]));
+    }
+    let to =
+        |country| change(&ada.cart, json!({"destination": {"country": country}, "shipping_method_id": method["id"]}));
+    let abroad = ada.send(to("US")).await.expect(200);
+    assert_eq!(column(&abroad["warnings"], "code"), json!(["NOT_DELIVERABLE"]));
+    assert_eq!(abroad["quote"]["totals"]["grand_total"], money(1_000));
+    assert_eq!(column(&ada.send(to("CN")).await.expect(200)["shipping_methods"], "fee"), json!([money(300)]));
+    let problem = ada.check_out(json!({})).await.expect(400);
+    assert_eq!(column(&problem["errors"], "pointer"), json!(["/address/region", "/address/name", "/address/line1"]));
+    let saved = ada.send(post("/api/v2/me/addresses", json!({"address": address()}))).await.expect(201);
+    ada.check_out(json!({"address_id": saved["id"], "expected_total": money(1_800)})).await.expect(201);
+}
