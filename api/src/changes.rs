@@ -203,14 +203,15 @@ impl Wanted {
 
 /// Returns the permission to read the resource of an event.
 fn permission(event: &EventView) -> Permission {
-    let realm = || Some(event.data["name"].as_str()?.split_once(':')?.0);
-    match event.aggregate {
+    // The claim of a code reveals the code, so it needs the permission of its kind of documents.
+    let claimed = || event.data["name"].as_str()?.split_once(':')?.0.strip_suffix("_code");
+    let kind = if event.aggregate == "claim" { claimed() } else { None };
+    match kind.unwrap_or(event.aggregate) {
         "account" | "customer" | "customer_session" | "cart" => Permission::CustomersRead,
         "order" => Permission::OrdersRead,
         "staff" | "session" => Permission::StaffRead,
         "api_key" => Permission::ApiKeysRead,
-        "claim" if matches!(realm(), Some("customer_code" | "cart_code")) => Permission::CustomersRead,
-        "claim" if realm() == Some("staff_code") => Permission::StaffRead,
+        "promotion" | "coupon" | "coupon_batch" | "flash_sale" | "queue_place" => Permission::PromotionsRead,
         _ => Permission::ChangesRead,
     }
 }

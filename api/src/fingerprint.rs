@@ -13,9 +13,11 @@ use std::borrow::Cow;
 
 use agora_domain::{
     AccountId, AccountKind, Command, Money, OrderId, PlaceOrder, SkuId, Uid,
+    buyers::BuyerRequest,
     coupon_request::CouponRequest,
     document::{DocumentOperation, DocumentRequest},
     order::{OrderAction, Provider},
+    purchase::PurchaseRequest,
     rule_request::RuleRequest,
 };
 use serde::Serialize;
@@ -48,6 +50,8 @@ enum Request<'a> {
     Document { kind: u16, id: Option<Uid>, if_version: Option<u64>, operation: DocumentChange<'a> },
     Coupon(&'a CouponRequest),
     Rule(&'a RuleRequest),
+    Purchase(&'a PurchaseRequest),
+    Buyer(&'a BuyerRequest),
     OrderAction { order: OrderId, action: &'a OrderAction },
 }
 
@@ -125,6 +129,8 @@ impl<'a> From<&'a Command> for Request<'a> {
             }
             Command::Coupon(request) => Self::Coupon(request),
             Command::Rule(request) => Self::Rule(request),
+            Command::Purchase(request) => Self::Purchase(request),
+            Command::Buyer(request) => Self::Buyer(request),
             // A retry may arrive at a node that only supports the text, or after the details were
             // stored as text.
             Command::ShipOrderWith { order, details } => Self::ShipOrder { order: *order, note: details.text().into() },
