@@ -21,7 +21,7 @@ use crate::{
     time::Time,
 };
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize)]
 pub struct OrderView<'a> {
     id: Text<OrderId>,
     order_no: Text<Uid>,
