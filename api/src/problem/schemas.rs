@@ -38,7 +38,7 @@ pub fn schemas() -> Value {
             ("available", count()),
             ("location_id", json!({"type": ["string", "null"]})),
         ]),
-        "InvalidCoupon": object([("code", string()), ("reason", string())]),
+        "InvalidCoupon": object([("code", string()), ("reason", string()), ("needed?", count()), ("have?", count()), ("by?", string())]),
         "FieldError": object([
             ("pointer", string()),
             ("parameter?", string()),
