@@ -111,7 +111,7 @@ pub const MIXES: &[(&str, Mix)] = &[
         "everything",
         &[
             (Kind::Rush, 8, 4),
-            (Kind::Carts, 5, 8),
+            (Kind::Baskets, 5, 8),
             (Kind::Payments, 5, 8),
             (Kind::Storm, 4, 10),
             (Kind::Receiving, 3, 20),

@@ -108,7 +108,7 @@ impl Plan {
 
     /// Adds all kinds of load with `clients` clients each, and fewer for slow ones.
     pub fn mixed(mut self, clients: u32, pace: Duration) -> Plan {
-        for kind in [Kind::Rush, Kind::Carts, Kind::Payments, Kind::Storm, Kind::Receiving, Kind::Reads] {
+        for kind in [Kind::Rush, Kind::Baskets, Kind::Payments, Kind::Storm, Kind::Receiving, Kind::Reads] {
             self.loads.push(Load::new(kind, clients, pace));
         }
         self.loads.push(Load::new(Kind::Feed, clients.div_ceil(2), pace * 2));

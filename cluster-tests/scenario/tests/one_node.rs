@@ -358,7 +358,7 @@ async fn a_rush_sells_out_and_returns_units() {
 
 #[tokio::test]
 async fn carts_are_accepted_or_refused_completely() {
-    let data = calm(&[Load::new(Kind::Carts, 8, QUICK).at_most(1_500)]).await;
+    let data = calm(&[Load::new(Kind::Baskets, 8, QUICK).at_most(1_500)]).await;
     sound(&data);
     expect(
         &data,
@@ -472,7 +472,7 @@ async fn readers_see_the_writes_of_others() {
     let loads = [
         Load::new(Kind::Feed, 4, QUICK).at_most(400),
         Load::new(Kind::Reads, 8, QUICK).at_most(1_200),
-        Load::new(Kind::Carts, 2, QUICK).at_most(400),
+        Load::new(Kind::Baskets, 2, QUICK).at_most(400),
         Load::new(Kind::Operators, 1, QUICK).at_most(12),
     ];
     let data = calm(&loads).await;

@@ -196,7 +196,7 @@ pub fn plan(seed: u64, scenario: Option<&str>, chaos: Duration, cluster: &SimClu
     }
     let loads = [
         (Kind::Rush, 6, 250),
-        (Kind::Carts, 3, 300),
+        (Kind::Baskets, 3, 300),
         (Kind::Payments, 3, 300),
         (Kind::Storm, 2, 300),
         (Kind::Receiving, 2, 400),

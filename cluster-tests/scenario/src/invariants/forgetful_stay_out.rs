@@ -18,7 +18,7 @@ pub const SCENARIO: Scenario = Scenario {
     loads: |size| {
         vec![
             size.load(Kind::Rush, (4, 12), (40, 12)),
-            size.load(Kind::Carts, (3, 8), (50, 15)),
+            size.load(Kind::Baskets, (3, 8), (50, 15)),
             size.load(Kind::Reads, (2, 6), (50, 15)),
         ]
     },

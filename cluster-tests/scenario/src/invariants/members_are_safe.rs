@@ -19,7 +19,7 @@ pub const SCENARIO: Scenario = Scenario {
     loads: |size| {
         vec![
             size.load(Kind::Rush, (4, 12), (40, 12)),
-            size.load(Kind::Carts, (3, 8), (50, 15)),
+            size.load(Kind::Baskets, (3, 8), (50, 15)),
             size.load(Kind::Storm, (2, 6), (60, 20)),
         ]
     },

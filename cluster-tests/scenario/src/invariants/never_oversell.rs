@@ -26,7 +26,7 @@ pub const SCENARIO: Scenario = Scenario {
     loads: |size| {
         vec![
             size.load(Kind::Rush, (8, 24), (40, 10)),
-            size.load(Kind::Carts, (3, 8), (60, 15)),
+            size.load(Kind::Baskets, (3, 8), (60, 15)),
             size.load(Kind::Receiving, (1, 2), (250, 100)),
         ]
     },

@@ -19,7 +19,7 @@ pub const SCENARIO: Scenario = Scenario {
     loads: |size| {
         vec![
             size.load(Kind::Rush, (8, 24), (35, 8)),
-            size.load(Kind::Carts, (3, 8), (50, 15)),
+            size.load(Kind::Baskets, (3, 8), (50, 15)),
             size.load(Kind::Reads, (2, 6), (50, 15)),
         ]
     },

@@ -18,7 +18,7 @@ pub const SCENARIO: Scenario = Scenario {
         vec![
             size.load(Kind::Operators, (1, 1), (400, 300)),
             size.load(Kind::Rush, (4, 12), (40, 12)),
-            size.load(Kind::Carts, (4, 12), (40, 12)),
+            size.load(Kind::Baskets, (4, 12), (40, 12)),
         ]
     },
 };

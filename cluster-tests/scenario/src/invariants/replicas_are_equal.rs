@@ -17,7 +17,7 @@ pub const SCENARIO: Scenario = Scenario {
     catalogue: |_| Catalogue::default(),
     loads: |size| {
         vec![
-            size.load(Kind::Carts, (4, 12), (40, 8)),
+            size.load(Kind::Baskets, (4, 12), (40, 8)),
             size.load(Kind::Payments, (3, 8), (50, 15)),
             size.load(Kind::Receiving, (3, 8), (60, 20)),
             size.load(Kind::Rush, (3, 8), (50, 15)),

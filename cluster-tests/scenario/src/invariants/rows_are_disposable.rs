@@ -17,7 +17,7 @@ pub const SCENARIO: Scenario = Scenario {
     catalogue: |_| Catalogue::default(),
     loads: |size| {
         vec![
-            size.load(Kind::Carts, (5, 16), (35, 8)),
+            size.load(Kind::Baskets, (5, 16), (35, 8)),
             size.load(Kind::Reads, (4, 10), (30, 10)),
             size.load(Kind::Receiving, (2, 6), (60, 20)),
             // Makes the log exceed its limit, so that it is purged.

@@ -18,7 +18,7 @@ pub const SCENARIO: Scenario = Scenario {
     loads: |size| {
         vec![
             size.load(Kind::Rush, (5, 16), (30, 10)),
-            size.load(Kind::Carts, (3, 8), (40, 15)),
+            size.load(Kind::Baskets, (3, 8), (40, 15)),
             size.load(Kind::Reads, (3, 8), (40, 15)),
         ]
     },

@@ -17,7 +17,7 @@ pub const SCENARIO: Scenario = Scenario {
     catalogue: |_| Catalogue::default(),
     loads: |size| {
         vec![
-            size.load(Kind::Carts, (5, 16), (50, 10)),
+            size.load(Kind::Baskets, (5, 16), (50, 10)),
             size.load(Kind::Storm, (3, 8), (60, 20)),
             size.load(Kind::Payments, (2, 6), (80, 20)),
         ]

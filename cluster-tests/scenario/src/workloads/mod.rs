@@ -3,7 +3,7 @@
 //! | kind | requests |
 //! |---|---|
 //! | W1 [`Kind::Rush`] | few units of few SKUs and many buyers: place, pay, cancel, let expire |
-//! | W2 [`Kind::Carts`] | orders of several SKUs, single and in batches |
+//! | W2 [`Kind::Baskets`] | orders of several SKUs, single and in batches |
 //! | W3 [`Kind::Payments`] | holds, captures, refunds and manual adjustments, several clients per
 //! order |
 //! | W4 [`Kind::Storm`] | dropped responses, repetitions on other nodes, used keys with other
@@ -19,8 +19,8 @@
 //! Each client is a task with its own random stream. Clients share the orders that they know, so
 //! that several work on the same one. They only record; checkers judge later.
 
+mod baskets;
 mod bulk;
-mod carts;
 mod documents;
 mod feed;
 mod operators;
@@ -54,7 +54,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     Rush,
-    Carts,
+    Baskets,
     Payments,
     Storm,
     Receiving,
@@ -68,7 +68,7 @@ pub enum Kind {
 impl Kind {
     pub const ALL: [Kind; 10] = [
         Kind::Rush,
-        Kind::Carts,
+        Kind::Baskets,
         Kind::Payments,
         Kind::Storm,
         Kind::Receiving,
@@ -83,7 +83,7 @@ impl Kind {
     pub fn name(self) -> &'static str {
         match self {
             Kind::Rush => "W1",
-            Kind::Carts => "W2",
+            Kind::Baskets => "W2",
             Kind::Payments => "W3",
             Kind::Storm => "W4",
             Kind::Receiving => "W5",
@@ -163,7 +163,7 @@ pub fn start(stage: &Stage, loads: &[Load]) -> JoinSet<()> {
 fn run(kind: Kind, task: Task) -> BoxFuture<'static, ()> {
     match kind {
         Kind::Rush => Box::pin(rush::run(task)),
-        Kind::Carts => Box::pin(carts::run(task)),
+        Kind::Baskets => Box::pin(baskets::run(task)),
         Kind::Payments => Box::pin(payments::run(task)),
         Kind::Storm => Box::pin(storm::run(task)),
         Kind::Receiving => Box::pin(receiving::run(task)),

@@ -12,13 +12,13 @@ pub(super) async fn run(mut task: Task) {
     while task.next().await {
         match task.client.rng().below(100) {
             0..50 => {
-                let cart = cart(&mut task);
-                task.place(cart).await;
+                let basket = some_basket(&mut task);
+                task.place(basket).await;
             }
             50..65 => {
                 let count = task.client.rng().between(2, BATCH);
-                let carts = (0..count).map(|_| cart(&mut task)).collect();
-                task.place_many(carts).await;
+                let baskets = (0..count).map(|_| some_basket(&mut task)).collect();
+                task.place_many(baskets).await;
             }
             65..68 => {
                 let shop = task.shop.clone();
@@ -32,16 +32,16 @@ pub(super) async fn run(mut task: Task) {
 
 /// Returns an order of two to five SKUs, sometimes with an unknown SKU, an unknown buyer, or too
 /// many units.
-fn cart(task: &mut Task) -> Basket {
+fn some_basket(task: &mut Task) -> Basket {
     let account = task.some_account();
     let hold = task.percent(25);
     let goods = task.shop.wide.clone();
-    let mut cart = task.basket(account, &goods, 5, 4, hold);
+    let mut basket = task.basket(account, &goods, 5, 4, hold);
     match task.client.rng().below(200) {
-        0 => cart.items.push(("sku_00000000000000000000000001".to_owned(), 1)),
-        1 => cart.account = "acc_00000000000000000000000001".to_owned(),
-        2..6 => cart.items.iter_mut().for_each(|(_, quantity)| *quantity = 100_000),
+        0 => basket.items.push(("sku_00000000000000000000000001".to_owned(), 1)),
+        1 => basket.account = "acc_00000000000000000000000001".to_owned(),
+        2..6 => basket.items.iter_mut().for_each(|(_, quantity)| *quantity = 100_000),
         _ => {}
     }
-    cart
+    basket
 }
