@@ -6,6 +6,7 @@
 mod files;
 #[path = "../../apply/tests/releases/reader.rs"]
 mod reader;
+mod selling;
 
 use std::path::{Path, PathBuf};
 
@@ -102,6 +103,12 @@ fn shipped() -> Order {
     evolved(&[placed(), paid, OrderEvent::Shipped(shipping_details())])
 }
 
+/// Returns an order with the only part that no event contains.
+fn edited() -> Order {
+    let Order { lines, total, .. } = evolved(&[placed()]);
+    evolved(&[placed(), OrderEvent::Edited { lines, total, parts: Vec::new() }])
+}
+
 /// Returns an answer of every kind.
 fn answers() -> Vec<Answer> {
     let terms = SkuTerms { code: "T-1".into(), name: "绿茶".into(), price: cny(500), sellable: true };
@@ -144,12 +151,19 @@ fn errors() -> Vec<WriteError> {
         WriteError::Unknown,
         WriteError::Internal("rows cannot be read".into()),
         WriteError::Upgrading { required: 3, current: 2 },
+        WriteError::QueueRequired { flash_sale_id: "fls_1".into() },
     ]
 }
 
 fn requests() -> impl Iterator<Item = Forwarded> {
     let key = KeyRef { hash: 0xabc << 100, fingerprint: 0xdef << 100 };
-    commands().into_iter().map(move |command| Forwarded { key, trace: 0xfeed, command, left_ms: 9_970, retry: true })
+    commands().into_iter().chain(selling::commands()).map(move |command| Forwarded {
+        key,
+        trace: 0xfeed,
+        command,
+        left_ms: 9_970,
+        retry: true,
+    })
 }
 
 fn written(answer: Answer) -> Written {
@@ -163,6 +177,7 @@ fn replies() -> Vec<ForwardReply> {
     replies.extend([ForwardReply::Done(Err(WriteError::KeyReused)), ForwardReply::Unknown]);
     replies.push(reply(Answer::Order { order: Box::new(shipped()), no_change: false }));
     replies.push(reply(Answer::Order { order: Box::new(placed_with_pictures()), no_change: false }));
+    replies.push(reply(Answer::Order { order: Box::new(edited()), no_change: false }));
     replies
 }
 

@@ -16,6 +16,7 @@
 mod files;
 mod reader;
 mod record;
+mod record_selling;
 
 use std::{
     ops::Bound,

@@ -19,25 +19,25 @@ use agora_storage::{
     entry::{CheckpointBody, EntryBuilder, EntryHeader, EntryKind},
 };
 
-use crate::{Recording, all_rows, files::hex};
+use crate::{Recording, all_rows, files::hex, record_selling};
 
 /// Log time of the first entry, in milliseconds since the Unix epoch.
-const START_MS: i64 = 1_763_600_000_000;
+pub const START_MS: i64 = 1_763_600_000_000;
 
-const TEA: SkuId = SkuId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0001));
-const CUP: SkuId = SkuId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0002));
-const ADA: AccountId = AccountId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0003));
+pub const TEA: SkuId = SkuId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0001));
+pub const CUP: SkuId = SkuId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0002));
+pub const ADA: AccountId = AccountId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0003));
 const HOUSE: AccountId = AccountId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0004));
 const CATEGORIES: [Uid; 2] =
     [Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0005), Uid(0x19a9_ef0b_2000_0000_0001_0000_0000_0006)];
 /// An order that is unpaid when the recording ends.
 pub const OPEN: OrderId = order(9);
 
-const fn order(number: u128) -> OrderId {
+pub const fn order(number: u128) -> OrderId {
     OrderId(Uid(0x19a9_ef0b_2000_0000_0001_0000_0001_0000 + number))
 }
 
-fn cny(minor: i64) -> Money {
+pub fn cny(minor: i64) -> Money {
     Money::new(minor, Currency::CNY)
 }
 
@@ -81,7 +81,7 @@ impl Recorder {
     }
 
     /// Applies transactions that must take effect, each under a key of its own.
-    fn commit(&mut self, transactions: impl IntoIterator<Item = Transaction>) {
+    pub fn commit(&mut self, transactions: impl IntoIterator<Item = Transaction>) {
         let mut keyed: Vec<Transaction> = transactions.into_iter().collect();
         // A timer's transaction has no key.
         for transaction in keyed.iter_mut().filter(|transaction| transaction.outcome != Outcome::None) {
@@ -316,6 +316,7 @@ pub fn record() -> Recording {
 
     documents(&mut shop);
     shop.commit([place_with_pictures(order(10))]);
+    record_selling::record(&mut shop);
 
     let current = schema::load(&shop.rows, TEA.0.0).unwrap().unwrap();
     let refused = |rejection| transaction(Vec::new(), Vec::new(), Outcome::Refused(rejection));

@@ -1,0 +1,106 @@
+//! Examples of the commands that need feature level 5.
+
+use agora_domain::{
+    Command, Currency, Uid,
+    address::Address,
+    buyers::BuyerRequest,
+    coupon_request::{CodeSeed, CouponRequest},
+    document::{DocumentOperation, DocumentRequest},
+    order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, StaffAction, StaffNote},
+    purchase::{Destination, OrderEdit, Purchase, PurchaseRequest, QueuePass},
+    rule_request::RuleRequest,
+};
+
+use super::{ACCOUNT, AT, DOCUMENT, ORDER, SKU, cny};
+
+fn address() -> Box<Address> {
+    Box::new(Address { name: "Ada".into(), country: "CN".into(), ..Address::default() })
+}
+
+fn purchase() -> Purchase {
+    Purchase {
+        account: Some(ACCOUNT),
+        items: vec![(SKU, 2)],
+        coupon_codes: vec!["SPRING".into()],
+        destination: Some(Destination::Address(address())),
+        shipping_method: Some(Uid(5)),
+        currency: Some(Currency::CNY),
+        expected_total: Some(cny(900)),
+        payment_method: Some(PaymentMethod::BankTransfer),
+        queue_passes: vec![QueuePass {
+            flash_sale: DOCUMENT,
+            account: ACCOUNT,
+            from_ms: AT.time_ms,
+            until_ms: AT.time_ms + 1,
+        }],
+        note: "ring twice".into(),
+    }
+}
+
+fn order_actions() -> impl Iterator<Item = OrderAction> {
+    let expected_total = Some(cny(900));
+    let pay = |instalment| {
+        OrderAction::Pay(PaymentRequest {
+            method: PaymentMethod::Mock,
+            expected_total,
+            instalment: Some(instalment),
+            reference: "R-1".into(),
+        })
+    };
+    let note = StaffNote { text: "check the address".into(), author: "Clerk".into() };
+    let of_staff = [
+        StaffAction::Hold(Some(note.clone())),
+        StaffAction::Release,
+        StaffAction::Deliver,
+        StaffAction::Close,
+        StaffAction::CancelWithRefund { reason: "sold out".into() },
+        StaffAction::ConfirmRefund { reference: "R-2".into() },
+        StaffAction::Note(note),
+        StaffAction::Tag(vec!["vip".into()]),
+    ];
+    let others = [
+        pay(Instalment::Deposit),
+        pay(Instalment::Balance),
+        OrderAction::PayOnDelivery { expected_total },
+        OrderAction::ChangeAddress(address()),
+        OrderAction::ProcessDue,
+    ];
+    others.into_iter().chain(of_staff.map(OrderAction::Staff))
+}
+
+pub(super) fn commands() -> impl Iterator<Item = Command> {
+    let seed = CodeSeed([7; 32]);
+    let put = |kind| DocumentRequest {
+        kind,
+        id: Some(DOCUMENT),
+        if_version: Some(7),
+        operation: DocumentOperation::Put("{}".into()),
+    };
+    let commands = [
+        Command::Purchase(PurchaseRequest::Place(Box::new(purchase()))),
+        Command::Purchase(PurchaseRequest::PlaceMany(vec![purchase(), Purchase::default()])),
+        Command::Purchase(PurchaseRequest::Edit(Box::new(OrderEdit {
+            order: ORDER,
+            items: vec![(SKU, 3)],
+            coupon_codes: Some(vec!["SPRING".into()]),
+            destination: Some(Destination::Saved("adr_1".into())),
+            shipping_method: Some(Uid(5)),
+            expected_total: Some(cny(1_400)),
+        }))),
+        Command::Coupon(CouponRequest::CreateBatch { content: "{\"code\":\"SPRING\"}".into(), seed }),
+        Command::Coupon(CouponRequest::Print { batch: DOCUMENT, count: 300, seed }),
+        Command::Coupon(CouponRequest::Claim { batch_code: "SPRING".into(), customer: ACCOUNT, is_by_staff: true }),
+        Command::Coupon(CouponRequest::Revoke { coupon: DOCUMENT, reason: "misprinted".into() }),
+        Command::Rule(RuleRequest::ChangeTrade { trade: put(16), general: put(2) }),
+        Command::Rule(RuleRequest::JoinQueue { flash_sale: DOCUMENT, customer: ACCOUNT }),
+        Command::Buyer(BuyerRequest::Register {
+            email: "ada@example.com".into(),
+            name: "Ada".into(),
+            phone: "0571 0000".into(),
+            password_hash: Some("hash".into()),
+        }),
+        Command::Buyer(BuyerRequest::MergeCarts { from: DOCUMENT, into: Uid(6) }),
+        Command::Buyer(BuyerRequest::CheckOut { cart: DOCUMENT, version: 3, purchase: Box::new(purchase()) }),
+    ];
+    commands.into_iter().chain(order_actions().map(|action| Command::OrderAction { order: ORDER, action }))
+}
