@@ -74,6 +74,11 @@ impl Call {
         }
     }
 
+    /// Creates a request with an idempotency key of its own.
+    pub fn keyed(method: Method, path: &str) -> Call {
+        Call::new(method, path).header("idempotency-key", &fresh_key())
+    }
+
     pub fn get(path: &str) -> Call {
         Call::new(Method::GET, path)
     }
@@ -89,15 +94,12 @@ impl Call {
 
     /// Creates a PATCH request with a key of its own.
     pub fn patch(path: &str, version: u64, body: Value) -> Call {
-        Call::new(Method::PATCH, path)
-            .header("idempotency-key", &fresh_key())
-            .header("if-match", &format!("\"v{version}\""))
-            .json(&body)
+        Call::keyed(Method::PATCH, path).header("if-match", &format!("\"v{version}\"")).json(&body)
     }
 
     /// Creates a DELETE request with a key of its own.
     pub fn delete(path: &str) -> Call {
-        Call::new(Method::DELETE, path).header("idempotency-key", &fresh_key())
+        Call::keyed(Method::DELETE, path)
     }
 
     /// Adds a header.
@@ -120,6 +122,11 @@ impl Call {
     pub fn auth(mut self, auth: Auth) -> Call {
         self.auth = auth;
         self
+    }
+
+    /// Presents the token of a buyer instead of an API key.
+    pub fn bearer(self, token: &str) -> Call {
+        self.auth(Auth::Nobody).header("authorization", &format!("Bearer {token}"))
     }
 
     /// Sets the consistency level of a read.

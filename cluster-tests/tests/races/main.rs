@@ -1,0 +1,82 @@
+//! Promise: requests of buyers that race with each other, on different nodes, have the result of
+//! some order in which they could have run one after the other.
+//!
+//! The tests accept every winner of a race. The log indexes of the responses show who it was.
+
+mod checkout;
+mod coupon_rush;
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicUsize, Ordering},
+};
+
+use agora_cluster_tests::{
+    client::{Answer, Call, Client},
+    load::PATIENCE,
+    shop::{order_body, text},
+};
+use serde_json::{Value, json};
+use tokio::task::JoinSet;
+
+const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+/// Maximum number of requests in flight.
+const CONNECTIONS: usize = 64;
+const PRICE: i64 = 1_000;
+
+/// Sends writes to all nodes at once, and returns their definite responses in the same order.
+/// `answered` counts the responses meanwhile.
+async fn settle_all(client: &Client, calls: Vec<Call>, answered: &Arc<AtomicUsize>) -> Vec<Answer> {
+    let (calls, next) = (Arc::new(calls), Arc::new(AtomicUsize::new(0)));
+    let mut connections = JoinSet::new();
+    for _ in 0..CONNECTIONS.min(calls.len()) {
+        let (client, calls, next, answered) = (client.clone(), calls.clone(), next.clone(), answered.clone());
+        connections.spawn(async move {
+            let mut answers = Vec::new();
+            loop {
+                let at = next.fetch_add(1, Ordering::Relaxed);
+                let Some(call) = calls.get(at) else { return answers };
+                answers.push((at, client.settle(at, call, PATIENCE).await.answer().clone()));
+                answered.fetch_add(1, Ordering::Relaxed);
+            }
+        });
+    }
+    let mut answers = connections.join_all().await.concat();
+    answers.sort_by_key(|(at, _)| *at);
+    answers.into_iter().map(|(_, answer)| answer).collect()
+}
+
+async fn create_buyers(client: &Client, count: usize) -> Vec<String> {
+    let create = |number| Call::post("/accounts", json!({"name": format!("buyer {number}"), "kind": "customer"}));
+    let created = settle_all(client, (0..count).map(create).collect(), &Arc::default()).await;
+    created.iter().map(|answer| text(&answer.expect(201), "id")).collect()
+}
+
+/// Creates a promotion that takes a fixed amount off orders of one SKU, and returns its id.
+async fn create_promotion(client: &Client, sku: &str, mut terms: Value) -> String {
+    terms["type"] = json!("FIXED");
+    terms["scope"] = json!({"sku_ids": [sku]});
+    text(&client.must(0, &Call::post("/promotions", terms), 201).await, "id")
+}
+
+fn order_with_coupon(buyer: &str, sku: &str, quantity: u64, code: &str) -> Call {
+    let mut body = order_body(buyer, &[(sku, quantity)]);
+    body["coupon_codes"] = json!([code]);
+    Call::post("/orders", body)
+}
+
+/// Returns why the only coupon of an order was rejected.
+#[track_caller]
+fn coupon_reason(answer: &Answer) -> String {
+    text(&answer.expect_problem(409, "COUPON_INVALID")["details"]["invalid_coupons"][0], "reason")
+}
+
+#[track_caller]
+fn index(answer: &Answer) -> u64 {
+    answer.index().unwrap_or_else(|| panic!("no log index: {}", answer.text()))
+}
+
+#[track_caller]
+fn total(order: &Value) -> i64 {
+    order["totals"]["grand_total"]["amount"].as_i64().unwrap_or_else(|| panic!("no total in {order}"))
+}
