@@ -1,7 +1,7 @@
 //! Promise: a cluster can be upgraded from the last release node by node, and return to it, while
 //! orders are placed. No order is lost or doubled, each release repeats the results of the other,
 //! and the replicas stay equal. After the operator has finished the upgrade, the last release
-//! refuses to start.
+//! refuses to start. Until then, nothing is written that it could not read.
 
 use std::{
     collections::BTreeSet,
@@ -118,6 +118,28 @@ async fn repeat(client: &Client, answered: &[Answered]) {
     }
 }
 
+/// Returns requests that create something which no recorded release can read.
+fn new_requests(account: &str) -> [Call; 2] {
+    let promotion = json!({"code": "NEW", "type": "FIXED", "off_minor": 1, "needs_coupon": true});
+    [Call::post("/promotions", promotion), Call::post("/carts", json!({"user_id": account}))]
+}
+
+/// Checks that a node of this release asks to finish the upgrade first, whichever release leads.
+async fn rejects_new_requests(client: &Client, node: u64, account: &str) {
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    for call in new_requests(account) {
+        loop {
+            let answer = client.ask(node, &call).await;
+            // A leader may be missing for a moment.
+            assert!(answer.status >= 503 && Instant::now() < deadline, "{}", answer.text());
+            if answer.code() == "UPGRADING" {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+}
+
 /// Runs `agora cluster upgrade` with all nodes. Returns whether it succeeded, and its output.
 fn upgrade(cluster: &Cluster, options: &[&str]) -> (bool, String) {
     let endpoints: Vec<String> = cluster.endpoints().into_iter().map(|(_, address)| address).collect();
@@ -164,6 +186,7 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
         if stage == 0 {
             let follower = cluster.follower().await;
             replace(&cluster, &client, follower, binary).await;
+            rejects_new_requests(&client, follower, &account).await;
             let (finished, printed) = upgrade(&cluster, &["--finish"]);
             let reason = format!("runs release {version}, which supports feature level {level}");
             assert!(!finished && printed.contains(&reason), "{printed}");
@@ -173,6 +196,7 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
         orders.extend(customers.leave().await);
     }
 
+    rejects_new_requests(&client, cluster.wait_ready().await, &account).await;
     let (_, printed) = upgrade(&cluster, &[]);
     assert!(
         printed.contains(&format!("feature level {level} is in force")) && printed.contains("every member is ready"),
@@ -182,6 +206,9 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
     for _ in 0..2 {
         let (finished, printed) = upgrade(&cluster, &["--finish"]);
         assert!(finished && printed.contains("there is no unfinished upgrade"), "{printed}");
+    }
+    for call in new_requests(&account) {
+        client.must(0, &call, 201).await;
     }
     customers.served(20).await;
 
