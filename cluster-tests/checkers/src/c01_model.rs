@@ -9,7 +9,7 @@
 //! - every event must be legal at its position, and the events of a request must be exactly what it
 //!   asked for, with the prices, holds and refunds of that moment. An event without a request must
 //!   be an expired order or a scheduled change;
-//! - after every transaction, stock and money must add up;
+//! - after every transaction, stock and money must add up, and no limit of a rule is exceeded;
 //! - every acknowledged write took effect exactly once, and is on every node at the end;
 //! - the response to a write must show the state after its own transaction, at its index, and the
 //!   response to a read the state at the index it names. Every successful response names an index,
@@ -47,7 +47,7 @@ pub fn check(data: &RunData) -> Checked {
     let feed = longest_feed(data);
     let floor = Floor::new(&data.calls);
     let requests = Requests::new(operations(&data.calls), &mut report);
-    let world = replay(feed, &requests, &mut report);
+    let world = replay(feed, &requests, &Floor::of_leaders(&data.calls), &mut report);
     log_time::check(data, feed, &requests.all, &floor, &mut report);
     report.figure("events", feed.len() as f64);
     report.figure("transactions", f64::from(world.timeline.last()));

@@ -105,7 +105,8 @@ fn explains(fault: &Fault, call: &Call, faults: &[Fault], leaders: &Leaders) -> 
         fault.from <= call.returned && call.invoked <= ends
     };
     let led = |node: NodeId| leaders.may_lead(node, call).unwrap_or_else(|| was_seen_to_lead(node, call, faults));
-    let is_concerned = |node: NodeId| node == call.node || (call.request.is_write() && led(node));
+    let is_forwarded = call.request.is_write() || matches!(call.request, Op::OpenCart { .. });
+    let is_concerned = |node: NodeId| node == call.node || (is_forwarded && led(node));
     let is_damaged = |target: &Target| is_concerned(target.node) && hits_disk(fault, target.node);
     is_meanwhile(fault) && fault.targets.iter().any(is_damaged)
 }

@@ -7,8 +7,8 @@
 //! state that it claims to show.
 //!
 //! The [replay] knows places, traces and time. [Subjects](Subject) know what the transactions mean.
-//! Stock, money and orders are one subject, because they must add up together. Every kind of
-//! document is another one: a file in this folder, and a line in [`subjects`].
+//! Stock, money, orders and all that prices them are one subject, because they must add up together.
+//! Every other kind of document is another one: a file in this folder, and a line in [`subjects`].
 
 mod categories;
 pub(crate) mod floor;
@@ -75,12 +75,22 @@ pub(crate) struct Window {
     pub(crate) to: Place,
 }
 
+impl Window {
+    /// Returns whether something is true at one of the places.
+    pub(crate) fn any(self, is_true: impl FnMut(Place) -> bool) -> bool {
+        // Most requests are decided shortly before their entry.
+        (self.from..=self.to).rev().any(is_true)
+    }
+}
+
 /// The events of one request, one expired order or one scheduled change.
 pub(crate) struct Transaction<'a, 'b> {
     pub(crate) events: &'a [FeedEvent],
     /// `None` for an expired order or a scheduled change.
     pub(crate) cause: Option<&'b Operation<'a>>,
     pub(crate) place: Place,
+    /// The states that its decision may have read, up to the one before it.
+    pub(crate) before: Window,
     /// Log time of its entry, since the Unix epoch.
     pub(crate) time_ms: i64,
 }
@@ -109,13 +119,13 @@ impl<T> Default for Past<T> {
     }
 }
 
-impl<T: Copy> Past<T> {
+impl<T: Clone> Past<T> {
     pub(crate) fn now(&self) -> Option<T> {
-        self.steps.last().map(|(_, value)| *value)
+        self.steps.last().map(|(_, value)| value.clone())
     }
 
     pub(crate) fn first(&self) -> Option<T> {
-        self.steps.first().map(|(_, value)| *value)
+        self.steps.first().map(|(_, value)| value.clone())
     }
 
     /// Sets a value. If a transaction sets it twice, the last one remains.
@@ -129,7 +139,7 @@ impl<T: Copy> Past<T> {
     /// Returns the value after a transaction, or `None` before the first value.
     pub(crate) fn at(&self, place: Place) -> Option<T> {
         let after = self.steps.partition_point(|(from, _)| *from <= place);
-        after.checked_sub(1).map(|at| self.steps[at].1)
+        after.checked_sub(1).map(|at| self.steps[at].1.clone())
     }
 
     /// Returns the values between two places, both included, newest first, each with the place
@@ -137,7 +147,7 @@ impl<T: Copy> Past<T> {
     pub(crate) fn during(&self, from: Place, to: Place) -> impl Iterator<Item = (Place, T)> + '_ {
         let first = self.steps.partition_point(|(place, _)| *place <= from).saturating_sub(1);
         let after = self.steps.partition_point(|(place, _)| *place <= to).max(first);
-        self.steps[first..after].iter().rev().map(move |(place, value)| ((*place).max(from), *value))
+        self.steps[first..after].iter().rev().map(move |(place, value)| ((*place).max(from), value.clone()))
     }
 }
 

@@ -51,7 +51,13 @@ pub(crate) fn versions(call: &Call) -> impl Iterator<Item = (Object<'_>, u64)> {
             Answer::Category(category) => categories = std::slice::from_ref(category),
             Answer::Categories(page) => categories = page.categories.as_slice(),
             Answer::Settings(settings) => one = Some((SETTINGS, settings.version)),
-            Answer::Ledger { .. } | Answer::Feed(_) | Answer::Removed(_) => {}
+            Answer::Ledger { .. }
+            | Answer::Feed(_)
+            | Answer::Removed(_)
+            | Answer::Rule { .. }
+            | Answer::Coupon(_)
+            | Answer::Cart(_)
+            | Answer::Usage { .. } => {}
         }
     }
     let stocks = stocks.iter().map(|stock| ((Kind::Stock, stock.sku.as_str()), stock.version));

@@ -312,7 +312,7 @@ impl<'a> World<'a> {
             let quantity = 1 + self.random.below(4) as u32;
             items.push((self.random.pick(&self.skus)?.0.clone(), quantity));
         }
-        Some(Basket { account, items, hold: self.random.once_in(2) })
+        Some(Basket { account, items, hold: self.random.once_in(2), coupon: None })
     }
 
     /// Returns a request for a document, sometimes with an old version or for a removed one.

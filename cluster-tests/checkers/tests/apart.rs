@@ -23,7 +23,7 @@ fn refused(both_short: usize, one_short: usize) -> Vec<Finding> {
         let shortages = if number < both_short { vec![short(&this), short(&that)] } else { vec![short(&this)] };
         let refusal = Refusal { code: "INVENTORY_SHORTAGE".to_owned(), shortages, ..Refusal::default() };
         let items = vec![(this.clone(), 3), (that.clone(), 3)];
-        let basket = Basket { account: account.clone(), items, hold: false };
+        let basket = Basket { account: account.clone(), items, hold: false, coupon: None };
         story.call((8, 20), Op::Place(basket), Reply::Refused { status: 409, refusal }, Some(index));
     }
     c01_model::check(&story.run()).findings

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     documents::{Category, CategoryPage, ScheduledStatus, Settings},
     feed::FeedPage,
+    selling::{Cart, Rule},
 };
 
 /// Node id, from 1.
@@ -96,6 +97,9 @@ pub struct Basket {
     pub items: Vec<(String, u32)>,
     /// Whether the total is held in the wallet at once.
     pub hold: bool,
+    /// Code of a coupon or of its batch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coupon: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -177,6 +181,41 @@ pub enum Op {
         expected_version: u64,
         name: String,
     },
+    CreateRule(Rule),
+    /// Replaces the terms of a rule, if the version is the expected one.
+    ChangeRule {
+        rule: String,
+        expected_version: u64,
+        terms: Rule,
+    },
+    /// Claims a coupon of the batch with this code.
+    ClaimCoupon {
+        batch: String,
+        account: String,
+    },
+    /// Reads the open cart of an account, and creates one if there is none. It takes no idempotency
+    /// key, so it is judged as a read and never repeated.
+    OpenCart {
+        account: String,
+    },
+    /// Sets the quantity of a SKU; 0 removes it.
+    SetCartLine {
+        cart: String,
+        sku: String,
+        quantity: u32,
+    },
+    SetCartCoupon {
+        cart: String,
+        coupon: Option<String>,
+    },
+    /// Orders the contents of a cart, and closes it.
+    CheckOut {
+        cart: String,
+        expected_version: Option<u64>,
+    },
+    ReadUsage {
+        promotion: String,
+    },
     ReadSku {
         sku: String,
     },
@@ -211,7 +250,7 @@ pub enum Op {
 }
 
 impl Op {
-    /// Returns whether the request changes anything.
+    /// Returns whether the request changes something under an idempotency key.
     pub fn is_write(&self) -> bool {
         !matches!(
             self,
@@ -224,7 +263,9 @@ impl Op {
                 | Op::ReadFeed { .. }
                 | Op::ReadCategory { .. }
                 | Op::ReadCategories { .. }
+                | Op::OpenCart { .. }
                 | Op::ReadSettings
+                | Op::ReadUsage { .. }
         )
     }
 }
@@ -277,6 +318,18 @@ pub enum Answer {
     /// Id of the removed object.
     Removed(String),
     Settings(Settings),
+    Rule {
+        id: String,
+        version: u64,
+    },
+    /// Code of the claimed coupon.
+    Coupon(String),
+    Cart(Cart),
+    /// Number of orders with a promotion, and the sum of their discounts.
+    Usage {
+        uses: i64,
+        spent: i64,
+    },
 }
 
 /// The result of one item of a batch.
@@ -345,6 +398,7 @@ pub struct Order {
 pub struct Refusal {
     /// `INVENTORY_SHORTAGE`, `INSUFFICIENT_BALANCE`, `INVALID_TRANSITION`, `VERSION_MISMATCH`, …
     pub code: String,
+    /// Also the figures of `PURCHASE_CAP_EXCEEDED`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shortages: Vec<Shortage>,
     /// Requested and available amount of `INSUFFICIENT_BALANCE`.
@@ -359,6 +413,9 @@ pub struct Refusal {
     /// Id of an object that prevents a removal (`IN_USE`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub used_by: Option<String>,
+    /// The reason why a coupon or a cart cannot be used, such as `USES_EXHAUSTED`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -18,6 +18,7 @@ mod documents;
 mod feed;
 mod finals;
 mod operations;
+mod selling;
 
 pub use calls::{
     Account, Answer, Basket, Call, Fault, Item, Level, Micros, NodeId, Op, Order, OrderLine, Record, Refusal, Reply,
@@ -28,3 +29,4 @@ pub use documents::{Category, CategoryPage, ScheduledStatus, Settings};
 pub use feed::{FeedEvent, FeedPage, StockMove};
 pub use finals::{Finals, NodeFinals};
 pub use operations::{Operation, Outcome, operations};
+pub use selling::{Batch, Cart, Promotion, Rule};

@@ -144,13 +144,13 @@ impl Loads {
     }
 
     /// Returns whether the last release cannot create the cluster, because its feature level has no
-    /// documents.
+    /// promotions. N14 is then a rolling restart.
     fn need_newest_level(&self) -> bool {
         let loads = match self {
             Loads::Promise(promise) => &(promise.loads)(Size::Simulation),
             Loads::Mixed(loads) => loads,
         };
-        loads.iter().any(|load| load.kind == Kind::Documents)
+        loads.iter().any(|load| load.kind == Kind::Selling)
     }
 
     fn overrides(&self) -> Overrides {
@@ -300,7 +300,9 @@ impl Batch<'_> {
             [] => names(),
             _ => MIXES.iter().map(|(name, _)| *name).collect(),
         };
-        let by_seed = || names[(seed % names.len() as u64) as usize].to_owned();
+        // Each pass begins one later, so that no scenario is tied to one release or number of nodes.
+        let count = names.len() as u64;
+        let by_seed = || names[((seed % count + seed / count) % count) as usize].to_owned();
         let scenario = if args.scenario.is_empty() { by_seed() } else { args.scenario.clone() };
         let nodes = match args.nodes {
             0 if seed % 5 == 4 => 5,
@@ -627,8 +629,8 @@ mod tests {
         assert_eq!(creates(&args), [false, true]);
         args.nemeses = vec!["n14".into()];
         assert_eq!(creates(&args), [true, true]);
-        args.scenario = "documents_fit_together".into();
-        assert_eq!(creates(&args), [false, false], "the last release does not support documents");
+        args.scenario = "rules_are_in_force".into();
+        assert_eq!(creates(&args), [false, false], "the last release does not support promotions");
     }
 
     #[test]

@@ -14,6 +14,8 @@
 //! `IDEMPOTENCY_IN_FLIGHT` and `IDEMPOTENCY_KEY_REUSED` are not done, because this attempt had no
 //! effect. The effect of an earlier attempt under the key is in the reply to that attempt.
 
+mod selling;
+
 use agora_history::{
     Account, Answer, Basket, Category, CategoryPage, FeedPage, Item, Level, Op, Order, OrderLine, Refusal, Reply,
     ScheduledStatus, Settings, Shortage, Sku, Stock,
@@ -39,6 +41,9 @@ fn items(lines: &[(String, u32)]) -> Value {
 
 fn basket(basket: &Basket) -> Value {
     let mut body = json!({"user_id": basket.account, "items": items(&basket.items)});
+    if let Some(code) = &basket.coupon {
+        body["coupon_codes"] = json!([code]);
+    }
     if basket.hold {
         body["payment_provider"] = json!("balance");
     }
@@ -101,6 +106,22 @@ fn shape(op: &Op) -> (Method, String, Option<Value>) {
         }
         Op::RemoveCategory { category, .. } => (Method::DELETE, format!("/categories/{category}"), None),
         Op::ChangeSettings { name, .. } => (Method::PATCH, "/settings".to_owned(), Some(json!({"name": name}))),
+        Op::CreateRule(terms) => selling::write_rule(None, terms),
+        Op::ChangeRule { rule, terms, .. } => selling::write_rule(Some(rule), terms),
+        Op::ClaimCoupon { batch, account } => {
+            post("/coupons/claim".to_owned(), json!({"code": batch, "customer_id": account}))
+        }
+        Op::OpenCart { account } => post("/carts".to_owned(), json!({"user_id": account})),
+        Op::SetCartLine { cart, sku, quantity } => {
+            (Method::PUT, format!("/carts/{cart}/lines/{sku}"), Some(json!({"quantity": quantity})))
+        }
+        Op::SetCartCoupon { cart, coupon } => {
+            (Method::PATCH, format!("/carts/{cart}"), Some(json!({"coupon_codes": coupon.as_slice()})))
+        }
+        Op::CheckOut { cart, expected_version } => {
+            post(format!("/carts/{cart}/checkout"), json!({"cart_version": expected_version}))
+        }
+        Op::ReadUsage { promotion } => get(format!("/promotions/{promotion}/usage")),
         Op::ReadSku { sku } => get(format!("/skus/{sku}")),
         Op::ReadStock { sku } => get(format!("/skus/{sku}/stock")),
         Op::ReadOrder { order } => get(format!("/orders/{order}")),
@@ -121,6 +142,7 @@ fn expected_version(op: &Op) -> Option<u64> {
         Op::ChangeSku { expected_version, .. }
         | Op::ChangeCategory { expected_version, .. }
         | Op::RemoveCategory { expected_version, .. }
+        | Op::ChangeRule { expected_version, .. }
         | Op::ChangeSettings { expected_version, .. } => Some(*expected_version),
         _ => None,
     }
@@ -173,14 +195,19 @@ pub fn read_reply(op: &Op, answer: &Result<HttpResponse, SendError>) -> Answered
     let number = |name: &str| header(response, name).and_then(|text| text.parse::<u64>().ok());
     let index = number("x-log-index");
     let reply = read_response(op, response, index);
-    let is_kept = matches!(reply, Reply::Yes { .. } | Reply::Refused { .. });
+    let body_hash = match &reply {
+        // A cart is returned with a current quote, also in a replayed response.
+        Reply::Yes { answer: Answer::Cart(cart), .. } => Some(fingerprint(json!(cart).to_string().as_bytes())),
+        Reply::Yes { .. } | Reply::Refused { .. } => Some(fingerprint(&response.body)),
+        Reply::NotDone { .. } | Reply::Unknown { .. } => None,
+    };
     Answered {
         reply,
         index,
         staleness_ms: number("x-staleness-ms"),
         leader: number("x-leader"),
         replayed: header(response, "idempotent-replayed") == Some("true"),
-        body_hash: is_kept.then(|| fingerprint(&response.body)),
+        body_hash,
     }
 }
 
@@ -225,6 +252,7 @@ fn read_answer(op: &Op, body: &Value) -> Option<Answer> {
         Op::CreateAccount { .. } => Answer::Account(read_account(body)?),
         Op::AdjustWallet { .. } | Op::ReadWallet { .. } => Answer::Account(read_wallet(body)?),
         Op::Place(_)
+        | Op::CheckOut { .. }
         | Op::Pay { .. }
         | Op::Cancel { .. }
         | Op::Ship { .. }
@@ -257,6 +285,16 @@ fn read_answer(op: &Op, body: &Value) -> Option<Answer> {
             has_more: body["has_more"].as_bool()?,
         }),
         Op::ChangeSettings { .. } | Op::ReadSettings => Answer::Settings(read_settings(body)?),
+        Op::CreateRule(_) | Op::ChangeRule { .. } => {
+            Answer::Rule { id: text(&body["id"])?, version: body["version"].as_u64()? }
+        }
+        Op::ClaimCoupon { .. } => Answer::Coupon(text(&body["code"])?),
+        Op::OpenCart { .. } | Op::SetCartLine { .. } | Op::SetCartCoupon { .. } => {
+            Answer::Cart(selling::read_cart(body)?)
+        }
+        Op::ReadUsage { .. } => {
+            Answer::Usage { uses: body["uses"].as_i64()?, spent: body["spent"]["amount"].as_i64()? }
+        }
     })
 }
 
@@ -360,21 +398,22 @@ pub fn read_totals(body: &Value) -> Option<(i64, i64)> {
 /// Reads a refusal with the compared values.
 pub fn read_refusal(problem: &Value) -> Refusal {
     let details = &problem["details"];
-    let shortages = list(&details["shortages"], |short| {
+    let shortage = |short: &Value| {
         Some(Shortage {
             sku: text(&short["sku_id"])?,
             requested: short["requested"].as_u64()?,
             available: short["available"].as_u64()?,
         })
-    });
+    };
     let amount = |name: &str| details[name]["amount"].as_i64();
     Refusal {
         code: problem["code"].as_str().unwrap_or("?").to_owned(),
-        shortages: shortages.unwrap_or_default(),
+        shortages: list(&details["shortages"], shortage).unwrap_or_else(|| shortage(details).into_iter().collect()),
         money: amount("requested").zip(amount("available")),
         transition: text(&details["status"]).zip(text(&details["requested"])),
         versions: details["expected_version"].as_u64().zip(details["current_version"].as_u64()),
         used_by: text(&details["used_by"]),
+        reason: text(&details["reason"]).or_else(|| text(&details["invalid_coupons"][0]["reason"])),
     }
 }
 

@@ -6,6 +6,7 @@
 //! stop       the time is over: the nemesis returns, everything is healed, every node is started
 //! liveness   a write is acknowledged in time, and incomplete membership changes are cleaned up
 //! drain      clients finish their operations, which decides many unknown outcomes
+//! rules      if the run has rules, a change of one and an order are decided in time
 //! quiet      all nodes are at one index with one checkpoint
 //! collect    every node's feed and state are read at that index
 //! ```
@@ -38,7 +39,7 @@ use crate::{
     recorder::Recorder,
     rng::Rng,
     schedule::{Context, Nemesis},
-    workloads::{self, Catalogue, Kind, Load, Shop, Stage},
+    workloads::{self, Catalogue, Kind, Load, Offers, Shop, Stage},
 };
 
 /// Maximum duration of each phase.
@@ -288,6 +289,7 @@ impl Running<'_> {
         })
         .await??;
         within(plan.bounds.liveness, "tidy", self.tidy()).await?;
+        within(plan.bounds.liveness, "rules", shop.offers.probe(&mut self.client(PROBE, plan.limits))).await?;
         for (act, (done, refused)) in shop.acts() {
             data.run.settings.insert(format!("operators: {act}"), format!("{done} done, {refused} not"));
         }
@@ -299,7 +301,11 @@ impl Running<'_> {
         // There is no attack yet, and everything must be created, so the limits are high.
         let limits = RetryLimits { whole: self.plan.bounds.open, attempts_max: 10_000, ..self.plan.limits };
         let mut client = self.client(OPENER, limits);
-        Shop::open(&mut client, &self.plan.catalogue, self.plan.seed).await
+        let mut shop = Shop::open(&mut client, &self.plan.catalogue, self.plan.seed).await?;
+        if self.plan.loads.iter().any(|load| load.kind == Kind::Selling) {
+            shop.offers = Offers::open(&mut client, self.plan.seed).await?;
+        }
+        Ok(shop)
     }
 
     fn client(&self, id: u32, limits: RetryLimits) -> Client {

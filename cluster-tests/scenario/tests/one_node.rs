@@ -190,7 +190,10 @@ fn sound(data: &RunData) {
                 !matches!(call.request, Op::ChangeSku { expected_version, .. } if expected_version == sku.version)
             }
             // Only C1 knows whether the document was already as requested.
-            Reply::Yes { answer: Answer::Category(_) | Answer::Settings(_), .. } => false,
+            Reply::Yes {
+                answer: Answer::Category(_) | Answer::Settings(_) | Answer::Rule { .. } | Answer::Cart(_),
+                ..
+            } => false,
             Reply::Yes { .. } => true,
             _ => false,
         };
@@ -264,6 +267,7 @@ async fn every_request_and_every_refusal_can_be_read() {
         account: ada.id.clone(),
         items: items.iter().map(|(sku, quantity)| ((*sku).clone(), *quantity)).collect(),
         hold,
+        coupon: None,
     };
     let held = order(client.write(Op::Place(basket(&[(&tea.id, 1), (&tea.id, 2)], true))).await);
     let place_key = client.last_key().unwrap().to_owned();
@@ -357,7 +361,26 @@ async fn a_rush_sells_out_and_returns_units() {
 }
 
 #[tokio::test]
-async fn carts_are_accepted_or_refused_completely() {
+async fn buyers_reach_the_limits_of_changing_rules() {
+    let data = calm(&[Load::new(Kind::Selling, 8, QUICK).at_most(1_500)]).await;
+    sound(&data);
+    expect(
+        &data,
+        &[
+            ("Place: yes", 30),
+            ("Place: COUPON_INVALID", 10),
+            ("Place: PURCHASE_CAP_EXCEEDED", 1),
+            ("CheckOut: yes", 5),
+            ("CheckOut: QUOTE_STALE", 1),
+            ("ClaimCoupon: yes", 1),
+            ("ChangeRule: yes", 30),
+            ("ReadUsage: yes", 20),
+        ],
+    );
+}
+
+#[tokio::test]
+async fn baskets_are_accepted_or_refused_completely() {
     let data = calm(&[Load::new(Kind::Baskets, 8, QUICK).at_most(1_500)]).await;
     sound(&data);
     expect(

@@ -203,6 +203,7 @@ pub fn plan(seed: u64, scenario: Option<&str>, chaos: Duration, cluster: &SimClu
         (Kind::Feed, 1, 400),
         (Kind::Reads, 2, 200),
         (Kind::Documents, 2, 400),
+        (Kind::Selling, 3, 300),
     ];
     for (kind, clients, pace_ms) in loads {
         // Every seed has its own mixture.

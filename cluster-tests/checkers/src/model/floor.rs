@@ -30,9 +30,16 @@ pub(crate) struct Floor {
 }
 
 impl Floor {
-    pub(crate) fn new(calls: &[Call]) -> Floor {
+    /// Returns the highest index that a leader is known to have applied. A follower may be ahead of it.
+    pub(crate) fn of_leaders(calls: &[Call]) -> Floor {
+        Floor::new(
+            calls.iter().filter(|call| call.request.is_write() && !call.replayed && call.leader == Some(call.node)),
+        )
+    }
+
+    pub(crate) fn new<'a>(calls: impl IntoIterator<Item = &'a Call>) -> Floor {
         let returned = |call: &Call| Some((call.returned, call.index?, call.op));
-        let mut rises: Vec<_> = calls.iter().filter(|call| binds(call)).filter_map(returned).collect();
+        let mut rises: Vec<_> = calls.into_iter().filter(|call| binds(call)).filter_map(returned).collect();
         rises.sort_unstable();
         let mut highest = 0;
         rises.retain(|(_, index, _)| {

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use agora_history::{FeedEvent, Operation, Outcome};
 
-use super::{Transaction, World, log_time::time_ms};
+use super::{Transaction, Window, World, floor::Floor, log_time::time_ms};
 use crate::{
     feed::{NO_REQUEST, due},
     report::Report,
@@ -38,8 +38,13 @@ impl<'a> Requests<'a> {
 }
 
 /// Replays the whole feed.
-pub(crate) fn replay<'a>(feed: &'a [FeedEvent], requests: &Requests<'a>, report: &mut Report) -> World<'a> {
-    let mut replay = Replay { world: World::new(), requests, report, last: (0, 0), time_ms: 0 };
+pub(crate) fn replay<'a>(
+    feed: &'a [FeedEvent],
+    requests: &Requests<'a>,
+    applied: &Floor,
+    report: &mut Report,
+) -> World<'a> {
+    let mut replay = Replay { world: World::new(), requests, applied, report, last: (0, 0), time_ms: 0 };
     let mut from = 0;
     while from < feed.len() {
         let to = transaction_end(feed, from);
@@ -56,13 +61,17 @@ fn transaction_end(feed: &[FeedEvent], from: usize) -> usize {
     let first = &feed[from];
     let same = |event: &FeedEvent| event.index == first.index && event.trace_id == first.trace_id;
     let came_due = (first.trace_id == NO_REQUEST).then(|| due(first));
-    let continues = |event: &&FeedEvent| same(event) && came_due.is_none_or(|object| due(event) == object);
+    // The quotas and coupons that an expired order returns follow its own event.
+    let is_returned = |event: &FeedEvent| matches!(event.aggregate.as_str(), "quota" | "coupon");
+    let continues =
+        |event: &&FeedEvent| same(event) && came_due.is_none_or(|object| due(event) == object || is_returned(event));
     from + feed[from..].iter().take_while(continues).count()
 }
 
 struct Replay<'a, 'b> {
     world: World<'a>,
     requests: &'b Requests<'a>,
+    applied: &'b Floor,
     report: &'b mut Report,
     /// Index and position of the previous event.
     last: (u64, u32),
@@ -77,6 +86,8 @@ impl<'a> Replay<'a, '_> {
         self.report.looked_at(events.len() as u64);
         events.iter().for_each(|event| self.in_order(event, op.as_slice()));
         let timeline = &mut self.world.timeline;
+        let known = cause.map_or(index, |operation| self.applied.before(operation.invoked).0);
+        let before = Window { from: timeline.at_index(known), to: timeline.last() };
         timeline.indexes.push(index);
         let place = timeline.last();
         if trace != NO_REQUEST {
@@ -86,7 +97,7 @@ impl<'a> Replay<'a, '_> {
             }
             self.requested(cause, trace, index);
         }
-        let transaction = Transaction { events, cause, place, time_ms: self.time_ms };
+        let transaction = Transaction { events, cause, place, before, time_ms: self.time_ms };
         let kind = events[0].kind.as_str();
         match self.world.subjects.iter_mut().find(|subject| subject.has_event(kind)) {
             Some(subject) => subject.replay(&transaction, self.report),

@@ -1,4 +1,4 @@
-//! SKUs, accounts and orders, which share stock and money.
+//! SKUs, accounts and orders, which share stock and money, and the rules that price orders.
 
 mod answers;
 mod books;
@@ -6,6 +6,7 @@ mod causes;
 mod events;
 mod facts;
 mod refusals;
+mod selling;
 mod writes;
 
 use std::collections::HashMap;
@@ -20,7 +21,17 @@ use super::{Past, Place, Subject, Transaction, Verdict, Window, Write};
 use crate::report::Report;
 
 /// Prefixes of the event types.
-const EVENTS: [&str; 5] = ["catalog.sku", "inventory.", "customer.account.", "wallet.", "order.order."];
+const EVENTS: [&str; 9] = [
+    "catalog.sku",
+    "inventory.",
+    "customer.account.",
+    "wallet.",
+    "order.order.",
+    "marketing.",
+    "buyers.cart.",
+    "shop.code.",
+    "shop.quota.",
+];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Terms {
@@ -115,6 +126,7 @@ pub(super) struct Trade<'a> {
     /// Sum of all debits, which equals the sum of all credits.
     posted: Past<i64>,
     books: Books<'a>,
+    selling: selling::Selling<'a>,
     /// Time after which an unpaid order expires, equal for all orders of a run.
     ttl_ms: Option<u64>,
     shortages: writes::Shortages,
@@ -163,6 +175,7 @@ impl<'a> Subject<'a> for Trade<'a> {
                 Some(placed) if *placed == order.id => answers::order(self, order, place),
                 _ => Err(format!("{} was not placed under that key", order.id)),
             },
+            (Op::ReadUsage { .. } | Op::OpenCart { .. }, _) => answers::selling(self, request, answer, place),
             (Op::ReadLedger, Answer::Ledger { debits, credits }) => answers::ledger(self, (*debits, *credits), place),
             _ => return None,
         })

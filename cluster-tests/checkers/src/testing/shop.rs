@@ -10,6 +10,7 @@ use agora_history::{
 use serde_json::{Value, json};
 
 mod documents;
+mod selling;
 
 /// Milliseconds since the epoch at which generated runs begin: 1 January 2026.
 const BEGIN_MS: i64 = 1_767_225_600_000;
@@ -50,6 +51,9 @@ pub struct Shop {
     posted: i64,
     categories: BTreeMap<String, Category>,
     settings: Settings,
+    selling: selling::Selling,
+    /// Code and amount of the discount that new orders get.
+    pub discount: Option<(String, i64)>,
     ids: u64,
     ttl_ms: u64,
     index: u64,
@@ -111,6 +115,8 @@ impl Shop {
             posted: 0,
             categories: BTreeMap::new(),
             settings: Settings { name: "Shop".to_owned(), version: 1 },
+            selling: selling::Selling::default(),
+            discount: None,
             ids: 0,
             ttl_ms,
             index: 3,
@@ -331,7 +337,7 @@ impl Shop {
             Op::Cancel { order } => self.step(order, "CANCELLED"),
             Op::Ship { order } => self.step(order, "SHIPPED"),
             Op::Confirm { order } => self.step(order, "COMPLETED"),
-            other => self.write_document(other),
+            other => self.write_selling(other),
         }
     }
 
@@ -383,7 +389,8 @@ impl Shop {
             unit_price: self.skus[sku].price,
         };
         let lines: Vec<OrderLine> = summed.iter().map(line).collect();
-        let total = lines.iter().map(|line| line.unit_price * i64::from(line.quantity)).sum();
+        let cost: i64 = lines.iter().map(|line| line.unit_price * i64::from(line.quantity)).sum();
+        let total = cost - self.discount.as_ref().map_or(0, |(_, amount)| *amount);
         if basket.hold {
             self.spendable(&basket.account, total)?;
         }
@@ -405,7 +412,7 @@ impl Shop {
                 "total": money(line.unit_price * i64::from(line.quantity)),
             })
         };
-        let data = json!({
+        let mut data = json!({
             "order_id": id,
             "order_no": id.trim_start_matches("ord_"),
             "user_id": basket.account,
@@ -415,6 +422,10 @@ impl Shop {
             "ttl_ms": self.ttl_ms,
             "note": "",
         });
+        if let Some((code, amount)) = &self.discount {
+            data["bill"] = json!({"promotions": [{"code": code, "amount": money(*amount)}]});
+        }
+        self.lock_coupon(basket, &id);
         self.add_event("order.order.created", "order", &id, 1, data, None);
         let order = Order {
             id: id.clone(),
@@ -465,6 +476,7 @@ impl Shop {
         let kind = format!("order.order.{}", to.to_lowercase());
         self.timers.remove(&(kept.expire_ms, was.id.clone()));
         self.add_event(&kind, "order", &was.id, was.version + 1, data, None);
+        self.unlock_coupon(&was.id, to == "PAID");
         let (on_hand, stock_kind) = match to {
             "CANCELLED" => (false, Some("inventory.stock.released")),
             "SHIPPED" => (true, Some("inventory.stock.deducted")),

@@ -71,6 +71,8 @@ impl Story {
             Reply::Yes { answer: Answer::Account(account), .. } => account.id.clone(),
             Reply::Yes { answer: Answer::Order(order), .. } => order.id.clone(),
             Reply::Yes { answer: Answer::Category(category), .. } => category.id.clone(),
+            Reply::Yes { answer: Answer::Rule { id, .. } | Answer::Coupon(id), .. } => id.clone(),
+            Reply::Yes { answer: Answer::Cart(cart), .. } => cart.id.clone(),
             other => panic!("nothing was created: {other:?}"),
         }
     }

@@ -9,6 +9,7 @@ use super::*;
 mod clients;
 mod documents;
 mod reads;
+mod selling;
 
 /// Time after which an unpaid order expires.
 const TTL_MS: u64 = 900_000;
@@ -48,7 +49,7 @@ impl Opened {
     }
 
     fn basket(&self, units: u32) -> Basket {
-        Basket { account: self.buyer.clone(), items: vec![(self.sku.clone(), units)], hold: false }
+        Basket { account: self.buyer.clone(), items: vec![(self.sku.clone(), units)], hold: false, coupon: None }
     }
 
     fn place(&self, units: u32) -> Op {

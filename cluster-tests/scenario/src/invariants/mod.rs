@@ -17,6 +17,7 @@ mod overload_is_bounded;
 mod reads_are_current;
 mod replicas_are_equal;
 mod rows_are_disposable;
+mod rules_are_in_force;
 mod service_returns;
 mod time_is_the_logs;
 mod unknown_is_not_no;
@@ -181,6 +182,7 @@ pub fn all() -> Vec<Scenario> {
         reads_are_current::SCENARIO,
         replicas_are_equal::SCENARIO,
         rows_are_disposable::SCENARIO,
+        rules_are_in_force::SCENARIO,
         service_returns::SCENARIO,
         time_is_the_logs::SCENARIO,
         unknown_is_not_no::SCENARIO,

@@ -398,7 +398,7 @@ fn orders_of(operation: &Operation<'_>) -> u64 {
         Some(Reply::Yes { answer: Answer::Orders(items), .. }) => {
             items.iter().filter(|item| matches!(item, Item::Order(_))).count() as u64
         }
-        Some(Reply::Yes { .. }) => u64::from(matches!(operation.request, Op::Place(_))),
+        Some(Reply::Yes { .. }) => u64::from(matches!(operation.request, Op::Place(_) | Op::CheckOut { .. })),
         _ => 0,
     }
 }

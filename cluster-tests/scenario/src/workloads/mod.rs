@@ -14,6 +14,7 @@
 //! | W8 [`Kind::Operators`] | leadership transfers, snapshots, membership changes |
 //! | W9 [`Kind::Documents`] | a tree of categories with schedules, and settings, changed by all
 //! clients |
+//! | W10 [`Kind::Selling`] | orders and carts with coupons, while promotions and limits change |
 //! | [`Kind::Bulk`] | batches, to get many orders acknowledged quickly |
 //!
 //! Each client is a task with its own random stream. Clients share the orders that they know, so
@@ -28,6 +29,7 @@ mod payments;
 mod reads;
 mod receiving;
 mod rush;
+mod selling;
 mod shop;
 mod storm;
 
@@ -42,7 +44,10 @@ use std::{
 use agora_history::{Answer, Basket, Item, Level, NodeId, Op, Order, Reply};
 use tokio::{sync::watch, task::JoinSet};
 
-pub use self::shop::{Catalogue, Goods, Shop};
+pub use self::{
+    selling::Offers,
+    shop::{Catalogue, Goods, Shop},
+};
 use crate::{
     admin::Admin,
     client::{Client, Misbehaviour, RetryLimits},
@@ -62,11 +67,12 @@ pub enum Kind {
     Reads,
     Operators,
     Documents,
+    Selling,
     Bulk,
 }
 
 impl Kind {
-    pub const ALL: [Kind; 10] = [
+    pub const ALL: [Kind; 11] = [
         Kind::Rush,
         Kind::Baskets,
         Kind::Payments,
@@ -76,6 +82,7 @@ impl Kind {
         Kind::Reads,
         Kind::Operators,
         Kind::Documents,
+        Kind::Selling,
         Kind::Bulk,
     ];
 
@@ -91,6 +98,7 @@ impl Kind {
             Kind::Reads => "W7",
             Kind::Operators => "W8",
             Kind::Documents => "W9",
+            Kind::Selling => "W10",
             Kind::Bulk => "bulk",
         }
     }
@@ -171,6 +179,7 @@ fn run(kind: Kind, task: Task) -> BoxFuture<'static, ()> {
         Kind::Reads => Box::pin(reads::run(task)),
         Kind::Operators => Box::pin(operators::run(task)),
         Kind::Documents => Box::pin(documents::run(task)),
+        Kind::Selling => Box::pin(selling::run(task)),
         Kind::Bulk => Box::pin(bulk::run(task)),
     }
 }
@@ -251,7 +260,7 @@ impl Task {
             // A SKU that is named twice is summed.
             items.extend(items.first().cloned());
         }
-        Basket { account, items, hold }
+        Basket { account, items, hold, coupon: None }
     }
 
     fn some_account(&mut self) -> String {

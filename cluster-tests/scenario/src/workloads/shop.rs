@@ -7,7 +7,7 @@ use std::{
 
 use agora_history::{Answer, Item, Op, Order, Reply};
 
-use super::documents::Categories;
+use super::{documents::Categories, selling::Offers};
 use crate::{client::Client, rng::Rng};
 
 /// The size of the shop.
@@ -76,6 +76,8 @@ pub struct Shop {
     pub accounts: Vec<String>,
     /// Customers with little money.
     pub poor: Vec<String>,
+    /// Empty unless the run has the workload W10.
+    pub offers: Offers,
     pub(super) categories: Categories,
     known: Mutex<Known>,
 }
@@ -213,7 +215,7 @@ impl Known {
     }
 }
 
-async fn create(client: &mut Client, code: String) -> Result<Goods, String> {
+pub(super) async fn create(client: &mut Client, code: String) -> Result<Goods, String> {
     let price = i64::try_from(client.rng().between(100, 2_000)).unwrap_or(100);
     let reply = client.write(Op::CreateSku { code, price, sellable: true }).await;
     match reply {
@@ -222,7 +224,7 @@ async fn create(client: &mut Client, code: String) -> Result<Goods, String> {
     }
 }
 
-async fn receive(client: &mut Client, lines: Vec<(String, u32)>) -> Result<(), String> {
+pub(super) async fn receive(client: &mut Client, lines: Vec<(String, u32)>) -> Result<(), String> {
     if lines.is_empty() {
         return Ok(());
     }
@@ -232,7 +234,7 @@ async fn receive(client: &mut Client, lines: Vec<(String, u32)>) -> Result<(), S
     }
 }
 
-async fn customer(client: &mut Client, name: String, balance: i64) -> Result<String, String> {
+pub(super) async fn customer(client: &mut Client, name: String, balance: i64) -> Result<String, String> {
     let id = match client.write(Op::CreateAccount { name }).await {
         Reply::Yes { answer: Answer::Account(account), .. } => account.id,
         other => return Err(format!("an account could not be created: {other:?}")),

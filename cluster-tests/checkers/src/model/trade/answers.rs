@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use agora_history::{Account, Order, Sku, Stock};
+use agora_history::{Account, Answer, Op, Order, Sku, Stock};
 
 use super::Trade;
 use crate::model::{Place, Verdict};
@@ -56,7 +56,12 @@ pub(super) fn unchanged_order(trade: &Trade<'_>, returned: &Order, place: Place)
     same("account", returned.account.as_str(), known.account)?;
     same("total", returned.total, known.total)?;
     let lines = returned.lines.iter().map(|line| (line.sku.as_str(), i64::from(line.quantity), line.unit_price));
-    if !lines.eq(known.lines.iter().map(|line| (line.sku, line.quantity, line.unit_price))) {
+    let mut lines: Vec<_> = lines.collect();
+    // Only the lines of plain orders are sorted by SKU.
+    if trade.selling.applies_to(&returned.id) {
+        lines.sort_unstable();
+    }
+    if !lines.into_iter().eq(known.lines.iter().map(|line| (line.sku, line.quantity, line.unit_price))) {
         return Err(format!("lines {:?} were returned instead of {:?}", returned.lines, known.lines));
     }
     let returned_steps = returned.steps.iter().map(|(status, index)| (status.as_str(), *index));
@@ -69,4 +74,12 @@ pub(super) fn unchanged_order(trade: &Trade<'_>, returned: &Order, place: Place)
 pub(super) fn ledger(trade: &Trade<'_>, returned: (i64, i64), place: Place) -> Verdict {
     let posted = trade.posted.at(place).unwrap_or_default();
     same("(debits, credits)", returned, (posted, posted))
+}
+
+/// Compares a rule, its usage, a coupon or a cart.
+pub(super) fn selling(trade: &Trade<'_>, request: &Op, answer: &Answer, place: Place) -> Verdict {
+    match trade.selling.shows(request, answer, place) {
+        true => Ok(()),
+        false => Err(format!("{answer:?} was returned, which is not the state in the feed")),
+    }
 }

@@ -10,7 +10,9 @@ use agora_history::{Basket, Op};
 use super::{
     Trade,
     facts::{Fact, Line, Money, Status, Units},
+    selling::Purchase,
 };
+use crate::model::Window;
 
 /// Returns the quantities by SKU. A SKU that is named twice is summed.
 pub(super) fn summed(items: &[(String, u32)]) -> BTreeMap<&str, i64> {
@@ -37,6 +39,7 @@ pub(super) fn of_request<'a>(
     trade: &Trade<'a>,
     request: &'a Op,
     happened: &[Fact<'a>],
+    before: Window,
 ) -> Result<Vec<Fact<'a>>, String> {
     match request {
         Op::CreateSku { code, price, sellable } => {
@@ -77,14 +80,16 @@ pub(super) fn of_request<'a>(
         Op::AdjustWallet { account, amount } => {
             Ok(vec![Fact::Wallet { account, how: Money::Adjusted, amount: *amount, order: "" }])
         }
-        Op::Place(basket) => {
-            let order = placed(happened).next().ok_or("no order was placed")?;
-            order_of(trade, basket, order)
+        Op::Place(basket) => order_of(trade, &basket.into(), happened, before),
+        Op::CheckOut { cart, expected_version } => {
+            let ordered = trade.selling.of_checkout(cart, *expected_version, before.to);
+            let (purchase, closed) = ordered.map_err(|reason| format!("the cart was {reason}"))?;
+            Ok([order_of(trade, &purchase, happened, before)?, vec![closed]].concat())
         }
-        Op::PlaceBatch(baskets) => batch(trade, baskets, happened),
+        Op::PlaceBatch(baskets) => batch(trade, baskets, happened, before),
         request => match moved(request) {
             Some((order, to)) => step(trade, order, to, false),
-            None => Err("it changes neither stock, money nor orders".to_owned()),
+            None => Ok(vec![trade.selling.of_request(request, happened, before.to)?]),
         },
     }
 }
@@ -105,7 +110,12 @@ fn placed<'a, 'b>(happened: &'b [Fact<'a>]) -> impl Iterator<Item = &'b Fact<'a>
     happened.iter().filter(|fact| matches!(fact, Fact::Placed { .. }))
 }
 
-fn batch<'a>(trade: &Trade<'a>, baskets: &'a [Basket], happened: &[Fact<'a>]) -> Result<Vec<Fact<'a>>, String> {
+fn batch<'a>(
+    trade: &Trade<'a>,
+    baskets: &'a [Basket],
+    happened: &[Fact<'a>],
+    before: Window,
+) -> Result<Vec<Fact<'a>>, String> {
     let mut facts = Vec::new();
     let mut rest = baskets.iter();
     for order in placed(happened) {
@@ -121,7 +131,7 @@ fn batch<'a>(trade: &Trade<'a>, baskets: &'a [Basket], happened: &[Fact<'a>]) ->
             _ => false,
         };
         let basket = rest.by_ref().find(fits).ok_or("an order was placed that matches no item of the batch")?;
-        facts.extend(order_of(trade, basket, order)?);
+        facts.extend(order_of(trade, &basket.into(), std::slice::from_ref(order), before)?);
     }
     if facts.is_empty() {
         return Err("no order was placed".to_owned());
@@ -129,14 +139,21 @@ fn batch<'a>(trade: &Trade<'a>, baskets: &'a [Basket], happened: &[Fact<'a>]) ->
     Ok(facts)
 }
 
-fn order_of<'a>(trade: &Trade<'a>, basket: &'a Basket, placed: &Fact<'a>) -> Result<Vec<Fact<'a>>, String> {
-    let Fact::Placed { order, ttl_ms, .. } = placed else { return Err("no order was placed".to_owned()) };
-    if !trade.accounts.contains_key(basket.account.as_str()) {
-        return Err(format!("there is no account {}", basket.account));
+fn order_of<'a>(
+    trade: &Trade<'a>,
+    purchase: &Purchase<'a>,
+    happened: &[Fact<'a>],
+    before: Window,
+) -> Result<Vec<Fact<'a>>, String> {
+    let Some(Fact::Placed { order, ttl_ms, discounts, .. }) = placed(happened).next() else {
+        return Err("no order was placed".to_owned());
+    };
+    if !trade.accounts.contains_key(purchase.account) {
+        return Err(format!("there is no account {}", purchase.account));
     }
     let mut facts = Vec::new();
     let mut lines = Vec::new();
-    for (sku, quantity) in summed(&basket.items) {
+    for (&sku, &quantity) in &purchase.items {
         let terms = trade.skus.get(sku).and_then(|known| known.terms.now());
         let terms = terms.ok_or_else(|| format!("there is no SKU {sku}"))?;
         if !terms.sellable {
@@ -145,12 +162,15 @@ fn order_of<'a>(trade: &Trade<'a>, basket: &'a Basket, placed: &Fact<'a>) -> Res
         facts.push(Fact::Stock { sku, how: Units::Reserved, amount: quantity, order });
         lines.push(Line { sku, quantity, unit_price: terms.price, total: terms.price * quantity });
     }
-    let total = lines.iter().map(|line| line.total).sum();
-    if basket.hold {
-        facts.push(Fact::Wallet { account: &basket.account, how: Money::Held, amount: total, order });
+    let cost = lines.iter().map(|line| line.total).sum();
+    trade.selling.check_discounts(purchase, cost, discounts, before)?;
+    facts.extend(trade.selling.of_order(purchase, order, happened));
+    let total = cost - discounts.iter().map(|(_, amount)| amount).sum::<i64>();
+    if purchase.hold {
+        facts.push(Fact::Wallet { account: purchase.account, how: Money::Held, amount: total, order });
     }
-    let (account, held) = (basket.account.as_str(), basket.hold);
-    facts.push(Fact::Placed { order, account, lines, total, held, ttl_ms: *ttl_ms });
+    let (account, held) = (purchase.account, purchase.hold);
+    facts.push(Fact::Placed { order, account, lines, discounts: discounts.clone(), total, held, ttl_ms: *ttl_ms });
     Ok(facts)
 }
 
@@ -161,6 +181,7 @@ fn step<'a>(trade: &Trade<'a>, order: &'a str, to: Status, expired: bool) -> Res
         return Err(format!("the order is {}, it cannot become {}", from.name(), to.name()));
     }
     let mut facts = vec![Fact::Moved { order, to, expired }];
+    facts.extend(trade.selling.of_step(order, from, to));
     let stock = match to {
         Status::Cancelled => Some(Units::Released),
         Status::Shipped => Some(Units::Deducted),

@@ -6,7 +6,7 @@ use agora_history::{FeedEvent, Op, StockMove};
 
 use super::{
     Order, Sku, Step, Stock, Terms, Trade, Wallet, causes,
-    facts::{Fact, Money, Status, Units, fact},
+    facts::{Fact, Money, Status, Units, fact, is_bookkeeping},
 };
 use crate::{
     feed::order_of,
@@ -20,7 +20,7 @@ impl<'a> Trade<'a> {
         let mut find = |what: String, event: &FeedEvent| report.find(what, op.as_slice(), Some(event.index));
         let first = &transaction.events[0];
         let (mut events, mut facts) = (Vec::new(), Vec::with_capacity(transaction.events.len()));
-        for event in transaction.events {
+        for event in transaction.events.iter().filter(|event| !is_bookkeeping(event)) {
             match fact(event) {
                 Some(fact) => {
                     events.push(event);
@@ -45,7 +45,7 @@ impl<'a> Trade<'a> {
     /// Compares the events with those that the request had to cause in the previous state.
     fn is_caused(&self, transaction: &Transaction<'a, '_>, facts: &[Fact<'a>]) -> Verdict {
         let expected = match (transaction.cause, order_of(&transaction.events[0])) {
-            (Some(operation), _) => causes::of_request(self, operation.request, facts),
+            (Some(operation), _) => causes::of_request(self, operation.request, facts, transaction.before),
             (None, Some(order)) => causes::of_timer(self, order, transaction.time_ms),
             (None, None) => Err("no order is named".to_owned()),
         };
@@ -111,7 +111,8 @@ impl<'a> Trade<'a> {
                 self.books.money(account, (if how == Money::Adjusted { amount } else { 0 }, 0));
                 self.move_money(event, account, how.moves(amount), place)
             }
-            Fact::Placed { order, account, lines, total, held, ttl_ms } => {
+            Fact::Placed { order, account, lines, discounts, total, held, ttl_ms } => {
+                let within_limits = self.selling.count_order(order, account, &lines, &discounts, place);
                 let expire_ms = transaction.time_ms.saturating_add_unsigned(ttl_ms);
                 let steps = vec![Step { status: Status::Created, place, index: event.index }];
                 let placed = Order { account, lines, total, held, expire_ms, sub: event.sub, steps };
@@ -130,12 +131,21 @@ impl<'a> Trade<'a> {
                 if ttl != ttl_ms {
                     return Err(format!("it expires after {ttl_ms} ms, others after {ttl} ms"));
                 }
-                version(event, 1)
+                within_limits.and(version(event, 1))
+            }
+            Fact::Rule { id, version } => self.selling.write_rule(id, version, transaction),
+            Fact::Coupon(coupon) => self.selling.write_coupon(coupon, place),
+            Fact::Cart(cart) => {
+                self.selling.write_cart(cart, place);
+                Ok(())
             }
             Fact::Moved { order, to, .. } => {
                 let known = self.orders.get_mut(order).ok_or("no such order")?;
                 let from = known.status();
                 self.books.step(known, Some(from), to);
+                if (from, to) == (Status::Created, Status::Cancelled) {
+                    self.selling.release(order, place);
+                }
                 known.steps.push(Step { status: to, place, index: event.index });
                 if !from.may_become(to) {
                     return Err(format!("from {} to {}", from.name(), to.name()));

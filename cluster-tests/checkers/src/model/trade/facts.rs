@@ -1,4 +1,6 @@
-//! The events of SKUs, accounts and orders as types, read from their JSON by field name.
+//! The events of SKUs, accounts, orders, rules, coupons and carts as types, read from their JSON.
+
+use std::collections::BTreeMap;
 
 use agora_history::FeedEvent;
 use serde_json::Value;
@@ -93,17 +95,110 @@ pub(super) struct Line<'a> {
     pub(super) total: i64,
 }
 
+/// The code of a promotion, and the amount that it takes off an order.
+pub(super) type Discount<'a> = (&'a str, i64);
+
+/// A coupon in use names the number of its order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum CouponStatus<'a> {
+    Available,
+    Locked(&'a str),
+    Redeemed(&'a str),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Coupon<'a> {
+    pub(super) code: &'a str,
+    /// Code of the batch.
+    pub(super) batch: &'a str,
+    pub(super) owner: &'a str,
+    pub(super) status: CouponStatus<'a>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Cart<'a> {
+    pub(super) id: &'a str,
+    pub(super) account: &'a str,
+    pub(super) is_open: bool,
+    pub(super) items: BTreeMap<&'a str, i64>,
+    pub(super) coupon: Option<&'a str>,
+    pub(super) version: u64,
+}
+
+impl<'a> From<&'a agora_history::Cart> for Cart<'a> {
+    fn from(cart: &'a agora_history::Cart) -> Self {
+        let agora_history::Cart { id, account, is_open, items, coupon, version } = cart;
+        let items = items.iter().map(|(sku, quantity)| (sku.as_str(), i64::from(*quantity))).collect();
+        Cart { id, account, is_open: *is_open, items, coupon: coupon.as_deref(), version: *version }
+    }
+}
+
 /// An event.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fact<'a> {
-    CodeTaken { code: &'a str, owner: &'a str },
-    SkuCreated { sku: &'a str, code: &'a str, price: i64, sellable: bool },
-    SkuChanged { sku: &'a str, code: &'a str, price: i64, sellable: bool },
-    Stock { sku: &'a str, how: Units, amount: i64, order: &'a str },
-    AccountCreated { account: &'a str, name: &'a str },
-    Wallet { account: &'a str, how: Money, amount: i64, order: &'a str },
-    Placed { order: &'a str, account: &'a str, lines: Vec<Line<'a>>, total: i64, held: bool, ttl_ms: u64 },
-    Moved { order: &'a str, to: Status, expired: bool },
+    CodeTaken {
+        code: &'a str,
+        owner: &'a str,
+    },
+    SkuCreated {
+        sku: &'a str,
+        code: &'a str,
+        price: i64,
+        sellable: bool,
+    },
+    SkuChanged {
+        sku: &'a str,
+        code: &'a str,
+        price: i64,
+        sellable: bool,
+    },
+    Stock {
+        sku: &'a str,
+        how: Units,
+        amount: i64,
+        order: &'a str,
+    },
+    AccountCreated {
+        account: &'a str,
+        name: &'a str,
+    },
+    Wallet {
+        account: &'a str,
+        how: Money,
+        amount: i64,
+        order: &'a str,
+    },
+    Placed {
+        order: &'a str,
+        account: &'a str,
+        lines: Vec<Line<'a>>,
+        discounts: Vec<Discount<'a>>,
+        total: i64,
+        held: bool,
+        ttl_ms: u64,
+    },
+    Moved {
+        order: &'a str,
+        to: Status,
+        expired: bool,
+    },
+    Rule {
+        id: &'a str,
+        version: u64,
+    },
+    Coupon(Coupon<'a>),
+    Cart(Cart<'a>),
+}
+
+/// Returns an id without its prefix.
+pub(super) fn number_of(id: &str) -> &str {
+    id.split_once('_').map_or(id, |(_, number)| number)
+}
+
+/// Returns whether an event is one of the shop's means to keep limits and unique codes. The model
+/// checks their results instead.
+pub(super) fn is_bookkeeping(event: &FeedEvent) -> bool {
+    event.kind.starts_with("shop.quota.") || event.kind.starts_with("shop.code.")
 }
 
 fn text<'a>(data: &'a Value, name: &str) -> Option<&'a str> {
@@ -167,9 +262,37 @@ pub(super) fn fact(event: &FeedEvent) -> Option<Fact<'_>> {
         "order.order.shipped" => ("order", moved(Status::Shipped)?),
         "order.order.completed" => ("order", moved(Status::Completed)?),
         "order.order.cancelled" => ("order", moved(Status::Cancelled)?),
-        _ => return None,
+        _ => return document(event),
     };
     (aggregate == event.aggregate).then_some(fact)
+}
+
+fn document<'a>(event: &'a FeedEvent) -> Option<Fact<'a>> {
+    let (id, version, data) = (event.aggregate_id.as_str(), event.aggregate_version, &event.data);
+    let line = |line: &'a Value| Some((text(line, "sku_id")?, line["quantity"].as_i64()?));
+    Some(match event.aggregate.as_str() {
+        "promotion" | "coupon_batch" | "sku_policy" => Fact::Rule { id, version },
+        "coupon" => Fact::Coupon(Coupon {
+            code: text(data, "code")?,
+            batch: text(data, "batch")?,
+            owner: text(data, "customer_id")?,
+            status: match (text(data, "status")?, text(data, "order_no")) {
+                ("AVAILABLE", None) => CouponStatus::Available,
+                ("LOCKED", Some(order)) => CouponStatus::Locked(order),
+                ("REDEEMED", Some(order)) => CouponStatus::Redeemed(order),
+                _ => return None,
+            },
+        }),
+        "cart" => Fact::Cart(Cart {
+            id,
+            account: text(data, "user_id")?,
+            is_open: text(data, "status")? == "OPEN",
+            items: data["lines"].as_array()?.iter().map(line).collect::<Option<_>>()?,
+            coupon: data["coupon_codes"][0].as_str(),
+            version,
+        }),
+        _ => return None,
+    })
 }
 
 fn placed<'a>(id: &'a str, data: &'a Value) -> Option<Fact<'a>> {
@@ -183,10 +306,12 @@ fn placed<'a>(id: &'a str, data: &'a Value) -> Option<Fact<'a>> {
     };
     let mut lines: Vec<Line<'_>> = data.get("lines")?.as_array()?.iter().map(line).collect::<Option<_>>()?;
     lines.sort();
+    let promotions = data["bill"]["promotions"].as_array().into_iter().flatten();
     Some(Fact::Placed {
         order: text(data, "order_id").filter(|named| *named == id)?,
         account: text(data, "user_id")?,
         lines,
+        discounts: promotions.map(|one| text(one, "code").zip(amount(one, "amount"))).collect::<Option<_>>()?,
         total: amount(data, "grand_total")?,
         held: data.get("held")?.as_bool()?,
         ttl_ms: data.get("ttl_ms")?.as_u64()?,

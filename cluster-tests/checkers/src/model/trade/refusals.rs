@@ -8,12 +8,13 @@
 
 use std::collections::BTreeMap;
 
-use agora_history::{Basket, Op, Refusal};
+use agora_history::{Op, Refusal};
 
 use super::{
     Trade,
     causes::{moved, summed},
     facts::Status,
+    selling::Purchase,
 };
 use crate::model::{Place, Window};
 
@@ -49,7 +50,20 @@ fn truth(is_true: bool, why_not: impl FnOnce() -> String) -> Truth {
 pub(super) fn of_request(trade: &Trade<'_>, request: &Op, refusal: &Refusal, window: Window) -> Option<Truth> {
     let own = Own::default();
     Some(match (refusal.code.as_str(), request) {
-        (_, Op::Place(basket)) => of_basket(trade, basket, refusal, window, &own),
+        (_, Op::Place(basket)) => of_purchase(trade, &basket.into(), refusal, window, &own),
+        ("QUOTE_STALE", _) | (_, Op::ChangeRule { .. } | Op::ClaimCoupon { .. }) => {
+            truth(window.any(|place| trade.selling.refuses(request, refusal, window.from, place)), || {
+                format!("{refusal:?}")
+            })
+        }
+        (_, Op::CheckOut { cart, expected_version }) => {
+            let is_refused = |place| {
+                let ordered = trade.selling.of_checkout(cart, *expected_version, place);
+                let here = Window { from: place, to: place };
+                ordered.is_ok_and(|(purchase, _)| of_purchase(trade, &purchase, refusal, here, &own) == Truth::True)
+            };
+            truth(window.any(is_refused), || format!("{refusal:?}"))
+        }
         (_, Op::PlaceBatch(_)) => Truth::Unknown,
         ("NOT_FOUND", _) => missing(trade, request, window)?,
         ("VERSION_MISMATCH", Op::ChangeSku { sku, expected_version, .. }) => {
@@ -91,12 +105,18 @@ pub(super) fn of_request(trade: &Trade<'_>, request: &Op, refusal: &Refusal, win
 }
 
 /// Judges the refusal of one order, which may be an item of a batch.
-pub(super) fn of_basket(trade: &Trade<'_>, basket: &Basket, refusal: &Refusal, window: Window, own: &Own<'_>) -> Truth {
-    let lines = summed(&basket.items);
+pub(super) fn of_purchase(
+    trade: &Trade<'_>,
+    purchase: &Purchase<'_>,
+    refusal: &Refusal,
+    window: Window,
+    own: &Own<'_>,
+) -> Truth {
+    let lines = &purchase.items;
+    let discounts = |place| trade.selling.discounts(purchase, cost(trade, lines, place), place, place);
     match refusal.code.as_str() {
         "NOT_FOUND" => {
-            let buyer_missing =
-                is_missing(trade.accounts.get(basket.account.as_str()).map(|past| past.at(window.from)));
+            let buyer_missing = is_missing(trade.accounts.get(purchase.account).map(|past| past.at(window.from)));
             let sku = |sku: &&str| is_missing(trade.skus.get(*sku).map(|known| known.terms.at(window.from)));
             truth(buyer_missing || lines.keys().any(sku), || "all objects in the request existed".to_owned())
         }
@@ -107,15 +127,24 @@ pub(super) fn of_basket(trade: &Trade<'_>, basket: &Basket, refusal: &Refusal, w
             };
             truth(lines.keys().any(unsellable), || "all of it was on sale".to_owned())
         }
-        "INVENTORY_SHORTAGE" => short(trade, &lines, refusal, window, own, true),
-        "INSUFFICIENT_BALANCE" if basket.hold => {
-            let totals = totals(trade, &lines, window);
+        "INVENTORY_SHORTAGE" => short(trade, lines, refusal, window, own, true),
+        "INSUFFICIENT_BALANCE" if purchase.hold => {
+            let totals = totals(trade, purchase, window);
             let least = totals.iter().copied().min().unwrap_or(i64::MAX);
-            let held = own.money.get(basket.account.as_str()).copied().unwrap_or_default();
-            poor(trade, &basket.account, |requested| totals.contains(&requested), least, refusal, window, held)
+            let held = own.money.get(purchase.account).copied().unwrap_or_default();
+            poor(trade, purchase.account, |requested| totals.contains(&requested), least, refusal, window, held)
+        }
+        "COUPON_INVALID" => {
+            let is_invalid = |place| discounts(place).is_err_and(|reason| Some(reason) == refusal.reason.as_deref());
+            truth(window.any(is_invalid), || format!("{:?} instead of {:?}", refusal.reason, discounts(window.to)))
+        }
+        "PURCHASE_CAP_EXCEEDED" => {
+            truth(window.any(|place| trade.selling.exceeds_cap(purchase, refusal, place)), || {
+                format!("{:?}", refusal.shortages)
+            })
         }
         "LIMIT_EXCEEDED" => {
-            let most = totals(trade, &lines, window).into_iter().max().unwrap_or_default();
+            let most = totals(trade, purchase, window).into_iter().max().unwrap_or_default();
             let beyond = most > AMOUNT_MINOR_MAX || lines.values().any(|units| *units > REQUEST_UNITS_MAX);
             truth(beyond, || "no limit was exceeded".to_owned())
         }
@@ -201,16 +230,19 @@ fn poor(
     }
 }
 
-/// Returns the possible totals of the order. All prices are read at the same place, for every place
-/// where one of them changed.
-fn totals(trade: &Trade<'_>, lines: &BTreeMap<&str, i64>, window: Window) -> Vec<i64> {
-    let pasts: Vec<_> = lines.iter().filter_map(|(sku, units)| Some((&trade.skus.get(sku)?.terms, *units))).collect();
-    let changes = pasts.iter().flat_map(|(past, _)| past.during(window.from, window.to).map(|(place, _)| place));
-    let mut places: Vec<Place> = changes.chain([window.from]).collect();
-    places.sort_unstable();
-    places.dedup();
-    let cost = |place| pasts.iter().map(|(past, units)| past.at(place).map_or(0, |terms| terms.price * units)).sum();
-    places.into_iter().map(cost).collect()
+/// Returns the price of some lines before discounts.
+fn cost(trade: &Trade<'_>, lines: &BTreeMap<&str, i64>, place: Place) -> i64 {
+    lines.iter().filter_map(|(sku, units)| Some(trade.skus.get(sku)?.terms.at(place)?.price * units)).sum()
+}
+
+/// Returns the possible totals of the order. All prices and rules are read at the same place.
+fn totals(trade: &Trade<'_>, purchase: &Purchase<'_>, window: Window) -> Vec<i64> {
+    let total = |place| {
+        let cost = cost(trade, &purchase.items, place);
+        let discounts = trade.selling.discounts(purchase, cost, place, place).ok()?;
+        Some(cost - discounts.iter().map(|(_, amount)| amount).sum::<i64>())
+    };
+    (window.from..=window.to).filter_map(total).collect()
 }
 
 /// Judges a refusal for lack of stock. Every SKU that it names must have been short by the returned

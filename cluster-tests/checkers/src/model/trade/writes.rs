@@ -110,7 +110,10 @@ impl<'a> Trade<'a> {
             (Op::AdjustWallet { account: requested, .. }, Answer::Account(account)) if *requested == account.id => {
                 answers::account(self, account, place)
             }
-            (Op::Place(_), Answer::Order(order)) => {
+            (request, Answer::Rule { .. } | Answer::Coupon(_) | Answer::Cart(_)) => {
+                answers::selling(self, request, answer, place)
+            }
+            (Op::Place(_) | Op::CheckOut { .. }, Answer::Order(order)) => {
                 self.is_new(order, place).and_then(|_| answers::order(self, order, place))
             }
             (Op::PlaceBatch(baskets), Answer::Orders(items)) => self.batch(write, baskets, items, report),
@@ -142,9 +145,17 @@ impl<'a> Trade<'a> {
                 somewhere(write.entry, |place| answers::sku(self, sku, place))
             }
             (Op::PlaceBatch(baskets), Answer::Orders(items)) => self.batch(write, baskets, items, report),
+            (request @ Op::ChangeRule { .. }, _) | (request, Answer::Cart(_)) => {
+                somewhere(write.entry, |place| answers::selling(self, request, answer, place))
+            }
             (request, Answer::Order(order)) if order.no_change => {
                 let (requested, to) = moved(request)?;
-                if requested != order.id || Status::of(&order.status) != Some(to) {
+                let status = Status::of(&order.status)?;
+                // Only a plain order refuses a second payment after it was shipped.
+                let is_still_paid = to == Status::Paid
+                    && matches!(status, Status::Shipped | Status::Completed)
+                    && self.selling.applies_to(requested);
+                if requested != order.id || (status != to && !is_still_paid) {
                     return None;
                 }
                 somewhere(write.entry, |place| answers::unchanged_order(self, order, place))
@@ -176,7 +187,7 @@ impl<'a> Trade<'a> {
         for (basket, item) in baskets.iter().zip(items) {
             match item {
                 Item::Refused(refusal) => {
-                    let truth = refusals::of_basket(self, basket, refusal, window, &own);
+                    let truth = refusals::of_purchase(self, &basket.into(), refusal, window, &own);
                     self.shortages.count(basket, refusal);
                     self.shortages.judge(write.operation.op, truth, refusal, report)?;
                 }
