@@ -9,7 +9,8 @@
 
 use agora_bench::{Applied, entry, entry_of_orders, order_id, placed, placed_event, sku_id, stocked_sku};
 use agora_domain::{
-    At, Change, Entity, Order, OrderCommand, OrderEvent, Sku, SkuCommand, SkuEvent, SkuId, Transaction, order::Provider,
+    At, Change, Entity, Order, OrderCommand, OrderEvent, Sku, SkuCommand, SkuEvent, SkuId, Transaction,
+    order::PaymentMethod,
 };
 use agora_storage::{
     FileDisk, LogOp, MemRows, RowOptions, codec,
@@ -70,11 +71,15 @@ fn decide_refuse(bencher: Bencher) {
     bencher.counter(ItemsCount::new(1_u32)).bench_local(decide);
 }
 
+fn pay() -> OrderCommand {
+    OrderCommand::Pay { payment: PaymentMethod::Balance.into(), now_ms: 0, levels: Default::default() }
+}
+
 #[divan::bench]
 fn decide_pay(bencher: Bencher) {
     let mut order = None;
     Order::evolve(&mut order, &placed_event(order_id(1), &skus(3)), AT).expect("a new order");
-    let command = OrderCommand::Pay { provider: Provider::Balance };
+    let command = pay();
     let decide = || Order::decide(black_box(order.as_ref()), black_box(&command));
     bencher.counter(ItemsCount::new(1_u32)).bench_local(decide);
 }
@@ -100,7 +105,7 @@ fn evolve_place(bencher: Bencher, lines: u64) {
 fn evolve_pay(bencher: Bencher) {
     let mut placed = None;
     Order::evolve(&mut placed, &placed_event(order_id(1), &skus(3)), AT).expect("a new order");
-    let command = OrderCommand::Pay { provider: Provider::Balance };
+    let command = pay();
     let paid: OrderEvent = Order::decide(placed.as_ref(), &command).expect("it may be paid").remove(0);
     bencher
         .counter(ItemsCount::new(1_u32))

@@ -186,6 +186,18 @@ pub static CATALOGUE: &[Plant] = &[
         "the total of an order line is computed as a float and truncated: some prices lose a minor unit",
     ),
     plant(
+        "rule-change-not-waited-for",
+        "the rules are read again before their change is applied: orders that follow it in the log get the old discounts",
+    ),
+    plant(
+        "rules-kept-across-reigns",
+        "a node that regains leadership uses the rules of its last epoch: they lack the changes of the leaders in between",
+    ),
+    plant(
+        "quota-left-after-cancel",
+        "an unpaid order that is cancelled keeps its uses and its part of the budget: buyers are refused within the limits",
+    ),
+    plant(
         "key-forgotten",
         "the outcome stored under an idempotency key is not found, neither before deciding nor in apply: a repeated \
          request takes effect twice",
