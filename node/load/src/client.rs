@@ -171,9 +171,25 @@ impl Client {
     /// Sends a `PATCH` request for one version of a resource, such as `"v42"`, or for any with `*`.
     /// Returns the last response, whatever its status is.
     pub async fn patch(&self, path: &str, key: &str, version: &str, body: &Value) -> anyhow::Result<Answer> {
+        self.change(Method::PATCH, path, key, version, body).await
+    }
+
+    /// Replaces any version of a resource. Returns an error if the status is not 2xx.
+    pub async fn put(&self, path: &str, key: &str, body: &Value) -> anyhow::Result<Answer> {
+        self.change(Method::PUT, path, key, "*", body).await?.success()
+    }
+
+    async fn change(
+        &self,
+        method: Method,
+        path: &str,
+        key: &str,
+        version: &str,
+        body: &Value,
+    ) -> anyhow::Result<Answer> {
         let body = Bytes::from(body.to_string());
         self.exchange_safely(&RepeatableRequest {
-            method: &Method::PATCH,
+            method: &method,
             path,
             key: Some(key),
             version: Some(version),

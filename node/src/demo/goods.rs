@@ -1,11 +1,13 @@
 //! The products of the demo shop.
 
+use std::collections::BTreeMap;
+
 use agora_load::client::Client;
 use anyhow::Context;
 use bytes::Bytes;
 use serde_json::{Value, json};
 
-use super::CURRENCY;
+use super::{CURRENCY, rules::TAX_CLASS};
 
 /// One product with its texts in English and Chinese.
 struct Goods {
@@ -256,17 +258,22 @@ const GOODS: &[Goods] = &[
     },
 ];
 
-/// Creates categories and products. Returns code and id of each SKU.
-pub async fn create(client: &Client) -> anyhow::Result<Vec<(String, String)>> {
-    let mut categories = Vec::new();
+/// Returns the ids of the categories by name.
+pub async fn create_categories(client: &Client) -> anyhow::Result<BTreeMap<&'static str, String>> {
+    let mut categories = BTreeMap::new();
     for name in CATEGORIES {
         let (key, body) = (format!("demo-category-{name}"), json!({ "name": name }));
-        categories.push((name, client.post("/api/v2/categories", &key, &body).await?.id()?));
+        categories.insert(name, client.post("/api/v2/categories", &key, &body).await?.id()?);
     }
+    Ok(categories)
+}
+
+/// Creates the products. Returns code and id of each SKU.
+pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> anyhow::Result<Vec<(String, String)>> {
     let mut skus = Vec::new();
     // The shop shows the newest products first.
     for goods in GOODS.iter().rev() {
-        let category = categories.iter().find(|(name, _)| *name == goods.category).map(|(_, id)| id);
+        let category = categories.get(goods.category);
         let picture = goods.upload(client).await?;
         let key = format!("demo-product-{}", goods.code);
         let created = client.post("/api/v2/products", &key, &goods.body(category, &picture)).await?;
@@ -308,6 +315,7 @@ impl Goods {
             "description": format!("{}\n\n{}：{}", self.about, self.chinese, self.about_chinese),
             "status": "ACTIVE",
             "category_ids": category.into_iter().collect::<Vec<_>>(),
+            "tax_class": (self.category != "Tea").then_some(TAX_CLASS),
             "tags": [self.chinese],
             "media": [{"hash": picture, "alt": self.title}],
             "options": if has_options { vec!["Size"] } else { Vec::new() },

@@ -6,6 +6,7 @@
 
 mod goods;
 pub mod more;
+mod rules;
 mod sales;
 
 use std::{
@@ -76,10 +77,15 @@ pub async fn load(dir: &Path, endpoints: Vec<Address>, shop_key: &str) -> anyhow
 async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyhow::Result<Demo> {
     let name = json!({ "name": NAME });
     client.patch("/api/v2/settings", "demo-name", "*", &name).await?.success()?;
-    let skus = goods::create(client).await?;
+    rules::configure(client).await?;
+    let categories = goods::create_categories(client).await?;
+    let skus = goods::create(client, &categories).await?;
+    rules::create_promotions(client, &categories).await?;
     let customers = sales::create_customers(client).await?;
     let clients = sales::clients(endpoints, shop_key)?;
     sales::sell(clients, &customers, &skus, ORDERS).await?;
+    // Created last, so that the orders above leave its units to visitors.
+    rules::create_flash_sale(client, &skus).await?;
     let account = customers.into_iter().next().context("there are no customers")?;
     Ok(Demo { account, skus, owner: None })
 }

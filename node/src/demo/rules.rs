@@ -1,0 +1,90 @@
+//! How the demo shop sells: payment, shipping, tax, levels and promotions.
+//!
+//! Tax and promotions name the demo's own products, so that a SKU which somebody adds, as in the
+//! tour, costs exactly its price. So does a single tin of tea, the first order in the README.
+
+use std::collections::BTreeMap;
+
+use agora_load::client::Client;
+use anyhow::Context;
+use serde_json::{Value, json};
+
+/// Tax class of teaware and gifts.
+pub const TAX_CLASS: &str = "ware";
+/// Code of the SKU in the flash sale.
+const FLASH_SKU: &str = "GLS-1";
+
+/// Creates a rule in a collection such as `promotions`. Returns its id.
+async fn create(client: &Client, collection: &str, rule: &Value) -> anyhow::Result<String> {
+    let code = rule["code"].as_str().context("a rule has no code")?;
+    let key = format!("demo-{}-{code}", collection.replace('/', "-"));
+    client.post(&format!("/api/v2/{collection}"), &key, rule).await?.id()
+}
+
+pub async fn configure(client: &Client) -> anyhow::Result<()> {
+    let checkout = json!({
+        "payment_methods": ["mock", "balance", "cash_on_delivery", "bank_transfer"],
+        "bank_details": "Example Bank, account 0000 0000 0000\nThis is a demo: do not transfer any money.",
+    });
+    client.patch("/api/v2/config/checkout", "demo-checkout", "*", &checkout).await?.success()?;
+    let levels = json!({"levels": [
+        {"code": "SILVER", "name": "Silver", "min_growth": 500},
+        {"code": "GOLD", "name": "Gold", "min_growth": 5_000},
+    ]});
+    client.patch("/api/v2/config/levels", "demo-levels", "*", &levels).await?.success()?;
+    let tax = json!({"classes": [
+        {"code": "standard", "rates": []},
+        {"code": TAX_CLASS, "rates": [{"country": "CN", "rate_ppm": 130_000}]},
+    ]});
+    client.put("/api/v2/config/tax", "demo-tax", &tax).await?;
+
+    let standard = json!([
+        {"regions": ["CN"], "first": 1, "first_fee_minor": 1_200, "free_over_minor": 19_900},
+        {"regions": ["*"], "first": 3, "first_fee_minor": 9_000, "step": 1, "step_fee_minor": 1_500},
+    ]);
+    let express = json!([{"regions": ["CN"], "first": 1, "first_fee_minor": 2_500}]);
+    for (code, name, zones) in [("STANDARD", "Standard delivery", standard), ("EXPRESS", "Express delivery", express)] {
+        let template = json!({"code": code, "by": "QUANTITY", "zones": zones});
+        let template = create(client, "shipping-templates", &template).await?;
+        create(client, "shipping-methods", &json!({"code": code, "name": name, "template_id": template})).await?;
+    }
+    Ok(())
+}
+
+/// `categories` has the ids by name.
+pub async fn create_promotions(client: &Client, categories: &BTreeMap<&str, String>) -> anyhow::Result<()> {
+    let all = json!({"category_ids": categories.values().collect::<Vec<_>>()});
+    let only = |name: &str| json!({"category_ids": [categories.get(name)]});
+    let automatic = [
+        json!({
+            "code": "SPEND-MORE", "name": "¥50 off every ¥500", "type": "THRESHOLD_OFF", "scope": all,
+            "tiers": [{"min_minor": 50_000, "off_minor": 5_000}], "repeat": true,
+        }),
+        json!({"code": "GIFTS", "name": "15% off gifts", "type": "PERCENT", "scope": only("Gifts"), "off_bps": 1_500}),
+        json!({
+            "code": "MEMBERS", "name": "5% off teaware for members", "type": "PERCENT", "scope": only("Teaware"),
+            "off_bps": 500, "customer_levels": ["SILVER", "GOLD"],
+        }),
+    ];
+    for promotion in &automatic {
+        create(client, "promotions", promotion).await?;
+    }
+    let welcome = json!({
+        "code": "WELCOME", "name": "Welcome coupon", "type": "FIXED", "scope": all, "off_minor": 2_000,
+        "min_minor": 10_000, "needs_coupon": true,
+    });
+    let welcome = create(client, "promotions", &welcome).await?;
+    create(client, "coupons/batches", &json!({"code": "WELCOME", "promotion_id": welcome, "public": true})).await?;
+    Ok(())
+}
+
+/// `skus` has codes and ids. The sale has no end, so that it still runs after a restart.
+pub async fn create_flash_sale(client: &Client, skus: &[(String, String)]) -> anyhow::Result<()> {
+    let (_, sku) = skus.iter().find(|(code, _)| code == FLASH_SKU).context("the flash sale has no SKU")?;
+    let sale = json!({
+        "code": "GLASSES", "name": "Two glasses for ¥59", "sku_id": sku, "price_minor": 5_900, "quota": 50,
+        "per_user_cap": 2,
+    });
+    create(client, "flash-sales", &sale).await?;
+    Ok(())
+}
