@@ -16,12 +16,31 @@ use flate2::{Compression, write::GzEncoder};
 
 /// What a browser loads of the console. Everything else in the folder is for developers.
 const OF_CONSOLE: &[&str] = &["index.html", "app.js", "boot.js", "components", "lib", "pages", "style", "vendor"];
-const OF_STOREFRONT: &[&str] = &["shop.css", "shop.js", "shop.svg"];
+const OF_STOREFRONT: &[&str] = &["buying.css", "shop.css", "shop.js", "shop.svg"];
 /// Files of the console that the storefront needs too.
 const SHARED: &[&str] = &["style/agora.css", "vendor/figtree.woff2"];
+/// The scripts of cart, checkout and account, and those of the console that they import.
+const MODULES: &[&str] = &[
+    "storefront/buying",
+    "console/components/basic.js",
+    "console/components/fields.js",
+    "console/components/toast.js",
+    "console/lib/browser.js",
+    "console/lib/format.js",
+    "console/lib/i18n.js",
+    "console/lib/regions.js",
+    "console/lib/ui.js",
+    "console/vendor/htm.js",
+    "console/vendor/icons.js",
+    "console/vendor/preact-hooks.js",
+    "console/vendor/preact.js",
+    "console/vendor/signals-core.js",
+    "console/vendor/signals.js",
+];
 
 fn main() -> io::Result<()> {
     embed("console", &[("console", OF_CONSOLE)])?;
+    embed("modules", &[(".", MODULES)])?;
     embed("storefront", &[("storefront", OF_STOREFRONT), ("console", SHARED)])
 }
 
@@ -49,7 +68,7 @@ fn embed(name: &str, folders: &[(&str, &[&str])]) -> io::Result<()> {
             let mut content = fs::read(file)?;
             // The comments of third-party code contain its licences.
             let is_own_code = path.ends_with(".js") || path.ends_with(".css");
-            if is_own_code && !path.starts_with("vendor/") {
+            if is_own_code && !path.contains("vendor/") {
                 content = without_comments(&String::from_utf8(content).map_err(io::Error::other)?).into_bytes();
             }
             fs::write(&plain, &content)?;

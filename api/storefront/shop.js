@@ -1,5 +1,6 @@
 // Improves pages that also work without it: search results appear while the buyer types, and another
 // variant or picture without loading the page again. The server renders the content in each case.
+// Elements with `data-module` are filled by a module of `buying/`, which is loaded only for them.
 
 /** Time without typing after which the search begins. */
 const PAUSE_MS = 200;
@@ -10,7 +11,23 @@ const LISTS = /^\/($|c\/|search$)/;
 let shown = location.pathname + location.search;
 let request = new AbortController();
 
-/** Replaces the content of the page by that of another address. */
+/** Returns an element that every page has. @param {string} selector @returns {any} */
+const find = (selector, page = document) => page.querySelector(selector);
+
+async function mount() {
+  const element = find('[data-module]');
+  if (!element) return;
+  const { start } = await import(element.dataset.module);
+  start(element);
+}
+mount();
+
+/** Shows the units in the cart as `buying/cart.js` last saw them, so that browsing needs no request. */
+const showUnits = () => (find('#units').textContent = Number(localStorage.getItem('agora.shop.units')) || '');
+for (const event of ['pageshow', 'storage', 'cart']) addEventListener(event, showUnits);
+showUnits();
+
+/** Replaces the content of the page by that of another address. @param {string} address */
 async function show(address) {
   request.abort();
   request = new AbortController();
@@ -22,33 +39,34 @@ async function show(address) {
     if (signal.aborted) return;
     if (!main) throw new Error('this is not a page of the shop');
     const focused = document.activeElement?.closest('main') && document.activeElement.id;
-    document.querySelector('main').replaceWith(main);
+    find('main').replaceWith(main);
+    mount();
     if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
     document.title = page.title;
-    document.querySelector('.language').href = page.querySelector('.language').href;
-    document.getElementById('news').textContent = main.dataset.news;
+    find('.language').href = find('.language', page).href;
+    find('#news').textContent = main.dataset.news;
     // "Back" leads to the page on which the buyer began to type.
     const isNewPage = new URL(address, location.href).pathname !== location.pathname;
     history[isNewPage ? 'pushState' : 'replaceState'](null, '', address);
     shown = location.pathname + location.search;
-  } catch (error) {
+  } catch {
     if (!signal.aborted) location.assign(address);
   }
 }
 
 document.addEventListener('click', event => {
-  const link = event.target.closest('a[data-live]');
+  const link = /** @type {any} */ (event.target).closest('a[data-live]');
   if (!link || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   show(link.href);
 });
 
-const form = document.querySelector('form[role=search]');
-let pause;
-form.addEventListener('input', event => {
+const form = find('form[role=search]');
+let pause = 0;
+form.addEventListener('input', (/** @type {InputEvent} */ event) => {
   clearTimeout(pause);
   if (event.isComposing || !LISTS.test(location.pathname)) return;
-  pause = setTimeout(() => show(`${form.action}?${new URLSearchParams(new FormData(form))}`), PAUSE_MS);
+  pause = setTimeout(() => show(`${form.action}?${new URLSearchParams(/** @type {any} */ (new FormData(form)))}`), PAUSE_MS);
 });
 form.addEventListener('compositionend', () => form.dispatchEvent(new Event('input')));
 form.addEventListener('submit', () => clearTimeout(pause));

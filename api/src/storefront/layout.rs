@@ -1,4 +1,4 @@
-//! What all pages have in common: head, header with menu and search, and footer.
+//! What all pages have in common: head, header with menu, search and cart, and footer.
 
 use agora_domain::Currency;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
@@ -20,6 +20,7 @@ const DESCRIPTION_CHARS_MAX: usize = 160;
 pub struct ShopFrame {
     pub name: String,
     pub currency: Option<Currency>,
+    pub time_zone: Option<String>,
     /// The visible categories at the top.
     pub categories: Vec<CategoryLink>,
 }
@@ -29,6 +30,7 @@ impl ShopFrame {
         Ok(Self {
             name: rows.settings.name.clone().unwrap_or_default(),
             currency: rows.settings.currency,
+            time_zone: rows.settings.time_zone.clone(),
             categories: rows.categories_below(None)?,
         })
     }
@@ -53,6 +55,8 @@ pub struct PageHead {
     pub search_text: String,
     /// What a screen reader says when the page replaces another one without being loaded.
     pub news: String,
+    /// A style sheet that only some pages need.
+    pub style_sheet: Option<&'static str>,
 }
 
 impl PageHead {
@@ -68,6 +72,7 @@ impl PageHead {
             category: None,
             search_text: String::new(),
             news: String::new(),
+            style_sheet: None,
         }
     }
 }
@@ -78,7 +83,7 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> 
         (DOCTYPE)
         html lang=(tag(visit.language)) {
             (meta(visit, shop, head))
-            body.store {
+            body.store data-currency=[shop.currency] {
                 a.skip href="#main" { (visit.say("Skip to content", "跳到内容")) }
                 (header(visit, shop, head))
                 main #main.wrap tabindex="-1" data-news=(head.news) { (main) }
@@ -136,6 +141,7 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
             link rel="preload" href="/assets/vendor/figtree.woff2" as="font" type="font/woff2" crossorigin;
             link rel="stylesheet" href=(assets::address("style/agora.css"));
             link rel="stylesheet" href=(assets::address("shop.css"));
+            @if let Some(sheet) = head.style_sheet { link rel="stylesheet" href=(assets::address(sheet)); }
             script type="module" src=(assets::address("shop.js")) {}
             @if let Some(subject) = &head.subject {
                 script type="application/ld+json" { (PreEscaped(json_in_html(subject))) }
@@ -172,6 +178,12 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                 }
                 a.btn.language data-kind="quiet" href=(visit.translated(other)) hreflang=(tag(other)) lang=(tag(other))
                     rel="alternate" { (if other == Language::English { "English" } else { "中文" }) }
+                a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account", "我的账户")) { (icon("user")) }
+                a.tool href=(visit.link("/cart", &[])) {
+                    (icon("shopping-cart"))
+                    span.unseen { (visit.say("Cart", "购物车")) }
+                    span #units.count {}
+                }
             }
         }
     }
@@ -196,6 +208,19 @@ pub fn icon(name: &str) -> Markup {
         "search" => r#"<path d="m21 21-4.34-4.34"/><circle cx="11" cy="11" r="8"/>"#,
         "shopping-bag" => {
             r#"<path d="M16 10a4 4 0 0 1-8 0"/><path d="M3.103 6.034h17.794"/><path d="M3.4 5.467a2 2 0 0 0-.4 1.2V20a2 2 0 0 0 2 2h14a2 2 0 0 0 2-2V6.667a2 2 0 0 0-.4-1.2l-2-2.667A2 2 0 0 0 17 2H7a2 2 0 0 0-1.6.8z"/>"#
+        }
+        "shopping-cart" => {
+            r#"<path d="m2.05 2.05 1.099-.028a1 1 0 0 1 1.008.815l2.69 14.347A1 1 0 0 0 7.83 18H18"/><path d="M4.563 5h16.435a1 1 0 0 1 .981 1.204l-1.026 6.226A2 2 0 0 1 18.962 14H6.25"/><circle cx="18" cy="20" r="2"/><circle cx="8" cy="20" r="2"/>"#
+        }
+        "tag" => {
+            r#"<path d="M12.586 2.586A2 2 0 0 0 11.172 2H4a2 2 0 0 0-2 2v7.172a2 2 0 0 0 .586 1.414l8.704 8.704a2.426 2.426 0 0 0 3.42 0l6.58-6.58a2.426 2.426 0 0 0 0-3.42z"/><circle cx="7.5" cy="7.5" r=".5" fill="currentColor"/>"#
+        }
+        "truck" => {
+            r#"<path d="M14 18V6a2 2 0 0 0-2-2H4a2 2 0 0 0-2 2v11a1 1 0 0 0 1 1h2"/><path d="M15 18H9"/><path d="M19 18h2a1 1 0 0 0 1-1v-3.65a1 1 0 0 0-.22-.624l-3.48-4.35A1 1 0 0 0 17.52 8H14"/><circle cx="17" cy="18" r="2"/><circle cx="7" cy="18" r="2"/>"#
+        }
+        "user" => r#"<path d="M19 21v-2a4 4 0 0 0-4-4H9a4 4 0 0 0-4 4v2"/><circle cx="12" cy="7" r="4"/>"#,
+        "zap" => {
+            r#"<path d="M15.914 4a1.5 1.5 0 0 0-2.474-1.561l-9 9A1.5 1.5 0 0 0 5.5 14h4.002a.5.5 0 0 1 .471.666L8.086 20a1.5 1.5 0 0 0 2.475 1.56l9-9A1.5 1.5 0 0 0 18.5 10h-3.997a.5.5 0 0 1-.472-.667z"/>"#
         }
         _ => "",
     };

@@ -1,24 +1,29 @@
 //! The storefront: the pages that buyers see at `/`, rendered as HTML by every node.
 //!
-//! Pages are complete without JavaScript. They need no key, contain only what all buyers may see, and
-//! are made from this node's rows, which are at most a few seconds old. The work for a page is
-//! limited, as is the number of pages that are made at the same time, so that orders are not delayed.
+//! The catalogue is complete without JavaScript; buying is done by scripts that use the API.
+//!
+//! Pages need no key, contain only what all buyers may see, and are made from this node's rows,
+//! which are at most a few seconds old. The work for a page is limited, as is the number of pages
+//! that are made at the same time, so that orders are not delayed.
 //!
 //! | module | subject |
 //! |---|---|
 //! | [`visit`] | the request: address, parameters, language |
-//! | [`rows`] | what pages show |
+//! | [`rows`], [`offers`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`] | what pages have in common |
-//! | [`lists`], [`product`], [`sitemap`] | the pages |
-//! | [`assets`] | style sheets, script, typeface |
+//! | [`lists`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
+//! | [`assets`] | style sheets, scripts, typeface |
 
 mod assets;
+mod buying;
 mod layout;
 mod lists;
+mod offers;
 mod price;
 mod product;
 mod rows;
 mod sitemap;
+mod terms;
 mod tiles;
 mod visit;
 
@@ -42,6 +47,7 @@ use tokio::{sync::Semaphore, time::Instant};
 pub use visit::origin as shop_address;
 
 use self::{
+    buying::BuyingPage,
     layout::{PageHead, ShopFrame},
     lists::TilePage,
     product::ProductPageContent,
@@ -72,6 +78,7 @@ enum StorePage {
     Category,
     Product,
     Search,
+    Buying(BuyingPage),
     Sitemap,
     Robots,
     Asset,
@@ -80,11 +87,15 @@ enum StorePage {
 }
 
 /// Path templates of the storefront. The metrics count requests under them.
-const PAGES: [(&str, StorePage); 8] = [
+const PAGES: [(&str, StorePage); 12] = [
     ("/", StorePage::Home),
     ("/c/{category}", StorePage::Category),
     ("/p/{slug}", StorePage::Product),
     ("/search", StorePage::Search),
+    ("/cart", StorePage::Buying(BuyingPage::Cart)),
+    ("/checkout", StorePage::Buying(BuyingPage::Checkout)),
+    ("/o/{order_no}", StorePage::Buying(BuyingPage::Order)),
+    ("/account", StorePage::Buying(BuyingPage::Account)),
     ("/sitemap.xml", StorePage::Sitemap),
     ("/robots.txt", StorePage::Robots),
     ("/assets/{*file}", StorePage::Asset),
@@ -183,6 +194,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         StorePage::Category => category(visit, &shop, rows, name, after)?,
         StorePage::Product => product(visit, &shop, rows, name)?,
         StorePage::Search => search(api, visit, &shop, rows, after)?,
+        StorePage::Buying(which) => page(buying::page(visit, which, &rows.offers.rules)),
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
         StorePage::Robots | StorePage::Asset | StorePage::Nowhere => missing(visit, &shop, rows, name)?,
     };
@@ -243,7 +255,8 @@ fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> Api
         None => Vec::new(),
     };
     let related: Vec<_> = related.into_iter().filter(|tile| tile.id != product.id).take(RELATED_MAX).collect();
-    let view = ProductPageContent { product: &product, categories: &categories, related: &related };
+    let view =
+        ProductPageContent { product: &product, categories: &categories, related: &related, rules: &rows.offers.rules };
     Ok(page(product::product_page(visit, shop, &view)))
 }
 
@@ -301,8 +314,12 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
         tracing::error!(detail = %problem.detail, "a page of the storefront failed");
     }
     let settings = api.shop.default_settings();
-    let shop =
-        ShopFrame { name: settings.name.unwrap_or_default(), currency: settings.currency, categories: Vec::new() };
+    let shop = ShopFrame {
+        name: settings.name.unwrap_or_default(),
+        currency: settings.currency,
+        time_zone: None,
+        categories: Vec::new(),
+    };
     let (head, main) = lists::failure(title, advice);
     let mut response = respond(visit, status, layout::page(visit, &shop, &head, &main));
     let headers = response.headers_mut();

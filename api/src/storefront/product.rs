@@ -3,14 +3,17 @@
 //! Choosing a variant or a picture is a link to the same page with a parameter. `shop.js` replaces the
 //! page's content without loading the rest again, so the page works the same with and without it.
 
+use agora_actors::ShopRules;
 use agora_domain::id::PrefixedId;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use super::{
+    buying::add_to_cart,
     layout::{PageHead, ShopFrame, icon},
     price::price_text,
     rows::{CategoryLink, ProductTile, ShownProduct, ShownVariant, product_path},
+    terms::{facts, price_note, regular_price},
     tiles::{blank_picture, is_scarce, picture_path, shelf, stock_text},
     visit::Visit,
 };
@@ -22,23 +25,30 @@ pub struct ProductPageContent<'a> {
     pub categories: &'a [CategoryLink],
     /// Other products of the same category.
     pub related: &'a [ProductTile],
+    pub rules: &'a ShopRules,
 }
 
-/// Returns the variant that the address names, or else the first one that is available.
+/// Returns the variant that the address names, or else an available one, preferably in a flash sale.
 fn chosen_variant(visit: &Visit, product: &ShownProduct) -> Option<usize> {
     let named = visit.parameter("sku");
     let variants = &product.variants;
     let named = variants.iter().position(|variant| named.as_ref() == Some(&variant.sku_id.to_string()));
+    let is_in_flash_sale = |variant: &ShownVariant| variant.available_units > 0 && variant.offer.flash_sale.is_some();
+    let named = named.or_else(|| variants.iter().position(is_in_flash_sale));
     let named = named.or_else(|| variants.iter().position(|variant| variant.available_units > 0));
     named.or((!variants.is_empty()).then_some(0))
 }
 
 pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
-    let ProductPageContent { product, categories, related } = *view;
+    let ProductPageContent { product, categories, related, rules } = *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product).map(|at| &product.variants[at]);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency)).unwrap_or_default();
+    let orderable = chosen.filter(|variant| variant.available_units > 0);
     let stock = match chosen {
+        Some(variant) if variant.is_awaited && variant.available_units > 0 => {
+            visit.say("Order now, ships when it arrives", "可预订，到货后发出").to_owned()
+        }
         Some(variant) if variant.is_for_sale => stock_text(visit, variant.available_units),
         _ => visit.say("Not for sale at the moment", "暂不出售").to_owned(),
     };
@@ -55,11 +65,15 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
             (gallery(visit, product, chosen, &path))
             div.buy {
                 h1 dir="auto" { (content.title) }
-                @if !price.is_empty() { p.price { (price) } }
+                @if let Some(ShownVariant { offer, .. }) = chosen {
+                    p.price { (price) (regular_price(visit, shop, offer)) (price_note(visit, offer)) }
+                }
                 (options(visit, product, chosen, &path))
+                @if let Some(variant) = orderable { (add_to_cart(visit, variant, rules)) }
                 p.stock data-tone=[chosen.filter(|one| is_scarce(one.available_units)).map(|_| "warn")] {
                     (icon("package")) (stock)
                 }
+                @if let Some(variant) = orderable { (facts(visit, shop, variant, rules)) }
                 @if !content.description.is_empty() {
                     div.description dir="auto" { (content.description) }
                 }
@@ -210,7 +224,7 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str) 
 mod tests {
     use agora_domain::{Currency, Money, SkuId, Uid};
 
-    use super::*;
+    use super::{super::offers::GuestOffer, *};
 
     fn variant(id: u128, options: &[&str], available_units: u64) -> ShownVariant {
         ShownVariant {
@@ -218,7 +232,9 @@ mod tests {
             options: options.iter().map(|&option| option.to_owned()).collect(),
             picture: None,
             price: Money::new(100, Currency::CNY),
+            offer: GuestOffer::default(),
             available_units,
+            is_awaited: false,
             is_for_sale: true,
         }
     }

@@ -16,7 +16,10 @@ use agora_domain::{
 };
 use tokio::time::Instant;
 
-use super::visit::encoded;
+use super::{
+    offers::{GuestOffer, GuestOffers},
+    visit::encoded,
+};
 use crate::{
     problem::{ApiResult, Problem},
     settings::settings_in,
@@ -36,11 +39,14 @@ const SIBLINGS_MAX: usize = 100;
 const SIBLINGS_READ_MAX: usize = 1_000;
 /// Maximum number of categories whose products are shown together.
 const SUBTREE_MAX: usize = 200;
+/// Maximum number of variants of a product in a list to which the pricing rules are applied.
+const TILE_QUOTES_MAX: usize = 8;
 
 /// One consistent view of the catalogue.
 pub struct StoreRows {
     rows: ReadView,
     pub settings: GeneralSettings,
+    pub offers: GuestOffers,
 }
 
 /// A category that customers can see.
@@ -75,6 +81,8 @@ pub struct ProductTile {
     pub picture: Option<ProductPicture>,
     /// The lowest price of a variant that is for sale.
     pub price: Option<Money>,
+    /// The offer of the variant with this price.
+    pub offer: GuestOffer,
     pub has_several_prices: bool,
     /// Units of all variants that are for sale.
     pub available_units: u64,
@@ -93,9 +101,13 @@ pub struct ShownVariant {
     pub options: Vec<String>,
     /// Hash of the picture that shows this variant.
     pub picture: Option<String>,
+    /// Price of one unit for a guest.
     pub price: Money,
+    pub offer: GuestOffer,
     /// 0 if the SKU is not for sale.
     pub available_units: u64,
+    /// Whether an order would have to wait for stock.
+    pub is_awaited: bool,
     pub is_for_sale: bool,
 }
 
@@ -119,7 +131,7 @@ impl StoreRows {
         let consistency = Consistency::Bounded { max_staleness: ROWS_AGE_MAX };
         let rows = api.shop.read(consistency, None, deadline).await?;
         let settings = settings_in(&rows, &api.shop)?;
-        Ok(Self { rows, settings })
+        Ok(Self { rows, settings, offers: GuestOffers::new(&api.shop)? })
     }
 
     fn category(&self, id: CategoryId) -> ApiResult<Option<Category>> {
@@ -196,7 +208,9 @@ impl StoreRows {
         let mut tiles = Vec::new();
         for id in ids {
             let document = self.rows.document::<Product>(id.into()).map_err(Problem::storage)?;
-            if let Some(product) = document.map(|document| self.shown(&document)).transpose()?.flatten() {
+            if let Some(product) =
+                document.map(|document| self.shown(&document, TILE_QUOTES_MAX)).transpose()?.flatten()
+            {
                 tiles.push(ProductTile::new(product, self.settings.currency));
             }
         }
@@ -215,10 +229,10 @@ impl StoreRows {
         {
             document = self.rows.document::<Product>(id).map_err(Problem::storage)?;
         }
-        Ok(document.map(|document| self.shown(&document)).transpose()?.flatten())
+        Ok(document.map(|document| self.shown(&document, usize::MAX)).transpose()?.flatten())
     }
 
-    fn shown(&self, document: &Document) -> ApiResult<Option<ShownProduct>> {
+    fn shown(&self, document: &Document, quotes_max: usize) -> ApiResult<Option<ShownProduct>> {
         let content: Product = document.read().map_err(Problem::storage)?;
         if content.status != ProductStatus::Active {
             return Ok(None);
@@ -231,9 +245,20 @@ impl StoreRows {
                 options: variant.options.clone(),
                 picture: variant.picture.clone(),
                 price: sku.terms.price,
-                available_units: if sku.terms.sellable { sku.available_units() } else { 0 },
+                offer: GuestOffer::default(),
+                available_units: self.offers.orderable_units(&self.rows, &sku)?,
+                is_awaited: sku.available_units() == 0 && !self.offers.is_bundle(sku.id),
                 is_for_sale: sku.terms.sellable,
             });
+        }
+        // Flash sales and low prices come first, because a list shows the lowest price.
+        let mut for_sale: Vec<_> = variants.iter_mut().filter(|variant| variant.is_for_sale).collect();
+        for_sale.sort_by_key(|variant| (!self.offers.has_flash_sale(variant.sku_id), variant.price.minor));
+        for variant in for_sale.into_iter().take(quotes_max) {
+            if let Some((price, offer)) = self.offers.quote(&self.rows, variant.sku_id)? {
+                variant.available_units = offer.presale_units.unwrap_or(variant.available_units);
+                (variant.price, variant.offer) = (price, offer);
+            }
         }
         Ok(Some(ShownProduct { id: document.id.into(), content, variants }))
     }
@@ -271,10 +296,12 @@ impl ShownProduct {
 impl ProductTile {
     fn new(product: ShownProduct, of_shop: Option<Currency>) -> Self {
         let prices = product.prices(of_shop);
+        let cheapest = product.variants.iter().find(|one| one.is_for_sale && Some(&one.price) == prices.first());
         Self {
             id: product.id,
             path: product_path(&product.content.slug),
             price: prices.first().copied(),
+            offer: cheapest.map(|variant| variant.offer.clone()).unwrap_or_default(),
             has_several_prices: prices.first() != prices.last(),
             available_units: product.available_units(),
             picture: product.content.media.into_iter().next(),

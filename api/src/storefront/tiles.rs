@@ -3,7 +3,13 @@
 use agora_domain::{Uid, id::PrefixedId};
 use maud::{Markup, html};
 
-use super::{layout::ShopFrame, price::price_text, rows::ProductTile, visit::Visit};
+use super::{
+    layout::ShopFrame,
+    price::price_text,
+    rows::ProductTile,
+    terms::{offer_label, regular_price},
+    visit::Visit,
+};
 use crate::language::Language;
 
 /// Maximum number of available units that buyers see as a number.
@@ -33,6 +39,9 @@ pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
                                     (few_units(visit, tile.available_units))
                                 }
                             }
+                            @if let Some(label) = offer_label(visit, &tile.offer).filter(|_| tile.available_units > 0) {
+                                span.flag data-tone="sale" { (label) }
+                            }
                         }
                         b dir="auto" { (tile.title) }
                         @if let Some(price) = tile.price {
@@ -40,6 +49,7 @@ pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
                                 @if tile.has_several_prices && visit.language == Language::English { small { "from " } }
                                 (price_text(price, shop.currency))
                                 @if tile.has_several_prices && visit.language == Language::Chinese { small { " 起" } }
+                                (regular_price(visit, shop, &tile.offer))
                             }
                         }
                     }

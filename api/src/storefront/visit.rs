@@ -10,7 +10,7 @@ use http::{HeaderMap, Uri, header::HOST, request::Parts};
 use crate::{language::Language, query::Query};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
-const PARAMETERS: &[&str] = &["lang", "q", "after", "sku", "picture"];
+const PARAMETERS: &[&str] = &["lang", "q", "after", "sku", "picture", "next"];
 /// Maximum length of a host name with its port, in bytes.
 const HOST_BYTES_MAX: usize = 260;
 
@@ -43,7 +43,7 @@ impl Visit {
     }
 
     /// Returns the text in the language of the page.
-    pub fn say(&self, english: &'static str, chinese: &'static str) -> &'static str {
+    pub fn say<T>(&self, english: T, chinese: T) -> T {
         match self.language {
             Language::English => english,
             Language::Chinese => chinese,

@@ -317,3 +317,45 @@ async fn search_engines_find_all_pages() {
     contains(&sitemap, &["<url><loc>http://shop.example/p/%E7%BB%BF%E8%8C%B6</loc><lastmod>20"]);
     assert!(!sitemap.contains("hidden"), "{sitemap}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pages_show_the_price_for_guests_and_disclose_no_other_offers() {
+    let bench = Bench::start().await;
+    product(&bench, "Pot", &[(10_000, 50)], json!({})).await;
+    let cup = product(&bench, "Cup", &[(2_000, 50), (3_000, 50)], json!({})).await;
+    for promotion in [
+        json!({"code": "TENTH", "name": "<b>A tenth off", "type": "PERCENT", "off_bps": 1_000}),
+        json!({"code": "ONCE", "type": "FIXED", "off_minor": 500, "min_minor": 5_000}),
+        json!({"code": "SECRET-1", "type": "PERCENT", "off_bps": 5_000, "starts_at": "2099-01-01"}),
+        json!({"code": "SECRET-2", "type": "PERCENT", "off_bps": 5_000, "needs_coupon": true}),
+        json!({"code": "SECRET-3", "type": "PERCENT", "off_bps": 5_000, "customer_levels": ["GOLD"]}),
+    ] {
+        bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    }
+    let sku = text(&cup["variants"][1]["sku_id"]);
+    let sale = json!({"code": "FLASH", "sku_id": sku, "price_minor": 1_000, "quota": 2});
+    bench.write(post("/api/v2/flash-sales", sale)).await.expect(201);
+
+    contains(&page(&open(&bench, "/").await, 200), &[">Sale<", "¥90.00 <s>", ">Flash sale<", "¥9.00 <s>"]);
+    let pot = page(&open(&bench, "/p/pot").await, 200);
+    contains(&pot, &["¥90.00 <s>", "¥100.00</s>", "&lt;b&gt;A tenth off", ">ONCE<", "\"price\":\"90.00\""]);
+    assert!(!pot.contains("SECRET"), "{pot}");
+    contains(&page(&open(&bench, "/p/cup").await, 200), &["Flash sale: 2 left at this price", ">ONCE<"]);
+
+    bench.place(&bench.account(10_000).await, &[(&sku, 2)]).await.expect(201);
+    let home = page(&open(&bench, "/").await, 200);
+    assert!(home.contains("¥18.00 <s>") && !home.contains("Flash sale"), "{home}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn modules_for_buying_are_cached_only_under_their_own_version() {
+    let bench = Bench::start().await;
+    for path in ["/cart", "/checkout", "/o/any", "/account"] {
+        let html = page(&open(&bench, path).await, 200);
+        contains(&html, &["content=\"noindex\"", "Turn on JavaScript"]);
+        let module = html.split("data-module=\"").nth(1).unwrap().split('"').next().unwrap();
+        assert!(open(&bench, module).await.header("cache-control").unwrap().contains("immutable"), "{module}");
+    }
+    assert_eq!(open(&bench, "/assets/old/storefront/buying/cart.js").await.header("cache-control"), Some("no-cache"));
+    assert_eq!(open(&bench, "/assets/old/console/app.js").await.status, 404);
+}

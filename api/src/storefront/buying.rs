@@ -1,0 +1,68 @@
+//! The elements that the modules in `storefront/buying/` fill. They are the same for every visitor:
+//! carts, orders and accounts come from the API, so no cache can show them to somebody else.
+
+use std::collections::BTreeSet;
+
+use agora_actors::ShopRules;
+use agora_domain::pricing::RuleSet;
+use maud::{Markup, html};
+
+use super::{assets::module_address, layout::PageHead, rows::ShownVariant, tiles::is_scarce, visit::Visit};
+
+/// Maximum quantity that the page of a product offers.
+const QUANTITY_MAX: u64 = 999;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BuyingPage {
+    Cart,
+    Checkout,
+    Order,
+    Account,
+}
+
+pub fn page(visit: &Visit, which: BuyingPage, rules: &ShopRules) -> (PageHead, Markup) {
+    let (module, title) = match which {
+        BuyingPage::Cart => ("cart-page", visit.say("Cart", "购物车")),
+        BuyingPage::Checkout => ("checkout", visit.say("Checkout", "结算")),
+        BuyingPage::Order => ("order", visit.say("Your order", "您的订单")),
+        BuyingPage::Account => ("account", visit.say("Your account", "我的账户")),
+    };
+    let set = rules.pricing.set();
+    let main = html! {
+        div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
+            data-bank=[(which == BuyingPage::Order).then_some(&rules.checkout.bank_details)] {
+            noscript { h1.big { (title) } (needs_scripts(visit)) }
+        }
+    };
+    let head = PageHead {
+        title: Some(title.to_owned()),
+        is_listed: false,
+        style_sheet: Some("buying.css"),
+        ..PageHead::new("/", title)
+    };
+    (head, main)
+}
+
+pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules) -> Markup {
+    // Pages do not disclose a large stock.
+    let units = if is_scarce(variant.available_units) { variant.available_units } else { QUANTITY_MAX };
+    let cap = rules.policies.get(&variant.sku_id).and_then(|policy| policy.purchase_cap_per_user);
+    let most = cap.map_or(units, |cap| cap.min(units));
+    html! {
+        div.add data-module=(module_address("add-to-cart")) data-sku=(variant.sku_id) data-most=(most) {
+            noscript { (needs_scripts(visit)) }
+        }
+    }
+}
+
+fn needs_scripts(visit: &Visit) -> Markup {
+    html! { p.banner { (visit.say("Turn on JavaScript to order.", "请启用 JavaScript 后下单。")) } }
+}
+
+/// Returns the codes of the places that have a tax rate or a shipping fee of their own.
+fn regions(set: &RuleSet) -> String {
+    let taxed = set.tax.classes.iter().flat_map(|class| &class.rates).filter_map(|rate| rate.region.as_ref());
+    let zones = set.shipping_templates.values().flat_map(|template| &template.zones);
+    let codes: BTreeSet<&str> = zones.flat_map(|zone| &zone.regions).chain(taxed).map(String::as_str).collect();
+    Vec::from_iter(codes).join(" ")
+}

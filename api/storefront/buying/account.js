@@ -1,0 +1,228 @@
+// `/account`: level, wallet, orders, coupons, addresses and password of a customer.
+
+import { Badge, Icon, Thumb } from '../../console/components/basic.js';
+import { Text } from '../../console/components/fields.js';
+import { money, time } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { html, useEffect, useState } from '../../console/lib/ui.js';
+import { AddressBook } from './address-book.js';
+import { begin, customer, get, resume, send } from './api.js';
+import { cart, changeCart, loadCart } from './cart.js';
+import { useForm } from './form.js';
+import { memory } from './memory.js';
+import { statusOf } from './order-status.js';
+import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
+import { walletBalance } from './payment.js';
+import { GuestOrders, NewPassword, SignIn } from './sign-in.js';
+
+/** @param {string} at */
+const dateText = at => time(at, { dateStyle: 'medium', timeStyle: 'short' });
+
+/** A list that grows by a page on request. @param {{ path: string, none: string, children: (item: any) => unknown }} props */
+function Records({ path, none, children }) {
+  const [{ data, next_cursor }, setList] = useState(/** @type {{ data?: any[], next_cursor?: string }} */ ({}));
+  const { isBusy, problem, run, on } = useAction();
+  const more = async () => {
+    const page = await get(`${path}?limit=20${next_cursor ? `&cursor=${encodeURIComponent(next_cursor)}` : ''}`);
+    setList({ ...page, data: [...(data ?? []), ...page.data] });
+  };
+  useEffect(() => void run(more), []);
+  if (data?.length === 0) return html`<p class="dim">${none}</p>`;
+  return html`
+    <ul class="records" aria-busy=${!data && !problem}>
+      ${data?.map(item => html`
+        <li key=${item.id}>${children(item)}</li>
+      `)}
+    </ul>
+    <${Failure} of=${problem} />
+    ${next_cursor && html`
+      <div>
+        <button class="btn" aria-busy=${isBusy} onClick=${on(more)}>
+          ${t('Show more')}
+        </button>
+      </div>
+    `}
+  `;
+}
+
+const Orders = () => html`
+  <${Records} path="/me/orders" none=${t('You have no orders yet.')}>
+    ${(/** @type {any} */ order) => html`
+      <${Thumb} of=${order.lines[0].picture} name=${order.lines[0].name} size="l" />
+      <a class="two-lines" href=${link(`/o/${order.order_no}`)}>
+        <b>${order.lines.map((/** @type {any} */ line) => line.name).join(' · ')}</b>
+        <small class="faint">${dateText(order.created_at)}</small>
+      </a>
+      <${Badge} tone=${statusOf(order).tone}>${statusOf(order).label}<//>
+      <b>${money(order.totals.grand_total)}</b>
+    `}
+  <//>
+  <${GuestOrders} />
+`;
+
+function Coupons() {
+  const form = useForm({});
+  const [claims, setClaims] = useState(0);
+  const { problem, on } = useAction();
+  const claim = async () => {
+    await send('POST', '/coupons/claim', { code: form.values.code.trim() });
+    form.set({ code: '' });
+    setClaims(claims + 1);
+  };
+  const putInCart = async (/** @type {string} */ code) => {
+    await loadCart();
+    await changeCart({ coupon_codes: [...new Set([...cart.value.coupon_codes, code])] });
+    location.assign(link('/cart'));
+  };
+  /** @type {Record<string, string>} */
+  const statuses = { LOCKED: t('In an unpaid order'), REDEEMED: t('Used'), EXPIRED: t('Expired'), REVOKED: t('Withdrawn') };
+  return html`
+    <${Records} key=${claims} path="/me/coupons" none=${t('You have no coupons.')}>
+      ${(/** @type {any} */ { code, status, ends_at }) => html`
+        <${Icon} name="ticket" />
+        <span class="two-lines">
+          <b>${code}</b>
+          ${ends_at && html`<small class="faint">${t('Valid until {time}', { time: dateText(ends_at) })}</small>`}
+        </span>
+        ${status === 'AVAILABLE' ? html`
+          <button class="btn" onClick=${on(() => putInCart(code))}>
+            ${t('Use in cart')}
+          </button>
+        ` : html`
+          <${Badge}>${statuses[status]}<//>
+        `}
+      `}
+    <//>
+    <form class="stack narrow" ...${form.submits(claim)}>
+      <${Text} label=${t('Coupon code')} autocomplete="off" required ...${form.field('code')} />
+      <${Failure} of=${form.problem ?? problem} />
+      <div>
+        <button class="btn" aria-busy=${form.isBusy}>
+          ${t('Claim coupon')}
+        </button>
+      </div>
+    </form>
+  `;
+}
+
+function Profile() {
+  const details = useForm({ name: customer.value.name, phone: customer.value.phone });
+  const password = useForm({});
+  const [done, setDone] = useState('');
+  const save = async () => {
+    setDone('');
+    customer.value = await send('PATCH', '/me/profile', { name: details.values.name.trim(), phone: details.values.phone.trim() });
+    setDone('details');
+  };
+  const change = async () => {
+    setDone('');
+    begin(await send('POST', '/auth/customer/password', password.values));
+    password.set({ current_password: '', new_password: '' });
+    setDone('password');
+  };
+  return html`
+    <form class="stack narrow" ...${details.submits(save)}>
+      <${Text} label=${t('Name')} autocomplete="name" required ...${details.field('name')} />
+      <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${details.field('phone')} />
+      <${Failure} of=${details.problem} />
+      ${done === 'details' && html`<${Notice} tone="good" text=${t('Saved')} />`}
+      <div>
+        <button class="btn" aria-busy=${details.isBusy}>
+          ${t('Save')}
+        </button>
+      </div>
+    </form>
+    <form class="stack narrow" ...${password.submits(change)}>
+      <${Text}
+        label=${t('Current password')}
+        type="password"
+        autocomplete="current-password"
+        required
+        ...${password.field('current_password')}
+      />
+      <${NewPassword} label=${t('New password')} ...${password.field('new_password')} />
+      <${Failure} of=${password.problem} />
+      ${done === 'password' && html`<${Notice} tone="good" text=${t('Your password is changed. Other devices are signed out.')} />`}
+      <div>
+        <button class="btn" aria-busy=${password.isBusy}>
+          ${t('Change password')}
+        </button>
+      </div>
+    </form>
+  `;
+}
+
+function Standing() {
+  const { level, level_name, growth, next_level: next } = customer.value;
+  return html`
+    <div class="standing">
+      ${(level || next) && html`
+        <div>
+          <span class="dim small">${t('{n} point|{n} points', { n: growth })}</span>
+          <b>${level_name ?? level ?? t('Member')}</b>
+          ${next && html`
+            <span class="meter" data-tone="good">
+              <i style=${{ width: `${(100 * growth) / next.min_growth}%` }}></i>
+            </span>
+            <span class="dim small">
+              ${t('{n} more to reach {level}. Paid orders earn points.', { n: next.min_growth - growth, level: next.name })}
+            </span>
+          `}
+        </div>
+      `}
+      <div>
+        <span class="dim small">${t('Wallet')}</span>
+        <b>${money(walletBalance())}</b>
+      </div>
+    </div>
+  `;
+}
+
+async function signOut() {
+  await send('POST', '/auth/customer/logout', {});
+  // The next person at this browser must find nothing of this one.
+  for (const slot of Object.values(memory)) slot.clear();
+  location.replace(link('/account'));
+}
+
+/** @param {object} props */
+function Account(props) {
+  const [shown, show] = useState(location.hash);
+  const { problem, on } = useAction();
+  useEffect(() => addEventListener('hashchange', () => show(location.hash)), []);
+  if (!customer.value) return html`<${SignIn} />`;
+  const tabs = [
+    { hash: '#orders', label: t('Orders'), Content: Orders },
+    { hash: '#coupons', label: t('Coupons'), Content: Coupons },
+    { hash: '#addresses', label: t('Addresses'), Content: AddressBook },
+    { hash: '#profile', label: t('Profile'), Content: Profile },
+  ];
+  const current = tabs.find(tab => tab.hash === shown) ?? tabs[0];
+  return html`
+    <div class="status">
+      <header class="line" data-wrap>
+        <div>
+          <h1 class="big" dir="auto">
+            ${customer.value.name}
+          </h1>
+          <p class="dim">${customer.value.email}</p>
+        </div>
+        <button class="btn push" onClick=${on(signOut)}>
+          ${t('Sign out')}
+        </button>
+      </header>
+      <${Failure} of=${problem} />
+      <${Standing} />
+      <nav class="tabs" aria-label=${t('Your account')}>
+        ${tabs.map(tab => html`
+          <a href=${tab.hash} aria-current=${tab === current ? 'page' : undefined}>
+            ${tab.label}
+          </a>
+        `)}
+      </nav>
+      <current.Content ...${props} />
+    </div>
+  `;
+}
+
+export const start = starter(props => html`<${Loaded} load=${resume}>${() => html`<${Account} ...${props} />`}<//>`);

@@ -1,0 +1,45 @@
+// Quantity and "Add to cart" on the page of a product.
+
+import { Stepper } from '../../console/components/fields.js';
+import { t } from '../../console/lib/i18n.js';
+import { html, useRef, useState } from '../../console/lib/ui.js';
+import { prepareToAdd, setQuantity } from './cart.js';
+import { Failure, Notice, link, starter, useAction } from './page.js';
+
+/** @param {{ sku: string, most: string }} props */
+function AddToCart({ sku, most }) {
+  const max = Number(most);
+  const [quantity, choose] = useState(1);
+  const [outcome, setOutcome] = useState(/** @type {object | null} */ (null));
+  const { isBusy, problem, on } = useAction();
+  const before = useRef(/** @type {number | null} */ (null));
+  const add = async () => {
+    setOutcome(null);
+    // The previous attempt may have succeeded, so its units must not be counted again.
+    if (!problem?.isTemporary) before.current = null;
+    before.current ??= await prepareToAdd(sku);
+    const wanted = before.current + quantity;
+    await setQuantity(sku, Math.min(wanted, max));
+    setOutcome(
+      wanted > max
+        ? { tone: 'warn', text: t('Your cart has {n}, the most you can order.', { n: max }) }
+        : { tone: 'good', text: t('Added to cart') },
+    );
+  };
+  return html`
+    <form class="line" data-gap="l" onSubmit=${on(add)}>
+      <${Stepper} label=${t('Quantity')} value=${quantity} min=${1} max=${max} onInput=${choose} />
+      <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy}>
+        ${t('Add to cart')}
+      </button>
+    </form>
+    <${Failure} of=${problem} />
+    ${outcome && html`
+      <${Notice} ...${outcome}>
+        <a href=${link('/cart')}>${t('View cart')}</a>
+      <//>
+    `}
+  `;
+}
+
+export const start = starter(AddToCart);

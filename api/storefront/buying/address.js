@@ -1,0 +1,81 @@
+// A postal address as fields and as text.
+
+import { Select, Text } from '../../console/components/fields.js';
+import { lang, t } from '../../console/lib/i18n.js';
+import { countries, placeName, regionsOf } from '../../console/lib/regions.js';
+import { html } from '../../console/lib/ui.js';
+
+const FIELDS = ['name', 'phone', 'country', 'region', 'city', 'district', 'line1', 'line2', 'postal_code'];
+
+/** Returns the address among the values of a form. @param {Record<string, string>} values */
+export const addressIn = values => Object.fromEntries(FIELDS.filter(name => values[name]).map(name => [name, values[name]]));
+
+/** Returns an address without its recipient, on one line. @param {Record<string, string>} address */
+export function addressText({ country, region, city, district, line1, line2, postal_code }) {
+  const parts = [...new Set([line2, line1, district, city, region && placeName(region)])];
+  if (lang.value !== 'en' && country === 'CN') return [...parts.reverse(), postal_code].filter(Boolean).join(' ');
+  return [...parts, postal_code, placeName(country)].filter(Boolean).join(', ');
+}
+
+/** @param {{ of: Record<string, string> }} props */
+export const Address = ({ of }) => html`
+  <address class="dim">
+    <div>${[of.name, of.phone].filter(Boolean).join(' · ')}</div>
+    <div>${addressText(of)}</div>
+  </address>
+`;
+
+/**
+ * `regions` has the codes that tax rates and shipping zones name. In their countries, a region is required.
+ * @param {{ form: ReturnType<typeof import('./form.js').useForm>, regions: string }} props
+ */
+export function AddressFields({ form, regions }) {
+  const { country } = form.values;
+  const named = regionsOf(country);
+  const unnamed = regions.split(' ').filter(code => code.startsWith(`${country}-`) && !named.some(([one]) => one === code));
+  const options = [['', t('Please choose')], ...named, ...unnamed.map(code => [code, code])];
+  return html`
+    <div class="grid-2">
+      <${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />
+      <${Text} label=${t('Phone')} type="tel" autocomplete="tel" required ...${form.field('phone')} />
+    </div>
+    <div class="grid-2">
+      <${Select}
+        label=${t('Country or region')}
+        autocomplete="country"
+        options=${countries()}
+        ...${form.field('country')}
+        onInput=${(/** @type {string} */ code) => form.set({ country: code, region: '' })}
+      />
+      ${!named.length && unnamed.length > 0 && html`
+        <${Text}
+          label=${t('Province or state')}
+          help=${t('Its code, such as {code}', { code: unnamed[0] })}
+          required
+          ...${form.field('region')}
+          onInput=${(/** @type {string} */ code) => form.set({ region: code.toUpperCase() })}
+        />
+      `}
+      ${named.length > 0 && html`
+        <${Select}
+          label=${t('Province or state')}
+          autocomplete="address-level1"
+          required
+          options=${options}
+          ...${form.field('region')}
+        />
+      `}
+    </div>
+    <div class="grid-2">
+      <${Text} label=${t('City')} autocomplete="address-level2" required ...${form.field('city')} />
+      <${Text} label=${t('Postal code')} autocomplete="postal-code" ...${form.field('postal_code')} />
+    </div>
+    <${Text}
+      label=${t('Street address')}
+      autocomplete="street-address"
+      placeholder=${t('Street, number, flat')}
+      required
+      ...${form.field('line1')}
+    />
+  `;
+}

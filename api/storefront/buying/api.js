@@ -1,0 +1,116 @@
+// The only module that talks to the server, as a customer or with the token of a guest. A write is
+// sent again under the same idempotency key until its outcome is known.
+
+import { alone, uuid } from '../../console/lib/browser.js';
+import { setClock } from '../../console/lib/format.js';
+import { lang } from '../../console/lib/i18n.js';
+import { signal } from '../../console/lib/ui.js';
+import { memory } from './memory.js';
+
+/** Attempts before the buyer is asked to try again. The pauses between them add up to 20 seconds. */
+const ATTEMPTS_MAX = 9;
+const TIMEOUT_MS = 15_000;
+
+/** A failed request. The status is 0 if no response arrived. */
+export class Problem extends Error {
+  /** @param {number} status @param {any} body */
+  constructor(status, body) {
+    super(body.message ?? body.title);
+    this.status = status;
+    /** @type {string | undefined} */
+    this.code = body.code;
+    this.details = body.details ?? {};
+    /** @type {{ pointer: string }[]} */
+    this.errors = body.errors ?? [];
+    /** Whether the same request may yet succeed, or has succeeded unnoticed. */
+    this.isTemporary = !status || status >= 500 || status === 429 || !!body.retryable;
+  }
+}
+
+/** Returns a handler that ignores rejections with these statuses. @param {number[]} statuses */
+export const ignore =
+  (...statuses) =>
+  (/** @type {Problem} */ problem) => {
+    if (!statuses.includes(problem.status)) throw problem;
+  };
+
+/** @param {number} ms */
+export const sleep = ms => new Promise(done => setTimeout(done, ms));
+
+/** @typedef {{ body?: object, token?: string, key?: string }} Options */
+
+/** @param {string} method @param {string} path @param {Options} options */
+async function exchange(method, path, { body, token, key }) {
+  const headers = new Headers({ 'Accept-Language': lang.value });
+  if (body) headers.set('Content-Type', 'application/json');
+  if (token) headers.set('Authorization', `Bearer ${token}`);
+  if (key) headers.set('Idempotency-Key', key);
+  for (let attempt = 1; ; attempt += 1) {
+    let problem;
+    try {
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
+      const reply = await fetch(`/api/v2${path}`, { method, headers, body: JSON.stringify(body), signal, cache: 'no-store' });
+      const date = Date.parse(reply.headers.get('date') ?? '');
+      if (date) setClock(date);
+      if (reply.ok) return await reply.json();
+      problem = new Problem(reply.status, await reply.json());
+    } catch {
+      problem = new Problem(0, {});
+    }
+    const lasts = problem.status === 429 || problem.code === 'UPGRADING';
+    if (!problem.isTemporary || lasts || attempt === ATTEMPTS_MAX) throw problem;
+    await sleep(Math.min(4_000, 125 * 2 ** attempt) * (0.75 + Math.random() / 2));
+  }
+}
+
+/** The profile of the customer who is signed in. */
+export const customer = signal(/** @type {any} */ (null));
+let accessToken = '';
+
+/** Continues with the session in a response, or without any. @param {any} session */
+export function begin(session) {
+  accessToken = session?.access_token ?? '';
+  customer.value = session?.customer ?? null;
+  memory.signedIn.set(!!session);
+}
+
+/** Gets an access token with the cookie. Tabs take turns, because each use replaces the cookie. */
+const renew = () =>
+  alone('agora.shop.refresh', async () =>
+    begin(await exchange('POST', '/auth/customer/refresh', { body: {} }).catch(ignore(401))),
+  );
+
+/** Adopts a sign-in or a sign-out that happened on another page. */
+export async function resume() {
+  if (!memory.signedIn.get()) begin(null);
+  else if (!accessToken) await renew();
+}
+
+/** @param {string} method @param {string} path @param {Options} options */
+async function request(method, path, options) {
+  if (options.token || !accessToken) return exchange(method, path, options);
+  const attempt = () => exchange(method, path, { ...options, token: accessToken });
+  return attempt().catch(async problem => {
+    if (problem.status !== 401) throw problem;
+    await renew();
+    if (!accessToken) throw problem;
+    return attempt();
+  });
+}
+
+/** @param {string} path @param {string} [token] of a guest */
+export const get = (path, token) => request('GET', path, { token });
+
+/** The latest write, while its outcome is unknown. If the buyer repeats it, it keeps its key. */
+let pending = { write: '', key: '' };
+
+/** @param {string} method @param {string} path @param {object} [body] @param {string} [token] of a guest */
+export async function send(method, path, body, token) {
+  const write = JSON.stringify([method, path, body]);
+  const key = pending.write === write ? pending.key : uuid();
+  pending = { write: '', key: '' };
+  return request(method, path, { body, token, key }).catch(problem => {
+    if (problem.isTemporary) pending = { write, key };
+    throw problem;
+  });
+}

@@ -1,0 +1,64 @@
+// Lines and totals of a quote or an order. Every discount is shown under the name of its promotion.
+
+import { Thumb } from '../../console/components/basic.js';
+import { money, time } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { html } from '../../console/lib/ui.js';
+
+/** @param {import('../../console/types').Money} amount */
+export const feeText = amount => (amount.amount ? money(amount) : t('Free'));
+
+/** @param {{ bill: any }} props */
+export const Items = ({ bill }) => html`
+  <ul class="little">
+    ${bill.lines.map((/** @type {any} */ line) => html`
+      <li>
+        <${Thumb} of=${line.picture} name=${line.name} />
+        <span class="two-lines">
+          <b dir="auto" title=${line.name}>
+            ${line.name}
+          </b>
+          <small class="faint">${`${line.quantity} × ${line.gift ? t('Gift') : money(line.unit_price)}`}</small>
+        </span>
+        <span class="end nowrap">${money(line.total)}</span>
+      </li>
+    `)}
+  </ul>
+`;
+
+/** @param {string} label @param {string} value @param {string} [look] */
+const row = (label, value, look) => html`
+  <dt class=${look}>${label}</dt>
+  <dd class=${look}>${value}</dd>
+`;
+
+/** An order to which no rule applies has only `items` and `grand_total`. @param {{ bill: any, needsShipping?: boolean }} props */
+export function Totals({ bill, needsShipping }) {
+  const { totals, shipping } = bill;
+  /** @type {Record<string, any[]>} */
+  const { lines, promotions = [], payments = [] } = bill;
+  const minor = (/** @type {number} */ amount) => money({ ...totals.grand_total, amount });
+  const discount = promotions.reduce((sum, one) => sum + one.amount.amount, 0);
+  const belowList = lines.reduce(
+    (sum, line) => sum + ((line.list_price ?? line.unit_price).amount - line.unit_price.amount) * line.quantity,
+    0,
+  );
+  const hasTax = totals.tax?.amount > 0;
+  const [deposit, balance] = payments;
+  return html`
+    <dl class="sum" aria-live="polite">
+      ${row(t('Subtotal'), money(totals.items))}
+      ${promotions
+        .filter(one => one.amount.amount)
+        .map(one => row(bill.promotion_names[one.code], minor(-one.amount.amount), 'good'))}
+      ${shipping ? row(t('Delivery'), feeText(shipping.fee)) : needsShipping && row(t('Delivery'), t('Depends on your address'))}
+      ${hasTax && !bill.prices_include_tax && row(t('Tax'), money(totals.tax))}
+      ${row(t('Total'), money(totals.grand_total), 'total')}
+      ${hasTax && bill.prices_include_tax && row(t('Included tax'), money(totals.tax), 'small faint')}
+      ${discount + belowList > 0 && row(t('You save'), minor(discount + belowList), 'good strong')}
+      ${deposit && row(t('Deposit'), money(deposit.amount), 'strong')}
+      ${balance &&
+        row(t('Balance, due {from} to {until}', { from: time(balance.from), until: time(balance.until) }), money(balance.amount))}
+    </dl>
+  `;
+}

@@ -1,0 +1,121 @@
+// `/cart`: quantities, what each line saves, and what has changed since it was added.
+
+import { Thumb } from '../../console/components/basic.js';
+import { Stepper } from '../../console/components/fields.js';
+import { money } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { html, useState } from '../../console/lib/ui.js';
+import { cart, loadCart, setQuantity } from './cart.js';
+import { EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
+import { warningText } from './reasons.js';
+import { Nudge, Summary, isObstacle, warnings } from './summary.js';
+
+function Cart() {
+  if (!cart.value?.lines.length) return html`<${EmptyCart} />`;
+  const { lines, quote } = cart.value;
+  const obstacles = warnings().filter(isObstacle);
+  const isOfLine = (/** @type {any} */ warning) => lines.some((/** @type {any} */ line) => line.sku_id === warning.sku_id);
+  return html`
+    <h1 class="big">${t('Cart')}</h1>
+    <div class="pay">
+      <ul class="lines">
+        ${lines.map((/** @type {any} */ line) => html`
+          <${Line} key=${line.sku_id} line=${line} quote=${quote} />
+        `)}
+        ${quote?.lines
+          .filter((/** @type {any} */ line) => line.gift)
+          .map((/** @type {any} */ line) => html`
+            <li>
+              <${Thumb} of=${line.picture} name=${line.name} />
+              <div>
+                <span class="title">${line.name}</span>
+                <span class="good small">${`${line.quantity} × ${t('Gift')}`}</span>
+              </div>
+              <div class="price">
+                <b>${t('Free')}</b>
+                <s>${money(line.total)}</s>
+              </div>
+            </li>
+          `)}
+      </ul>
+      <aside aria-label=${t('Order summary')}>
+        ${quote && html`<${Nudge} quote=${quote} />`}
+        <${Summary} />
+        ${obstacles
+          .filter(one => !isOfLine(one))
+          .map(one => html`
+            <${Notice} tone="bad" text=${warningText(one) ?? one.detail} />
+          `)}
+        ${obstacles.some(isOfLine) && html`<${Notice} tone="bad" text=${t('Please change or remove the marked items.')} />`}
+        ${obstacles.length ? html`
+          <button class="btn" data-kind="main" data-size="l" disabled>
+            ${t('Go to checkout')}
+          </button>
+        ` : html`
+          <a class="btn" data-kind="main" data-size="l" href=${link('/checkout')}>
+            ${t('Go to checkout')}
+          </a>
+        `}
+      </aside>
+    </div>
+  `;
+}
+
+/** @param {{ line: any, quote: any }} props */
+function Line({ line, quote }) {
+  const { sku_id: sku, name } = line;
+  const [wanted, setWanted] = useState(line.quantity);
+  const { isBusy, problem, run } = useAction();
+  const change = (/** @type {number} */ quantity) => {
+    setWanted(quantity);
+    run(() => setQuantity(sku, quantity));
+  };
+  const priced = quote?.lines.find((/** @type {any} */ one) => one.sku_id === sku && !one.gift);
+  const { amount, currency } = priced?.list_price ?? line.unit_price;
+  const before = amount * line.quantity;
+  const after = priced ? priced.total.amount - priced.discount.amount : before;
+  return html`
+    <li aria-busy=${isBusy}>
+      <${Thumb} of=${line.picture} name=${name} />
+      <div>
+        <a class="title" dir="auto" href=${line.product_slug && link(`/p/${encodeURIComponent(line.product_slug)}`, { sku })}>
+          ${name}
+        </a>
+        <span class="dim small">
+          ${priced?.price_list
+            ? t('Your price: {amount} each', { amount: money(priced.unit_price) })
+            : t('{amount} each', { amount: money({ amount, currency }) })}
+        </span>
+        ${priced?.discounts.map((/** @type {any} */ one) => html`
+          <span class="good small">${`${quote.promotion_names[one.code]} · −${money(one.amount)}`}</span>
+        `)}
+        ${warnings()
+          .filter(one => one.sku_id === sku)
+          .map(one => html`
+            <span class=${`small strong ${isObstacle(one) ? 'bad' : 'warn'}`}>${warningText(one) ?? one.detail}</span>
+          `)}
+        <span class="line" data-wrap>
+          ${line.sellable && html`
+            <${Stepper} label=${t('Quantity of {name}', { name })} value=${isBusy ? wanted : line.quantity} min=${1} onInput=${change} />
+          `}
+          <button
+            type="button"
+            class="btn"
+            data-kind="quiet"
+            data-size="s"
+            aria-label=${t('Remove {name}', { name })}
+            onClick=${() => change(0)}>
+            ${t('Remove')}
+          </button>
+        </span>
+        <${Failure} of=${problem} />
+      </div>
+      <div class="price nowrap">
+        <b>${money({ amount: after, currency })}</b>
+        ${after < before && html`<s>${money({ amount: before, currency })}</s>`}
+      </div>
+    </li>
+  `;
+}
+
+export const start = starter(() => html`<${Loaded} load=${loadCart}>${() => html`<${Cart} />`}<//>`);

@@ -1,0 +1,236 @@
+// `/checkout`: address, delivery and payment on one page. The order names the total on the button, and
+// the shop rejects it at any other.
+
+import { Icon } from '../../console/components/basic.js';
+import { Check, Text } from '../../console/components/fields.js';
+import { clock, money } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { html, useEffect, useLayoutEffect, useState } from '../../console/lib/ui.js';
+import { AddressFields, addressIn, addressText } from './address.js';
+import { customer, get, send, sleep } from './api.js';
+import { Items, feeText } from './bill.js';
+import { cart, changeCart, checkOut, couponRejection, loadCart, recoverOrder } from './cart.js';
+import { useForm } from './form.js';
+import { memory } from './memory.js';
+import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
+import { paymentMethod } from './payment.js';
+import { warningText } from './reasons.js';
+import { Summary, isObstacle, warnings } from './summary.js';
+
+/** Maximum number of queue tokens that the API accepts with an order. */
+const QUEUES_MAX = 10;
+/** Added to the wait in a queue, because the clocks of the nodes differ a little. */
+const QUEUE_MARGIN_MS = 300;
+
+/** Never resolves, so that the page stays busy until it is replaced. @param {string} no */
+const showOrder = no => new Promise(() => location.replace(link(`/o/${no}`)));
+
+/** Returns the saved addresses. */
+async function load() {
+  await loadCart();
+  const no = await recoverOrder();
+  if (no && !cart.value?.lines.length) await showOrder(no);
+  return customer.value ? (await get('/me/addresses')).data : [];
+}
+
+/**
+ * Checks out, after waiting in the queue of each flash sale that has one.
+ * @param {object} details @param {(until: number) => void} onWait receives 0 when a wait is over
+ */
+async function checkOutInQueues(details, onWait) {
+  /** @type {string[]} */
+  const tokens = [];
+  for (;;) {
+    try {
+      return await checkOut({ ...details, queue_tokens: tokens });
+    } catch (/** @type {any} */ problem) {
+      if (problem.code !== 'QUEUE_REQUIRED' || !customer.value || tokens.length === QUEUES_MAX) throw problem;
+      const { token, wait_ms } = await send('POST', `/flash-sales/${problem.details.flash_sale_id}/queue-token`, {});
+      tokens.push(token);
+      onWait(clock() + wait_ms);
+      await sleep(wait_ms + QUEUE_MARGIN_MS);
+      onWait(0);
+    }
+  }
+}
+
+/** Prices the cart for a place. If its shipping method does not go there, the cheapest one is chosen. @param {string} country @param {string | null} region */
+async function deliverTo(country, region) {
+  const { destination } = cart.value;
+  if (destination?.country !== country || destination.region !== region) await changeCart({ destination: { country, region } });
+  const ids = cart.value.shipping_methods.map((/** @type {any} */ method) => method.shipping_method_id);
+  if (ids.length && !ids.includes(cart.value.shipping_method_id)) await changeCart({ shipping_method_id: ids[0] });
+}
+
+/** @param {{ name: string, value: string, onInput: (id: string) => void, options: { id: string, icon: string, title: string, note?: string }[] }} props */
+const Choices = ({ name, value, onInput, options }) => html`
+  <div class="choices">
+    ${options.map(({ id, icon, title, note }) => html`
+      <label key=${id}>
+        <input type="radio" name=${name} checked=${id === value} onChange=${() => onInput(id)} />
+        <${Icon} name=${icon} />
+        <span>
+          <b>${title}</b>
+          <small>${note}</small>
+        </span>
+      </label>
+    `)}
+  </div>
+`;
+
+const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>`;
+
+/** @param {{ form: ReturnType<typeof useForm> }} props */
+function Contact({ form }) {
+  // Limits per customer depend on the address. If this fails, placing the order reports why.
+  const price = (/** @type {any} */ { target }) => target.validity.valid && changeCart({ email: target.value }).catch(() => {});
+  return html`
+    <div class="stack" data-gap="s">
+      <${Text} label=${t('E-mail')} type="email" autocomplete="email" required onChange=${price} ...${form.field('email')} />
+      <p class="small dim line">
+        ${t('Have an account?')}
+        <${SignInLink} />
+      </p>
+    </div>
+  `;
+}
+
+/** @param {{ pricing: ReturnType<typeof useAction> }} props */
+function ShippingMethods({ pricing }) {
+  const { shipping_methods: methods, shipping_method_id: current } = cart.value;
+  const [wanted, setWanted] = useState('');
+  const choose = (/** @type {string} */ id) => {
+    setWanted(id);
+    pricing.run(() => changeCart({ shipping_method_id: id }).finally(() => setWanted('')));
+  };
+  const options = methods.map((/** @type {any} */ { shipping_method_id: id, name, payable }) => ({
+    id,
+    icon: 'truck',
+    title: name,
+    note: feeText(payable),
+  }));
+  if (methods.length) return html`<${Choices} name="shipping" value=${wanted || current} onInput=${choose} options=${options} />`;
+  return !pricing.isBusy && html`<${Notice} tone="warn" text=${t('We can’t deliver to this address.')} />`;
+}
+
+/** @param {{ saved: any[], country: string, regions: string }} props */
+function Checkout({ saved, country, regions }) {
+  const { quote, payment_methods: methods, needs_shipping, shipping_methods, coupon_codes } = cart.value;
+  const { name, phone } = customer.value ?? {};
+  const form = useForm({ name, phone, country, ...cart.value.destination, ...memory.draft.get() });
+  const { values } = form;
+  const pricing = useAction();
+  const [savesAddress, setSavesAddress] = useState(true);
+  const [admittedAt, setAdmittedAt] = useState(0);
+  const chosen = saved.find(({ id }) => id === (values.address_id ?? saved[0].id));
+  const address = chosen?.address ?? addressIn(values);
+  /** @type {ReturnType<typeof paymentMethod>[]} */
+  const payments = methods
+    .map((/** @type {string} */ id) => paymentMethod(id, quote))
+    .filter((/** @type {any} */ one) => one.isPossible);
+  const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
+  const obstacle = warnings().find(isObstacle);
+  // The buyer may still be typing the code.
+  const region = new RegExp(`^${address.country}-[A-Z0-9]{1,3}$`).test(address.region) ? address.region : null;
+  const price = () => pricing.run(() => deliverTo(address.country, region));
+  useEffect(() => memory.draft.set(values), [values]);
+  useLayoutEffect(() => void price(), [address.country, region, cart.value.id]);
+
+  const place = async () => {
+    // The total does not include these coupons, and the summary says why.
+    if (coupon_codes.some(couponRejection))
+      await changeCart({ coupon_codes: coupon_codes.filter((/** @type {string} */ code) => !couponRejection(code)) });
+    const details = {
+      address,
+      email: customer.value ? undefined : values.email,
+      payment_provider: payment.id,
+      note: values.note?.trim() || undefined,
+      expected_total: quote.totals.grand_total,
+    };
+    const no = await checkOutInQueues(details, setAdmittedAt);
+    // A full address book must not hide the order.
+    if (customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
+    await showOrder(no);
+  };
+  const addresses = [
+    ...saved.map(one => ({ id: one.id, icon: 'house', title: one.address.name, note: addressText(one.address) })),
+    { id: '', icon: 'plus', title: t('Another address') },
+  ];
+  const isReady = quote && payment && !obstacle && !pricing.isBusy && (!needs_shipping || shipping_methods.length);
+
+  return html`
+    <h1 class="big">${t('Checkout')}</h1>
+    <div class="pay">
+      <form id="checkout" class="sections" inert=${admittedAt > 0} ...${form.submits(place)}>
+        ${!customer.value && html`
+          <fieldset>
+            <legend>${t('Contact')}</legend>
+            <${Contact} form=${form} />
+          </fieldset>
+        `}
+        <fieldset class="stack">
+          <legend>${t('Delivery address')}</legend>
+          ${saved.length > 0 && html`<${Choices} ...${form.field('address_id')} value=${chosen?.id ?? ''} options=${addresses} />`}
+          ${!chosen && html`<${AddressFields} form=${form} regions=${regions} />`}
+          ${!chosen && customer.value && html`<${Check} label=${t('Save this address')} value=${savesAddress} onInput=${setSavesAddress} />`}
+        </fieldset>
+        ${needs_shipping && html`
+          <fieldset>
+            <legend>${t('Delivery method')}</legend>
+            <${ShippingMethods} pricing=${pricing} />
+          </fieldset>
+        `}
+        <fieldset>
+          <legend>${t('Payment method')}</legend>
+          <${Choices} ...${form.field('provider')} value=${payment?.id} options=${payments} />
+          ${!payment &&
+            (customer.value ? html`
+              <${Notice} tone="warn" text=${t('No payment method is available for this order.')} />
+            ` : html`
+              <${Notice} text=${t('You need an account to pay in this shop.')}>
+                <${SignInLink} />
+              <//>
+            `)}
+        </fieldset>
+        <${Text} label=${t('Note for the shop (optional)')} maxlength="200" ...${form.field('note')} />
+      </form>
+      <aside aria-label=${t('Order summary')} aria-busy=${pricing.isBusy}>
+        ${quote && html`<${Items} bill=${quote} />`}
+        <${Summary} />
+        ${obstacle ? html`
+          <${Notice} tone="bad" text=${warningText(obstacle) ?? obstacle.detail}>
+            <a href=${link('/cart')}>${t('View cart')}</a>
+          <//>
+        ` : html`
+          <${Failure} of=${form.problem ?? pricing.problem} />
+        `}
+        ${pricing.problem && html`
+          <button class="btn" onClick=${price}>
+            ${t('Try again')}
+          </button>
+        `}
+        ${form.problem?.code === 'QUEUE_REQUIRED' && !customer.value && html`<${SignInLink} />`}
+        ${admittedAt > 0 && html`
+          <${Notice} text=${t('You’re in the queue. Keep this page open: we’ll place your order when it’s your turn.')}>
+            <${Countdown} until=${admittedAt} />
+          <//>
+        `}
+        <button class="btn" form="checkout" data-kind="main" data-size="l" aria-busy=${form.isBusy} disabled=${!isReady}>
+          ${form.isBusy
+            ? t('Placing your order…')
+            : quote
+              ? t('Place order for {amount}', { amount: money(quote.totals.grand_total) })
+              : t('Place order')}
+        </button>
+        ${payment?.id !== 'cash_on_delivery' && html`<p class="small faint">${t('We’ll hold your items while you pay.')}</p>`}
+      </aside>
+    </div>
+  `;
+}
+
+/** @param {object} props */
+const Page = props => (cart.value?.lines.length ? html`<${Checkout} ...${props} />` : html`<${EmptyCart} />`);
+
+export const start = starter(props => html`
+  <${Loaded} load=${load}>${(/** @type {any[]} */ saved) => html`<${Page} saved=${saved} ...${props} />`}<//>
+`);

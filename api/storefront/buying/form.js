@@ -1,0 +1,54 @@
+// Forms. Fields state their rules as HTML attributes; errors appear below them, in the page's language.
+
+import { t } from '../../console/lib/i18n.js';
+import { useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { useAction } from './page.js';
+
+/** @param {HTMLInputElement} input */
+function faultOf({ required, value, validity, minLength }) {
+  if (required && !value.trim()) return t('Please fill this in');
+  if (validity.typeMismatch) return t('Enter an e-mail address such as name@example.com');
+  if (value.length < minLength) return t('Use at least {n} characters', { n: minLength });
+}
+
+/** @param {Record<string, string>} initial */
+export function useForm(initial) {
+  const [values, setValues] = useState(initial);
+  const [faults, setFaults] = useState(/** @type {Record<string, string | undefined>} */ ({}));
+  const [rejections, setRejections] = useState(0);
+  const ref = useRef(/** @type {any} */ (null));
+  const { isBusy, problem, on } = useAction();
+  useLayoutEffect(() => ref.current?.querySelector('[aria-invalid="true"]')?.focus(), [rejections]);
+
+  /** @param {(string | undefined)[][]} found names of fields with their errors */
+  const mark = found => {
+    setFaults(Object.fromEntries(found));
+    setRejections(n => n + 1);
+  };
+  /** @param {Record<string, string>} some */
+  const set = some => {
+    setValues(all => ({ ...all, ...some }));
+    setFaults(all => Object.fromEntries(Object.entries(all).filter(([name]) => !(name in some))));
+  };
+  /** Returns the props of a field. @param {string} name as in the API */
+  const field = name => ({
+    name,
+    value: values[name] ?? '',
+    fault: faults[name],
+    onInput: (/** @type {string} */ value) => set({ [name]: value }),
+  });
+  /** Returns the props of the form. @param {() => Promise<unknown>} task runs if all fields are valid */
+  const submits = task => ({
+    ref,
+    noValidate: true,
+    onSubmit: on(async () => {
+      const found = [...ref.current.querySelectorAll('input, select')].map(input => [input.name, faultOf(input)]);
+      if (found.some(([, fault]) => fault)) return mark(found);
+      await task().catch((/** @type {import('./api.js').Problem} */ rejection) => {
+        mark(rejection.errors?.map(({ pointer }) => [pointer.split('/').at(-1), t('This is not correct')]) ?? []);
+        throw rejection;
+      });
+    }),
+  });
+  return { values, set, field, submits, isBusy, problem };
+}

@@ -1,0 +1,33 @@
+// Values that outlive a page. Tokens of customers are never among them. Those of guests are, because a
+// guest has nothing else to sign in with; each opens one cart or one order.
+
+/** @param {Storage} storage @param {string} name */
+const slot = (storage, name) => ({
+  /** @returns {any} */
+  get: () => JSON.parse(storage.getItem(`agora.shop.${name}`) ?? 'null'),
+  /** @param {unknown} value */
+  set: value => storage.setItem(`agora.shop.${name}`, JSON.stringify(value)),
+  clear: () => storage.removeItem(`agora.shop.${name}`),
+});
+
+export const memory = {
+  /** Whether there may be a session, so that guests do not request one in vain. */
+  signedIn: slot(localStorage, 'signed-in'),
+  guestCart: slot(localStorage, 'cart'),
+  guestOrders: slot(localStorage, 'orders'),
+  /** `shop.js` shows this number in the header. */
+  units: slot(localStorage, 'units'),
+  /** The checkout form, which survives signing in and a change of language. */
+  draft: slot(sessionStorage, 'draft'),
+  /** The cart of a checkout whose outcome is unknown. */
+  pendingCheckout: slot(sessionStorage, 'checkout'),
+};
+
+const GUEST_ORDERS_MAX = 20;
+
+/** Returns the orders placed as a guest, the newest first. @returns {{ no: string, token: string }[]} */
+export const guestOrders = () => memory.guestOrders.get() ?? [];
+
+/** @param {string} no @param {string} token */
+export const keepGuestOrder = (no, token) =>
+  memory.guestOrders.set([{ no, token }, ...guestOrders().filter(one => one.no !== no)].slice(0, GUEST_ORDERS_MAX));

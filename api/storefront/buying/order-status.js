@@ -1,0 +1,27 @@
+// The status of an order in the words of its buyer.
+
+import { t } from '../../console/lib/i18n.js';
+
+/** Returns a label for lists, its tone, and the heading of the order's page. @param {any} order */
+export function statusOf(order) {
+  const packing = [t('Being packed'), 'info', t('Thank you. We’re packing your order.')];
+  const arrived = [t('Delivered'), 'good', t('Your order has arrived.')];
+  const isLate = order.history?.at(-1).cause === 'EXPIRED';
+  /** @type {Record<string, string[]>} */
+  const texts = {
+    CREATED: [t('Awaiting payment'), 'warn', t('Your items are reserved.')],
+    DEPOSIT_PAID: [t('Deposit paid'), 'info', t('Thank you. Your deposit is paid.')],
+    AWAITING_BALANCE: [t('Balance due'), 'warn', t('It’s time to pay the balance.')],
+    CONFIRMED: packing,
+    PAID: order.awaited_stock?.length ? [t('Paid'), 'info', t('Thank you. We’ll ship when all items are in.')] : packing,
+    ON_HOLD: [t('On hold'), '', t('We’re checking your order.')],
+    SHIPPED: [t('On its way'), 'info', t('Your order is on its way.')],
+    DELIVERED: arrived,
+    COMPLETED: arrived,
+    CLOSED: order.payment_status === 'PAID' ? arrived : [t('Closed'), '', t('This order is closed.')],
+    REFUNDING: [t('Refund pending'), '', t('This order is cancelled.')],
+    CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
+  };
+  const [label, tone, heading] = texts[order.status] ?? [order.status_text, '', order.status_text];
+  return { label, tone, heading };
+}

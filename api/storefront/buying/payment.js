@@ -1,0 +1,33 @@
+// Payment methods as buyers see them.
+
+import { home, money } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { customer } from './api.js';
+
+/** Returns the money that the customer can spend. */
+export const walletBalance = (currency = home.value) =>
+  customer.value?.wallets.find((/** @type {any} */ one) => one.available.currency === currency)?.available ?? {
+    amount: 0,
+    currency,
+  };
+
+/** Describes a method, and whether it suits a quote or an order. @param {string} id @param {any} bill */
+export function paymentMethod(id, bill) {
+  const deposit = bill?.payments?.[0]?.amount;
+  const due = deposit ?? bill?.totals.grand_total;
+  const balance = walletBalance(due?.currency);
+  const [icon, title, note] = {
+    balance: ['wallet', t('Wallet'), t('balance {amount}', { amount: money(balance) })],
+    cash_on_delivery: ['banknote', t('Cash on delivery'), t('pay when your parcel arrives')],
+    bank_transfer: ['landmark', t('Bank transfer'), t('we ship when the money has arrived')],
+    mock: ['credit-card', t('Demo payment'), t('always succeeds, nothing is charged')],
+  }[id] ?? ['credit-card', id, ''];
+  return {
+    id,
+    icon,
+    title,
+    note,
+    isPossible: !(deposit && id === 'cash_on_delivery'),
+    isShort: id === 'balance' && balance.amount < due?.amount,
+  };
+}

@@ -1,0 +1,115 @@
+// Rejections and warnings of the API in the words of a buyer.
+
+import { money } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+
+/** Explains a failed request. @param {import('./api.js').Problem} problem */
+export function explain({ code, status, details, message, isTemporary }) {
+  switch (code) {
+    case 'PRICE_CHANGED':
+      return t('The total has changed from {before} to {now}. Nothing was charged. Please check it and confirm again.', {
+        before: money(details.expected_total),
+        now: money(details.grand_total),
+      });
+    case 'QUOTE_STALE':
+      return t('Your cart was changed in another window. Please check it and try again.');
+    case 'COUPON_INVALID':
+      return details.invalid_coupons?.map((/** @type {any} */ one) => `${one.code}: ${couponReason(one)}`).join(' ') ?? message;
+    case 'COUPON_EXHAUSTED':
+      return couponReason(details);
+    case 'INVENTORY_SHORTAGE':
+      return t('Some items have just sold out. Please change your cart.');
+    case 'INSUFFICIENT_BALANCE':
+      return t('There is not enough money in your wallet.');
+    case 'PAYMENT_METHOD_UNAVAILABLE':
+      return t('This payment method is not available. Please choose another.');
+    case 'QUEUE_REQUIRED':
+      return t('This flash sale has a queue. Sign in to take your place in it.');
+    case 'DUPLICATE_EXTERNAL_ID':
+      return t('There is already an account with this e-mail address. Please sign in.');
+    case 'VALIDATION_FAILED':
+      return t('Please check what you have entered.');
+    case 'UPGRADING':
+      return t('The shop is being updated. Please try again later.');
+  }
+  if (status === 401) return t('Your session has ended. Please sign in again.');
+  if (status === 429) return t('Too many attempts. Please wait a minute.');
+  if (isTemporary) return t('We can’t reach the shop. Please try again: nothing will be ordered or paid twice.');
+  return warningText({ ...details, code }) ?? message;
+}
+
+/** Explains a warning of a cart or a quote, if its code is known. @param {any} warning */
+export function warningText({ code, available, limit, previous, current }) {
+  switch (code) {
+    case 'PRICE_CHANGED':
+      return t('The price has changed from {before} to {now}', { before: money(previous), now: money(current) });
+    case 'LOW_STOCK':
+      return t('Only {n} left', { n: available });
+    case 'INVENTORY_SHORTAGE':
+    case 'PRESALE_QUOTA_EXCEEDED':
+      return available
+        ? t('Only {n} left. Please reduce the quantity.', { n: available })
+        : t('Sold out. Please remove this item.');
+    case 'PURCHASE_CAP_EXCEEDED':
+      return t('Limit {limit} per customer. You can still order {n}.', { limit, n: available });
+    case 'SKU_NOT_SELLABLE':
+      return t('This item is no longer for sale.');
+    case 'NOT_DELIVERABLE':
+      return t('We can’t deliver to this address.');
+    case 'PRESALE_MIXED':
+      return t('Presale items must be ordered on their own. Please remove the other items.');
+    case 'CURRENCY_MISMATCH':
+      return t('Items in different currencies must be ordered separately.');
+  }
+}
+
+/** Explains why a coupon does not apply. @param {any} rejection @param {any} [quote] */
+export function couponReason({ reason, needed, have, by }, quote) {
+  if (reason === 'MIN_SPEND' && quote)
+    return t('Spend {amount} more on eligible items to use this coupon.', {
+      amount: money({ amount: needed - have, currency: quote.currency }),
+    });
+  switch (reason) {
+    case 'MIN_QUANTITY':
+      return t('Add {n} more eligible item to use this coupon.|Add {n} more eligible items to use this coupon.', {
+        n: needed - have,
+      });
+    case 'UNKNOWN':
+      return t('We don’t know this code. Please check the spelling.');
+    case 'NOT_STARTED':
+      return t('This coupon is not valid yet.');
+    case 'ENDED':
+      return t('This coupon has expired.');
+    case 'INACTIVE':
+    case 'COUPON_REVOKED':
+      return t('This coupon is no longer valid.');
+    case 'COUPON_LOCKED':
+      return t('This coupon is in an unpaid order. Cancel that order to use it here.');
+    case 'COUPON_REDEEMED':
+      return t('This coupon has already been used.');
+    case 'CUSTOMER_LIMIT':
+      return t('You have reached the limit per customer for this coupon.');
+    case 'COUPON_REPEATED':
+      return t('You have already entered a coupon for this offer.');
+    case 'USES_EXHAUSTED':
+    case 'BUDGET_EXHAUSTED':
+      return t('This offer has been used up.');
+    case 'WRONG_CUSTOMER':
+      return t('This coupon is only for certain members.');
+    case 'WRONG_REGION':
+      return t('This coupon is not valid for your address.');
+    case 'NO_MATCHING_ITEM':
+      return t('This coupon is not valid for the items in your cart.');
+    case 'EXCLUSIVE':
+    case 'STACK_GROUP':
+      return t('This coupon can’t be combined with “{name}”.', { name: quote?.promotion_names[by] ?? by });
+    case 'GIFT_OUT_OF_STOCK':
+      return t('The gift is out of stock.');
+    case 'DISCOUNT_CAP':
+      return t('Your order already has the largest possible discount.');
+    case 'NO_EFFECT':
+      return t('This coupon saves nothing on this order so far.');
+    default:
+      return t('This coupon does not apply to this order.');
+  }
+}

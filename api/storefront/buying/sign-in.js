@@ -1,0 +1,94 @@
+// Signing in and registering.
+
+import { OrderNo } from '../../console/components/basic.js';
+import { Text } from '../../console/components/fields.js';
+import { t } from '../../console/lib/i18n.js';
+import { html, useState } from '../../console/lib/ui.js';
+import { begin, ignore, send } from './api.js';
+import { loadCart } from './cart.js';
+import { useForm } from './form.js';
+import { guestOrders } from './memory.js';
+import { Failure, Notice, link } from './page.js';
+
+const PASSWORD_CHARS_MIN = 10;
+
+/** @param {object} props */
+export const NewPassword = props => html`
+  <${Text}
+    type="password"
+    autocomplete="new-password"
+    required
+    minlength=${PASSWORD_CHARS_MIN}
+    help=${t('Use at least {n} characters', { n: PASSWORD_CHARS_MIN })}
+    ...${props}
+  />
+`;
+
+export function SignIn() {
+  const [isNew, setNew] = useState(false);
+  const form = useForm({});
+  const { email, password, name } = form.values;
+  const signIn = () => send('POST', '/auth/customer/login', { email, password });
+  const register = () =>
+    send('POST', '/auth/register', { email, password, name: name.trim() }).catch(async problem => {
+      // The account may be the result of an attempt whose response was lost.
+      const session = problem.status === 409 && (await signIn().catch(ignore(401)));
+      if (!session) throw problem;
+      return session;
+    });
+  const enter = async () => {
+    begin(await (isNew ? register() : signIn()));
+    if (new URLSearchParams(location.search).get('next') === 'checkout') location.replace(link('/checkout'));
+    else await loadCart();
+  };
+  const title = isNew ? t('Create account') : t('Sign in');
+  return html`
+    <div class="sections narrow entrance">
+      <form class="stack" ...${form.submits(enter)}>
+        <h1 class="big">${title}</h1>
+        ${isNew && html`<${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />`}
+        <${Text} label=${t('E-mail')} type="email" autocomplete="username" required ...${form.field('email')} />
+        ${isNew ? html`
+          <${NewPassword} label=${t('Password')} ...${form.field('password')} />
+        ` : html`
+          <${Text}
+            label=${t('Password')}
+            type="password"
+            autocomplete="current-password"
+            required
+            help=${t('Forgot it? Ask the shop for a new one.')}
+            ...${form.field('password')}
+          />
+        `}
+        ${form.problem?.status === 401 ? (
+          !isNew && html`<${Notice} tone="bad" text=${t('This e-mail address and password don’t match.')} />`
+        ) : html`
+          <${Failure} of=${form.problem} />
+        `}
+        <button class="btn" data-kind="main" data-size="l" aria-busy=${form.isBusy}>
+          ${title}
+        </button>
+        <button type="button" class="btn" data-kind="quiet" onClick=${() => setNew(!isNew)}>
+          ${isNew ? t('I already have an account') : t('New here? Create an account')}
+        </button>
+      </form>
+      <${GuestOrders} />
+    </div>
+  `;
+}
+
+export const GuestOrders = () =>
+  guestOrders().length > 0 && html`
+    <section class="stack">
+      <h2>${t('Guest orders from this browser')}</h2>
+      <ul class="records">
+        ${guestOrders().map(({ no }) => html`
+          <li>
+            <a href=${link(`/o/${no}`)}>
+              <${OrderNo} of=${no} />
+            </a>
+          </li>
+        `)}
+      </ul>
+    </section>
+  `;

@@ -1,0 +1,120 @@
+// The summary beside cart and checkout: totals, offers within reach, coupons, and obstacles.
+
+import { Icon } from '../../console/components/basic.js';
+import { money } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { html, useState } from '../../console/lib/ui.js';
+import { Totals } from './bill.js';
+import { cart, changeCart, couponRejection } from './cart.js';
+import { Failure, Notice, useAction } from './page.js';
+import { couponReason } from './reasons.js';
+
+/** Reasons that other items or a shipping method can remove. Such a coupon stays in the cart. */
+const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFECT'];
+
+/** Returns the warnings of the cart and of its quote. @returns {any[]} */
+export const warnings = () =>
+  [...cart.value.warnings, ...(cart.value.quote?.warnings ?? [])].map(one => ({ ...one.details, ...one }));
+
+/** Whether the items must change before they can be ordered. @param {{ code: string }} warning */
+export const isObstacle = ({ code }) => !['PRICE_CHANGED', 'LOW_STOCK', 'NOT_DELIVERABLE'].includes(code);
+
+export function Summary() {
+  const { quote, needs_shipping } = cart.value;
+  if (!quote) return null;
+  const limited = quote.rejected.filter((/** @type {any} */ one) => !one.coupon_code && one.reason === 'CUSTOMER_LIMIT');
+  return html`
+    <div class="summary">
+      <${Totals} bill=${quote} needsShipping=${needs_shipping} />
+      ${limited.map((/** @type {any} */ one) => html`
+        <${Notice}
+          tone="warn"
+          text=${t('“{name}” does not apply: this order would exceed its limit per customer.', {
+            name: quote.promotion_names[one.code],
+          })}
+        />
+      `)}
+      <${Coupons} />
+    </div>
+  `;
+}
+
+/** The automatic promotion to which the cart is closest. @param {{ quote: any }} props */
+export function Nudge({ quote }) {
+  /** @type {Record<string, any[]>} */
+  const { rejected } = quote;
+  const [next] = rejected
+    .filter(one => !one.coupon_code && one.needed > one.have && one.reason.startsWith('MIN_'))
+    .sort((a, b) => b.have / b.needed - a.have / a.needed);
+  if (!next) return null;
+  const { needed, have } = next;
+  const name = quote.promotion_names[next.code];
+  return html`
+    <div class="nudge">
+      ${next.reason === 'MIN_SPEND'
+        ? t('Spend {amount} more for “{name}”', { name, amount: money({ amount: needed - have, currency: quote.currency }) })
+        : t('Add {n} more for “{name}”', { name, n: needed - have })}
+      <span class="meter" data-tone="good">
+        <i style=${{ width: `${(100 * have) / needed}%` }}></i>
+      </span>
+    </div>
+  `;
+}
+
+function Coupons() {
+  const [text, setText] = useState('');
+  const [refusal, setRefusal] = useState('');
+  const { isBusy, problem, on } = useAction();
+  const without = (/** @type {string} */ code) => cart.value.coupon_codes.filter((/** @type {string} */ one) => one !== code);
+  const remove = (/** @type {string} */ code) => changeCart({ coupon_codes: without(code) });
+  const apply = async () => {
+    const code = text.normalize('NFKC').trim().toUpperCase();
+    setRefusal('');
+    if (!code) return;
+    await changeCart({ coupon_codes: [...without(code), code] });
+    const rejection = couponRejection(code);
+    if (!rejection || WITHIN_REACH.includes(rejection.reason)) return setText('');
+    await remove(code);
+    setRefusal(couponReason(rejection, cart.value.quote));
+  };
+  return html`
+    <form class="coupon" onSubmit=${on(apply)}>
+      <input
+        class="input"
+        aria-label=${t('Coupon code')}
+        placeholder=${t('Coupon code')}
+        maxlength="60"
+        autocomplete="off"
+        autocapitalize="characters"
+        value=${text}
+        onInput=${(/** @type {any} */ event) => setText(event.target.value)}
+      />
+      <button class="btn" aria-busy=${isBusy}>
+        ${t('Apply')}
+      </button>
+    </form>
+    ${refusal && html`<${Notice} tone="bad" text=${refusal} />`}
+    <${Failure} of=${problem} />
+    ${cart.value.coupon_codes.map((/** @type {string} */ code) => {
+      const rejection = couponRejection(code);
+      return html`
+        <div key=${code} role="status" class=${rejection ? 'warn' : 'good'}>
+          <div class="line">
+            <${Icon} name=${rejection ? 'circle-alert' : 'check'} size="s" />
+            <span class="strong">${code}</span>
+            <button
+              type="button"
+              class="btn push"
+              data-kind="quiet"
+              data-size="s"
+              aria-label=${t('Remove {name}', { name: code })}
+              onClick=${on(() => remove(code))}>
+              ${t('Remove')}
+            </button>
+          </div>
+          ${rejection && couponReason(rejection, cart.value.quote)}
+        </div>
+      `;
+    })}
+  `;
+}
