@@ -100,7 +100,8 @@ pub fn decide<T: DocumentBody>(
             (next, verb)
         }
     };
-    if previous.as_ref() == Some(&next) { Ok(None) } else { next_body(&next, verb).map(Some) }
+    // An initial content is stored even if it is unchanged, because the answer is read from the row.
+    if document.is_some() && previous.as_ref() == Some(&next) { Ok(None) } else { next_body(&next, verb).map(Some) }
 }
 
 fn broken<T: DocumentBody>(id: Uid, what: &str) -> DocumentRefusal {
