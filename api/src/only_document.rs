@@ -28,6 +28,9 @@ pub fn schema(mut fields: Value) -> Value {
     fields
 }
 
+/// Fills in the defaults that depend on the node which responds.
+type Complete<T> = fn(&Call, T) -> T;
+
 #[derive(Serialize)]
 struct OnlyDocumentView<T> {
     #[serde(flatten)]
@@ -48,14 +51,24 @@ impl<T: DocumentBody + Default> OnlyDocumentView<T> {
         })
     }
 
-    fn reply(&self) -> Reply {
-        Reply::json(Success::Ok, self).version(self.version)
+    fn reply(mut self, call: &Call, complete: Complete<T>) -> Reply {
+        self.body = complete(call, self.body);
+        Reply::json(Success::Ok, &self).version(self.version)
     }
 }
 
 /// `GET …`: returns the document, or the defaults if it was never changed.
 pub fn read<T: DocumentBody + Default>(path: &'static str, operation: &'static str) -> Endpoint {
-    Endpoint::get(path, Access::Shop, operation, async |call: Call| {
+    read_completed::<T>(path, operation, |_, body| body)
+}
+
+/// `GET …`: returns the document with the defaults of this node.
+pub fn read_completed<T: DocumentBody + Default>(
+    path: &'static str,
+    operation: &'static str,
+    complete: Complete<T>,
+) -> Endpoint {
+    Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
         let rows = call.view(Reading::One).await?;
         let document = rows.document::<T>(T::KIND.only_id().into()).map_err(Problem::storage)?;
         let view =
@@ -63,7 +76,7 @@ pub fn read<T: DocumentBody + Default>(path: &'static str, operation: &'static s
         let reply = if headers::has_already(&call.headers, view.version) {
             Reply::not_modified(view.version)
         } else {
-            view.reply()
+            view.reply(&call, complete)
         };
         Ok(reply.read(rows.index(), rows.staleness()))
     })
@@ -75,12 +88,24 @@ pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
     operation: &'static str,
     read: fn(B) -> ApiResult<FieldChanges>,
 ) -> Endpoint {
+    patch_completed::<T, B>(path, operation, read, |_, body| body)
+}
+
+/// `PATCH …`: changes some fields, and returns the document with the defaults of this node.
+pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(B) -> ApiResult<FieldChanges>,
+    complete: Complete<T>,
+) -> Endpoint {
     Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
         let expected = headers::if_match(&call.headers)?;
         let patch = DocumentOperation::Patch(read(parse::<B>(&call.body().await?)?)?.into_json());
         let written = change::<T>(&call, T::KIND.only_id().into(), Some(&expected), patch).await?;
         let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-        Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?.reply().written(written.index, written.replayed))
+        Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?
+            .reply(&call, complete)
+            .written(written.index, written.replayed))
     })
     .versioned()
 }

@@ -26,7 +26,7 @@ use crate::{
     headers, page,
     problem::{ApiResult, Problem, Success},
     reply::Reply,
-    schema::{body, code, id, label, list, object, of, one_of, string, time},
+    schema::{body, code, id, label, list, object, of, one_of, or_null, string, time},
     settings::settings_in,
     time::ShopZone,
 };
@@ -59,7 +59,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    let or_null = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
     let currency = || json!({"type": "string", "pattern": "^[A-Z]{3}$"});
     let codes = || json!({"type": "array", "items": code(PRICE_CODE_CHARS_MAX), "maxItems": LIST_CUSTOMERS_MAX});
     let bound = |what: &str| {

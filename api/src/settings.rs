@@ -5,39 +5,33 @@
 
 use agora_actors::{ReadView, Shop};
 use agora_domain::{
-    Answer, Document,
     command::NAME_CHARS_MAX,
-    document::{DocumentBody, DocumentOperation},
+    document::DocumentBody,
     shop::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding},
 };
-use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
-    auth::Access,
-    body::parse,
     check::Check,
-    documents::{FieldChanges, change},
-    endpoint::{Call, Endpoint, odd_answer},
+    documents::FieldChanges,
+    endpoint::{Call, Endpoint},
     fields::nullable,
-    headers::{self, Reading},
-    problem::{ApiResult, Problem, Success},
-    reply::Reply,
-    schema::{body, count, label, object, one_of, string, time},
-    time::Time,
+    only_document,
+    problem::{ApiResult, Problem},
+    schema::{body, count, label, object, one_of, or_null, string, time},
 };
 
 const PATH: &str = "/api/v2/settings";
 
 pub fn endpoints() -> Vec<Endpoint> {
+    let complete = |call: &Call, stored: GeneralSettings| stored.or(&call.api.shop.default_settings());
     vec![
-        Endpoint::get(PATH, Access::Shop, "getSettings", read)
+        only_document::read_completed(PATH, "getSettings", complete)
             .about("Returns the general settings of the shop.")
             .gives("Settings"),
-        Endpoint::write(Method::PATCH, PATH, "changeSettings", patch)
+        only_document::patch_completed(PATH, "changeSettings", SettingsPatch::into_changes, complete)
             .about("Changes some settings, if `If-Match` names their version. `null` restores a default.")
-            .versioned()
             .takes("SettingsPatch")
             .gives("Settings"),
     ]
@@ -57,7 +51,6 @@ pub fn schemas() -> Value {
             ),
         })
     };
-    let or_null = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
     let mut patch = body([
         ("name?", or_null(label(NAME_CHARS_MAX))),
         ("currency?", or_null(currency())),
@@ -137,49 +130,4 @@ impl SettingsPatch {
         });
         changes.done(check)
     }
-}
-
-#[derive(Serialize)]
-struct SettingsView {
-    #[serde(flatten)]
-    settings: GeneralSettings,
-    version: u64,
-    log_index: u64,
-    /// `None` if nothing was ever changed.
-    updated_at: Option<Time>,
-}
-
-/// Returns the response and the version of the settings. `document` is `None` if nothing was ever
-/// changed.
-fn show(call: &Call, document: Option<&Document>, log_index: u64) -> ApiResult<(SettingsView, u64)> {
-    let stored = document.map_or(Ok(GeneralSettings::default()), Document::read).map_err(Problem::storage)?;
-    let version = document.map_or(1, |document| document.version);
-    let settings = stored.or(&call.api.shop.default_settings());
-    let updated_at = document.map(|document| Time(document.updated_ms));
-    Ok((SettingsView { settings, version, log_index, updated_at }, version))
-}
-
-async fn read(call: Call) -> ApiResult<Reply> {
-    let view = call.view(Reading::One).await?;
-    let document =
-        view.document::<GeneralSettings>(GeneralSettings::KIND.only_id().into()).map_err(Problem::storage)?;
-    let log_index = document.as_ref().map_or(0, |document| document.index);
-    let (body, version) = show(&call, document.as_ref(), log_index)?;
-    let reply = if headers::has_already(&call.headers, version) {
-        Reply::not_modified(version)
-    } else {
-        Reply::json(Success::Ok, &body).version(version)
-    };
-    Ok(reply.read(view.index(), view.staleness()))
-}
-
-async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let expected = headers::if_match(&call.headers)?;
-    let changes = parse::<SettingsPatch>(&call.body().await?)?.into_changes()?;
-    let id = GeneralSettings::KIND.only_id().into();
-    let operation = DocumentOperation::Patch(changes.into_json());
-    let written = change::<GeneralSettings>(&call, id, Some(&expected), operation).await?;
-    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    let (body, version) = show(&call, Some(document), written.index)?;
-    Ok(Reply::json(Success::Ok, &body).version(version).written(written.index, written.replayed))
 }

@@ -16,13 +16,12 @@ use super::{
     form::{FieldType, FormField, WhenMissing, flag, optional, preset, required},
     reader::{RuleForm, RuleReader},
     routes,
-    write::written_document,
 };
 use crate::{
     body::parse,
     check::Check,
     documents::{self, path_id, show_written},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, written_document},
     fields::Whole,
     problem::{ApiResult, Problem, Success},
     reply::Reply,

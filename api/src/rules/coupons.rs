@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::{
     routes::{has_status, wanted_statuses},
-    write::{customer_of, written_document},
+    write::customer_of,
 };
 use crate::{
     auth::Access,
@@ -23,7 +23,7 @@ use crate::{
     check::Check,
     cursor::now_ms,
     documents::{self, DocumentView},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, written_document},
     headers::Reading,
     page,
     problem::{ApiResult, Problem, Success},

@@ -19,13 +19,13 @@ use super::{
     form::{FieldType, FormField, currency, flag, name, optional, required, status},
     reader::{RuleForm, RuleReader},
     routes,
-    write::{customer_of, written_document},
+    write::customer_of,
 };
 use crate::{
     body::parse_or_empty,
     cursor::now_ms,
     documents::{self, path_id},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, written_document},
     problem::{ApiResult, Problem, Success},
     queue_tokens::seal_queue_token,
     reply::Reply,

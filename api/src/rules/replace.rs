@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 use super::{
     form::{FormField, SchemaPurpose, form_schema},
     reader::RuleForm,
-    write::{RuleWrite, written_document},
+    write::RuleWrite,
 };
 use crate::{
     documents::{self, json_text},
-    endpoint::Call,
+    endpoint::{Call, written_document},
     problem::{ApiResult, Problem, Success},
     reply::Reply,
     schema::merge,

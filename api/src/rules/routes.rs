@@ -12,12 +12,12 @@ use serde_json::{Value, json};
 use super::{
     form::{STATUSES, SchemaPurpose, form_schema},
     reader::RuleForm,
-    write::{RuleWrite, written_document},
+    write::RuleWrite,
 };
 use crate::{
     auth::Access,
     documents::{self, DocumentView, json_text, path_id, show_written},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, written_document},
     headers::Reading,
     page,
     problem::{ApiResult, Problem, Success},

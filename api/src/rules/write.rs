@@ -17,7 +17,7 @@ use crate::{
     body::parse,
     check::Check,
     documents::json_text,
-    endpoint::{Call, odd_answer},
+    endpoint::Call,
     headers::{self, Expected},
     problem::{ApiResult, Problem},
     settings::settings_in,
@@ -117,17 +117,6 @@ impl RuleWrite {
                 call.write_under(key, command).await
             }
         }
-    }
-}
-
-/// Returns the document in the answer to a write.
-///
-/// # Errors
-/// 500 for any other answer.
-pub fn written_document(written: &Written) -> ApiResult<&Document> {
-    match &written.answer {
-        Answer::Document(document) => Ok(document),
-        _ => Err(odd_answer(written)),
     }
 }
 
