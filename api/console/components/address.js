@@ -25,8 +25,8 @@ export const AddressLines = ({ of }) => html`
   </address>
 `;
 
-/** The `country` and `region` of the object at a path. `none` names the choice of neither. @param {{ field: Binder, at: string, none?: string }} props */
-export function PlaceFields({ field, at, none = t('Choose…') }) {
+/** The `country` and `region` of the object at a path. `open`: both may be left out. @param {{ field: Binder, at: string, open?: boolean }} props */
+export function PlaceFields({ field, at, open }) {
   const place = field(at, '');
   const country = field(`${at}/country`, t('Country or region'));
   const region = field(`${at}/region`, t('Province or state'));
@@ -34,12 +34,12 @@ export function PlaceFields({ field, at, none = t('Choose…') }) {
   return html`
     <${Optional}
       ...${country}
-      none=${none}
+      none=${open ? t('Anywhere else') : t('Choose…')}
       options=${countries()}
       onInput=${(/** @type {string | null} */ code) => place.onInput({ ...place.value, country: code, region: null })}
     />
     ${regions.length ? html`
-      <${Optional} ...${region} none=${none} options=${regions} />
+      <${Optional} ...${region} none=${open ? t('All') : t('Choose…')} options=${regions} />
     ` : html`
       <${Code} ...${region} disabled=${!country.value} placeholder=${country.value ? t('Code, such as US-NY') : ''} />
     `}

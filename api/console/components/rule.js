@@ -2,7 +2,7 @@
 // pages that list, create, change, pause and delete them.
 
 import { send, useResource } from '../lib/api.js';
-import { now, number, time, zone } from '../lib/format.js';
+import { now, number, time, today, toShopTime, zone } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { beforeLeaving, go, href } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -50,11 +50,15 @@ export function RuleBadge({ of: { status, starts_at, ends_at }, usedUp }) {
 
 /** @param {Rule} rule */
 export function scheduleText({ starts_at, ends_at }) {
-  const year = (/** @type {string | number} */ at) => time(at, { year: 'numeric' });
-  const show = (/** @type {string} */ at) =>
-    time(at, year(at) === year(now.value) ? undefined : { dateStyle: 'medium', timeStyle: 'short' });
-  if (starts_at && ends_at) return `${show(starts_at)} – ${show(ends_at)}`;
-  if (ends_at) return t('Until {time}', { time: show(ends_at) });
+  /** Midnight is shown as a day: the first one, or the last one. @param {string} at */
+  const show = (at, isEnd = false) => {
+    const isDay = toShopTime(at)[1] === '00:00';
+    const shown = Date.parse(at) - Number(isDay && isEnd);
+    const year = toShopTime(shown)[0].startsWith(today().slice(0, 4)) ? undefined : 'numeric';
+    return time(shown, { year, month: 'short', day: 'numeric', ...(!isDay && { hour: '2-digit', minute: '2-digit' }) });
+  };
+  if (starts_at && ends_at) return `${show(starts_at)} – ${show(ends_at, true)}`;
+  if (ends_at) return t('Until {time}', { time: show(ends_at, true) });
   return starts_at ? t('From {time}', { time: show(starts_at) }) : t('No end date');
 }
 

@@ -116,5 +116,14 @@ export function rejection({ code, details = {} }) {
     return t('These codes don’t apply: {codes}', {
       codes: details.invalid_coupons.map((/** @type {{ code: string }} */ one) => one.code).join(', '),
     });
+  if (code === 'IN_USE' && details.used_by) return inUse(details.id);
   if (code === 'INVALID_TRANSITION' && details.product_id) return t('Publish the product first');
+}
+
+/** Says what to do about a rule that others depend on. @param {string} id */
+function inUse(id) {
+  if (/^(pro|fls)_/.test(id)) return t('Orders or coupons refer to it. Pause it instead.');
+  if (/^cpb_/.test(id)) return t('It has coupons. Set an end date instead.');
+  if (/^stp_/.test(id)) return t('A shipping method uses it. Give that method another template first.');
+  if (/^sku_/.test(id)) return t('A bundle can’t contain another bundle');
 }

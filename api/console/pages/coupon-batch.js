@@ -115,14 +115,14 @@ function Terms({ rule, values, field }) {
 }
 
 /** @param {{ of: Batch }} props */
-function Usage({ of: { id, total_max, print } }) {
+function Usage({ of: { id, total_max = null } }) {
   const { data } = useResource(`/coupons/batches/${id}/usage`);
   return html`
     <div class="figures">
       <${Figure}
         name=${t('Issued')}
         value=${data ? number(data.claimed) : '…'}
-        note=${print > 0 && t('{n} of them printed', { n: print })}
+
         spark=${data && gauge(data.claimed, total_max)}
       />
       <${Figure}
@@ -169,7 +169,7 @@ function Issued({ batch, locked }) {
       ]}
       tools=${
         html`
-          ${batch.print > 0 && html`
+          ${!locked && !batch.public && html`
             <button
               type="button"
               class="btn"

@@ -177,12 +177,15 @@ function Usage({ of: { id, currency, uses_max, budget_minor } }) {
         note=${uses_max === null ? t('including unpaid orders') : t('of {all}', { all: uses_max })}
         spark=${data && gauge(data.uses, uses_max)}
       />
-      <${Figure} name=${t('Discounts given')} value=${data ? money(data.spent) : '…'} />
+      <${Figure}
+        name=${t('Discounts given')}
+        value=${data ? money(data.spent) : '…'}
+        spark=${data && gauge(data.spent.amount, budget_minor)}
+      />
       <${Figure}
         name=${t('Budget left')}
         value=${data?.left ? money(data.left) : '–'}
         note=${budget_minor === null ? t('No limit') : t('of {all}', { all: money({ amount: budget_minor, currency }) })}
-        spark=${data && gauge(data.spent.amount, budget_minor)}
       />
     </div>
   `;

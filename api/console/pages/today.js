@@ -242,7 +242,7 @@ function Tasks({ of }) {
   ].filter(row => row.count !== undefined);
   return html`
     <ul class="tasks">
-      ${rows.map(({ count, label, more, to, icon }) => html`
+      ${rows.map(({ count = 0, label, more, to, icon }) => html`
         <li key=${icon}>
           <a href=${to}>
             <${Icon} name=${icon} />

@@ -25,9 +25,11 @@ const sources = [
 /** Messages of requests that no page of the console sends, by the name of the file that has them. */
 const elsewhere = {
   'accounts.rs': [/^must be customer or house$/],
-  'bodies.rs': [/^must be one of/, /^must not be bank_transfer/, /^must have 1 to \d+ orders/],
+  'bodies.rs': [/^must be one of/, /^must not be bank_transfer/],
+  'place.rs': [/^must have 1 to \d+ orders/],
   'product_bodies.rs': [/^must be a hash of 64/],
   'promotion_check.rs': [/^requires (needs_coupon|exactly one tier)/],
+  'purchase_body.rs': [/^is not a queue token/, /^must not be sent together/],
   'reader.rs': [/^must be one of/, /^must be an id/, /^expected/],
   'simulator.rs': [/^another promotion has/, /^must name only codes/],
   'sku_policies.rs': [/^is the bundle itself/],

@@ -641,4 +641,8 @@ export default {
   'The presale has only {n} left': '预售仅剩 {n} 件',
   'These codes don’t apply: {codes}': '以下券码不适用：{codes}',
   'Also enter the weight or quantity for which it is charged': '请同时填写续重或续件',
+  'Orders or coupons refer to it. Pause it instead.': '已有订单或优惠券用到它，请改为暂停。',
+  'It has coupons. Set an end date instead.': '该批次已发放优惠券，请改为设置结束时间。',
+  'A shipping method uses it. Give that method another template first.': '有配送方式正在使用它，请先为其更换模板。',
+  'A bundle can’t contain another bundle': '套装不能包含其他套装',
 };

@@ -217,7 +217,7 @@ export default {
   'Pay it back, then confirm the refund.': '退还款项后，请确认退款。',
 
   // Coupons
-  'In an unpaid order': '待付款订单占用',
+  'In an unpaid order': '待支付订单占用',
   Redeemed: '已使用',
   Unused: '未使用',
   Expired: '已过期',
@@ -243,7 +243,6 @@ export default {
   'Coupons per customer': '每人限领',
   'Give the coupon back after a full refund': '全额退款后退回优惠券',
   Issued: '已发放',
-  '{n} of them printed': '其中批量生成 {n} 张',
   'This batch is too large to download here. Read its codes through the API.': '该批次过大，无法在此下载。请通过 API 读取券码。',
   'Unused codes': '未使用的券码',
   'Print codes': '批量生成',
@@ -264,7 +263,7 @@ export default {
   'New coupon batch': '新建优惠券批次',
   Offer: '优惠内容',
   'of {all}': '共 {all}',
-  'including unpaid orders': '含待付款订单',
+  'including unpaid orders': '含待支付订单',
   'No shipping': '无需配送',
   'Coupon codes': '券码',
   'Free gift': '赠品',
@@ -364,6 +363,7 @@ export default {
   'Buy {buy}, get {get} free': '买 {buy} 送 {get}',
   'Buy {buy}, get {get} at {part} off': '买 {buy} 件，另 {get} 件减 {part}',
   'A deposit of {deposit} counts as {worth}': '定金 {deposit} 抵 {worth}',
+  'The share that is taken off the price.': '填减免的比例：10% 即九折。',
 
   // Price lists
   Schedule: '生效时间',

@@ -28,7 +28,7 @@ function payments(order) {
   const due = amountDue(order);
   const amount = due && money(due);
   // With both, a page that is out of date pays neither another amount nor the next part of a presale.
-  const expected = { expected_total: due, kind: order.payments?.[order.status === 'CREATED' ? 0 : 1]?.kind };
+  const expected = { expected_total: order.totals.grand_total, kind: order.payments?.[order.status === 'CREATED' ? 0 : 1]?.kind };
   const isDue = due && order.status !== 'DEPOSIT_PAID';
   const manual = ['bank_transfer', 'cash_on_delivery'];
   const provider = manual.find(one => one === order.payment_provider);

@@ -31,7 +31,8 @@ export function EditOrder({ order, onClose }) {
   const [before, after] = [order.totals.grand_total, latest?.code === 'PRICE_CHANGED' && latest.body.details.grand_total];
   const save = () => {
     setSent(JSON.stringify(values));
-    const body = { ...values, coupon_codes: split(values.coupon_codes ?? ''), expected_total: after || before };
+    const address = values.address === order.address ? undefined : values.address;
+    const body = { ...values, address, coupon_codes: split(values.coupon_codes ?? ''), expected_total: after || before };
     run(() => send('POST', `/orders/${order.order_no}/lines:edit`, body), t('Order edited'));
   };
   return html`

@@ -13,7 +13,7 @@ import { Scope } from './scope.js';
 const offers = {
   PERCENT: ({ field }) => html`
     <div class="inputs">
-      <${Percent} ...${field('off_bps', t('Discount'))} />
+      <${Percent} ...${field('off_bps', t('Discount'))} help=${t('The share that is taken off the price.')} />
     </div>
   `,
   FIXED: ({ field, set, values: { currency } }) => html`

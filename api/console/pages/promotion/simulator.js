@@ -49,7 +49,11 @@ export function Simulator({ promotion }) {
       draft_id: id,
     },
   );
-  const isUnfinished = error?.body?.errors?.some((/** @type {{ pointer: string }} */ one) => one.pointer.startsWith('/draft'));
+  // Empty fields are no mistake while the rule is being written.
+  const isUnfinished = error?.body?.errors?.some(
+    (/** @type {{ code: string, message: string }} */ one) =>
+      one.code === 'REQUIRED' || one.message.startsWith('must have either'),
+  );
   return html`
     <section class="card simulator" aria-label=${t('Try it')}>
       <div class="card-head">

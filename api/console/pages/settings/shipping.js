@@ -232,7 +232,7 @@ function Regions({ value, onInput, ...group }) {
             `
           }>
           <div class="pad">
-            <${PlaceFields} field=${field} at="place" none=${t('Anywhere else')} />
+            <${PlaceFields} field=${field} at="place" open />
             <${AddButton} onClick=${() => onInput([...new Set([...value, code])])}>${regionName(code)}<//>
           </div>
         <//>

@@ -73,10 +73,12 @@ function Rate({ field, at }) {
   /** @type {typeof field} */
   const own = (name, label) => field(`${at}/${name}`, label);
   return html`
-    <${PlaceFields} field=${field} at=${at} none=${t('Anywhere else')} />
+    <${PlaceFields} field=${field} at=${at} open />
     <${Percent} places=${4} ...${own('rate_ppm', t('Tax rate'))} ...${(fault && { fault })} />
     <details class="more whole" open=${!!(value.starts_at || value.ends_at) || undefined}>
-      <summary>${scheduleText(value)}</summary>
+      <summary>
+        ${t('Schedule')} · ${scheduleText(value)}
+      </summary>
       <${ScheduleFields} field=${own} />
     </details>
   `;
