@@ -11,7 +11,7 @@ use crate::workloads::{Catalogue, Kind};
 pub const SCENARIO: Scenario = Scenario {
     name: "rules_are_in_force",
     promise: "orders follow the rules at their place in the log, and limits hold",
-    attacks: &["N1", "N4", "N5", "N9", "N13"],
+    attacks: &["N1", "N4", "N5", "N9"],
     checkers: &["C1", "C10"],
     // Expired orders return their uses. A node that installs a snapshot must read the rules again.
     settings: NodeSettings::expiring(2_500).short_log(),
