@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, fmt::Display};
 
-use super::status::RuleWindow;
+use super::{place::is_country, status::RuleWindow};
 use crate::{catalogue::PRICE_CODE_CHARS_MAX, command::NAME_CHARS_MAX, money::AMOUNT_MINOR_MAX};
 
 /// An invalid field of a rule.
@@ -89,15 +89,4 @@ impl RuleCheck {
             self.add(at, "DUPLICATE", "is listed twice: remove one of them");
         }
     }
-}
-
-pub fn is_country(code: &str) -> bool {
-    code.len() == 2 && code.bytes().all(|byte| byte.is_ascii_uppercase())
-}
-
-/// Returns the country of an ISO 3166-2 code, or `None` if the text is no such code.
-pub fn country_of_region(code: &str) -> Option<&str> {
-    let (country, rest) = code.split_once('-')?;
-    let is_valid = (1..=3).contains(&rest.len()) && rest.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9'));
-    (is_valid && is_country(country)).then_some(country)
 }

@@ -4,6 +4,7 @@ pub mod coupon;
 pub mod coupon_batch;
 pub mod faults;
 pub mod flash_sale;
+pub mod place;
 pub mod promotion;
 mod promotion_check;
 pub mod scope;

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault, country_of_region, is_country},
+    faults::{CheckedRule, RuleCheck, RuleFault},
+    place::{canonical_place, country_of_region, is_country},
     status::RuleStatus,
     tax::STANDARD_TAX_CLASS,
 };
@@ -73,8 +74,10 @@ fn standard_class() -> String {
 impl ShippingTemplate {
     /// Returns the zone that lists the region, otherwise the country, otherwise `*`.
     pub fn zone(&self, country: &str, region: Option<&str>) -> Option<&ShippingZone> {
-        let listing = |place: &str| self.zones.iter().find(|zone| zone.regions.iter().any(|listed| listed == place));
-        region.into_iter().chain([country, EVERYWHERE]).find_map(listing)
+        let listing = |place: &str| {
+            self.zones.iter().find(|zone| zone.regions.iter().any(|listed| canonical_place(listed) == place))
+        };
+        region.map(canonical_place).into_iter().chain([country, EVERYWHERE]).find_map(listing)
     }
 }
 
@@ -92,7 +95,7 @@ impl CheckedRule for ShippingTemplate {
                 let at = format!("/zones/{number}/regions/{row}");
                 let is_valid = place == EVERYWHERE || is_country(place) || country_of_region(place).is_some();
                 check.require(is_valid, &at, "must be a country such as CN, a region such as CN-54, or *");
-                check.unique(at, place, &mut places);
+                check.unique(at, canonical_place(place), &mut places);
             }
             check.amount(at("first_fee_minor"), zone.first_fee_minor, 0);
             check.range(at("step"), zone.step, 1, u32::MAX);

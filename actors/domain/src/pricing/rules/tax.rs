@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault, country_of_region},
+    faults::{CheckedRule, RuleCheck, RuleFault},
+    place::{canonical_place, country_of_region},
     status::RuleWindow,
 };
 use crate::{
@@ -35,7 +36,7 @@ pub struct TaxRate {
 
 impl TaxRate {
     fn place(&self) -> Option<&str> {
-        self.region.as_deref().or(self.country.as_deref())
+        self.region.as_deref().map(canonical_place).or(self.country.as_deref())
     }
 
     fn window(&self) -> RuleWindow {
@@ -77,6 +78,7 @@ impl TaxSettings {
         let Some(class) = self.classes.iter().find(|known| known.code == class) else { return 0 };
         let rate_in =
             |place| class.rates.iter().find(|rate| rate.place() == place && rate.window().check(now_ms).is_ok());
+        let region = region.map(canonical_place);
         region.map(Some).into_iter().chain([Some(country), None]).find_map(rate_in).map_or(0, |rate| rate.rate_ppm)
     }
 }

@@ -1,0 +1,54 @@
+//! Codes of countries and regions.
+
+pub fn is_country(code: &str) -> bool {
+    code.len() == 2 && code.bytes().all(|byte| byte.is_ascii_uppercase())
+}
+
+/// Returns the country of an ISO 3166-2 code, or `None` if the text is no such code.
+pub fn country_of_region(code: &str) -> Option<&str> {
+    let (country, rest) = code.split_once('-')?;
+    let is_valid = (1..=3).contains(&rest.len()) && rest.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9'));
+    (is_valid && is_country(country)).then_some(country)
+}
+
+/// Returns the form in which places are compared. ISO 3166-2 has replaced the numbers of China's
+/// regions by letters, and both are in use: the other form must not avoid a fee or a tax.
+pub fn canonical_place(code: &str) -> &str {
+    match code {
+        "CN-11" => "CN-BJ",
+        "CN-12" => "CN-TJ",
+        "CN-13" => "CN-HE",
+        "CN-14" => "CN-SX",
+        "CN-15" => "CN-NM",
+        "CN-21" => "CN-LN",
+        "CN-22" => "CN-JL",
+        "CN-23" => "CN-HL",
+        "CN-31" => "CN-SH",
+        "CN-32" => "CN-JS",
+        "CN-33" => "CN-ZJ",
+        "CN-34" => "CN-AH",
+        "CN-35" => "CN-FJ",
+        "CN-36" => "CN-JX",
+        "CN-37" => "CN-SD",
+        "CN-41" => "CN-HA",
+        "CN-42" => "CN-HB",
+        "CN-43" => "CN-HN",
+        "CN-44" => "CN-GD",
+        "CN-45" => "CN-GX",
+        "CN-46" => "CN-HI",
+        "CN-50" => "CN-CQ",
+        "CN-51" => "CN-SC",
+        "CN-52" => "CN-GZ",
+        "CN-53" => "CN-YN",
+        "CN-54" => "CN-XZ",
+        "CN-61" => "CN-SN",
+        "CN-62" => "CN-GS",
+        "CN-63" => "CN-QH",
+        "CN-64" => "CN-NX",
+        "CN-65" => "CN-XJ",
+        "CN-71" => "CN-TW",
+        "CN-91" => "CN-HK",
+        "CN-92" => "CN-MO",
+        other => other,
+    }
+}
