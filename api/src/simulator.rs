@@ -105,7 +105,9 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     let customer = given.customer.map(|customer| customer.0).unwrap_or_default();
     let simulation = customer.into_simulation(&mut check, rules);
     let options = QuoteOptions { now_ms: at.map_or_else(now_ms, Timestamp::ms), simulation: Some(simulation) };
-    quote_reply(shop, &view, &check.done(purchase)?, &options)
+    let mut purchase = check.done(purchase)?;
+    purchase.currency.get_or_insert(stored.pricing.set().currency);
+    quote_reply(shop, &view, &purchase, &options)
 }
 
 /// Returns the body of a quote. Flattening it into [`SimulationBody`] would accept unknown fields.

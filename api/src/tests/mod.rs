@@ -24,6 +24,7 @@ mod problems;
 mod products;
 mod purchases;
 mod queues;
+mod quotes;
 mod real_clients;
 mod rules;
 mod sign_in;
