@@ -207,6 +207,34 @@ test('a guest registers during checkout to queue for a flash sale, and finds the
   expectFailures(/401/);
 });
 
+test('adding again after an unknown outcome adds once, and a wallet pays after the token has expired', async () => {
+  const tea = await product();
+  await api('POST', '/flash-sales', { code: unique(), sku_id: tea.sku, price_minor: 5_000, quota: 1 });
+  await visit({}, '/account');
+  const [registered] = await Promise.all([page.waitForResponse('**/auth/register'), register()]);
+  const { customer } = await registered.json();
+  await see('You have no orders yet');
+  await api('POST', `/wallets/${customer.id}/adjust`, { amount: cny(50_000), reason: 'opening balance' });
+  await add(tea);
+  await page.route('**/lines/*', route => route.fetch().then(() => route.fulfill({ status: 429, json: {} })), { times: 1 });
+  await press('Add to cart');
+  await see('Too many attempts');
+  await press('Add to cart');
+  await see('Added to cart');
+  await follow('Cart 2');
+  await see('not enough of this offer is left');
+  await follow('Go to checkout');
+  await fillAddress();
+  await page.getByLabel('balance ¥500.00').check();
+  await press('Place order for ¥200.00');
+  await page.route('**/pay', route => route.fulfill({ status: 401, json: { code: 'TOKEN_EXPIRED' } }), { times: 1 });
+  await press('Pay ¥200.00');
+  await see('We’re packing your order');
+  await follow('Account');
+  await see('¥300.00');
+  expectFailures(/401|429/);
+});
+
 test('a presale without stock is paid as deposit and balance', async () => {
   const tea = await product(0);
   await api('PUT', `/skus/${tea.sku}/policy`, { presale_quota: 20 }, { 'if-match': '"v0"' });
@@ -223,7 +251,7 @@ test('a presale without stock is paid as deposit and balance', async () => {
   await checkOut();
   await press('Place order for ¥92.00');
   await see('you lose your deposit');
-  await press('Pay deposit of ¥10.00');
+  await button('Pay deposit of ¥10.00').dblclick({ delay: 200 });
   await press('Pay balance of ¥82.00');
   await see('We’ll ship when all items are in');
 });

@@ -197,7 +197,7 @@ function Account(props) {
     { hash: '#addresses', label: t('Addresses'), Content: AddressBook },
     { hash: '#profile', label: t('Profile'), Content: Profile },
   ];
-  const current = tabs.find(tab => tab.hash === shown) ?? tabs[0];
+  const { hash, Content } = tabs.find(tab => tab.hash === shown) ?? tabs[0];
   return html`
     <div class="status">
       <header class="line" data-wrap>
@@ -215,12 +215,12 @@ function Account(props) {
       <${Standing} />
       <nav class="tabs" aria-label=${t('Your account')}>
         ${tabs.map(tab => html`
-          <a href=${tab.hash} aria-current=${tab === current ? 'page' : undefined}>
+          <a href=${tab.hash} aria-current=${tab.hash === hash ? 'page' : undefined}>
             ${tab.label}
           </a>
         `)}
       </nav>
-      <current.Content ...${props} />
+      <${Content} ...${props} />
     </div>
   `;
 }

@@ -1,7 +1,7 @@
 // `/o/{order_no}`: progress, payment and contents of an order. The page updates itself. A guest's token
 // is in the fragment of the address, which browsers send to nobody, so the page can be bookmarked.
 
-import { Icon, OrderNo, Time } from '../../console/components/basic.js';
+import { Icon } from '../../console/components/basic.js';
 import { clock, money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -77,7 +77,7 @@ function Stages({ order }) {
             <${Icon} name=${icon} />
           </span>
           <b>${label}</b>
-          <small>${when && html`<${Time} at=${when} exact />`}</small>
+          <small>${when && time(when)}</small>
         </li>
       `)}
     </ol>
@@ -130,7 +130,11 @@ function Payment({ order, bank, act }) {
           <p>${t('Reference: {no}', { no: order.order_no })}</p>
         </div>
       ` : html`
-        <button class="btn" data-kind="main" data-size="l" ...${act('pay', { provider, kind, expected_total: due })}>
+        <button
+          class="btn"
+          data-kind="main"
+          data-size="l"
+          ...${act('pay', { provider, kind, expected_total: order.totals.grand_total })}>
           ${label}
         </button>
       `}
@@ -164,9 +168,7 @@ function Order({ first, bank }) {
   return html`
     <div class="status">
       <header>
-        <p class="dim">
-          <${OrderNo} of=${order.order_no} />
-        </p>
+        <p class="dim">${t('Order {no}', { no: order.order_no })}</p>
         <h1 class="big" aria-live="polite">
           ${statusOf(order).heading}
         </h1>

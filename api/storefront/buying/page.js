@@ -50,9 +50,11 @@ export function useAction() {
     }
   };
   /** Returns an event handler that ignores a double click. @param {() => Promise<unknown>} task */
-  const on = task => (/** @type {Event} */ event) => {
+  const on = task => (/** @type {UIEvent} */ event) => {
     event.preventDefault();
-    if (!running.current) run(task);
+    // After a fast response, the second click would hit the next step, such as paying the balance.
+    const isSecondClick = event.detail > 1;
+    if (!running.current && !isSecondClick) run(task);
   };
   return { isBusy, problem, run, on };
 }

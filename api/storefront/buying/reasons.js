@@ -113,3 +113,12 @@ export function couponReason({ reason, needed, have, by }, quote) {
       return t('This coupon does not apply to this order.');
   }
 }
+
+/** Explains why a promotion that the catalogue may have shown does not apply. @param {any} rejection @param {any} quote */
+export function missedOffer({ code, coupon_code, reason }, quote) {
+  if (coupon_code) return;
+  const name = quote.promotion_names[code];
+  if (reason === 'CUSTOMER_LIMIT') return t('“{name}” does not apply: this order would exceed its limit per customer.', { name });
+  if (['USES_EXHAUSTED', 'BUDGET_EXHAUSTED', 'GIFT_OUT_OF_STOCK'].includes(reason))
+    return t('“{name}” does not apply: not enough of this offer is left.', { name });
+}

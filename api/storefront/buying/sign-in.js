@@ -1,6 +1,5 @@
 // Signing in and registering.
 
-import { OrderNo } from '../../console/components/basic.js';
 import { Text } from '../../console/components/fields.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
@@ -84,9 +83,7 @@ export const GuestOrders = () =>
       <ul class="records">
         ${guestOrders().map(({ no }) => html`
           <li>
-            <a href=${link(`/o/${no}`)}>
-              <${OrderNo} of=${no} />
-            </a>
+            <a href=${link(`/o/${no}`)}>${t('Order {no}', { no })}</a>
           </li>
         `)}
       </ul>

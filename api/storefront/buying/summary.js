@@ -7,7 +7,7 @@ import { html, useState } from '../../console/lib/ui.js';
 import { Totals } from './bill.js';
 import { cart, changeCart, couponRejection } from './cart.js';
 import { Failure, Notice, useAction } from './page.js';
-import { couponReason } from './reasons.js';
+import { couponReason, missedOffer } from './reasons.js';
 
 /** Reasons that other items or a shipping method can remove. Such a coupon stays in the cart. */
 const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFECT'];
@@ -22,18 +22,12 @@ export const isObstacle = ({ code }) => !['PRICE_CHANGED', 'LOW_STOCK', 'NOT_DEL
 export function Summary() {
   const { quote, needs_shipping } = cart.value;
   if (!quote) return null;
-  const limited = quote.rejected.filter((/** @type {any} */ one) => !one.coupon_code && one.reason === 'CUSTOMER_LIMIT');
   return html`
     <div class="summary">
       <${Totals} bill=${quote} needsShipping=${needs_shipping} />
-      ${limited.map((/** @type {any} */ one) => html`
-        <${Notice}
-          tone="warn"
-          text=${t('“{name}” does not apply: this order would exceed its limit per customer.', {
-            name: quote.promotion_names[one.code],
-          })}
-        />
-      `)}
+      ${quote.rejected
+        .map((/** @type {any} */ one) => missedOffer(one, quote))
+        .map((/** @type {string} */ text) => text && html`<p class="warn">${text}</p>`)}
       <${Coupons} />
     </div>
   `;
