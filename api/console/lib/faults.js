@@ -116,7 +116,7 @@ export function rejection({ code, details = {} }) {
     return t('These codes don’t apply: {codes}', {
       codes: details.invalid_coupons.map((/** @type {{ code: string }} */ one) => one.code).join(', '),
     });
-  if (code === 'IN_USE' && details.used_by) return inUse(details.id);
+  if (code === 'IN_USE' && details.id) return inUse(details.id);
   if (code === 'INVALID_TRANSITION' && details.product_id) return t('Publish the product first');
 }
 

@@ -14,6 +14,8 @@ import { useEffect } from './ui.js';
 const listeners = new Set();
 /** Shortest time between two deliveries, in ms. */
 const PAUSE = 1_000;
+/** Maximum number of types in the filter of the API. For more, all events are read. */
+const TYPES_MAX = 64;
 
 /** @param {number} ms */
 const sleep = ms => new Promise(done => setTimeout(done, ms));
@@ -29,10 +31,11 @@ export async function follow() {
   for (let wait = PAUSE; ;) {
     await sleep(wait);
     await visible();
-    const types = [...new Set([...listeners].flatMap(one => one.types))].sort().join(',');
+    const wanted = [...new Set([...listeners].flatMap(one => one.types))].sort();
+    const types = wanted.length > TYPES_MAX ? '' : wanted.join(',');
     // Until the first response, it is not known where the feed ends, and it may be long.
     const from = after || heard.value.index;
-    if (!types || !from || !session.value?.permissions.includes('changes:read')) continue;
+    if (!wanted.length || !from || !session.value?.permissions.includes('changes:read')) continue;
     try {
       const { body } = await get('/changes', { after: from, lineage, types, limit: 1_000, wait: '20s' });
       for (const one of listeners) {

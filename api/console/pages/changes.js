@@ -149,6 +149,8 @@ const names = () =>
     'people.session.deleted': t('Sign-in expired'),
     'media.file.created': t('File uploaded'),
     'shop.settings.changed': t('Settings changed'),
+    'shop.quota.used': t('Counted towards a limit'),
+    'shop.quota.released': t('No longer counted towards a limit'),
     'shop.code.taken': t('Code taken'),
     'catalog.sku_code.taken': t('Code taken'),
     'shop.code.released': t('Code released'),
@@ -284,7 +286,8 @@ function said({ data, aggregate, aggregate_id: id }) {
   return [
     name ?? title ?? (order && html`<${OrderNo} short of=${order} />`),
     units !== undefined && t('{n} unit|{n} units', { n: units }),
-    sum && money(sum),
+    // The `amount` of a quota is a plain number.
+    sum?.currency && money(sum),
     reason,
   ]
     .filter(Boolean)

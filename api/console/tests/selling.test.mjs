@@ -134,6 +134,7 @@ test('the pages of rules and settings are accessible and fit a phone', async () 
     '/coupons/batches',
     '/flash-sales',
     '/price-lists',
+    '/changes',
     promotion,
     await create('/coupons/batches', { code: code('CARD'), promotion_id: promotion.split('/')[2], print: 1 }),
     await create('/flash-sales', { code: code('RUSH'), sku_id, price_minor: 100, quota: 5, status: 'PAUSED' }),

@@ -470,6 +470,8 @@ export default {
   'Flash sale': '秒杀',
   'Place in a queue': '排队号',
   Cart: '购物车',
+  'Counted towards a limit': '已计入额度',
+  'No longer counted towards a limit': '额度已释放',
 
   // Staff and keys
   Finance: '财务',
