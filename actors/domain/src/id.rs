@@ -119,6 +119,11 @@ pub struct AccountId(pub Uid);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClaimId(pub Uid);
 
+impl AccountId {
+    /// An id that no account has, so it owns nothing and has used no quotas.
+    pub const NOBODY: Self = Self(Uid(0));
+}
+
 impl OrderId {
     /// Parses an order id or an order number (the id without its prefix).
     pub fn parse_number_or_id(text: &str) -> Result<Self, BadId> {

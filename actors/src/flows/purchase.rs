@@ -120,7 +120,7 @@ async fn place_after(
     decided: &mut Decided,
 ) -> FlowResult<OrderId> {
     let account = purchase.account.ok_or_else(|| failed("an order without a buyer".into()))?;
-    let admitted = Some(purchase.admitted(checkout.now_ms));
+    let admitted = purchase.admitted(checkout.now_ms);
     let mut quote = checked_quote(checkout, &ReadView::of(checkout.rows.as_ref())?, rules, purchase, own, admitted)?;
     let id = OrderId(checkout.ids.next(checkout.now_ms, checkout.reign));
     let (total, method) = (quote.priced.bill.grand_total(), purchase.payment_method);
@@ -195,7 +195,8 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
             return Err(Halt::Refuse(rejection, view.index()));
         }
         let own = held_by(&view, &order.holdings())?;
-        let quote = checked_quote(checkout, &view, rules, &edited(&order, edit), &own, None)?;
+        let admitted = order.bill().into_iter().flat_map(|bill| &bill.promotions).map(|rule| rule.id).collect();
+        let quote = checked_quote(checkout, &view, rules, &edited(&order, edit), &own, admitted)?;
         (order, quote)
     };
     let mut decided = Decided::nothing(Outcome::Order(id), 0);

@@ -23,11 +23,11 @@ pub(super) fn checked_quote(
     rules: &ShopRules,
     purchase: &Purchase,
     own: &OwnChanges,
-    admitted: Option<Vec<Uid>>,
+    admitted: Vec<Uid>,
 ) -> FlowResult<Quote> {
     let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || ReadView::of(checkout.rows.as_ref()));
     let options = QuoteOptions { now_ms: checkout.now_ms, simulation: None };
-    let quote = match quote(&Supply::new(view, rules, own, &item), purchase, &options, admitted) {
+    let quote = match quote(&Supply::new(view, rules, own, &item), purchase, &options, Some(admitted)) {
         Ok(quote) => quote,
         Err(QuoteError::Rejected(rejection)) => return Err(Halt::Refuse(rejection, view.index())),
         Err(QuoteError::Storage(error)) => return Err(error.into()),

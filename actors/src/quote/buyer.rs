@@ -79,7 +79,7 @@ pub(super) fn address(view: &ReadView, purchase: &Purchase) -> std::result::Resu
 
 pub(super) fn coupons(supply: &Supply<'_>, purchase: &Purchase) -> Result<Vec<EnteredCoupon>> {
     let entered = |typed: &String| {
-        let code = typed.trim().to_uppercase();
+        let code = Coupon::normal_code(typed);
         let mut found = Vec::new();
         for id in coupon_ids(supply, &code, purchase.account)? {
             let coupon = match supply.own.coupons.get(&id) {

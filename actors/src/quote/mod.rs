@@ -11,12 +11,12 @@ mod supply;
 use std::{collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
-    Currency, Money, Rejection, SkuId, SkuTerms, Uid,
+    Currency, Money, Rejection, SELLING_LEVEL, SkuId, SkuTerms, Uid,
     address::Address,
     document::CodedRefusal,
     media::PictureHash,
     order::Line,
-    pricing::{Basket, Priced, PricingRules, price},
+    pricing::{Basket, Priced, PricingRules, RuleSet, price},
     purchase::{Purchase, summed_items},
     rejection::Shortage,
 };
@@ -58,8 +58,17 @@ pub(crate) fn quote(
     admitted: Option<Vec<Uid>>,
 ) -> Result<Quote, QuoteError> {
     let simulation = options.simulation.as_ref();
-    let rules: &PricingRules =
-        simulation.and_then(|simulation| simulation.rules.as_ref()).unwrap_or(&supply.rules.pricing);
+    let without_lists;
+    let rules = match simulation.and_then(|simulation| simulation.rules.as_ref()) {
+        Some(simulated) => simulated,
+        // Until the upgrade is finished, orders ignore the price lists of earlier releases.
+        None if supply.view.state().feature_level < SELLING_LEVEL => {
+            let set = supply.rules.pricing.set();
+            without_lists = PricingRules::new(RuleSet::new(set.currency, set.rounding));
+            &without_lists
+        }
+        None => &supply.rules.pricing,
+    };
     let buyer = buyer::buyer(supply, purchase.account, simulation)?;
     let address = buyer::address(supply.view, purchase)?;
     let items = summed_items(&purchase.items)?;

@@ -111,6 +111,11 @@ impl Coupon {
         }
     }
 
+    /// Returns a code that somebody has typed in the form in which codes are compared.
+    pub fn normal_code(typed: &str) -> String {
+        typed.trim().to_ascii_uppercase()
+    }
+
     /// Returns a code such as `NEW50-7K3F9Q2M`, from the lowest 40 bits of `random`.
     pub fn code_from(batch_code: &str, random: u128) -> String {
         let text = Uid(random).to_string().to_ascii_uppercase();
