@@ -17,6 +17,7 @@ mod imports;
 mod limits;
 mod lists;
 mod media;
+mod order_steps;
 mod orders;
 mod own_account;
 mod price_lists;
