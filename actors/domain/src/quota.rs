@@ -36,6 +36,8 @@ pub enum QuotaKey {
     Presold(SkuId),
     /// Growth points of a customer.
     Growth(AccountId),
+    /// The points among [`Self::Growth`] whose orders can still be cancelled.
+    PendingGrowth(AccountId),
     /// Customers whom the queue of a flash sale admits in one second since the Unix epoch.
     Admissions(Uid, u64),
 }
@@ -54,6 +56,7 @@ impl QuotaKey {
             Self::Growth(account) => (7, account.0, none),
             Self::Admissions(rule, second) => (8, rule, Uid(second.into())),
             Self::Awaited(sku) => (9, sku.0, none),
+            Self::PendingGrowth(account) => (10, account.0, none),
         };
         let mut bytes = [tag; 33];
         bytes[1..17].copy_from_slice(&first.0.to_be_bytes());

@@ -1,7 +1,7 @@
 //! Flows for the steps of a placed order. The order decides the step; its effects on stock, money,
 //! coupons and quotas follow from the difference between the order before and after it.
 
-use std::collections::BTreeMap;
+use std::{cmp::Ordering, collections::BTreeMap};
 
 use agora_domain::{
     At, Change, Order, OrderCommand, OrderId, QuotaCommand, Rejection, SELLING_LEVEL, ShippingDetails, SkuCommand,
@@ -82,10 +82,7 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
         if has_used_coupons(&after) && !has_used_coupons(before) {
             effects.change_coupons(before.holdings().coupons, CouponAction::Redeem).await?;
         }
-        if after.growth() > before.growth() {
-            let earned = QuotaCommand::Use { by: id.0, amount: after.growth(), limit: u64::MAX };
-            effects.change_quota(QuotaKey::Growth(before.account).id(), earned).await?;
-        }
+        effects.change_growth(&after).await?;
     }
     decided.grants.orders.push(moving);
     Ok(decided)
@@ -102,6 +99,13 @@ fn check_offered(checkout: &Checkout<'_>, order: &Order, method: PaymentMethod) 
 /// With cash on delivery, the shipment comes before the payment and cannot be cancelled.
 fn has_used_coupons(order: &Order) -> bool {
     order.is_paid() || order.status().is_shipped()
+}
+
+/// Returns the points that an order has in its buyer's quotas.
+fn growth_quotas(order: &Order) -> [(QuotaKey, u64); 2] {
+    let points = if order.status().is_cancelled() { 0 } else { order.growth() };
+    let pending = if order.status().is_shipped() { 0 } else { points };
+    [(QuotaKey::Growth(order.account), points), (QuotaKey::PendingGrowth(order.account), pending)]
 }
 
 /// Adds the effects of a step to its transaction. The request holds a grant from the order, so it
@@ -143,12 +147,22 @@ impl StepEffects<'_> {
         if self.order.received_minor().is_none() {
             quotas.extend(holdings.quotas);
         }
-        if self.order.growth() > 0 {
-            quotas.push((QuotaKey::Growth(self.order.account).id(), self.order.growth()));
-        }
         self.release_quotas(quotas).await?;
         let action = if has_used_coupons(self.order) { CouponAction::Return } else { CouponAction::Unlock };
         self.change_coupons(holdings.coupons, action).await
+    }
+
+    async fn change_growth(&mut self, after: &Order) -> FlowResult<()> {
+        let by = after.id.0;
+        for ((quota, was), (_, now)) in growth_quotas(self.order).into_iter().zip(growth_quotas(after)) {
+            let command = match now.cmp(&was) {
+                Ordering::Equal => continue,
+                Ordering::Greater => QuotaCommand::Use { by, amount: now - was, limit: u64::MAX },
+                Ordering::Less => QuotaCommand::Release { by, amount: was - now },
+            };
+            self.change_quota(quota.id(), command).await?;
+        }
+        Ok(())
     }
 
     async fn move_stock(&mut self, units: &[(SkuId, u32)], command: impl Fn(u32) -> SkuCommand) -> FlowResult<()> {

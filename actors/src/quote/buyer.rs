@@ -43,7 +43,9 @@ impl ReadView {
             return Ok(None);
         }
         let assigned = customer.and_then(|customer| customer.level);
-        let growth = if rules.levels.is_empty() { 0 } else { self.quota_used(QuotaKey::Growth(account))? };
+        let points = |quota| if rules.levels.is_empty() { Ok(0) } else { self.quota_used(quota) };
+        // Otherwise a buyer could pay a large order, buy at the better level, and cancel the first.
+        let growth = points(QuotaKey::Growth(account))?.saturating_sub(points(QuotaKey::PendingGrowth(account))?);
         Ok(rules.levels.level_of(assigned.as_deref(), growth))
     }
 }

@@ -60,7 +60,7 @@ pub fn schemas() -> Value {
 }
 
 /// `rows` contain the customer, if the response is to include their name.
-pub fn show(call: &Call, order: &Order, rows: Option<&ReadView>) -> ApiResult<Reply> {
+fn show(call: &Call, order: &Order, rows: Option<&ReadView>) -> ApiResult<Reply> {
     if headers::has_already(&call.headers, order.version()) {
         return Ok(Reply::not_modified(order.version()));
     }

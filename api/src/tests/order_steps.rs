@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_domain::quota::QuotaKey;
+use agora_domain::{AccountId, Currency, id::PrefixedId, quota::QuotaKey};
 
 use super::*;
 use crate::{cursor::now_ms, time::Time};
@@ -88,9 +88,13 @@ impl Sale {
             .collect()
     }
 
+    fn account(&self) -> AccountId {
+        AccountId::parse_prefixed(&self.buyer).unwrap()
+    }
+
     fn available_money(&self) -> i64 {
-        let account = self.bench.state.shop.read_local().unwrap().account(self.buyer.parse().unwrap());
-        account.unwrap().unwrap().wallet(agora_domain::Currency::CNY).available_minor()
+        let account = self.bench.state.shop.read_local().unwrap().account(self.account());
+        account.unwrap().unwrap().wallet(Currency::CNY).available_minor()
     }
 
     async fn key_of_buyer(&self) -> impl Fn(Ask) -> Ask {
@@ -280,7 +284,7 @@ async fn coupons_limits_and_growth_follow_the_payment() {
     let state = async || {
         let coupon = sale.read(&format!("coupons/{code}")).await;
         let usage = sale.read(&format!("promotions/{promotion}/usage")).await;
-        let growth = QuotaKey::Growth(sale.buyer.parse().unwrap());
+        let growth = QuotaKey::Growth(sale.account());
         json!([
             coupon["status"],
             usage["uses"],
@@ -298,6 +302,13 @@ async fn coupons_limits_and_growth_follow_the_payment() {
     sale.take(&unpaid, "ship").await;
     assert_eq!(statuses(&sale.take(&unpaid, "close").await), "CLOSED UNPAID SHIPPED NONE");
     assert_eq!(state().await, json!(["REDEEMED", 2, 0]));
+
+    let shop = &sale.bench.state.shop;
+    let level = || shop.read_local().unwrap().customer_level(&shop.rules().unwrap(), sale.account()).unwrap();
+    let order = sale.pay(&sale.place(json!({})).await, "balance").await.expect(200);
+    assert_eq!(level(), None, "the order can still be cancelled");
+    sale.take(&order, "ship").await;
+    assert_eq!(level().as_deref(), Some("GOLD"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
