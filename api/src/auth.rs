@@ -88,6 +88,8 @@ pub struct Caller {
     pub permissions: Permissions,
     /// The only account whose data the client may use. `None` for no such restriction.
     pub account: Option<AccountId>,
+    /// False if [`crate::contact_data`] is masked for the client.
+    pub sees_contacts: bool,
 }
 
 impl Caller {
@@ -96,7 +98,7 @@ impl Caller {
     /// Returns a customer or a guest. A guest is restricted to an account that does not exist.
     pub const fn buyer(principal: Principal) -> Self {
         let account = if let Principal::Customer(own) = principal { own } else { AccountId(Uid(0)) };
-        Self { principal, permissions: Permissions::NONE, account: Some(account) }
+        Self { principal, permissions: Permissions::NONE, account: Some(account), sees_contacts: true }
     }
 
     fn with_key(principal: Principal) -> Self {
@@ -105,7 +107,7 @@ impl Caller {
             Principal::Admin => Role::ClusterAdmin.permissions(),
             _ => Permissions::NONE,
         };
-        Self { principal, permissions, account: None }
+        Self { principal, permissions, account: None, sees_contacts: true }
     }
 
     /// Whether the client is a member of the public, and not one of the shop's programs or staff.

@@ -181,7 +181,8 @@ impl CustomerView {
         self.level = level.filter(|_| !customer.as_ref().is_some_and(Customer::is_guest));
         if let Some(Customer { registration, email, name, phone, status, level, addresses, .. }) = customer {
             self.name = name.unwrap_or(self.name);
-            let addresses = SavedAddressView::all(addresses);
+            let addresses = SavedAddressView::all(call, addresses);
+            let (email, phone) = (email.map(|email| call.caller.shown_email(email)), call.caller.shown_phone(phone));
             self.person =
                 Some(CustomerPersonView { registration, email, phone, status, assigned_level: level, addresses });
         }

@@ -11,7 +11,7 @@ use agora_domain::{
     buyers::Customer,
     document::DocumentId,
     id::PrefixedId,
-    people::{ApiKey, Permissions, Staff},
+    people::{ApiKey, Permissions, Role, Staff},
 };
 use http::{HeaderMap, Method, header::AUTHORIZATION};
 use tokio::time::Instant;
@@ -84,8 +84,8 @@ fn forbidden(needed: &str) -> Box<Problem> {
 
 async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     if let Some((id, staff)) = signed_in::<Staff>(api, token).await? {
-        let permissions = staff.role.permissions();
-        return Ok(Caller { principal: Principal::Staff(id), permissions, account: staff.account_id });
+        let (permissions, sees_contacts) = (staff.role.permissions(), staff.role != Role::Support);
+        return Ok(Caller { principal: Principal::Staff(id), permissions, account: staff.account_id, sees_contacts });
     }
     if let Some((id, _)) = signed_in::<Customer>(api, token).await? {
         return Ok(Caller::buyer(Principal::Customer(AccountId(id))));
@@ -111,7 +111,7 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
         return Err(unauthenticated("the key has expired: create a new one"));
     }
     let permissions = Permissions::of(&key.permissions);
-    Ok(Caller { principal: Principal::Program(id.uid()), permissions, account: key.account_id })
+    Ok(Caller { principal: Principal::Program(id.uid()), permissions, account: key.account_id, sees_contacts: true })
 }
 
 async fn key_now(api: &ApiState, id: DocumentId<ApiKey>) -> ApiResult<Option<ApiKey>> {

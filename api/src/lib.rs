@@ -30,6 +30,7 @@ mod check;
 mod cluster;
 mod config;
 mod console;
+mod contact_data;
 mod cors;
 mod csv;
 mod cursor;

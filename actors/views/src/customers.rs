@@ -27,13 +27,23 @@ pub struct CustomerEntry {
     /// Total of the paid orders that were not cancelled, by currency and without zeros.
     spent_minor: BTreeMap<Currency, i64>,
     search_text: Box<str>,
+    /// E-mail address and telephone number, [`folded`].
+    contacts: Box<[String]>,
 }
 
 impl CustomerEntry {
     /// Returns an account without orders.
     pub fn new(kind: AccountKind, name: &str) -> Self {
         let search_text = folded(name).into();
-        Self { kind, name: name.into(), orders: 0, last_order_ms: None, spent_minor: BTreeMap::new(), search_text }
+        Self {
+            kind,
+            name: name.into(),
+            orders: 0,
+            last_order_ms: None,
+            spent_minor: BTreeMap::new(),
+            search_text,
+            contacts: Box::default(),
+        }
     }
 
     /// Returns the total of the paid orders in one currency.
@@ -41,9 +51,10 @@ impl CustomerEntry {
         Money::new(self.spent_minor.get(&currency).copied().unwrap_or(0), currency)
     }
 
-    /// Whether the name, e-mail address or telephone number contains a text, which must be [`folded`].
+    /// Whether a [`folded`] text is a part of the name, or the whole e-mail address or telephone
+    /// number. Searching for parts of those would reveal them to staff who see them masked.
     pub fn contains(&self, text: &str) -> bool {
-        self.search_text.contains(text)
+        self.search_text.contains(text) || self.contacts.iter().any(|contact| contact == text)
     }
 
     pub(crate) fn spend(&mut self, amount: Money) {
@@ -88,10 +99,10 @@ impl CustomerTable {
             return;
         };
         if let Some(name) = customer.name {
+            entry.search_text = folded(&name).into();
             entry.name = name.into();
         }
-        let email = customer.email.unwrap_or_default();
-        entry.search_text = folded(&format!("{} {email} {}", entry.name, customer.phone)).into();
+        entry.contacts = customer.email.iter().chain([&customer.phone]).map(|text| folded(text)).collect();
     }
 
     pub(crate) fn get_mut(&mut self, id: AccountId) -> Option<&mut CustomerEntry> {

@@ -74,8 +74,12 @@ pub struct SavedAddressView {
 }
 
 impl SavedAddressView {
-    pub fn all(addresses: Vec<SavedAddress>) -> Vec<Self> {
-        let show = |(at, SavedAddress { id, address })| Self { id, is_default: at == 0, address };
+    pub fn all(call: &Call, addresses: Vec<SavedAddress>) -> Vec<Self> {
+        let show = |(at, SavedAddress { id, address })| Self {
+            id,
+            is_default: at == 0,
+            address: call.caller.shown_address(address),
+        };
         addresses.into_iter().enumerate().map(show).collect()
     }
 }
@@ -90,7 +94,7 @@ struct AddressBookView {
 
 async fn read(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
-    let body = AddressBookView { id: None, data: SavedAddressView::all(own_customer(&call, &view)?.addresses) };
+    let body = AddressBookView { id: None, data: SavedAddressView::all(&call, own_customer(&call, &view)?.addresses) };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -120,6 +124,6 @@ async fn write(call: &Call, action: CustomerAction) -> ApiResult<Reply> {
     let customer: Customer = written_document(&written)?.read().map_err(Problem::storage)?;
     let id = matches!(action, CustomerAction::SaveAddress { id: None, .. }).then(|| customer.newest_address_id());
     let success = if id.is_some() { Success::Created } else { Success::Ok };
-    let body = AddressBookView { id, data: SavedAddressView::all(customer.addresses) };
+    let body = AddressBookView { id, data: SavedAddressView::all(call, customer.addresses) };
     Ok(Reply::json(success, &body).written(written.index, written.replayed))
 }

@@ -140,7 +140,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         payment_methods: offered.filter(|method| !is_guest || *method != PaymentMethod::Balance).collect(),
         warnings: warnings(view, &rules, &priced, &cart.lines)?,
         status: cart.status,
-        email: cart.email,
+        email: cart.email.map(|email| call.caller.shown_email(email)),
         version,
         expires_at: cart.expires_at,
         order_no: cart.order_no,

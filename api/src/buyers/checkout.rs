@@ -7,7 +7,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     AccountId, Answer, Command,
     buyers::{BuyerRequest, Cart, CustomerStatus},
-    command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
+    command::TEXT_CHARS_MAX,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
 };
 use http::Method;
@@ -172,7 +172,7 @@ async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&De
     }
     let name = match to {
         Some(Destination::Address(address)) if !address.name.is_empty() => address.name.clone(),
-        _ => email.chars().take(NAME_CHARS_MAX).collect(),
+        _ => "Guest".to_owned(),
     };
     let request = BuyerRequest::Register { email: email.to_owned(), name, phone: String::new(), password_hash: None };
     match call.write_once(Command::Buyer(request)).await {

@@ -120,13 +120,18 @@ async fn a_member_of_staff_can_be_restricted_to_one_customer_for_some_time() {
     read("/api/v2/customers").await.expect(200);
 }
 
-/// Support may read customers, but not how to reach them. Today nothing of that kind is stored.
+/// Support may read customers, but not how to reach them. A schema with such data is listed here
+/// once `support_sees_contact_data_only_masked` covers it.
 #[test]
-fn no_response_contains_contact_data_of_customers() {
+fn no_response_contains_unmasked_contact_data_of_customers() {
+    let masked = ["Address", "SavedAddress", "Customer", "Cart", "Order"];
+    let closed_to_support = ["Profile", "CartOrder"];
     let document = document();
     for (name, schema) in document["components"]["schemas"].as_object().unwrap() {
         // Staff have an e-mail address, and locations are warehouses.
         let is_other = ["Staff", "Credentials", "SignedIn", "Me", "Location"].iter().any(|known| name.contains(known));
+        let is_request = schema["additionalProperties"] == false;
+        let is_other = is_other || is_request || masked.iter().chain(&closed_to_support).any(|known| known == name);
         for field in
             schema["properties"].as_object().into_iter().flatten().map(|(field, _)| field).filter(|_| !is_other)
         {

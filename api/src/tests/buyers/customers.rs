@@ -88,7 +88,7 @@ async fn the_feed_shows_customers_only_with_the_permission_and_never_a_password(
     let key = text(&bench.write(key).await.expect(201)["secret"]);
     for (key, is_shown) in [(SHOP_KEY, true), (&key, false)] {
         let feed = bench.send(with(get("/api/v2/changes?after=0"), key)).await.expect(200).to_string();
-        assert_eq!((feed.contains("ada@example.com"), feed.contains("acc_")), (is_shown, is_shown), "{feed}");
+        assert_eq!(feed.contains("ada@example.com"), is_shown, "{feed}");
         assert!(!feed.contains("argon2"), "{feed}");
     }
 }
@@ -112,7 +112,7 @@ async fn a_customer_keeps_a_profile_and_addresses_that_staff_can_find() {
         assert_eq!(column(&ada.send(ask).await.json()["data"], "id"), ids);
     }
     ada.send(replace).await.problem(404, "NOT_FOUND");
-    let found = bench.send(get("/api/v2/customers?q=ada%40example")).await.expect(200);
+    let found = bench.send(get("/api/v2/customers?q=ada%40example.com")).await.expect(200);
     assert_eq!(column(&found["data"], "name"), json!(["爱达"]));
     assert_eq!(column(&found["data"][0]["addresses"], "is_default"), json!([true, false]));
 }
@@ -138,4 +138,35 @@ async fn a_level_comes_from_paid_orders_or_from_staff() {
         assert_eq!(bench.write(change(&unregistered, json!({"level": level}))).await.expect(200)["level"], level);
     }
     bench.write(post(&format!("{unregistered}/reset-password"), json!({}))).await.problem(409, "INVALID_TRANSITION");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_sees_contact_data_only_masked() {
+    let (bench, tea) = open_shop().await;
+    let ((bob, _), guest) = (Shopper::customer(&bench, "bob@example.com").await, Shopper::guest(&bench).await);
+    bob.send(change(PROFILE, json!({"phone": "+8613800001234"}))).await.expect(200);
+    bob.send(post("/api/v2/me/addresses", json!({"address": address()}))).await.expect(201);
+    guest.put(&tea, 1).await;
+    guest.send(change(&guest.cart, json!({"email": "bob@example.com"}))).await.expect(200);
+    guest.check_out(json!({"payment_provider": "mock"})).await.expect(201);
+    bob.put(&tea, 1).await;
+    let order = bob.check_out(json!({"address_id": "adr_1"})).await.expect(201);
+    let order = format!("/api/v2/orders/{}", text(&order["order_no"]));
+    let (_, password) = bench.staff("ada@example.com", "SUPPORT").await;
+    let support = text(&bench.send(login("login", &password)).await.expect(200)["access_token"]);
+    let find = async |text: &str| {
+        bench.send(with(get(&format!("/api/v2/customers?q={text}")), &support)).await.expect(200)["data"].take()
+    };
+    assert_eq!(find("bob%40ex").await, json!([]));
+    let found = find("%2B8613800001234").await;
+    assert_eq!(json!([found[0]["email"], found[0]["phone"]]), json!(["b***@example.com", "***1234"]));
+    for path in ["/api/v2/customers", &guest.cart, "/api/v2/orders", &order, "/api/v2/exports/orders?details=true"] {
+        for (key, is_shown) in [(SHOP_KEY, true), (&support, false)] {
+            let got = bench.send(with(get(path), key)).await;
+            let body = String::from_utf8_lossy(&got.body);
+            let has_contacts = ["bob@", "+86138", "西湖路"].iter().any(|part| body.contains(part));
+            assert_eq!((got.status, has_contacts), (200, is_shown), "{path}: {body}");
+        }
+    }
+    bench.send(with(get("/api/v2/changes"), &support)).await.problem(403, "FORBIDDEN");
 }

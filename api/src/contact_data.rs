@@ -1,0 +1,42 @@
+//! Masks how customers can be reached. Support sees enough to recognize a caller, but cannot copy
+//! the shop's contacts.
+
+use agora_domain::address::Address;
+
+use crate::auth::Caller;
+
+const MASK: &str = "***";
+/// Number of characters at the end of a telephone number that remain visible.
+const PHONE_END_CHARS: usize = 4;
+
+impl Caller {
+    pub fn shown_email(&self, email: String) -> String {
+        self.shown(email, |email| {
+            let (name, host) = email.split_once('@').unwrap_or_default();
+            format!("{name:.1}{MASK}@{host}")
+        })
+    }
+
+    pub fn shown_phone(&self, phone: String) -> String {
+        self.shown(phone, |phone| {
+            let hidden = phone.chars().count().saturating_sub(PHONE_END_CHARS).max(PHONE_END_CHARS);
+            MASK.chars().chain(phone.chars().skip(hidden)).collect()
+        })
+    }
+
+    /// The recipient and the town always remain visible.
+    pub fn shown_address(&self, address: Address) -> Address {
+        let line = |text| self.shown(text, |_| MASK.to_owned());
+        Address {
+            phone: self.shown_phone(address.phone),
+            line1: line(address.line1),
+            line2: line(address.line2),
+            postal_code: line(address.postal_code),
+            ..address
+        }
+    }
+
+    fn shown(&self, text: String, mask: impl FnOnce(&str) -> String) -> String {
+        if self.sees_contacts || text.is_empty() { text } else { mask(&text) }
+    }
+}
