@@ -13,6 +13,7 @@ use agora_views::{OrderQuery, orders::OrderEntry};
 
 use super::list::Selection;
 use crate::{
+    auth::Caller,
     download::{download, table_format},
     endpoint::Call,
     headers::Reading,
@@ -80,9 +81,9 @@ const COLUMNS: &[TableColumn] = &[
 const DETAIL_COLUMNS: usize = 16;
 
 /// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
-fn details(order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
+fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
     let money = |minor| Money::new(minor, order.total.currency).major().to_string();
-    let (bill, address) = (order.bill(), order.address().cloned().unwrap_or_default());
+    let (bill, address) = (order.bill(), caller.shown_address(order.address().cloned().unwrap_or_default()));
     let billed = bill.and_then(|bill| bill.lines.get(at));
     [
         money(billed.map_or(0, BillLine::discount_minor)),
@@ -121,6 +122,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     if let Some(text) = text {
         query.text = Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names)).await?.0);
     }
+    let caller = call.caller;
     download(&call, rows, "orders", format, move |rows, output| {
         let columns = if has_details { COLUMNS } else { &COLUMNS[..COLUMNS.len() - DETAIL_COLUMNS] };
         let mut file = TableWriter::begin(output, format, "Orders", columns)?;
@@ -148,7 +150,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                         order.note.clone(),
                     ];
                     if has_details {
-                        cells.extend(details(order, at, line));
+                        cells.extend(details(caller, order, at, line));
                     }
                     file.row(&cells)?;
                 }

@@ -13,9 +13,9 @@ use crate::{money::MoneyView, text::Text, time::Time};
 
 /// Where the order goes, what has been paid, and what it waits for.
 #[derive(Debug, Serialize)]
-pub struct OrderProgressView<'a> {
+pub struct OrderProgressView {
     #[serde(skip_serializing_if = "Option::is_none")]
-    address: Option<&'a Address>,
+    pub(super) address: Option<Address>,
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyView>,
     receipts: Vec<PaymentReceiptView>,
@@ -41,8 +41,8 @@ struct AwaitedUnitsView {
     quantity: u32,
 }
 
-impl<'a> From<&'a Order> for OrderProgressView<'a> {
-    fn from(order: &'a Order) -> Self {
+impl From<&Order> for OrderProgressView {
+    fn from(order: &Order) -> Self {
         let (status, holdings) = (order.status(), order.holdings());
         let receipts = order.receipts().map(|(step, paid)| PaymentReceiptView {
             provider: paid.method,
@@ -51,7 +51,7 @@ impl<'a> From<&'a Order> for OrderProgressView<'a> {
         });
         let awaited = holdings.awaited().filter(|_| !status.is_shipped() && !status.is_cancelled());
         Self {
-            address: order.address(),
+            address: order.address().cloned(),
             amount_due: order.amount_due().map(MoneyView::from),
             receipts: receipts.collect(),
             refund_due: order.manual_refund().filter(|_| status == OrderStatus::Refunding).map(MoneyView::from),

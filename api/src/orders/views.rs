@@ -45,7 +45,7 @@ pub struct OrderView<'a> {
     lines: Lines<'a>,
     note: &'a str,
     #[serde(flatten)]
-    progress: Option<OrderProgressView<'a>>,
+    progress: Option<OrderProgressView>,
     #[serde(flatten)]
     remarks: Option<StaffRemarksView<'a>>,
     history: History<'a>,
@@ -157,8 +157,11 @@ impl<'a> OrderView<'a> {
         Self::new(order, false, last_index(order), language)
     }
 
-    /// Adds the notes and tags of staff, if the caller may see them.
-    pub fn seen_by(self, order: &'a Order, caller: Caller) -> Self {
+    /// Adds the notes and tags of staff, if the caller may see them, and masks the address for support.
+    pub fn seen_by(mut self, order: &'a Order, caller: Caller) -> Self {
+        if let Some(progress) = &mut self.progress {
+            progress.address = progress.address.take().map(|address| caller.shown_address(address));
+        }
         Self { remarks: sees_remarks(caller).then(|| order.into()), ..self }
     }
 
