@@ -1,7 +1,7 @@
 //! `/customers`: accounts with the number and the value of their orders, and how staff manage the
 //! people behind them.
 
-use std::sync::Arc;
+use std::{num::NonZeroU64, sync::Arc};
 
 use agora_actors::{Consistency, ReadView, Written};
 use agora_domain::{
@@ -29,13 +29,13 @@ use crate::{
     check::Check,
     cursor::{Cursor, now_s},
     documents::{change, json_text},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint},
     fields::{nullable, present},
     headers::Reading,
     identity,
     money::MoneyView,
     page::{self, CountedPageView, PageView, is_counted},
-    problem::{ApiResult, Code, Problem, Success},
+    problem::{ApiResult, Code, Problem, Success, WasApplied},
     reply::Reply,
     schema::{self, body, code, count, id, object, of, one_of, or_null, string, time},
     session_steps::write_unkeyed,
@@ -88,7 +88,7 @@ pub fn schemas() -> Value {
             ("log_index", count()),
             ("created_at", time()),
             ("level?", string()),
-            ("growth?", count()),
+            ("growth?", count()), ("pending_growth?", count()),
             ("registration?", one_of(&["REGISTERED", "GUEST"])),
             ("email?", string()),
             ("phone?", string()),
@@ -128,7 +128,9 @@ struct CustomerView {
     #[serde(skip_serializing_if = "Option::is_none")]
     level: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    growth: Option<u64>,
+    growth: Option<NonZeroU64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pending_growth: Option<NonZeroU64>,
     #[serde(flatten)]
     person: Option<CustomerPersonView>,
 }
@@ -155,8 +157,9 @@ impl CustomerView {
         figures: &CustomerEntry,
         currency: Currency,
     ) -> ApiResult<Self> {
-        let growth = rows.quota_used(QuotaKey::Growth(account.id)).map_err(Problem::storage)?;
-        let view = Self {
+        let points = |quota| rows.quota_used(quota).map(NonZeroU64::new).map_err(Problem::storage);
+        let rules = call.api.shop.rules().map_err(Problem::storage)?;
+        let mut view = Self {
             id: Text(account.id),
             name: account.name.clone(),
             kind: account_kind(account.kind),
@@ -167,26 +170,20 @@ impl CustomerView {
             version: account.version,
             log_index: account.index,
             created_at: Time(account.created_ms),
-            level: None,
-            growth: Some(growth).filter(|growth| *growth > 0),
+            level: rows.customer_level(&rules, account.id).map_err(Problem::storage)?,
+            growth: points(QuotaKey::Growth(account.id))?,
+            pending_growth: points(QuotaKey::PendingGrowth(account.id))?,
             person: None,
         };
-        view.with_person(call, rows.content(account.id.0).map_err(Problem::storage)?)
-    }
-
-    fn with_person(mut self, call: &Call, customer: Option<Customer>) -> ApiResult<Self> {
-        let rules = call.api.shop.rules().map_err(Problem::storage)?;
-        let assigned = customer.as_ref().and_then(|customer| customer.level.as_deref());
-        let level = rules.levels.level_of(assigned, self.growth.unwrap_or(0));
-        self.level = level.filter(|_| !customer.as_ref().is_some_and(Customer::is_guest));
+        let customer = rows.content::<Customer>(account.id.0).map_err(Problem::storage)?;
         if let Some(Customer { registration, email, name, phone, status, level, addresses, .. }) = customer {
-            self.name = name.unwrap_or(self.name);
+            view.name = name.unwrap_or(view.name);
             let addresses = SavedAddressView::all(call, addresses);
             let (email, phone) = (email.map(|email| call.caller.shown_email(email)), call.caller.shown_phone(phone));
-            self.person =
+            view.person =
                 Some(CustomerPersonView { registration, email, phone, status, assigned_level: level, addresses });
         }
-        Ok(self)
+        Ok(view)
     }
 }
 
@@ -250,7 +247,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     }
     let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));
     let action = check.done(Some(CustomerAction::Manage { level: level.map(Option::unwrap_or_default), status }))?;
-    let (body, written) = perform(&call, id, &action).await?;
+    let written = perform(&call, id, &action).await?;
+    let shown =
+        async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
+    // The change was applied, so an error must not claim otherwise.
+    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 
@@ -259,22 +260,20 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     let password = readable_password(&call.secret("password", &id.to_string())?);
     let action = CustomerAction::SetPassword { password_hash: call.hash_password(password.clone()).await? };
-    let (_, written) = perform(&call, id, &action).await?;
+    let written = perform(&call, id, &action).await?;
     Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
 }
 
 /// Performs an action. An account without a [`Customer`] first gets an empty one.
-async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResult<(CustomerView, Written)> {
+async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResult<Written> {
     let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
-    let (before, _) = describe(call, &rows, id).await?;
-    if before.person.is_none() {
+    rows.account(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    if rows.document::<Customer>(id.0.into()).map_err(Problem::storage)?.is_none() {
         let create = DocumentOperation::Put(json_text(&Customer::of_account(id)));
         match write_unkeyed::<Customer>(call, Some(id.0), Some(0), create).await {
             Err(problem) if problem.code != Code::VersionMismatch => return Err(problem),
             _ => {}
         }
     }
-    let written = change::<Customer>(call, id.0.into(), None, DocumentOperation::Perform(json_text(action))).await?;
-    let customer = written_document(&written)?.read().map_err(Problem::storage)?;
-    Ok((before.with_person(call, Some(customer))?, written))
+    change::<Customer>(call, id.0.into(), None, DocumentOperation::Perform(json_text(action))).await
 }

@@ -142,6 +142,7 @@ impl CartPatch {
 }
 
 async fn open(mut call: Call) -> ApiResult<Reply> {
+    call.check_public()?;
     let given = parse_or_empty::<NewCart>(&call.body().await?)?;
     let mut check = Check::default();
     let named = given.user_id.and_then(|id| check.id::<AccountId>(format_args!("/user_id"), &id));

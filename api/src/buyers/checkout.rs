@@ -142,6 +142,7 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
 
 /// Combines the request with the cart, and checks the result.
 async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutChoices) -> ApiResult<Purchase> {
+    call.check_public()?;
     let in_cart = purchase_of(cart);
     let mut purchase = Purchase {
         account: in_cart.account,
@@ -159,6 +160,7 @@ async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutCho
         purchase.payment_method.ok_or_else(|| missing("/payment_provider"))?;
         purchase.account = Some(guest_account(call, view, email, purchase.destination.as_ref()).await?);
     }
+    purchase.account.map_or(Ok(()), |account| call.check_unpaid(view, account))?;
     Ok(purchase)
 }
 

@@ -1,7 +1,8 @@
 //! Checks that apply to customers and guests, but not to the shop's own programs and staff.
 
-use agora_actors::{Consistency, ShopRules};
+use agora_actors::{Consistency, OrderFilter, ReadView, ShopRules};
 use agora_domain::{
+    AccountId, OrderStatus,
     address::Address,
     order::PaymentMethod,
     pricing::{Coupon, RuleStatus},
@@ -9,23 +10,70 @@ use agora_domain::{
 };
 
 use crate::{
-    auth::Principal,
+    auth::{Principal, key_hash},
     check::Check,
     endpoint::Call,
+    headers::idempotency_key,
     identity::read,
     problem::{ApiResult, Code, Problem},
 };
+
+/// Number of orders that are neither paid nor shipped from which a buyer cannot place another one.
+const UNPAID_ORDERS_MAX: usize = 10;
+/// Number of a buyer's newest orders among which the unpaid ones are counted.
+const COUNTED_ORDERS: usize = 100;
 
 impl Call {
     /// Checks that the client may place an order.
     ///
     /// # Errors
-    /// 404 for another customer's account, and those of [`Self::check_delivery`] and
-    /// [`Self::check_guesses`].
+    /// 404 for another customer's account, and those of the other checks in this module.
     pub async fn check_purchase(&self, purchase: &Purchase) -> ApiResult<()> {
         purchase.account.map_or(Ok(()), |account| self.check_account(account))?;
+        let Some(account) = purchase.account.filter(|_| self.caller.is_buyer()) else { return Ok(()) };
+        let view = read(&self.api, Consistency::Linearizable, None).await?;
+        // A retry gets its stored outcome, even if the order would not be allowed now.
+        let hash = key_hash(self.principal(), self.method().as_str(), self.route(), idempotency_key(&self.headers)?);
+        if view.outcome(hash).map_err(Problem::storage)?.is_some() {
+            return Ok(());
+        }
+        self.check_public()?;
         self.check_delivery(purchase)?;
+        self.check_unpaid(&view, account)?;
         self.check_guesses(&purchase.coupon_codes).await
+    }
+
+    /// # Errors
+    /// 403 for a buyer, if the shop takes orders only from its own programs and staff.
+    pub(super) fn check_public(&self) -> ApiResult<()> {
+        if self.caller.is_buyer() && !self.api.shop.rules().map_err(Problem::storage)?.checkout.public_checkout {
+            return Err(Problem::new(
+                Code::Forbidden,
+                "this shop does not take orders from visitors: contact the shop",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks that a buyer does not hold stock with many unpaid orders. Orders in flight are not
+    /// counted.
+    ///
+    /// # Errors
+    /// 409 at [`UNPAID_ORDERS_MAX`].
+    pub(super) fn check_unpaid(&self, view: &ReadView, account: AccountId) -> ApiResult<()> {
+        if !self.caller.is_buyer() {
+            return Ok(());
+        }
+        let filter = OrderFilter { account: Some(account), status: None };
+        let (newest, _) = view.orders(filter, None, true, COUNTED_ORDERS).map_err(Problem::storage)?;
+        let statuses = newest.items.iter().map(|order| order.status());
+        let unpaid = statuses.filter(|status| matches!(status, OrderStatus::Created | OrderStatus::Confirmed)).count();
+        if unpaid < UNPAID_ORDERS_MAX {
+            return Ok(());
+        }
+        let detail =
+            format!("{unpaid} orders are unpaid, and the limit is {UNPAID_ORDERS_MAX}: pay or cancel one first");
+        Err(Problem::new(Code::LimitExceeded, detail))
     }
 
     /// Checks that a buyer does not avoid the shipping fee by omitting the method.

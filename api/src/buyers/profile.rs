@@ -59,19 +59,19 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     json!({
-        "ProfilePatch": body([("name?", label(NAME_CHARS_MAX)), ("phone?", text(PHONE_CHARS_MAX))]),
-        "Profile": object([
-            ("id", id("acc_")),
-            ("email", string()),
-            ("name", string()),
-            ("phone", string()),
-            ("level", or_null(string())),
-            ("level_name", or_null(string())),
-            ("growth", count()),
-            ("next_level", or_null(of("CustomerLevel"))),
-            ("wallets", schema::list("CurrencyWallet")),
-        ]),
-    })
+            "ProfilePatch": body([("name?", label(NAME_CHARS_MAX)), ("phone?", text(PHONE_CHARS_MAX))]),
+            "Profile": object([
+                ("id", id("acc_")),
+                ("email", string()),
+                ("name", string()),
+                ("phone", string()),
+                ("level", or_null(string())),
+                ("level_name", or_null(string())),
+    ("growth", count()), ("pending_growth", count()),
+                ("next_level", or_null(of("CustomerLevel"))),
+                ("wallets", schema::list("CurrencyWallet")),
+            ]),
+        })
 }
 
 #[derive(Deserialize)]
@@ -92,6 +92,8 @@ pub struct ProfileView {
     level: Option<String>,
     level_name: Option<String>,
     growth: u64,
+    /// The part of `growth` that does not count yet, because its orders are not shipped.
+    pending_growth: u64,
     /// `None` if more points would change nothing.
     next_level: Option<CustomerLevel>,
     wallets: Vec<WalletView>,
@@ -102,7 +104,7 @@ impl ProfileView {
         let account = view.account(customer.account_id).map_err(Problem::storage)?.ok_or_else(session_ended)?;
         let growth = view.quota_used(QuotaKey::Growth(account.id)).map_err(Problem::storage)?;
         let rules = call.api.shop.rules().map_err(Problem::storage)?;
-        let level = rules.levels.level_of(customer.level.as_deref(), growth);
+        let level = view.customer_level(&rules, account.id).map_err(Problem::storage)?;
         let defined = rules.levels.levels.iter().find(|known| Some(&known.code) == level.as_ref());
         Ok(Self {
             id: Text(account.id),
@@ -113,6 +115,7 @@ impl ProfileView {
             level_name: defined.map(|level| &level.name).or(level.as_ref()).cloned(),
             level,
             growth,
+            pending_growth: view.quota_used(QuotaKey::PendingGrowth(account.id)).map_err(Problem::storage)?,
             next_level: rules.levels.next_after(growth).filter(|_| customer.level.is_none()).cloned(),
         })
     }

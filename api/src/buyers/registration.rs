@@ -99,6 +99,7 @@ impl DescribedPerson for Customer {
 }
 
 async fn register(mut call: Call) -> ApiResult<Reply> {
+    call.check_public()?;
     call.count_write()?;
     let given = parse::<NewCustomer>(&call.body().await?)?;
     let mut check = Check::default();

@@ -16,7 +16,7 @@ use crate::{
     fields::nullable,
     only_document,
     problem::ApiResult,
-    schema::{body, list, object, or_null, text},
+    schema::{body, boolean, list, object, or_null, text},
 };
 
 const PATH: &str = "/api/v2/config/checkout";
@@ -40,6 +40,7 @@ pub fn schemas() -> Value {
     let span = |max: TimeSpan| json!({"type": "string", "description": format!("From {ORDER_OVERTIME_MIN} to {max}.")});
     let fields = [
         ("payment_methods", list("PaymentMethod")),
+        ("public_checkout", boolean()),
         ("bank_details", text(TEXT_CHARS_MAX)),
         ("flash_order_overtime", span(ORDER_OVERTIME_MAX)),
         ("bank_transfer_overtime", span(ORDER_OVERTIME_MAX)),
@@ -58,6 +59,8 @@ pub fn schemas() -> Value {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct CheckoutPatch {
+    #[serde(default, deserialize_with = "nullable")]
+    public_checkout: Option<Option<bool>>,
     #[serde(default, deserialize_with = "nullable")]
     payment_methods: Option<Option<Vec<PaymentMethod>>>,
     #[serde(default, deserialize_with = "nullable")]
@@ -85,6 +88,7 @@ impl CheckoutPatch {
                 );
             }
         }
+        changes.set("public_checkout", self.public_checkout);
         changes.set("payment_methods", self.payment_methods);
         changes.set("bank_details", self.bank_details.map(|text| check.text(format_args!("/bank_details"), text)));
         for (name, given, max) in [

@@ -27,6 +27,8 @@ pub struct CheckoutSettings {
     pub confirm_overtime: TimeSpan,
     /// Time after which a completed order is closed.
     pub finish_overtime: TimeSpan,
+    /// Whether visitors can register and order, and not only the shop's own programs and staff.
+    pub public_checkout: bool,
 }
 
 impl Default for CheckoutSettings {
@@ -38,6 +40,7 @@ impl Default for CheckoutSettings {
             bank_transfer_overtime: TimeSpan { ms: 3 * DAY_MS },
             confirm_overtime: TimeSpan { ms: 10 * DAY_MS },
             finish_overtime: TimeSpan { ms: 7 * DAY_MS },
+            public_checkout: true,
         }
     }
 }

@@ -94,3 +94,28 @@ async fn a_buyer_cannot_avoid_the_shipping_fee() {
     let saved = ada.send(post("/api/v2/me/addresses", json!({"address": address()}))).await.expect(201);
     ada.check_out(json!({"address_id": saved["id"], "expected_total": money(1_800)})).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unpaid_orders_and_a_closed_shop_stop_buyers_but_not_retries_or_programs() {
+    let bench = Bench::start().await;
+    let (tea, (ada, account)) = (bench.sku("TEA", 100, 99).await, Shopper::customer(&bench, "ada@example.com").await);
+    let place = |number: u32| post("/api/v2/orders", order(&account, &[(&tea, 1)])).key(&format!("order-{number}"));
+    for number in 0..10 {
+        ada.send(place(number)).await.expect(201);
+    }
+    ada.put(&tea, 1).await;
+    for ask in [place(10), ada.checkout(json!({}))] {
+        ada.send(ask).await.problem(409, "LIMIT_EXCEEDED");
+    }
+    let replayed = text(&ada.send(place(9)).await.expect(201)["order_no"]);
+    ada.send(post(&format!("/api/v2/orders/{replayed}/cancel"), json!({}))).await.expect(200);
+    ada.send(place(10)).await.expect(201);
+
+    bench.write(patch("/api/v2/config/checkout", 1, json!({"public_checkout": false}))).await.expect(200);
+    for ask in [place(11), ada.checkout(json!({})), new_cart(), registration("bob@example.com")] {
+        ada.send(ask).await.problem(403, "FORBIDDEN");
+    }
+    bench.send(new_cart().without("authorization")).await.problem(403, "FORBIDDEN");
+    ada.send(place(10)).await.expect(201);
+    bench.write(ada.checkout(json!({}))).await.expect(201);
+}

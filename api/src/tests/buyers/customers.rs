@@ -118,20 +118,23 @@ async fn a_customer_keeps_a_profile_and_addresses_that_staff_can_find() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_level_comes_from_paid_orders_or_from_staff() {
+async fn a_level_comes_from_shipped_orders_or_from_staff() {
     let (bench, tea) = open_shop().await;
     let gold = json!({"code": "GOLD", "name": "Gold", "min_growth": 20});
     bench.write(patch("/api/v2/config/levels", 1, json!({"levels": [gold, gold]}))).await.expect(400);
     bench.write(patch("/api/v2/config/levels", 1, json!({"levels": [gold]}))).await.expect(200);
-    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
-    ada.put(&tea, 2).await;
-    let order = format!("/api/v2/orders/{}", text(&ada.check_out(json!({})).await.expect(201)["order_no"]));
-    for (step, body, expected) in
-        [("pay", json!({"provider": "mock"}), json!([20, "GOLD", null])), ("cancel", json!({}), json!([0, null, gold]))]
-    {
-        ada.send(post(&format!("{order}/{step}"), body)).await.expect(200);
+    let (ada, account) = Shopper::customer(&bench, "ada@example.com").await;
+    let standing = async || {
         let me = ada.send(get(PROFILE)).await.expect(200);
-        assert_eq!(json!([me["growth"], me["level"], me["next_level"]]), expected);
+        json!([me["growth"], me["pending_growth"], me["level"], me["next_level"]])
+    };
+    for (step, expected) in [("cancel", json!([0, 0, null, gold])), ("ship", json!([20, 0, "GOLD", null]))] {
+        let placed = bench.place(&account, &[(&tea, 2)]).await.expect(201);
+        let order = format!("/api/v2/orders/{}", text(&placed["order_no"]));
+        ada.send(post(&format!("{order}/pay"), json!({"provider": "mock"}))).await.expect(200);
+        assert_eq!(standing().await, json!([20, 20, null, null]));
+        bench.write(post(&format!("{order}/{step}"), json!({}))).await.expect(200);
+        assert_eq!(standing().await, expected);
     }
     let unregistered = format!("/api/v2/customers/{}", bench.account(0).await);
     for level in [json!("GOLD"), Value::Null] {
