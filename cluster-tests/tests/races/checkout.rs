@@ -205,7 +205,6 @@ async fn a_guest_cart_is_either_merged_at_sign_in_or_checked_out() {
     let registration = json!({"email": "buyer@example.com", "password": "a long enough password", "name": "Buyer"});
     let signed_in = client.must(0, &Call::post("/auth/register", registration).auth(Auth::Nobody), 201).await;
     let customer = text(&signed_in, "access_token");
-    let mut units = 0;
     for round in 0..rounds() {
         let own = client.must(0, &Call::post("/carts", json!({})).bearer(&customer), 201).await;
         let cart = client.must(0, &Call::post("/carts", json!({})).auth(Auth::Nobody), 201).await;
@@ -221,12 +220,12 @@ async fn a_guest_cart_is_either_merged_at_sign_in_or_checked_out() {
             assert_stale(&merged, "CHECKED_OUT");
             assert_eq!(own["lines"], json!([]), "the ordered units are in a cart again");
             assert_ne!(ordered.json()["user_id"], signed_in["customer"]["id"], "a guest ordered as the customer");
-            units += 2;
+            client.must(0, &act(&text(&ordered.json(), "order_no"), "cancel", json!({})), 200).await;
         } else {
             assert_stale(&ordered, "MERGED");
             assert_eq!((merged.status, number(&own["lines"][0], "quantity")), (200, 2));
             client.must(0, &set_line(&own, &sku, 0).bearer(&customer), 200).await;
         }
     }
-    assert_eq!(reserved(&client, &sku).await, units);
+    assert_eq!(reserved(&client, &sku).await, 0, "an order was placed without a response");
 }

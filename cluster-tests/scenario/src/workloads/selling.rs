@@ -14,7 +14,7 @@ use super::{
     shop::{Goods, create, customer, receive},
 };
 use crate::{
-    client::{Client, is_definite},
+    client::{Client, Misbehaviour, is_definite},
     rng::Rng,
 };
 
@@ -154,7 +154,14 @@ fn redrawn(promotion: Promotion, uses: i64, spent: i64, rng: &mut Rng) -> Promot
     }
 }
 
-pub(super) async fn run(mut task: Task) {
+pub(super) async fn run(task: Task) {
+    // A repeated request finds other rules or a closed cart, and must still get its first result.
+    let mut task = task.misbehaving(Misbehaviour {
+        drop_every: 10,
+        abandon_per_mille: 100,
+        repeat_per_mille: 100,
+        alter_per_mille: 0,
+    });
     let shop = task.shop.clone();
     let offers = &shop.offers;
     while task.next().await {
