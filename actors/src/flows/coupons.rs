@@ -4,7 +4,7 @@
 //! the rules. So a batch never has more coupons than its limit allows.
 
 use agora_domain::{
-    AccountId, Kind, QuotaCommand, Uid,
+    AccountId, QuotaCommand, Uid,
     coupon_request::{CodeSeed, CouponRequest},
     document::{CodedRefusal, DocumentBody, RefusalCode, state::parse_body},
     id::PrefixedId,
@@ -15,9 +15,9 @@ use agora_domain::{
 use serde_json::json;
 
 use crate::{
-    checkout::{Checkout, Decided, FlowResult, Halt},
+    checkout::{Checkout, Decided, FlowResult},
     flows::{
-        document_grants::failed,
+        document_grants::{again_if_refused, failed},
         documents::{create, perform},
         quotas::change_quota,
         rule_checks::{check_customer, check_room, find_rule, refuse},
@@ -42,7 +42,7 @@ async fn create_batch(checkout: &Checkout<'_>, content: &str, seed: &CodeSeed) -
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     decided.grants.rules = Some(checkout.change_rules().await?);
     let rules = checkout.applied_rules()?;
-    check_room(checkout, rules.pricing.set(), CouponBatch::KIND.number)?;
+    check_room(checkout, &rules, CouponBatch::KIND.number)?;
     let promotion = find_rule(checkout, &rules.pricing.set().promotions, batch.promotion_id.uid())?;
     if !promotion.needs_coupon {
         let detail = format!("promotion {} applies without a coupon: set needs_coupon", promotion.code);
@@ -65,7 +65,7 @@ async fn print_more(checkout: &Checkout<'_>, id: Uid, count: u32, seed: &CodeSee
         return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)));
     }
     if batch.ends_at.is_some_and(|end| checkout.now_ms >= end.ms()) {
-        return Err(refuse(checkout, unavailable(&batch.code, RejectionReason::Ended)));
+        return Err(refuse(checkout, Coupon::unavailable(&batch.code, RejectionReason::Ended)));
     }
     let promotion = find_rule(checkout, &rules.pricing.set().promotions, batch.promotion_id.uid())?;
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
@@ -75,7 +75,7 @@ async fn print_more(checkout: &Checkout<'_>, id: Uid, count: u32, seed: &CodeSee
 }
 
 async fn claim(checkout: &Checkout<'_>, code: &str, customer: AccountId, is_by_staff: bool) -> FlowResult<Decided> {
-    let refused = |reason| refuse(checkout, unavailable(code, reason));
+    let refused = |reason| refuse(checkout, Coupon::unavailable(code, reason));
     let rules = checkout.lock_rules().await?;
     check_customer(checkout, customer)?;
     let found = rules.pricing.batch(code).filter(|(_, batch)| batch.public || is_by_staff);
@@ -102,8 +102,7 @@ async fn claim(checkout: &Checkout<'_>, code: &str, customer: AccountId, is_by_s
             }));
         }
     }
-    // The code need not be secret, because only its owner can use the coupon.
-    let own_code = Coupon::code_from(code, Uid::hash_of(&coupon.0.to_be_bytes()).0);
+    let own_code = Coupon::claimed_code(code, coupon);
     CouponIssuer { checkout, id, batch, promotion }.issue(coupon, own_code, Some(customer), &mut decided).await?;
     decided.grants.rules = Some(rules.into());
     Ok(decided)
@@ -113,22 +112,11 @@ async fn revoke(checkout: &Checkout<'_>, id: Uid, reason: &str) -> FlowResult<De
     // An action does not know the time.
     let coupon = ReadView::of(checkout.rows.as_ref())?.content::<Coupon>(id)?;
     if let Some(coupon) = coupon.filter(|coupon| coupon.status_at(checkout.now_ms) == CouponStatus::Expired) {
-        return Err(refuse(checkout, unavailable(&coupon.code, RejectionReason::Ended)));
+        return Err(refuse(checkout, Coupon::unavailable(&coupon.code, RejectionReason::Ended)));
     }
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     perform::<Coupon>(checkout, id, &CouponAction::Revoke { reason: reason.to_owned() }, &mut decided).await?;
     Ok(decided)
-}
-
-fn unavailable(code: &str, reason: RejectionReason) -> CodedRefusal {
-    let detail = format!("coupon {code} is not available: {}", reason.as_str());
-    let coupon = json!({"code": code, "reason": reason});
-    match reason {
-        RejectionReason::CustomerLimit | RejectionReason::UsesExhausted => {
-            CodedRefusal::new(RefusalCode::CouponExhausted, detail, &coupon)
-        }
-        _ => CodedRefusal::new(RefusalCode::CouponInvalid, detail, &json!({"invalid_coupons": [coupon]})),
-    }
 }
 
 /// Creates coupons of the batch `id`.
@@ -158,10 +146,7 @@ impl CouponIssuer<'_> {
 
     async fn issue(&self, id: Uid, code: String, owner: Option<AccountId>, decided: &mut Decided) -> FlowResult<()> {
         let coupon = Coupon::claimed(self.id, self.batch, &self.promotion.code, code, owner, self.checkout.now_ms);
-        create(self.checkout, id, &coupon, decided).await.map_err(|halt| match halt {
-            // The code is taken. The next round has another one.
-            Halt::Refuse(..) => Halt::NotNow(Kind::Document, id.0),
-            other => other,
-        })
+        // If the code is taken, the next round has another one.
+        create(self.checkout, id, &coupon, decided).await.map_err(|halt| again_if_refused(halt, id))
     }
 }

@@ -46,6 +46,14 @@ pub(super) fn refused(refusal: DocumentRefusal, decided_at: u64) -> Halt {
     }
 }
 
+/// Turns a refusal into another round, which begins when the document has no pending changes.
+pub(super) fn again_if_refused(halt: Halt, document: Uid) -> Halt {
+    match halt {
+        Halt::Refuse(..) => Halt::NotNow(Kind::Document, document.0),
+        other => other,
+    }
+}
+
 pub(super) fn failed(reason: String) -> Halt {
     Halt::Undecided(Undecided::Failed(reason))
 }

@@ -19,7 +19,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         basket::{Held, ask_skus, sku_changes},
-        document_grants::failed,
+        document_grants::{again_if_refused, failed},
         documents::{create, perform},
         quotas::change_quota,
     },
@@ -203,19 +203,11 @@ async fn claim_coupon(
         resize_quota(checkout, holder, quota.id(), (0, amount), limit, decided).await?;
     }
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
-    // The code need not be secret, because only its owner can use the coupon.
-    let code = Coupon::code_from(&batch.code, Uid::hash_of(&id.0.to_be_bytes()).0);
+    let code = Coupon::claimed_code(&batch.code, id);
     promotion.coupon_code = Some(code.clone());
     let coupon = Coupon::claimed(batch_id, batch, &promotion.code, code, Some(holder.account), checkout.now_ms);
     let (coupon, _) = coupon.perform(holder.coupon_action()).map_err(|refusal| failed(refusal.detail))?;
     // If the code is taken, the next attempt has another one.
     create(checkout, id, &coupon, decided).await.map_err(|halt| again_if_refused(halt, id))?;
     Ok(id)
-}
-
-fn again_if_refused(halt: Halt, coupon: Uid) -> Halt {
-    match halt {
-        Halt::Refuse(..) => Halt::NotNow(Kind::Document, coupon.0),
-        other => other,
-    }
 }

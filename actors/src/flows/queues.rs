@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use agora_domain::{
-    AccountId, Kind, QuotaCommand, Uid,
+    AccountId, QuotaCommand, Uid,
     document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
     pricing::{FlashSale, RuleStatus},
     quota::QuotaKey,
@@ -20,7 +20,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
-        document_grants::{failed, use_document},
+        document_grants::{again_if_refused, failed, use_document},
         documents::write_also,
         quotas::change_quota,
         rule_checks::{check_customer, find_rule, refuse},
@@ -55,11 +55,8 @@ pub(super) async fn join(checkout: &Checkout<'_>, sale_id: Uid, customer: Accoun
     let operation = DocumentOperation::Put(json!(QueuePlace::new(sale.code.clone(), customer, second)).to_string());
     let if_version = Some(stored.map_or(0, |stored| stored.version));
     let request = DocumentRequest { kind, id: Some(id), if_version, operation };
-    write_also(checkout, id, &request, &mut decided).await.map_err(|halt| match halt {
-        // Another request of this customer was first. The next round returns its place.
-        Halt::Refuse(..) => Halt::NotNow(Kind::Document, id.0),
-        other => other,
-    })?;
+    // If another request of this customer was first, the next round returns its place.
+    write_also(checkout, id, &request, &mut decided).await.map_err(|halt| again_if_refused(halt, id))?;
     decided.grants.rules = Some(rules.into());
     Ok(decided)
 }

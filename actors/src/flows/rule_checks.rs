@@ -5,18 +5,25 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     AccountId, Rejection, Uid,
+    catalogue::PriceList,
     document::{CodedRefusal, DocumentBody, DocumentId},
-    pricing::{CouponBatch, FlashSale, Promotion, RuleSet, ShippingMethod, ShippingTemplate},
+    pricing::{CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate},
+    stock::SkuPolicy,
 };
 
 use crate::{
     checkout::{Checkout, FlowResult, Halt},
     read::ReadView,
+    rules::ShopRules,
 };
 
 /// Maximum number of promotions, of coupon batches and of flash sales. Every node keeps all of them
 /// in memory.
 const CAMPAIGNS_MAX: usize = 20_000;
+/// Maximum number of price lists, including paused ones.
+const PRICE_LISTS_MAX: usize = 10_000;
+/// Maximum number of SKUs with a policy.
+const POLICIES_MAX: usize = 200_000;
 /// Maximum number of shipping methods, and of templates. A checkout is priced once for each method.
 const SHIPPING_RULES_MAX: usize = 200;
 
@@ -43,9 +50,12 @@ pub(super) fn check_customer(checkout: &Checkout<'_>, customer: AccountId) -> Fl
     }
 }
 
-/// Checks that there may be another rule of a kind.
-pub(super) fn check_room(checkout: &Checkout<'_>, rules: &RuleSet, kind: u16) -> FlowResult<()> {
+/// Checks that there may be another rule of a kind. A shop that has more can still change them.
+pub(super) fn check_room(checkout: &Checkout<'_>, all: &ShopRules, kind: u16) -> FlowResult<()> {
+    let rules = all.pricing.set();
     let counts = [
+        (PriceList::KIND, rules.price_lists.len(), PRICE_LISTS_MAX),
+        (SkuPolicy::KIND, all.policies.len(), POLICIES_MAX),
         (Promotion::KIND, rules.promotions.len(), CAMPAIGNS_MAX),
         (CouponBatch::KIND, rules.batches.len(), CAMPAIGNS_MAX),
         (FlashSale::KIND, rules.flash_sales.len(), CAMPAIGNS_MAX),

@@ -46,7 +46,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RuleRequest) -> F
 pub(super) async fn document(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let mut decided = documents::request(checkout, request).await?;
     let Some(id) = request.id else {
-        check_room(checkout, checkout.applied_rules()?.pricing.set(), request.kind)?;
+        check_room(checkout, checkout.applied_rules()?.as_ref(), request.kind)?;
         return Ok(decided);
     };
     if request.operation == DocumentOperation::Remove
@@ -103,16 +103,19 @@ fn check_batches(checkout: &Checkout<'_>, id: Uid, promotion: &Promotion) -> Flo
     }
 }
 
-/// Checks that the SKU exists, and that no bundle would contain another one.
+/// Checks that the SKU exists and may have a policy, and that no bundle would contain another one.
 fn check_policy(checkout: &Checkout<'_>, sku: SkuId, policy: &SkuPolicy) -> FlowResult<()> {
     if ReadView::of(checkout.rows.as_ref())?.sku(sku)?.is_none() {
         return Err(refuse(checkout, Rejection::SkusNotFound(vec![sku])));
+    }
+    let rules = checkout.applied_rules()?;
+    if !rules.policies.contains_key(&sku) {
+        check_room(checkout, &rules, SkuPolicy::KIND.number)?;
     }
     if policy.bundle.is_empty() {
         return Ok(());
     }
     let contains = |policy: &SkuPolicy, sku| policy.bundle.iter().any(|component| component.sku_id == sku);
-    let rules = checkout.applied_rules()?;
     for (&other, other_policy) in rules.policies.iter().filter(|(_, policy)| !policy.bundle.is_empty()) {
         for (outer, outer_policy, inner) in [(sku, policy, other), (other, other_policy.as_ref(), sku)] {
             if contains(outer_policy, inner) {

@@ -90,10 +90,6 @@ struct CouponRevocationBody {
     reason: Option<String>,
 }
 
-fn normalized(code: &str) -> String {
-    code.trim().to_ascii_uppercase()
-}
-
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
 fn show(call: &Call, document: &Document) -> ApiResult<Value> {
     let mut coupon: Coupon = document.read().map_err(Problem::storage)?;
@@ -108,7 +104,7 @@ fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
 
 /// Returns the coupon whose code is in the path.
 fn find(call: &Call, rows: &ReadView) -> ApiResult<Document> {
-    let code: String = normalized(call.param("code")).chars().take(CODE_CHARS_MAX).collect();
+    let code: String = Coupon::normal_code(call.param("code")).chars().take(CODE_CHARS_MAX).collect();
     let found = rows.document_by_code::<Coupon>(&code).map_err(Problem::storage)?;
     found.ok_or_else(|| Problem::not_found(Coupon::KIND.name, code))
 }
@@ -116,7 +112,7 @@ fn find(call: &Call, rows: &ReadView) -> ApiResult<Document> {
 async fn claim(mut call: Call) -> ApiResult<Reply> {
     let given: CouponClaimBody = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let code = check.label(format_args!("/code"), &normalized(&given.code), CODE_CHARS_MAX);
+    let code = check.label(format_args!("/code"), &Coupon::normal_code(&given.code), CODE_CHARS_MAX);
     let batch_code = check.done(code)?;
     let customer = customer_of(&call, given.customer_id.as_deref())?;
     call.check_guesses(std::slice::from_ref(&batch_code)).await?;
@@ -131,11 +127,11 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
 pub async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply> {
     let (query, statuses) = (call.query()?, wanted_statuses(call, STATUSES)?);
     let named = query.read_given("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
-    // No coupon belongs to id 0, which stands for an unknown batch and for somebody else's account.
-    let customer = named.or(owner).map(|id| if call.caller.may_use(id) { id } else { AccountId(Uid(0)) });
+    // Somebody else's account and an unknown batch select empty lists.
+    let customer = named.or(owner).map(|id| if call.caller.may_use(id) { id } else { AccountId::NOBODY });
     let batch = match query.given("batch") {
         Some(code) => {
-            let batch = call.view(Reading::Many).await?.document_by_code::<CouponBatch>(&normalized(code));
+            let batch = call.view(Reading::Many).await?.document_by_code::<CouponBatch>(&Coupon::normal_code(code));
             Some(batch.map_err(Problem::storage)?.map_or(Uid(0), |batch| batch.id))
         }
         None => None,

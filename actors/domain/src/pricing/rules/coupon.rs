@@ -116,6 +116,12 @@ impl Coupon {
         typed.trim().to_ascii_uppercase()
     }
 
+    /// Returns the code of the claimed coupon `id`. It need not be secret, because only its owner can
+    /// use it.
+    pub fn claimed_code(batch_code: &str, id: Uid) -> String {
+        Self::code_from(batch_code, Uid::hash_of(&id.0.to_be_bytes()).0)
+    }
+
     /// Returns a code such as `NEW50-7K3F9Q2M`, from the lowest 40 bits of `random`.
     pub fn code_from(batch_code: &str, random: u128) -> String {
         let text = Uid(random).to_string().to_ascii_uppercase();
@@ -145,9 +151,17 @@ impl Coupon {
         }
     }
 
-    fn refusal(&self, code: RefusalCode, reason: RejectionReason) -> CodedRefusal {
-        let details = json!({"invalid_coupons": [{"code": self.code, "reason": reason}]});
-        CodedRefusal::new(code, format!("coupon {} is not available: {}", self.code, reason.as_str()), &details)
+    /// Returns the refusal of a request for a coupon or a batch.
+    pub fn unavailable(code: &str, reason: RejectionReason) -> CodedRefusal {
+        let is_limit = matches!(reason, RejectionReason::CustomerLimit | RejectionReason::UsesExhausted);
+        Self::refusal(if is_limit { RefusalCode::CouponExhausted } else { RefusalCode::CouponInvalid }, code, reason)
+    }
+
+    fn refusal(refusal: RefusalCode, code: &str, reason: RejectionReason) -> CodedRefusal {
+        let coupon = json!({"code": code, "reason": reason});
+        let details =
+            if refusal == RefusalCode::CouponExhausted { coupon } else { json!({"invalid_coupons": [coupon]}) };
+        CodedRefusal::new(refusal, format!("coupon {code} is not available: {}", reason.as_str()), &details)
     }
 
     pub fn of_batch(batch: Uid) -> ListKey {
@@ -179,7 +193,7 @@ impl DocumentBody for Coupon {
         use CouponStatus::{Available, Locked, Redeemed, Revoked};
         Ok(match (self.status, action) {
             (_, CouponAction::Lock { order, customer }) => {
-                self.check_available(Some(customer)).map_err(|why| self.refusal(RefusalCode::CouponInvalid, why))?;
+                self.check_available(Some(customer)).map_err(|why| Self::unavailable(&self.code, why))?;
                 (Self { status: Locked, customer_id: Some(customer), order_no: Some(order.number()), ..self }, "locked")
             }
             (_, CouponAction::Spend { order, customer }) => {
@@ -188,7 +202,7 @@ impl DocumentBody for Coupon {
             }
             (status, CouponAction::Revoke { reason }) => {
                 let code = if status == Locked { RefusalCode::CouponLocked } else { RefusalCode::CouponInvalid };
-                self.check_available(self.customer_id).map_err(|why| self.refusal(code, why))?;
+                self.check_available(self.customer_id).map_err(|why| Self::refusal(code, &self.code, why))?;
                 (Self { status: Revoked, revoke_reason: Some(reason), ..self }, "revoked")
             }
             (Locked, CouponAction::Unlock) => (Self { status: Available, order_no: None, ..self }, "unlocked"),
