@@ -97,7 +97,7 @@ impl Caller {
 
     /// Returns a customer or a guest. A guest is restricted to an account that does not exist.
     pub const fn buyer(principal: Principal) -> Self {
-        let account = if let Principal::Customer(own) = principal { own } else { AccountId(Uid(0)) };
+        let account = if let Principal::Customer(own) = principal { own } else { AccountId::NOBODY };
         Self { principal, permissions: Permissions::NONE, account: Some(account), sees_contacts: true }
     }
 

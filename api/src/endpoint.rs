@@ -544,8 +544,10 @@ async fn run(
     }
     endpoint.parse_query(&parts.uri)?;
     let network = if caller.is_buyer() { api.limits.client_network(&parts.headers, &parts.extensions) } else { None };
-    if endpoint.is_keyed {
+    if endpoint.method != Method::GET && matches!(endpoint.access, Access::Shop | Access::Customer) {
         api.limits.count_write(caller.principal, network)?;
+    }
+    if endpoint.is_keyed {
         let key = headers::idempotency_key(&parts.headers)?;
         let hash = || key_hash(caller.principal, endpoint.method.as_str(), endpoint.path, key);
         api.shop.admit(hash)?;

@@ -41,10 +41,12 @@ pub struct LimitsConfig {
     pub staff_per_minute: u64,
     /// For each address that sends no valid key. An IPv6 client has a whole /64 network.
     pub address_per_minute: u64,
-    /// Writes of each customer, and of the guests at each address.
+    /// Writes, quotes and reads of carts of each customer, and of the guests at each address.
     pub buyer_writes_per_minute: u64,
     /// Unknown coupon codes from each customer and from each address.
     pub coupon_guesses_per_minute: u64,
+    /// Registrations and new guests from each address.
+    pub new_accounts_per_hour: u64,
     /// Maximum number of clients whose requests are counted.
     pub clients_max: usize,
     /// Proxies whose `X-Forwarded-For` is trusted.
@@ -60,6 +62,7 @@ impl Default for LimitsConfig {
             address_per_minute: 60_000,
             buyer_writes_per_minute: 600,
             coupon_guesses_per_minute: 10,
+            new_accounts_per_hour: 120,
             clients_max: 100_000,
             proxies: Vec::new(),
         }
@@ -125,12 +128,13 @@ impl LimitedClient {
     }
 }
 
-/// The things of which a client has a limited number per minute.
+/// The things of which a client has a limited number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum LimitedAction {
     Request,
     Write,
     CouponGuess,
+    NewAccount,
 }
 
 type CounterKey = (LimitedClient, LimitedAction);
@@ -227,6 +231,15 @@ impl RequestLimits {
         self.count_client((client, LimitedAction::Write), self.config.buyer_writes_per_minute, 1).map(drop)
     }
 
+    /// Counts an account that a buyer creates, because each one has its own limits.
+    ///
+    /// # Errors
+    /// 429 with the time until the next account is allowed.
+    pub fn count_new_account(&self, network: Option<IpAddr>) -> ApiResult<()> {
+        let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
+        self.count_client((client, LimitedAction::NewAccount), self.config.new_accounts_per_hour, 1).map(drop)
+    }
+
     /// Counts unknown coupon codes. Those of a customer also count for the address, because anybody
     /// can register many times.
     ///
@@ -245,28 +258,29 @@ impl RequestLimits {
             return Ok(None);
         }
         let now = u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX);
-        let interval = (MINUTE_NS / limit).max(1);
+        let (period_ns, what) = match action {
+            LimitedAction::Request => (MINUTE_NS, "requests in a minute"),
+            LimitedAction::Write => (MINUTE_NS, "writes and quotes in a minute"),
+            LimitedAction::CouponGuess => (MINUTE_NS, "unknown coupon codes in a minute"),
+            LimitedAction::NewAccount => (60 * MINUTE_NS, "new accounts in an hour"),
+        };
+        let interval = (period_ns / limit).max(1);
         let mut busy = self.busy.lock();
         let busy_until = busy.get_mut((client, action), self.config.clients_max);
         let from = now.max(*busy_until);
         let ahead = from.saturating_add(interval).saturating_sub(now);
-        if ahead <= MINUTE_NS {
+        if ahead <= period_ns {
             *busy_until = from.saturating_add(interval.saturating_mul(times));
-            let remaining = (MINUTE_NS - ahead) / interval;
+            let remaining = (period_ns - ahead) / interval;
             return Ok(Some(Allowance { limit, remaining, reset: Duration::from_nanos(ahead) }));
         }
         drop(busy);
         let number = client.number();
         self.rejected[number].fetch_add(1, Ordering::Relaxed);
-        let what = match action {
-            LimitedAction::Request => "requests",
-            LimitedAction::Write => "writes",
-            LimitedAction::CouponGuess => "unknown coupon codes",
-        };
-        let detail = format!("more than {limit} {what} in a minute: wait, and send them more slowly");
+        let detail = format!("more than {limit} {what}: wait, and send them more slowly");
         let details = json!({"scope": LimitedClient::SCOPES[number], "limit": limit});
         let problem = Problem::new(Code::RateLimited, detail).with(Details::Coded(details));
-        Err(problem.after(Duration::from_nanos(ahead - MINUTE_NS)))
+        Err(problem.after(Duration::from_nanos(ahead - period_ns)))
     }
 
     /// Returns the part of the client's address by which it is counted.

@@ -63,13 +63,18 @@ impl CartQuote {
         if purchase.items.is_empty() {
             return Ok(Self { purchase, quote: None, obstacle: None });
         }
-        let (quote, obstacle) = match quote_now(call, view, &purchase)? {
+        let (mut quote, obstacle) = match quote_now(call, view, &purchase)? {
             Ok(quote) => (Some(quote), None),
             Err(obstacle) => {
                 purchase.shipping_method = None;
                 (quote_now(call, view, &purchase)?.ok(), Some(obstacle))
             }
         };
+        // Anybody can enter an e-mail address, so warnings must not tell what its guests have bought.
+        if let Some(quote) = quote.as_mut().filter(|quote| cart.account().is_none() && !quote.exceeded.is_empty()) {
+            let anonymous = quote_now(call, view, &Purchase { account: None, ..purchase.clone() })?;
+            quote.exceeded = anonymous.map(|quote| quote.exceeded).unwrap_or_default();
+        }
         Ok(Self { purchase, quote, obstacle })
     }
 

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::{
     cart_access::StoredCart,
     cart_quote::{CartQuote, find_sku},
-    checks::needs_shipping,
+    checks::{needs_address, needs_shipping},
 };
 use crate::{
     auth::Principal,
@@ -52,6 +52,7 @@ pub fn schemas() -> Value {
             ("destination", or_null(object([("country", string()), ("region", or_null(string()))]))),
             ("shipping_method_id", or_null(string())),
             ("quote", or_null(of("Quote"))),
+            ("needs_address", boolean()),
             ("needs_shipping", boolean()),
             ("shipping_methods", list("ShippingOption")),
             ("payment_methods", list("PaymentMethod")),
@@ -97,6 +98,7 @@ struct CartView<'a> {
     destination: Option<CartArea>,
     shipping_method_id: Option<DocumentId<ShippingMethod>>,
     quote: Option<QuoteView<'a>>,
+    needs_address: bool,
     needs_shipping: bool,
     shipping_methods: Vec<ShippingOptionView>,
     payment_methods: Vec<PaymentMethod>,
@@ -135,6 +137,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         order_token: order.map(|order| call.api.tokens.orders.token(order.0)),
         lines: cart.lines.iter().map(|line| show_line(view, &priced, line)).collect::<ApiResult<_>>()?,
         quote: priced.quote.as_ref().map(|quote| QuoteView::of(quote, view.index())),
+        needs_address: needs_address(&rules),
         needs_shipping: needs_shipping(&rules),
         shipping_methods: deliveries(call, view, &priced)?,
         payment_methods: offered.filter(|method| !is_guest || *method != PaymentMethod::Balance).collect(),

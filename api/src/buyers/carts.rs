@@ -7,6 +7,7 @@ use agora_domain::{
     command::COUPONS_MAX,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
+    pricing::Coupon,
     sku::QUANTITY_UNITS_MAX,
     time::Timestamp,
 };
@@ -119,7 +120,7 @@ impl CartPatch {
         let (mut check, mut choices) = (Check::default(), Vec::new());
         if let Some(typed) = self.coupon_codes {
             let mut codes = Vec::new();
-            for code in check.coupon_codes("", typed.unwrap_or_default()).iter().map(|code| code.to_uppercase()) {
+            for code in check.coupon_codes("", typed.unwrap_or_default()).iter().map(|code| Coupon::normal_code(code)) {
                 if !codes.contains(&code) {
                     codes.push(code);
                 }
@@ -176,6 +177,7 @@ async fn create(call: &Call, account: Option<AccountId>) -> ApiResult<Reply> {
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
     let view = call.view(Reading::One).await?;
     let reply = show_cart(&call, &view, StoredCart::in_view(&call, &view)?, Success::Ok)?;
     Ok(reply.read(view.index(), view.staleness()))

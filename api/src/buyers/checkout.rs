@@ -152,7 +152,7 @@ async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutCho
         shipping_method: chosen.purchase.shipping_method.or(in_cart.shipping_method),
         ..chosen.purchase
     };
-    call.check_delivery(&purchase)?;
+    call.check_delivery(view, &purchase)?;
     purchase.payment_method.map_or(Ok(()), |method| call.check_payment(method))?;
     if purchase.account.is_none() {
         let missing = |at: &str| Problem::invalid(FieldError::body(at, "REQUIRED", "is required for a guest"));
@@ -172,6 +172,7 @@ async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&De
             || Problem::new(Code::Forbidden, "orders with this e-mail address are blocked: contact the shop");
         return (guest.status == CustomerStatus::Active).then_some(guest.account_id).ok_or_else(disabled);
     }
+    call.api.limits.count_new_account(call.network)?;
     let name = match to {
         Some(Destination::Address(address)) if !address.name.is_empty() => address.name.clone(),
         _ => "Guest".to_owned(),

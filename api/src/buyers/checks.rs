@@ -4,10 +4,12 @@ use agora_actors::{Consistency, OrderFilter, ReadView, ShopRules};
 use agora_domain::{
     AccountId, OrderStatus,
     address::Address,
+    buyers::Customer,
     order::PaymentMethod,
     pricing::{Coupon, RuleStatus},
     purchase::{Destination, Purchase},
 };
+use serde_json::json;
 
 use crate::{
     auth::{Principal, key_hash},
@@ -15,7 +17,7 @@ use crate::{
     endpoint::Call,
     headers::idempotency_key,
     identity::read,
-    problem::{ApiResult, Code, Problem},
+    problem::{ApiResult, Code, Details, Problem},
 };
 
 /// Number of orders that are neither paid nor shipped from which a buyer cannot place another one.
@@ -38,7 +40,7 @@ impl Call {
             return Ok(());
         }
         self.check_public()?;
-        self.check_delivery(purchase)?;
+        self.check_delivery(&view, purchase)?;
         self.check_unpaid(&view, account)?;
         self.check_guesses(&purchase.coupon_codes).await
     }
@@ -73,35 +75,41 @@ impl Call {
         }
         let detail =
             format!("{unpaid} orders are unpaid, and the limit is {UNPAID_ORDERS_MAX}: pay or cancel one first");
-        Err(Problem::new(Code::LimitExceeded, detail))
+        Err(Problem::new(Code::LimitExceeded, detail)
+            .with(Details::Coded(json!({"unpaid_orders": unpaid, "limit": UNPAID_ORDERS_MAX}))))
     }
 
-    /// Checks that a buyer does not avoid the shipping fee by omitting the method.
+    /// Checks that a buyer does not avoid the shipping fee or a tax by omitting something.
     ///
     /// # Errors
-    /// 400 if the shop has shipping methods, and the method or a part of the address is missing.
-    pub(super) fn check_delivery(&self, purchase: &Purchase) -> ApiResult<()> {
+    /// 400 if the shop needs a shipping method or a part of the address that is missing.
+    pub(super) fn check_delivery(&self, view: &ReadView, purchase: &Purchase) -> ApiResult<()> {
         if !self.caller.is_buyer() {
             return Ok(());
         }
         let rules = self.api.shop.rules().map_err(Problem::storage)?;
-        if !needs_shipping(&rules) {
+        if !needs_address(&rules) {
             return Ok(());
         }
         let mut check = Check::default();
-        if purchase.shipping_method.is_none() {
+        if purchase.shipping_method.is_none() && needs_shipping(&rules) {
             check.needed_for_delivery("/shipping_method_id");
         }
         match &purchase.destination {
             None => check.needed_for_delivery("/address"),
             Some(Destination::Address(address)) => check.complete_address(&rules, address),
-            // It was checked when it was saved.
-            Some(Destination::Saved(_)) => {}
+            Some(Destination::Saved(id)) => {
+                let account = purchase.account.unwrap_or(AccountId::NOBODY);
+                let customer = view.content::<Customer>(account.0).map_err(Problem::storage)?;
+                let address = customer.as_ref().and_then(|customer| customer.address(id));
+                check.complete_address(&rules, address.ok_or_else(|| Problem::not_found("address", id))?);
+            }
         }
         check.done(Some(()))
     }
 
-    /// Counts a write without an idempotency key. The others are counted before their handlers run.
+    /// Counts a write without a key, or a read that takes as much work. Other writes and quotes are
+    /// counted before their handlers run.
     pub(super) fn count_write(&self) -> ApiResult<()> {
         self.api.limits.count_write(self.principal(), self.network)
     }
@@ -118,7 +126,7 @@ impl Call {
         let view = read(&self.api, Consistency::Local, None).await?;
         let rules = self.api.shop.rules().map_err(Problem::storage)?;
         let mut unknown = 0;
-        for code in codes.iter().map(|code| code.trim().to_uppercase()) {
+        for code in codes.iter().map(|code| Coupon::normal_code(code)) {
             let exists = rules.pricing.batch(&code).is_some()
                 || view.document_by_code::<Coupon>(&code).map_err(Problem::storage)?.is_some();
             unknown += u64::from(!exists);
@@ -165,6 +173,12 @@ fn has_regional_rules(rules: &ShopRules, country: &str) -> bool {
     let zones = set.shipping_templates.values().flat_map(|template| &template.zones).flat_map(|zone| &zone.regions);
     let rates = set.tax.classes.iter().flat_map(|class| &class.rates).filter_map(|rate| rate.region.as_ref());
     zones.chain(rates).any(|place| place.split_once('-').is_some_and(|(of, _)| of == country))
+}
+
+/// Whether buyers must give an address.
+pub(super) fn needs_address(rules: &ShopRules) -> bool {
+    let mut rates = rules.pricing.set().tax.classes.iter().flat_map(|class| &class.rates);
+    needs_shipping(rules) || rates.any(|rate| rate.country.is_some() || rate.region.is_some())
 }
 
 /// Whether buyers must choose a shipping method.

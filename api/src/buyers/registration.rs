@@ -108,6 +108,7 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let name = check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX);
     let phone = check.phone(&given.phone.unwrap_or_default());
     let ((email, password), name) = check.done(email.zip(password).zip(name))?;
+    call.api.limits.count_new_account(call.network)?;
     let salt = call.api.new_trace().to_be_bytes();
     let password_hash = Some(call.api.passwords.hash(password, salt).await?);
     let written = call.write_once(Command::Buyer(BuyerRequest::Register { email, name, phone, password_hash })).await;

@@ -333,7 +333,7 @@ pub const KEYS: &[Key] = &[
         0,
         REQUESTS_MAX,
         "requests",
-        "Writes of each customer, and of all guests at one address.",
+        "Writes, quotes and reads of carts of each customer, and of all guests at one address.",
     ),
     number(
         "limits",
@@ -343,6 +343,15 @@ pub const KEYS: &[Key] = &[
         REQUESTS_MAX,
         "codes",
         "Unknown coupon codes from each customer and from each address.",
+    ),
+    number(
+        "limits",
+        "new_accounts_per_hour",
+        120,
+        0,
+        REQUESTS_MAX,
+        "accounts",
+        "Registrations and new guests from each address.",
     ),
     number(
         "limits",

@@ -11,6 +11,7 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
     let address_per_minute = reader.number("limits", "address_per_minute");
     let buyer_writes_per_minute = reader.number("limits", "buyer_writes_per_minute");
     let coupon_guesses_per_minute = reader.number("limits", "coupon_guesses_per_minute");
+    let new_accounts_per_hour = reader.number("limits", "new_accounts_per_hour");
     let clients_max = reader.size("limits", "clients_max");
     let proxies = proxies(reader);
     Some(LimitsConfig {
@@ -20,6 +21,7 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
         address_per_minute: address_per_minute?,
         buyer_writes_per_minute: buyer_writes_per_minute?,
         coupon_guesses_per_minute: coupon_guesses_per_minute?,
+        new_accounts_per_hour: new_accounts_per_hour?,
         clients_max: clients_max?,
         proxies: proxies?,
     })

@@ -93,3 +93,21 @@ async fn guessed_codes_and_new_carts_are_limited_by_address() {
     bench.send(another.clone()).await.expect(201);
     bench.send(another).await.problem(429, "RATE_LIMITED");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_accounts_and_quotes_are_limited() {
+    let limits = LimitsConfig { buyer_writes_per_minute: 4, new_accounts_per_hour: 1, ..LimitsConfig::default() };
+    let bench = Bench::with(ApiConfig { limits, ..ApiConfig::default() }).await;
+    let (tea, guest) = (bench.sku("TEA", 100, 9).await, Shopper::guest(&bench).await);
+    guest.put(&tea, 1).await;
+    bench.send(registration("one@example.com").from("203.0.113.1")).await.expect(201);
+    for ask in [registration("two@example.com"), guest.checkout(as_guest())] {
+        let problem = guest.send(ask.from("203.0.113.1")).await.problem(429, "RATE_LIMITED");
+        assert_eq!(problem["details"]["limit"], 1);
+    }
+    let (ada, account) = Shopper::customer(&bench, "ada@example.com").await;
+    let quote = || post("/api/v2/quotes", order(&account, &[(&tea, 1)]));
+    for (ask, status) in [(quote(), 200), (get(&ada.cart), 200), (quote(), 200), (get(&ada.cart), 429)] {
+        ada.send(ask).await.expect(status);
+    }
+}

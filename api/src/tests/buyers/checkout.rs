@@ -119,3 +119,33 @@ async fn unpaid_orders_and_a_closed_shop_stop_buyers_but_not_retries_or_programs
     ada.send(place(10)).await.expect(201);
     bench.write(ada.checkout(json!({}))).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_avoid_the_tax_of_a_region() {
+    let (bench, tea) = open_shop().await;
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    let without_region = json!({"address": {"name": "Ada", "country": "CN", "line1": "1"}});
+    ada.send(post("/api/v2/me/addresses", without_region.clone())).await.expect(201);
+    let tax =
+        json!({"classes": [{"code": "standard", "rates": [{"country": "CN", "region": "CN-33", "rate_ppm": 1}]}]});
+    bench.write(ask(Method::PUT, "/api/v2/config/tax").json(&tax).header("if-match", "*")).await.expect(200);
+    assert_eq!(ada.put(&tea, 1).await["needs_address"], true);
+    for body in [json!({}), without_region, json!({"address_id": "adr_1"})] {
+        ada.check_out(body).await.problem(400, "VALIDATION_FAILED");
+    }
+    ada.check_out(json!({"address": address()})).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_purchase_limit_holds_for_guests_but_their_carts_do_not_reveal_its_use() {
+    let (bench, tea) = open_shop().await;
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{tea}/policy")).json(&json!({"purchase_cap_per_user": 3}));
+    bench.write(policy.header("if-match", "*")).await.expect(200);
+    for status in [201, 409] {
+        let guest = Shopper::guest(&bench).await;
+        guest.send(change(&guest.cart, json!({"email": "ada@example.com"}))).await.expect(200);
+        assert_eq!(guest.put(&tea, 4).await["quote"]["warnings"][0]["details"]["available"], 3);
+        assert_eq!(guest.put(&tea, 2).await["quote"]["warnings"], json!([]));
+        guest.check_out(as_guest()).await.expect(status);
+    }
+}
