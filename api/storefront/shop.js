@@ -23,7 +23,10 @@ async function mount() {
 mount();
 
 /** Shows the units in the cart as `buying/cart.js` last saw them, so that browsing needs no request. */
-const showUnits = () => (find('#units').textContent = Number(localStorage.getItem('agora.shop.units')) || '');
+function showUnits() {
+  const units = Number(localStorage.getItem('agora.shop.units'));
+  document.getElementById('units')?.replaceChildren(units ? String(units) : '');
+}
 for (const event of ['pageshow', 'storage', 'cart']) addEventListener(event, showUnits);
 showUnits();
 

@@ -21,6 +21,7 @@ pub struct ShopFrame {
     pub name: String,
     pub currency: Option<Currency>,
     pub time_zone: Option<String>,
+    pub takes_orders: bool,
     /// The visible categories at the top.
     pub categories: Vec<CategoryLink>,
 }
@@ -31,6 +32,7 @@ impl ShopFrame {
             name: rows.settings.name.clone().unwrap_or_default(),
             currency: rows.settings.currency,
             time_zone: rows.settings.time_zone.clone(),
+            takes_orders: rows.takes_orders,
             categories: rows.categories_below(None)?,
         })
     }
@@ -178,11 +180,15 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                 }
                 a.btn.language data-kind="quiet" href=(visit.translated(other)) hreflang=(tag(other)) lang=(tag(other))
                     rel="alternate" { (if other == Language::English { "English" } else { "中文" }) }
-                a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account", "我的账户")) { (icon("user")) }
-                a.tool href=(visit.link("/cart", &[])) {
-                    (icon("shopping-cart"))
-                    span.unseen { (visit.say("Cart", "购物车")) }
-                    span #units.count {}
+                @if shop.takes_orders {
+                    a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account", "我的账户")) {
+                        (icon("user"))
+                    }
+                    a.tool href=(visit.link("/cart", &[])) {
+                        (icon("shopping-cart"))
+                        span.unseen { (visit.say("Cart", "购物车")) }
+                        span #units.count {}
+                    }
                 }
             }
         }

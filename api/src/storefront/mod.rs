@@ -318,6 +318,7 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
         name: settings.name.unwrap_or_default(),
         currency: settings.currency,
         time_zone: None,
+        takes_orders: false,
         categories: Vec::new(),
     };
     let (head, main) = lists::failure(title, advice);

@@ -44,7 +44,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     let content = &product.content;
     let chosen = chosen_variant(visit, product).map(|at| &product.variants[at]);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency)).unwrap_or_default();
-    let orderable = chosen.filter(|variant| variant.available_units > 0);
+    let orderable = chosen.filter(|variant| shop.takes_orders && variant.available_units > 0);
     let stock = match chosen {
         Some(variant) if variant.is_awaited && variant.available_units > 0 => {
             visit.say("Order now, ships when it arrives", "可预订，到货后发出").to_owned()

@@ -7,7 +7,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
-    Currency, Document, Money, SkuId, Uid,
+    Currency, Document, Money, SELLING_LEVEL, SkuId, Uid,
     catalogue::{Category, CategoryStatus, Product, ProductPicture, ProductStatus, slug_of},
     document::{DocumentId, state::TREE_LEVELS_MAX},
     id::PrefixedId,
@@ -47,6 +47,8 @@ pub struct StoreRows {
     rows: ReadView,
     pub settings: GeneralSettings,
     pub offers: GuestOffers,
+    /// Without this, the storefront is only a catalogue.
+    pub takes_orders: bool,
 }
 
 /// A category that customers can see.
@@ -131,7 +133,10 @@ impl StoreRows {
         let consistency = Consistency::Bounded { max_staleness: ROWS_AGE_MAX };
         let rows = api.shop.read(consistency, None, deadline).await?;
         let settings = settings_in(&rows, &api.shop)?;
-        Ok(Self { rows, settings, offers: GuestOffers::new(&api.shop)? })
+        let offers = GuestOffers::new(&api.shop)?;
+        let takes_orders =
+            offers.rules.checkout.public_checkout && api.shop.cluster().journal().feature_level() >= SELLING_LEVEL;
+        Ok(Self { rows, settings, offers, takes_orders })
     }
 
     fn category(&self, id: CategoryId) -> ApiResult<Option<Category>> {

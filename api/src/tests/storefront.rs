@@ -359,3 +359,13 @@ async fn modules_for_buying_are_cached_only_under_their_own_version() {
     assert_eq!(open(&bench, "/assets/old/storefront/buying/cart.js").await.header("cache-control"), Some("no-cache"));
     assert_eq!(open(&bench, "/assets/old/console/app.js").await.status, 404);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_without_public_checkout_offers_no_cart() {
+    let bench = Bench::start().await;
+    product(&bench, "Pot", &[(10_000, 50)], json!({})).await;
+    contains(&page(&open(&bench, "/p/pot").await, 200), &["href=\"/cart\"", "add-to-cart.js"]);
+    bench.write(patch("/api/v2/config/checkout", 1, json!({"public_checkout": false}))).await.expect(200);
+    let html = page(&open(&bench, "/p/pot").await, 200);
+    assert!(html.contains("¥100.00") && !html.contains("cart"), "{html}");
+}

@@ -53,8 +53,10 @@ const Orders = () => html`
         <b>${order.lines.map((/** @type {any} */ line) => line.name).join(' · ')}</b>
         <small class="faint">${dateText(order.created_at)}</small>
       </a>
-      <${Badge} tone=${statusOf(order).tone}>${statusOf(order).label}<//>
-      <b>${money(order.totals.grand_total)}</b>
+      <span class="line push">
+        <${Badge} tone=${statusOf(order).tone}>${statusOf(order).label}<//>
+        <b>${money(order.totals.grand_total)}</b>
+      </span>
     `}
   <//>
   <${GuestOrders} />
@@ -153,7 +155,7 @@ function Profile() {
 }
 
 function Standing() {
-  const { level, level_name, growth, next_level: next } = customer.value;
+  const { level, level_name, growth, pending_growth, next_level: next } = customer.value;
   return html`
     <div class="standing">
       ${(level || next) && html`
@@ -166,6 +168,11 @@ function Standing() {
             </span>
             <span class="dim small">
               ${t('{n} more to reach {level}. Paid orders earn points.', { n: next.min_growth - growth, level: next.name })}
+            </span>
+          `}
+          ${pending_growth > 0 && html`
+            <span class="dim small">
+              ${t('{n} of your points will count once your orders have shipped.', { n: pending_growth })}
             </span>
           `}
         </div>

@@ -125,9 +125,7 @@ function Checkout({ saved, country, regions }) {
   const chosen = saved.find(({ id }) => id === (values.address_id ?? saved[0].id));
   const address = chosen?.address ?? addressIn(values);
   /** @type {ReturnType<typeof paymentMethod>[]} */
-  const payments = methods
-    .map((/** @type {string} */ id) => paymentMethod(id, quote))
-    .filter((/** @type {any} */ one) => one.isPossible);
+  const payments = methods.map((/** @type {string} */ id) => paymentMethod(id, quote));
   const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
   const obstacle = warnings().find(isObstacle);
   // The buyer may still be typing the code.

@@ -11,7 +11,7 @@ export const walletBalance = (currency = home.value) =>
     currency,
   };
 
-/** Describes a method, and whether it suits a quote or an order. @param {string} id @param {any} bill */
+/** Describes a method, and whether the wallet is short of the first payment. @param {string} id @param {any} bill */
 export function paymentMethod(id, bill) {
   const deposit = bill?.payments?.[0]?.amount;
   const due = deposit ?? bill?.totals.grand_total;
@@ -27,7 +27,6 @@ export function paymentMethod(id, bill) {
     icon,
     title,
     note,
-    isPossible: !(deposit && id === 'cash_on_delivery'),
     isShort: id === 'balance' && balance.amount < due?.amount,
   };
 }

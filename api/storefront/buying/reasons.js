@@ -32,6 +32,8 @@ export function explain({ code, status, details, message, isTemporary }) {
     case 'UPGRADING':
       return t('The shop is being updated. Please try again later.');
   }
+  if (details.unpaid_orders) return t('You have too many unpaid orders. Please pay or cancel one first.');
+  if (status === 403) return t('This is not possible online at the moment. Please contact the shop.');
   if (status === 401) return t('Your session has ended. Please sign in again.');
   if (status === 429) return t('Too many attempts. Please wait a minute.');
   if (isTemporary) return t('We can’t reach the shop. Please try again: nothing will be ordered or paid twice.');

@@ -38,7 +38,7 @@ export function SignIn() {
   const enter = async () => {
     begin(await (isNew ? register() : signIn()));
     if (new URLSearchParams(location.search).get('next') === 'checkout') location.replace(link('/checkout'));
-    else await loadCart();
+    else await loadCart().catch(ignore(403));
   };
   const title = isNew ? t('Create account') : t('Sign in');
   return html`

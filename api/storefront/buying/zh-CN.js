@@ -23,6 +23,7 @@ export default {
   '{n} point|{n} points': '成长值 {n}',
   Member: '普通会员',
   '{n} more to reach {level}. Paid orders earn points.': '再获得 {n} 成长值即可升级为 {level}。订单付款后可获得成长值。',
+  '{n} of your points will count once your orders have shipped.': '其中 {n} 成长值将在订单发货后生效。',
   Wallet: '钱包',
   Orders: '订单',
   Coupons: '优惠券',
@@ -170,6 +171,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in.': '该邮箱已注册，请直接登录。',
   'Please check what you have entered.': '请检查填写的内容。',
   'The shop is being updated. Please try again later.': '商店正在升级，请稍后再试。',
+  'You have too many unpaid orders. Please pay or cancel one first.': '您的未付款订单过多，请先支付或取消。',
+  'This is not possible online at the moment. Please contact the shop.': '暂时无法在线办理，请联系商家。',
   'Your session has ended. Please sign in again.': '登录已过期，请重新登录。',
   'Too many attempts. Please wait a minute.': '尝试次数过多，请一分钟后再试。',
   'We can’t reach the shop. Please try again: nothing will be ordered or paid twice.':
