@@ -15,7 +15,7 @@ const listeners = new Set();
 /** Shortest time between two deliveries, in ms. */
 const PAUSE = 1_000;
 /** Maximum number of types in the filter of the API. For more, all events are read. */
-const TYPES_MAX = 64;
+const TYPES_MAX = 50;
 
 /** @param {number} ms */
 const sleep = ms => new Promise(done => setTimeout(done, ms));

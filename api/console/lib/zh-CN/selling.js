@@ -79,6 +79,13 @@ export default {
   'Once per line': '按订单行',
   'For each unit': '按每件',
   'For tax and shipping of orders without an address.': '订单没有地址时，据此计算税费和运费。',
+  'Online shop': '网店',
+  'Buyers can register and order': '允许买家注册和下单',
+  'Otherwise the shop only shows products, and orders come from staff and programs.':
+    '关闭后网店仅展示商品，订单只能由员工或程序创建。',
+  'Largest order': '订单金额上限',
+  'Flash sales and presales can’t be paid on delivery.': '秒杀和预售不支持货到付款。',
+  'If empty: 7 days, but simple wallet orders are never closed.': '留空则为 7 天，但普通的余额订单不会自动关闭。',
 
   // Components
   'Province or state': '省 / 州',
@@ -164,6 +171,7 @@ export default {
   'The customer is signed out everywhere. Make sure that the request really comes from them.':
     '顾客将在所有设备上退出登录。请先核实是其本人的请求。',
   'Orders and the wallet stay as they are.': '订单和余额不受影响。',
+  'Points that count after shipment': '发货后生效的成长值',
 
   // Orders
   'Price list {code}': '价目表 {code}',

@@ -19,7 +19,7 @@ import { Reason } from '../../components/state.js';
 /** @typedef {{ customer: import('../../types').Customer }} Props */
 
 /** @param {Props} props */
-export const Profile = ({ customer: { email, phone, registration, addresses = [] } }) => html`
+export const Profile = ({ customer: { email, phone, registration, pending_growth, addresses = [] } }) => html`
   <${Card} title=${t('Contact')} flush>
     <div class="card-body">
       <${Pairs}
@@ -28,6 +28,7 @@ export const Profile = ({ customer: { email, phone, registration, addresses = []
           [t('Type'), registration ? { REGISTERED: t('Registered'), GUEST: t('Guest') }[registration] : t('Added by the shop')],
           email && [t('E-mail'), email],
           phone && [t('Phone'), phone],
+          pending_growth && [t('Points that count after shipment'), pending_growth],
         ]}
       />
     </div>

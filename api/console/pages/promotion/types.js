@@ -27,7 +27,8 @@ export const types = () => ({
     name: t('Buy X, get Y'),
     example: t('Three for two, or the second at half price.'),
     icon: 'boxes',
-    blank: { buy_quantity: 2, get_quantity: 1, get_off_bps: 10_000 },
+    // Its discount is spread over the paid units too, so a later offer on the free ones would lower their price.
+    blank: { exclusive: true, buy_quantity: 2, get_quantity: 1, get_off_bps: 10_000 },
   },
   GIFT: {
     name: t('Free gift'),

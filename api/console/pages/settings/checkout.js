@@ -1,8 +1,8 @@
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
 import { paymentMethods } from '../../components/choices.js';
-import { Period, Text } from '../../components/fields.js';
-import { Choices } from '../../components/inputs.js';
+import { Check, Period, Text } from '../../components/fields.js';
+import { Choices, Minor } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { SettingsEditor } from './frame.js';
 
@@ -13,6 +13,13 @@ export default function Checkout() {
 /** @param {import('./frame.js').Editor} editor */
 const Form = ({ values, field }) => html`
   <div class="stack">
+    <${Card} title=${t('Online shop')}>
+      <${Check}
+        look="switch"
+        ...${field('public_checkout', t('Buyers can register and order'))}
+        help=${t('Otherwise the shop only shows products, and orders come from staff and programs.')}
+      />
+    <//>
     <${Card} title=${t('Payment methods')}>
       <${Choices}
         unseen
@@ -20,6 +27,14 @@ const Form = ({ values, field }) => html`
         options=${Object.entries(paymentMethods()).map(([method, { name, help }]) => [method, name, help])}
       />
     <//>
+    ${values.payment_methods.includes('cash_on_delivery') && html`
+      <${Card} title=${t('Cash on delivery')}>
+        <${Minor}
+          ...${field('cash_on_delivery_max_minor', t('Largest order'))}
+          help=${t('Flash sales and presales can’t be paid on delivery.')}
+        />
+      <//>
+    `}
     ${values.payment_methods.includes('bank_transfer') && html`
       <${Card} title=${t('Bank transfer')}>
         <div class="grid-2" data-wide>
@@ -36,7 +51,11 @@ const Form = ({ values, field }) => html`
         ...${field('confirm_overtime', t('Complete shipped orders after'))}
         help=${t('Unless the buyer confirms receipt earlier.')}
       />
-      <${Period} ...${field('finish_overtime', t('Close completed orders after'))} />
+      <${Period}
+        ...${field('finish_overtime', t('Close completed orders after'))}
+        value=${values.finish_overtime ?? 'd'}
+        help=${!values.finish_overtime && t('If empty: 7 days, but simple wallet orders are never closed.')}
+      />
     </div>
   <//>
 `;
