@@ -15,7 +15,7 @@ use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
     claim::{self, SKU_CODES},
     document::{DocumentRules, KINDS, hide_secrets},
-    people::{Permission, Permissions},
+    people::Permission,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ use tokio::time::Instant;
 
 use crate::{
     accounts::account_kind,
-    auth::Access,
+    auth::{Access, Caller},
     endpoint::{Call, Endpoint},
     headers::{Reading, duration},
     orders::{describe_order, order_event_types},
@@ -176,8 +176,8 @@ struct Wanted {
     lineage: Option<u128>,
     /// Number of events that this request may still read.
     events_left: usize,
-    /// What the consumer may do. It receives the data of an event only if it may read the resource.
-    permissions: Permissions,
+    /// The consumer. It receives the data of an event only if it may read the resource.
+    caller: Caller,
 }
 
 impl Wanted {
@@ -189,8 +189,8 @@ impl Wanted {
                 return true;
             }
             self.after = item.index;
-            let mut event = event(item);
-            if !self.permissions.has(permission(&event)) {
+            let mut event = event(item, self.caller);
+            if !self.caller.permissions.has(permission(&event)) {
                 event.data = json!({});
             }
             if self.types.is_empty() || self.types.contains(&event.kind) {
@@ -245,7 +245,7 @@ fn wanted(call: &Call) -> ApiResult<Wanted> {
         types,
         lineage: lineage.flatten(),
         events_left: EVENTS_READ_MAX,
-        permissions: call.caller.permissions,
+        caller: call.caller,
     })
 }
 
@@ -375,8 +375,8 @@ fn truncated(oldest: u64, head_index: u64, lineage: u128) -> Box<Problem> {
     Problem::new(Code::FeedTruncated, detail).with(Details::Feed { oldest_after, head_index, lineage, hint: HINT })
 }
 
-fn event(item: FeedItem) -> EventView {
-    let EventDescription { kind, aggregate, aggregate_id, data } = describe(&item.fact.change);
+fn event(item: FeedItem, caller: Caller) -> EventView {
+    let EventDescription { kind, aggregate, aggregate_id, data } = describe(&item.fact.change, caller);
     EventView {
         index: item.index,
         sub: item.sub,
@@ -415,10 +415,10 @@ struct EventDescription {
     data: Value,
 }
 
-fn describe(change: &Change) -> EventDescription {
+fn describe(change: &Change, caller: Caller) -> EventDescription {
     let (aggregate, aggregate_id, (kind, data)) = match change {
         Change::Sku(id, event) => ("sku", id.to_string(), describe_sku(event)),
-        Change::Order(id, event) => ("order", id.to_string(), describe_order(event)),
+        Change::Order(id, event) => ("order", id.to_string(), describe_order(event, caller)),
         Change::Account(id, event) => ("account", id.to_string(), describe_account(event)),
         Change::Claim(id, event) => ("claim", id.to_string(), describe_claim(event)),
         Change::Quota(id, event) => ("quota", id.to_string(), describe_quota(event)),
@@ -465,6 +465,8 @@ fn describe_claim(event: &ClaimEvent) -> (&'static str, Value) {
 fn describe_quota(event: &QuotaEvent) -> (&'static str, Value) {
     match event {
         QuotaEvent::Used { by, amount, limit } => {
+            // JavaScript cannot represent the number that stands for no limit.
+            let limit = (*limit < u64::MAX).then_some(limit);
             ("shop.quota.used", json!({"by": by.to_string(), "amount": amount, "limit": limit}))
         }
         QuotaEvent::Released { by, amount } => ("shop.quota.released", json!({"by": by.to_string(), "amount": amount})),
@@ -541,7 +543,7 @@ mod tests {
         let fact = Fact { trace: 7, version: 3, change, stock: Some(stock) };
         let item = FeedItem { index: 12, sub: 1, time_ms: 0, prev_head: [0xab; 32], fact };
         assert_eq!(
-            serde_json::to_value(event(item)).unwrap(),
+            serde_json::to_value(event(item, Caller::ANYONE)).unwrap(),
             json!({
                 "index": 12, "sub": 1, "type": "inventory.stock.reserved", "version": 1,
                 "aggregate": "sku", "aggregate_id": "sku_00000000000000000000000005", "aggregate_version": 3,
@@ -560,7 +562,7 @@ mod tests {
     #[test]
     fn a_taken_code_names_its_sku_as_every_other_answer_does() {
         let taken = ClaimEvent::Taken { name: "sku_code:T-1".to_owned(), owner: Uid(5) };
-        let told = describe(&Change::Claim(agora_domain::ClaimId(Uid(7)), taken));
+        let told = describe(&Change::Claim(agora_domain::ClaimId(Uid(7)), taken), Caller::ANYONE);
         assert_eq!(told.kind, "catalog.sku_code.taken");
         assert_eq!(told.data, json!({"name": "sku_code:T-1", "owner": "sku_00000000000000000000000005"}));
     }
@@ -568,7 +570,7 @@ mod tests {
     #[test]
     fn a_code_of_a_document_names_the_document() {
         let released = ClaimEvent::Released { name: "location_code:WH-1".to_owned(), owner: Uid(5) };
-        let told = describe(&Change::Claim(agora_domain::ClaimId(Uid(7)), released));
+        let told = describe(&Change::Claim(agora_domain::ClaimId(Uid(7)), released), Caller::ANYONE);
         assert_eq!(told.kind, "shop.code.released");
         assert_eq!(told.data, json!({"name": "location_code:WH-1", "owner": "loc_00000000000000000000000005"}));
     }

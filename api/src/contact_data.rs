@@ -1,7 +1,7 @@
 //! Masks how customers can be reached. Support sees enough to recognize a caller, but cannot copy
 //! the shop's contacts.
 
-use agora_domain::address::Address;
+use agora_domain::{address::Address, people::Permission};
 
 use crate::auth::Caller;
 
@@ -34,6 +34,15 @@ impl Caller {
             postal_code: line(address.postal_code),
             ..address
         }
+    }
+
+    /// A client that may only read orders sees the place of tax and shipping fee, and no person.
+    pub fn shown_order_address(&self, address: Address) -> Address {
+        let needs = [Permission::CustomersRead, Permission::ShipmentsWrite, Permission::OrdersWrite];
+        if self.is_buyer() || needs.into_iter().any(|permission| self.permissions.has(permission)) {
+            return self.shown_address(address);
+        }
+        Address { country: address.country, region: address.region, ..Address::default() }
     }
 
     fn shown(&self, text: String, mask: impl FnOnce(&str) -> String) -> String {

@@ -161,7 +161,7 @@ pub enum StoredAnswer {
         version: u64,
         no_change: bool,
     },
-    /// One result for each item of a batch. Its orders were new, so their version is 1.
+    /// One result for each item of a batch. Its orders are restored as they were placed.
     Orders(Vec<Result<OrderId, Rejection>>),
     Refused(Rejection),
     Document(Box<Document>),

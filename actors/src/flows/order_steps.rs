@@ -3,9 +3,11 @@
 
 use std::{cmp::Ordering, collections::BTreeMap};
 
+use agora_apply::schema;
 use agora_domain::{
     At, Change, Order, OrderCommand, OrderId, QuotaCommand, Rejection, SELLING_LEVEL, ShippingDetails, SkuCommand,
     SkuId, Uid,
+    buyers::CustomerLevels,
     order::{OrderAction, PaymentMethod, PaymentRequest, Settlement},
     pricing::{Coupon, CouponAction},
     quota::QuotaKey,
@@ -45,14 +47,20 @@ pub(super) async fn request(checkout: &Checkout<'_>, order: OrderId, action: &Or
 }
 
 pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, payment: PaymentRequest) -> FlowResult<Decided> {
-    let levels = checkout.applied_rules()?.levels.clone();
+    let rules = checkout.applied_rules()?;
+    // A unit of another currency may be worth far less. The currency of an order never changes.
+    let is_in_shop_currency = |order: Order| order.total.currency == rules.pricing.set().currency;
+    let earns_growth =
+        !rules.levels.is_empty() && schema::load(checkout.rows.as_ref(), order.0.0)?.is_some_and(is_in_shop_currency);
+    let levels = if earns_growth { rules.levels.clone() } else { CustomerLevels::default() };
     move_order(checkout, order, OrderCommand::Pay { payment, now_ms: checkout.now_ms, levels }).await
 }
 
 pub(super) async fn ship(checkout: &Checkout<'_>, order: OrderId, details: ShippingDetails) -> FlowResult<Decided> {
-    let overtimes = checkout.applied_rules()?.checkout.overtimes();
-    let overtimes = (checkout.journal.feature_level() >= SELLING_LEVEL).then_some(overtimes);
-    move_order(checkout, order, OrderCommand::Ship { details, overtimes }).await
+    let rules = checkout.applied_rules()?;
+    let closes_plain = rules.checkout.finish_overtime.is_some();
+    let overtimes = (checkout.journal.feature_level() >= SELLING_LEVEL).then(|| rules.checkout.overtimes());
+    move_order(checkout, order, OrderCommand::Ship { details, overtimes, closes_plain }).await
 }
 
 /// Decides one step of an order, together with all its effects.
@@ -93,7 +101,11 @@ fn check_offered(checkout: &Checkout<'_>, order: &Order, method: PaymentMethod) 
     if method == PaymentMethod::Balance && order.held {
         return Ok(());
     }
-    checkout.applied_rules()?.checkout.check_method(method).map_err(|refusal| Halt::Refuse(refusal.into(), 0))
+    checkout
+        .applied_rules()?
+        .checkout
+        .check_method(method, order.total, order.bill())
+        .map_err(|refusal| Halt::Refuse(refusal.into(), 0))
 }
 
 /// With cash on delivery, the shipment comes before the payment and cannot be cancelled.

@@ -70,7 +70,7 @@ fn needs_rules(checkout: &Checkout<'_>, rules: &ShopRules, order: &PlaceOrder) -
     let is_affected = !rules.pricing.have_no_effect()
         || order.items.iter().any(|(sku, _)| rules.policies.contains_key(sku))
         || !(order.coupon_codes.is_empty() || rules.pricing.set().batches.is_empty())
-        || (order.hold_balance && rules.checkout.check_method(PaymentMethod::Balance).is_err());
+        || (order.hold_balance && !rules.checkout.payment_methods.contains(&PaymentMethod::Balance));
     // Price lists are older than the orders that can store their prices.
     is_affected && checkout.journal.feature_level() >= SELLING_LEVEL
 }

@@ -59,10 +59,7 @@ fn check(rules: &ShopRules, purchase: &Purchase, quote: &Quote) -> Result<(), Re
     }
     let bill = &quote.priced.bill;
     if let Some(method) = purchase.payment_method {
-        rules.checkout.check_method(method)?;
-        if bill.presale.is_some() {
-            method.check_for_presale()?;
-        }
+        rules.checkout.check_method(method, bill.grand_total(), Some(bill))?;
     }
     match purchase.expected_total {
         Some(expected) if expected != bill.grand_total() => {

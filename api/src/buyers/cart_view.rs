@@ -129,7 +129,10 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let is_guest = cart.account().is_none();
     let order = cart.order_no.as_deref().and_then(|number| OrderId::parse_number_or_id(number).ok());
     let order = order.filter(|_| call.principal() == Principal::GuestCart(id));
-    let offered = rules.checkout.payment_methods.iter().copied();
+    let bill = priced.quote.as_ref().map(|quote| &quote.priced.bill);
+    let offered = rules.checkout.payment_methods.iter().copied().filter(|method| {
+        bill.is_none_or(|bill| rules.checkout.check_method(*method, bill.grand_total(), Some(bill)).is_ok())
+    });
     let body = CartView {
         id: id.into(),
         token: (is_guest && success == Success::Created).then(|| call.api.tokens.carts.token(id)),

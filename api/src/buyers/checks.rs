@@ -151,7 +151,7 @@ impl Call {
 
 impl Check {
     /// Checks that the field `address` is enough for a parcel, and for its tax and shipping fee.
-    pub(super) fn complete_address(&mut self, rules: &ShopRules, address: &Address) {
+    pub fn complete_address(&mut self, rules: &ShopRules, address: &Address) {
         if address.region.is_none() && has_regional_rules(rules, &address.country) {
             self.needed_for_delivery("/address/region");
         }

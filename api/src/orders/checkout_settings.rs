@@ -2,6 +2,7 @@
 
 use agora_domain::{
     command::TEXT_CHARS_MAX,
+    money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
     shop::{CheckoutSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN},
     time::TimeSpan,
@@ -13,10 +14,10 @@ use crate::{
     check::Check,
     documents::FieldChanges,
     endpoint::Endpoint,
-    fields::nullable,
+    fields::{Whole, nullable},
     only_document,
     problem::ApiResult,
-    schema::{body, boolean, list, object, or_null, text},
+    schema::{body, boolean, count, list, object, or_null, text},
 };
 
 const PATH: &str = "/api/v2/config/checkout";
@@ -41,6 +42,7 @@ pub fn schemas() -> Value {
     let fields = [
         ("payment_methods", list("PaymentMethod")),
         ("public_checkout", boolean()),
+        ("cash_on_delivery_max_minor", count()),
         ("bank_details", text(TEXT_CHARS_MAX)),
         ("flash_order_overtime", span(ORDER_OVERTIME_MAX)),
         ("bank_transfer_overtime", span(ORDER_OVERTIME_MAX)),
@@ -52,7 +54,9 @@ pub fn schemas() -> Value {
         patch["properties"][name] = or_null(schema.clone());
     }
     patch["minProperties"] = 1.into();
-    json!({"CheckoutSettings": only_document::schema(object(fields)), "CheckoutPatch": patch})
+    let mut settings = only_document::schema(object(fields));
+    settings["properties"]["finish_overtime"] = patch["properties"]["finish_overtime"].clone();
+    json!({"CheckoutSettings": settings, "CheckoutPatch": patch})
 }
 
 /// `Some(None)` restores the default.
@@ -63,6 +67,8 @@ struct CheckoutPatch {
     public_checkout: Option<Option<bool>>,
     #[serde(default, deserialize_with = "nullable")]
     payment_methods: Option<Option<Vec<PaymentMethod>>>,
+    #[serde(default, deserialize_with = "nullable")]
+    cash_on_delivery_max_minor: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "nullable")]
     bank_details: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable")]
@@ -90,6 +96,10 @@ impl CheckoutPatch {
         }
         changes.set("public_checkout", self.public_checkout);
         changes.set("payment_methods", self.payment_methods);
+        let amount = |minor: Option<Whole>| {
+            check.whole(format_args!("/cash_on_delivery_max_minor"), minor?, 0, AMOUNT_MINOR_MAX)
+        };
+        changes.set("cash_on_delivery_max_minor", self.cash_on_delivery_max_minor.map(amount));
         changes.set("bank_details", self.bank_details.map(|text| check.text(format_args!("/bank_details"), text)));
         for (name, given, max) in [
             ("flash_order_overtime", self.flash_order_overtime, ORDER_OVERTIME_MAX),

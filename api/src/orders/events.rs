@@ -7,7 +7,7 @@ use agora_domain::{
 use serde_json::{Value, json};
 
 use super::history::{ShipmentView, cause};
-use crate::{bill_views::BillView, money::MoneyView};
+use crate::{auth::Caller, bill_views::BillView, money::MoneyView};
 
 const EDITED: &str = "order.order.edited";
 const RELEASED: &str = "order.order.released";
@@ -61,7 +61,7 @@ fn event_type(event: &OrderEvent) -> &'static str {
 }
 
 /// Returns the type and the data of an event.
-pub fn describe_order(event: &OrderEvent) -> (&'static str, Value) {
+pub fn describe_order(event: &OrderEvent, caller: Caller) -> (&'static str, Value) {
     let status = event.status().as_str();
     let mut data = match event {
         OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
@@ -87,7 +87,7 @@ pub fn describe_order(event: &OrderEvent) -> (&'static str, Value) {
             json!({"status": status, "cause": cause(Cause::Request), "note": details.text(), "shipment": shipment})
         }
     };
-    for (name, value) in event.parts().iter().filter_map(describe_part) {
+    for (name, value) in event.parts().iter().filter_map(|part| describe_part(part, caller)) {
         data[name] = value;
     }
     (event_type(event), data)
@@ -107,11 +107,11 @@ fn describe_lines(lines: &[Line]) -> Value {
 }
 
 /// Returns the field that a part adds to the data of its event.
-fn describe_part(part: &Part) -> Option<(&'static str, Value)> {
+fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
     Some(match part {
         Part::ShippingDetails(details) => ("shipment", json!(ShipmentView::from(details))),
         Part::Bill(bill) if !bill.is_plain() => ("bill", json!(BillView::of(bill))),
-        Part::Address(address) => ("address", json!(address)),
+        Part::Address(address) => ("address", json!(caller.shown_order_address(address.as_ref().clone()))),
         Part::PaymentMethod(method) => ("payment_provider", json!(method)),
         Part::Receipt(paid) => ("payment", json!({"provider": paid.method, "amount": MoneyView::from(paid.amount)})),
         Part::DepositForfeited => ("deposit_forfeited", json!(true)),

@@ -11,7 +11,7 @@ use agora_domain::{
 use agora_files::export::{TableColumn, TableWriter};
 use agora_views::{OrderQuery, orders::OrderEntry};
 
-use super::list::Selection;
+use super::list::{Selection, with_selection};
 use crate::{
     auth::Caller,
     download::{download, table_format},
@@ -25,23 +25,7 @@ use crate::{
 };
 
 /// Query parameters of the export: those of the list that select and sort orders, and the format.
-pub const EXPORT_PARAMETERS: &[&str] = &[
-    "user_id",
-    "status",
-    "status_in",
-    "q",
-    "tag",
-    "sku_id",
-    "created_gte",
-    "created_lt",
-    "created_lte",
-    "total_gte",
-    "total_lte",
-    "sort",
-    "format",
-    "bom",
-    "details",
-];
+pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<15>(&["format", "bom", "details"]);
 /// Maximum number of orders that are read at once.
 const PAGE: usize = 200;
 
@@ -83,7 +67,7 @@ const DETAIL_COLUMNS: usize = 16;
 /// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
 fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
     let money = |minor| Money::new(minor, order.total.currency).major().to_string();
-    let (bill, address) = (order.bill(), caller.shown_address(order.address().cloned().unwrap_or_default()));
+    let (bill, address) = (order.bill(), caller.shown_order_address(order.address().cloned().unwrap_or_default()));
     let billed = bill.and_then(|bill| bill.lines.get(at));
     [
         money(billed.map_or(0, BillLine::discount_minor)),

@@ -31,8 +31,8 @@ use crate::{
     time::ShopZone,
 };
 
-/// Query parameters of the list.
-pub const LIST_PARAMETERS: &[&str] = &[
+/// Query parameters that [`Selection`] reads.
+const SELECTION_PARAMETERS: &[&str] = &[
     "user_id",
     "status",
     "status_in",
@@ -45,11 +45,18 @@ pub const LIST_PARAMETERS: &[&str] = &[
     "total_gte",
     "total_lte",
     "sort",
-    "limit",
-    "cursor",
-    "count",
-    "expand",
 ];
+pub const LIST_PARAMETERS: &[&str] = &with_selection::<16>(&["limit", "cursor", "count", "expand"]);
+
+/// Returns [`SELECTION_PARAMETERS`] followed by `others`. A constant with a wrong `N` does not compile.
+pub const fn with_selection<const N: usize>(others: &[&'static str]) -> [&'static str; N] {
+    let mut all = [""; N];
+    let (first, rest) = all.split_at_mut(SELECTION_PARAMETERS.len());
+    first.copy_from_slice(SELECTION_PARAMETERS);
+    rest.copy_from_slice(others);
+    all
+}
+
 /// The filters and the sorting of a request.
 pub struct Selection {
     pub query: OrderQuery,

@@ -16,6 +16,7 @@ use super::{
 use crate::{
     auth::Principal,
     body::{Nothing, parse, parse_or_empty},
+    check::Check,
     endpoint::{Call, Endpoint},
     problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
@@ -106,6 +107,11 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
         Command::PayOrder { .. } => call.check_payment(PaymentMethod::Balance)?,
         Command::OrderAction { action, .. } => match action {
             OrderAction::Pay(payment) => call.check_payment(payment.method)?,
+            OrderAction::ChangeAddress(address) if call.caller.is_buyer() => {
+                let mut check = Check::default();
+                check.complete_address(call.api.shop.rules().map_err(Problem::storage)?.as_ref(), address);
+                check.done(Some(()))?;
+            }
             OrderAction::Staff(_) if call.caller.account.is_some() => {
                 return Err(Problem::new(Code::Forbidden, "only the shop's staff can do this: ask the shop"));
             }

@@ -157,10 +157,10 @@ impl<'a> OrderView<'a> {
         Self::new(order, false, last_index(order), language)
     }
 
-    /// Adds the notes and tags of staff, if the caller may see them, and masks the address for support.
+    /// Shows as much of the address, and of the notes and tags of staff, as the caller may see.
     pub fn seen_by(mut self, order: &'a Order, caller: Caller) -> Self {
         if let Some(progress) = &mut self.progress {
-            progress.address = progress.address.take().map(|address| caller.shown_address(address));
+            progress.address = progress.address.take().map(|address| caller.shown_order_address(address));
         }
         Self { remarks: sees_remarks(caller).then(|| order.into()), ..self }
     }

@@ -99,9 +99,12 @@ impl Sale {
 
     async fn key_of_buyer(&self) -> impl Fn(Ask) -> Ask {
         let key = json!({"name": "app", "permissions": ["orders:read", "orders:write"], "account_id": self.buyer});
-        let bearer = format!("Bearer {}", text(&self.create("api-keys", key).await["secret"]));
-        move |ask: Ask| ask.without("authorization").header("authorization", &bearer)
+        with_bearer(text(&self.create("api-keys", key).await["secret"]))
     }
+}
+
+fn with_bearer(token: String) -> impl Fn(Ask) -> Ask {
+    move |ask| ask.without("authorization").header("authorization", &format!("Bearer {token}"))
 }
 
 fn step(order: &Value, name: &str, body: Value) -> Ask {
@@ -171,6 +174,8 @@ async fn a_taxed_transfer_is_booked_and_owed_after_a_cancellation() {
 
     let to = |country| json!({"address": {"country": country, "city": "Hangzhou"}});
     assert_eq!(sale.step(&order, "address", to("CN")).await.expect(200)["address"]["city"], "Hangzhou");
+    let regional = sale.place(json!({"address": {"country": "CN", "region": "CN-33"}})).await;
+    sale.step(&regional, "address", json!({"address": {"country": "CN", "region": "CN-ZJ"}})).await.expect(200);
     let untaxed = sale.place(json!({"address": {"country": "US"}})).await;
     sale.step(&untaxed, "address", to("CN")).await.problem(409, "PRICE_CHANGED");
     let file = sale.bench.send(get("/api/v2/exports/orders?details=1&status=PAID")).await;
@@ -181,7 +186,7 @@ async fn a_taxed_transfer_is_booked_and_owed_after_a_cancellation() {
     assert_eq!(sale.books().await, json!({"bank": 11_300, "refunds_payable": -11_300}));
     assert_eq!(sale.read("reports/tasks").await["to_refund"], 1);
     assert_eq!(statuses(&sale.take(&order, "confirm-refund").await), "CANCELLED REFUNDED UNFULFILLED FULL");
-    assert_eq!((sale.books().await, sale.bench.stock(&sale.sku).await), (json!({}), (10, 1, 9)));
+    assert_eq!((sale.books().await, sale.bench.stock(&sale.sku).await), (json!({}), (10, 2, 8)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -246,7 +251,7 @@ async fn a_presale_takes_its_deposit_once_and_only_staff_can_return_it() {
     let mut orders = Vec::new();
     for _ in 0..3 {
         let order = sale.place(json!({"payment_provider": "balance"})).await;
-        sale.pay(&order, "cash_on_delivery").await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+        sale.pay(&order, "cash_on_delivery").await.problem(409, "INVALID_TRANSITION");
         assert_eq!(sale.pay(&order, "balance").await.expect(200)["amount_due"], money(9_300));
         orders.push(order);
     }
@@ -303,6 +308,14 @@ async fn coupons_limits_and_growth_follow_the_payment() {
     assert_eq!(statuses(&sale.take(&unpaid, "close").await), "CLOSED UNPAID SHIPPED NONE");
     assert_eq!(state().await, json!(["REDEEMED", 2, 0]));
 
+    let in_yen = json!({"sku_code": "Y", "name": "Y", "price": {"amount": 9_000, "currency": "JPY"}});
+    let in_yen = text(&sale.create("skus", in_yen).await["id"]);
+    sale.bench.receive(&[(&in_yen, 1)]).await.expect(200);
+    sale.pay(&sale.bench.place(&sale.buyer, &[(&in_yen, 1)]).await.expect(201), "mock").await.expect(200);
+    assert_eq!(state().await[2], 0, "only the shop's currency earns points");
+    let uses = sale.read("changes?types=shop.quota.used").await;
+    assert!(uses["data"].as_array().unwrap().iter().any(|event| event["data"]["limit"].is_null()), "{uses}");
+
     let shop = &sale.bench.state.shop;
     let level = || shop.read_local().unwrap().customer_level(&shop.rules().unwrap(), sale.account()).unwrap();
     let order = sale.pay(&sale.place(json!({})).await, "balance").await.expect(200);
@@ -324,4 +337,40 @@ async fn a_backorder_is_shipped_when_its_stock_has_arrived() {
     sale.take(&order, "ship").await;
     assert_eq!(sale.bench.stock(&sale.sku).await, (0, 0, 0));
     place(2).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cash_on_delivery_is_refused_for_large_orders_and_flash_sales() {
+    let sale = Sale::start().await;
+    let is_refused = async || {
+        let order = sale.order(json!({"payment_provider": "cash_on_delivery"}));
+        sale.bench.write(post("/api/v2/orders", order)).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+        sale.pay(&sale.place(json!({})).await, "cash_on_delivery").await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+    };
+    sale.configure(json!({"cash_on_delivery_max_minor": 11_299})).await.expect(200);
+    is_refused().await;
+    sale.configure(json!({"cash_on_delivery_max_minor": 11_300})).await.expect(200);
+    sale.pay(&sale.place(json!({})).await, "cash_on_delivery").await.expect(200);
+    sale.create("flash-sales", json!({"code": "FLASH", "sku_id": sale.sku, "price_minor": 9_000, "quota": 5})).await;
+    is_refused().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_address_stays_complete_and_is_shown_only_to_those_who_need_it() {
+    let sale = Sale::start().await;
+    let customer = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
+    let as_buyer = with_bearer(text(&sale.create("auth/register", customer).await["access_token"]));
+    let mut order = order(&text(&sale.read("customers?q=ada@example.com").await["data"][0]["id"]), &[(&sale.sku, 1)]);
+    order["address"] = json!({"country": "CN", "region": "CN-ZJ", "name": "Ada", "line1": "Lake Road"});
+    let placed = sale.create("orders", order).await;
+    sale.bench.write(as_buyer(step(&placed, "address", json!({"address": {"country": "CN"}})))).await.expect(400);
+    for (permission, is_shown) in [("stock:read", false), ("shipments:write", true)] {
+        let key = json!({"name": permission, "permissions": ["orders:read", "changes:read", permission]});
+        let as_program = with_bearer(text(&sale.create("api-keys", key).await["secret"]));
+        for path in ["/api/v2/orders", "/api/v2/exports/orders?details=1", "/api/v2/changes"] {
+            let got = sale.bench.send(as_program(get(path))).await;
+            let shown = String::from_utf8_lossy(&got.body);
+            assert_eq!((shown.contains("CN-ZJ"), shown.contains("Lake Road")), (true, is_shown), "{path}: {shown}");
+        }
+    }
 }

@@ -69,6 +69,8 @@ pub enum OrderCommand {
         details: ShippingDetails,
         /// `None` below feature level 5.
         overtimes: Option<Overtimes>,
+        /// Whether a plain order closes by itself, like all others.
+        closes_plain: bool,
     },
     ConfirmReceipt,
     /// Replaces the lines of an unpaid order. The parts must include a bill and holdings.

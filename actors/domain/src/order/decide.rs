@@ -18,6 +18,7 @@ use crate::{
     buyers::CustomerLevels,
     document::{CodedRefusal, RefusalCode},
     money::Money,
+    pricing::canonical_place,
 };
 
 /// Maximum number of edits and changes of address of one order. Each edit adds a bill to the row.
@@ -40,7 +41,10 @@ pub(super) fn decide(order: &Order, command: &OrderCommand) -> OrderDecision {
         }
         OrderCommand::Expire { now_ms } if *now_ms < order.expire_ms => Err(OrderRefusal::NotDue),
         OrderCommand::Expire { .. } => cancel(order, Cause::Expired, "", true),
-        OrderCommand::Ship { details, overtimes } => ship(order, details, *overtimes),
+        OrderCommand::Ship { details, overtimes, closes_plain: false } if order.is_plain() => {
+            ship(order, details, overtimes.map(|times| Overtimes { finish_ms: u64::MAX, ..times }))
+        }
+        OrderCommand::Ship { details, overtimes, .. } => ship(order, details, *overtimes),
         OrderCommand::ConfirmReceipt => reach(order, OrderStatus::Completed),
         OrderCommand::Edit { expected_version, lines, total, parts } => {
             check_edit(order, *expected_version)?;
@@ -99,9 +103,6 @@ fn pay_on_delivery(order: &Order, expected_total: Option<Money>) -> OrderDecisio
         OrderStatus::Created => check_total(order, expected_total)?,
         status if !status.is_cancelled() && order.payment_method() == Some(method) => return NO_CHANGE,
         _ => return Err(invalid_transition(order, OrderStatus::Confirmed)),
-    }
-    if order.presale().is_some() {
-        method.check_for_presale()?;
     }
     transition(order, OrderStatus::Confirmed, Cause::Request, "", vec![Part::PaymentMethod(method)])
 }
@@ -168,7 +169,9 @@ fn change_address(order: &Order, address: &Address, home_country: &str, has_tax_
         });
     let depends_on_place =
         has_tax_rates || order.bill().is_some_and(|bill| bill.shipping.is_some() || bill.tax_minor() != 0);
-    if depends_on_place && (country, region) != (address.country.as_str(), address.region.as_deref()) {
+    let is_same_place =
+        country == address.country && region.map(canonical_place) == address.region.as_deref().map(canonical_place);
+    if depends_on_place && !is_same_place {
         let detail = "another country or region can change the shipping fee and the tax: edit the order if it is \
                       unpaid, or cancel it and order again";
         return Err(CodedRefusal::new(

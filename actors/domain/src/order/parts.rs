@@ -104,7 +104,7 @@ impl Holdings {
 pub struct Overtimes {
     /// Time from the shipment to the confirmation of receipt.
     pub confirm_ms: u64,
-    /// Time from the confirmation of receipt to closing.
+    /// Time from the confirmation of receipt to closing; `u64::MAX` for never.
     pub finish_ms: u64,
 }
 

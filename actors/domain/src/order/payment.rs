@@ -1,14 +1,8 @@
 //! How orders are paid.
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
-use crate::{
-    document::{CodedRefusal, RefusalCode},
-    id::AccountId,
-    ledger::LedgerAccount,
-    money::Money,
-};
+use crate::{id::AccountId, ledger::LedgerAccount, money::Money};
 
 /// The payment methods of the first release, as its commands name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,18 +39,6 @@ impl PaymentMethod {
     /// Whether the money moves outside the system, so that staff confirm payments and refunds.
     pub fn is_manual(self) -> bool {
         matches!(self, Self::CashOnDelivery | Self::BankTransfer)
-    }
-
-    /// Checks that a buyer can choose this method for a presale.
-    ///
-    /// # Errors
-    /// Cash on delivery, which would avoid the deposit.
-    pub fn check_for_presale(self) -> Result<(), CodedRefusal> {
-        if self != Self::CashOnDelivery {
-            return Ok(());
-        }
-        let detail = "a presale needs a deposit and cannot be paid on delivery: choose another payment method";
-        Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &json!({"provider": self})))
     }
 
     /// Returns the account that a payment of this buyer debits.

@@ -128,7 +128,7 @@ impl Order {
             let stored = self.latest(|part| if let Part::Overtimes(times) = part { Some(*times) } else { None });
             stored.filter(|_| self.is_paid())
         };
-        let after = |status, ms| Some(self.step_to(status)?.at_ms.saturating_add_unsigned(ms));
+        let after = |status, ms| self.step_to(status)?.at_ms.checked_add_unsigned(ms);
         let at_ms = match self.status() {
             OrderStatus::DepositPaid => self.presale()?.balance_from_ms,
             OrderStatus::AwaitingBalance => self.presale()?.balance_until_ms,

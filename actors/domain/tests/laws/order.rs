@@ -16,7 +16,7 @@ pub fn pay(method: PaymentMethod) -> OrderCommand {
 }
 
 pub fn ship() -> OrderCommand {
-    OrderCommand::Ship { details: ShippingDetails::default(), overtimes: None }
+    OrderCommand::Ship { closes_plain: true, details: ShippingDetails::default(), overtimes: None }
 }
 
 fn placed(line_minor: i64, total_minor: i64) -> OrderEvent {
@@ -71,7 +71,7 @@ impl Subject for Order {
             1 => Just(OrderCommand::PayOnDelivery { expected_total: None }),
             1 => Just(OrderCommand::Cancel { reason: "changed my mind".into() }),
             1 => (expire_ms - 1..=expire_ms).prop_map(|now_ms| OrderCommand::Expire { now_ms }),
-            3 => (shipping_details(), overtimes).prop_map(|(details, overtimes)| OrderCommand::Ship { details, overtimes }),
+            3 => (shipping_details(), overtimes).prop_map(|(details, overtimes)| OrderCommand::Ship { closes_plain: true, details, overtimes }),
             2 => Just(OrderCommand::ConfirmReceipt),
             3 => Just(OrderCommand::ProcessDue { now_ms: 9_000 }),
             5 => select(staff).prop_map(OrderCommand::Staff),

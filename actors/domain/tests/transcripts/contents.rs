@@ -8,7 +8,7 @@ use agora_domain::{
     document::{DocumentBody, KINDS},
     media::MediaFile,
     people::{ApiKey, Session, Staff},
-    shop::GeneralSettings,
+    shop::{CheckoutSettings, GeneralSettings},
     stock::Location,
 };
 use serde_json::Value;
@@ -45,6 +45,9 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<GeneralSettings>(&[
             r#"{"name":"Tea","currency":"CNY","time_zone":"Asia/Shanghai","rounding":"HALF_EVEN","normal_order_overtime":"15m"}"#,
             "{}",
+        ]),
+        check::<CheckoutSettings>(&[
+            r#"{"payment_methods":["balance","cash_on_delivery","bank_transfer","mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true}"#,
         ]),
         check::<Location>(&[r#"{"code":"WH-1","name":"warehouse","address":""}"#]),
         check::<PriceList>(&[

@@ -163,3 +163,21 @@ fn a_bank_transfer_is_owed_until_staff_have_paid_it_back() {
         ",
     );
 }
+
+#[test]
+fn a_plain_order_stays_completed_by_default_and_others_close() {
+    check::<Order>(
+        "
+        pay                       => Moved to PAID | PAID
+        ship under default timers => Stepped to SHIPPED | SHIPPED, due at 864003
+        confirm                   => Moved to COMPLETED | COMPLETED
+        ",
+    );
+    check::<Order>(
+        "
+        pay mock                  => Stepped to PAID | PAID
+        ship under default timers => Stepped to SHIPPED | SHIPPED, due at 864003
+        confirm                   => Moved to COMPLETED | COMPLETED, due at 604804
+        ",
+    );
+}

@@ -12,6 +12,7 @@ use agora_domain::{
     document::{BODY_BYTES_MAX, DocumentBody, DocumentOperation, DocumentRefusal, DocumentRequest},
     order::{Cause, Line, OrderRefusal, Overtimes, PaymentMethod, StaffAction},
     quota::QuotaRefusal,
+    shop::CheckoutSettings,
     sku::SkuRefusal,
     time::Timestamp,
 };
@@ -135,7 +136,8 @@ impl Words for Order {
     fn command(words: &[&str]) -> OrderCommand {
         let pay =
             |method: PaymentMethod| OrderCommand::Pay { payment: method.into(), now_ms: 0, levels: Default::default() };
-        let ship = |overtimes| OrderCommand::Ship { details: ShippingDetails::default(), overtimes };
+        let ship =
+            |overtimes| OrderCommand::Ship { closes_plain: true, details: ShippingDetails::default(), overtimes };
         match words {
             ["pay"] => pay(PaymentMethod::Balance),
             ["pay", method] => pay(serde_json::from_value(json!(method)).unwrap()),
@@ -146,12 +148,18 @@ impl Words for Order {
             ["ship"] => ship(None),
             ["ship", "with", "timers"] => ship(Some(Overtimes { confirm_ms: 10_000, finish_ms: 20_000 })),
             ["ship", "with", carrier, tracking_no] => OrderCommand::Ship {
+                closes_plain: true,
                 details: ShippingDetails {
                     carrier: carrier.to_string(),
                     tracking_no: tracking_no.to_string(),
                     note: String::new(),
                 },
                 overtimes: None,
+            },
+            ["ship", "under", "default", "timers"] => OrderCommand::Ship {
+                details: ShippingDetails::default(),
+                overtimes: Some(CheckoutSettings::default().overtimes()),
+                closes_plain: false,
             },
             ["hold"] => OrderCommand::Staff(StaffAction::Hold(None)),
             ["release"] => OrderCommand::Staff(StaffAction::Release),
