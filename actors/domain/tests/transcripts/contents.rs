@@ -8,8 +8,11 @@ use agora_domain::{
     document::{DocumentBody, KINDS},
     media::MediaFile,
     people::{ApiKey, Session, Staff},
-    shop::{CheckoutSettings, GeneralSettings},
-    stock::Location,
+    pricing::{
+        Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
+    },
+    shop::{CheckoutSettings, GeneralSettings, QueuePlace},
+    stock::{Location, SkuPolicy},
 };
 use serde_json::Value;
 
@@ -56,6 +59,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<Product>(&[
             r#"{"title":"龙井","slug":"龙井","description":"Spring\nharvest","status":"DRAFT","category_ids":["cat_01m7vzb9ad0000000100000005"],"tags":["spring"],"attributes":{"Origin":"Hangzhou"},"options":["Size"],"variants":[{"sku_id":"sku_01m7vzb9ad0000000100000006","options":["100 g"],"barcode":"6901234567892","weight_g":120,"picture":"00000000000000000000000000000000000000000000000000000000000000ff"}],"media":[{"hash":"00000000000000000000000000000000000000000000000000000000000000ff","alt":"a tin"}],"external_id":"17","paused_variants":[0]}"#,
             r#"{"title":"Tea","slug":"tea","description":"","status":"ACTIVE","category_ids":[],"tags":[],"attributes":{},"options":[],"variants":[{"sku_id":"sku_01m7vzb9ad0000000100000006","options":[],"barcode":null,"weight_g":null,"picture":null}],"media":[],"external_id":null}"#,
+            r#"{"title":"Rice","slug":"rice","description":"","status":"DRAFT","category_ids":[],"tags":[],"attributes":{},"options":[],"variants":[],"media":[],"external_id":null,"tax_class":"food"}"#,
         ]),
         check::<Staff>(&[
             r#"{"email":"ada@example.com","name":"Ada","role":"OWNER","status":"ACTIVE","password_hash":"$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA","sign_in_epoch":0}"#,
@@ -80,6 +84,36 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<CustomerSession>(&[
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","state":{"status":"ACTIVE","sign_in_epoch":0,"generation":1,"refreshed_at":"2026-11-10T16:00:00.000Z","expires_at":"2026-12-10T16:00:00.000Z","client":"Firefox"}}"#,
+        ]),
+        check::<Promotion>(&[
+            r#"{"code":"ALL","name":"Fields of all types","type":"BUY_X_GET_Y","status":"ACTIVE","currency":"CNY","scope":{"sku_ids":["sku_01m7vzb9ad0000000100000006"],"category_ids":["cat_01m7vzb9ad0000000100000006"],"except_sku_ids":[],"except_category_ids":[]},"starts_at":null,"ends_at":"2026-11-10T16:00:00.000Z","customer_levels":["GOLD"],"agent_tiers":[],"stage":"ITEM","priority":0,"stack_group":"sale","exclusive":false,"needs_coupon":true,"goes_first":false,"budget_minor":9000,"uses_max":9,"uses_per_customer_max":null,"min_minor":1,"min_quantity":1,"off_max_minor":9,"off_bps":1000,"off_minor":5,"each":true,"prices":[{"sku_id":"sku_01m7vzb9ad0000000100000006","price_minor":90}],"buy_quantity":2,"get_quantity":1,"get_off_bps":10000,"get_scope":{"sku_ids":["sku_01m7vzb9ad0000000100000006"],"category_ids":["cat_01m7vzb9ad0000000100000006"],"except_sku_ids":[],"except_category_ids":[]},"times_max":1,"tiers":[{"min_minor":300,"off_minor":50},{"min_quantity":3,"off_bps":500}],"repeat":false,"gifts":[{"sku_id":"sku_01m7vzb9ad0000000100000006","quantity":1}],"gift_is_kept":false,"deposit_minor":50,"worth_minor":100,"balance_starts_at":"2026-11-10T16:00:00.000Z","balance_ends_at":"2026-11-10T16:00:00.000Z","missed":"FORFEIT"}"#,
+        ]),
+        check::<CouponBatch>(&[
+            r#"{"code":"NEW50","promotion_id":"pro_01m7vzb9ad0000000100000006","public":true,"print":0,"total_max":1000,"per_customer_max":1,"claim_starts_at":null,"claim_ends_at":null,"starts_at":null,"ends_at":"2026-11-10T16:00:00.000Z","valid_for":"7d","return_on_refund":false}"#,
+        ]),
+        check::<Coupon>(&[
+            r#"{"code":"NEW50-7K3F9Q2M","batch_id":"cpb_01m7vzb9ad0000000100000006","batch":"NEW50","promotion":"NEW50","customer_id":"acc_01m7vzb9ad0000000100000006","status":"REVOKED","starts_at":null,"ends_at":"2026-11-10T16:00:00.000Z","order_no":null,"return_on_refund":false,"revoke_reason":"lost"}"#,
+        ]),
+        check::<FlashSale>(&[
+            r#"{"code":"NOON","name":"Noon","sku_id":"sku_01m7vzb9ad0000000100000006","price_minor":60,"currency":"CNY","quota":100,"per_user_cap":1,"starts_at":null,"ends_at":"2026-11-10T16:00:00.000Z","queue":true,"admissions_per_second":50,"status":"PAUSED"}"#,
+        ]),
+        check::<QueuePlace>(&[
+            r#"{"flash_sale":"NOON","customer_id":"acc_01m7vzb9ad0000000100000006","admitted_at":"2026-11-10T16:00:00.000Z","expires_at":"2026-11-10T16:10:00.000Z"}"#,
+        ]),
+        check::<TradeSettings>(&[
+            r#"{"country":"CN","prices_include_tax":true,"tax_calculation":"LINE_ITEM_LEVEL","thresholds":"SEQUENTIAL","max_total_discount_bps":10000,"allow_free_orders":false}"#,
+        ]),
+        check::<TaxSettings>(&[
+            r#"{"classes":[{"code":"standard","rates":[{"country":"US","region":"US-NY","rate_ppm":88750,"starts_at":null,"ends_at":"2026-11-10T16:00:00.000Z"}]}]}"#,
+        ]),
+        check::<ShippingTemplate>(&[
+            r#"{"code":"PARCEL","by":"WEIGHT","currency":"CNY","tax_class":"standard","zones":[{"regions":["*"],"first":1000,"first_fee_minor":1000,"step":500,"step_fee_minor":400,"free_over_minor":9900,"never_free":false}]}"#,
+        ]),
+        check::<ShippingMethod>(&[
+            r#"{"code":"POST","name":"Post","template_id":"stp_01m7vzb9ad0000000100000006","carrier":"manual","status":"ACTIVE"}"#,
+        ]),
+        check::<SkuPolicy>(&[
+            r#"{"purchase_cap_per_user":2,"backorder_cap":10,"presale_quota":null,"bundle":[{"sku_id":"sku_01m7vzb9ad0000000100000006","quantity":3}]}"#,
         ]),
         check::<MediaFile>(&[
             r#"{"hash":"af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262","name":"茶 🍵.jpg","media_type":"image/jpeg","bytes":48213,"width":1200,"height":900}"#,
