@@ -1,6 +1,10 @@
 //! Postal addresses in request bodies and responses.
 
-use agora_domain::{address::Address, command::NAME_CHARS_MAX};
+use agora_domain::{
+    address::Address,
+    command::NAME_CHARS_MAX,
+    pricing::{country_of_region, is_country},
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -57,13 +61,13 @@ impl Check {
     /// Checks an address. People type it, so blanks at the ends and the case of codes are corrected.
     pub fn address(&mut self, at: &str, given: AddressBody) -> Option<Address> {
         let country = given.country.trim().to_ascii_uppercase();
-        if country.len() != 2 || !country.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        if !is_country(&country) {
             self.wrong(format_args!("{at}/country"), "INVALID", format_args!("must be a country code such as CN"));
             return None;
         }
         let region = given.region.map(|region| region.trim().to_ascii_uppercase()).filter(|region| !region.is_empty());
-        // A region of another country would select that country's tax and shipping fee.
-        if region.as_deref().is_some_and(|region| !is_region_of(&country, region)) {
+        // A foreign or invented region would select another tax and shipping fee.
+        if region.as_deref().is_some_and(|region| country_of_region(region) != Some(country.as_str())) {
             let message = format_args!("must be the code of a region of the country, such as CN-33 or US-NY");
             self.wrong(format_args!("{at}/region"), "INVALID", message);
         }
@@ -83,10 +87,4 @@ impl Check {
             postal_code: line("postal_code", given.postal_code),
         })
     }
-}
-
-fn is_region_of(country: &str, region: &str) -> bool {
-    region.split_once('-').is_some_and(|(of, part)| {
-        of == country && (1..=3).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
-    })
 }

@@ -6,9 +6,29 @@ pub fn is_country(code: &str) -> bool {
 
 /// Returns the country of an ISO 3166-2 code, or `None` if the text is no such code.
 pub fn country_of_region(code: &str) -> Option<&str> {
-    let (country, rest) = code.split_once('-')?;
-    let is_valid = (1..=3).contains(&rest.len()) && rest.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9'));
+    let (country, rest) = canonical_place(code).split_once('-')?;
+    let is_valid = match regions_of(country) {
+        Some(regions) => regions.split(' ').any(|region| region == rest),
+        None => (1..=3).contains(&rest.len()) && rest.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9')),
+    };
     (is_valid && is_country(country)).then_some(country)
+}
+
+/// Returns all regions of a country in which taxes or fees usually depend on them, so that an
+/// invented region cannot avoid these.
+fn regions_of(country: &str) -> Option<&'static str> {
+    match country {
+        "AU" => Some("ACT NSW NT QLD SA TAS VIC WA"),
+        "CA" => Some("AB BC MB NB NL NS NT NU ON PE QC SK YT"),
+        "CN" => Some(
+            "AH BJ CQ FJ GD GS GX GZ HA HB HE HI HK HL HN JL JS JX LN MO NM NX QH SC SD SH SN SX TJ TW XJ XZ YN ZJ",
+        ),
+        "US" => Some(
+            "AK AL AR AS AZ CA CO CT DC DE FL GA GU HI IA ID IL IN KS KY LA MA MD ME MI MN MO MP MS MT NC ND NE NH \
+             NJ NM NV NY OH OK OR PA PR RI SC SD TN TX UM UT VA VI VT WA WI WV WY",
+        ),
+        _ => None,
+    }
 }
 
 /// Returns the form in which places are compared. ISO 3166-2 has replaced the numbers of China's
