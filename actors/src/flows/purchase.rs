@@ -67,7 +67,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &PurchaseRequest) 
 }
 
 fn needs_rules(checkout: &Checkout<'_>, rules: &ShopRules, order: &PlaceOrder) -> bool {
-    let is_affected = !rules.pricing.have_no_effect()
+    let is_affected = !rules.pricing.have_no_effect_at(checkout.now_ms)
         || order.items.iter().any(|(sku, _)| rules.policies.contains_key(sku))
         || !(order.coupon_codes.is_empty() || rules.pricing.set().batches.is_empty())
         || (order.hold_balance && !rules.checkout.payment_methods.contains(&PaymentMethod::Balance));

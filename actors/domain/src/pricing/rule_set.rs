@@ -1,13 +1,13 @@
 //! All rules of a shop, sorted and indexed once for the many orders that use them.
 
-use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
+use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::Arc};
 
 use super::rules::{
     coupon_batch::CouponBatch,
     flash_sale::FlashSale,
     promotion::{Promotion, PromotionStage, PromotionType},
     shipping::{ShippingMethod, ShippingTemplate},
-    status::RuleStatus,
+    status::{RuleStatus, RuleWindow},
     tax::TaxSettings,
     trade::TradeSettings,
 };
@@ -16,6 +16,7 @@ use crate::{
     id::Uid,
     money::Currency,
     shop::Rounding,
+    time::Timestamp,
 };
 
 /// The rules as they are stored, including paused ones.
@@ -95,7 +96,8 @@ pub struct PricingRules {
     /// In order of application.
     pub(super) offers: Vec<ActiveOffer>,
     batches_by_code: BTreeMap<String, Uid>,
-    have_no_effect: bool,
+    /// From the first start to the last end of the rules that apply without a coupon.
+    effective_ms: Range<i64>,
 }
 
 impl PricingRules {
@@ -110,19 +112,31 @@ impl PricingRules {
             promotions.chain(flash_sales).filter(|offer| offer.promotion.status == RuleStatus::Active).collect();
         offers.sort_by(|left, right| left.rank().cmp(&right.rank()));
         let batches_by_code = set.batches.iter().map(|(id, batch)| (batch.code.clone(), *id)).collect();
-        let have_no_effect = offers.is_empty()
-            && set.price_lists.values().all(|list| list.status != PriceListStatus::Active)
-            && set.tax.classes.iter().all(|class| class.rates.is_empty());
-        Self { set, offers, batches_by_code, have_no_effect }
+        let lists = set.price_lists.values().filter(|list| list.status == PriceListStatus::Active);
+        let rates = set.tax.classes.iter().flat_map(|class| &class.rates);
+        let automatic = offers.iter().filter(|offer| !offer.promotion.needs_coupon);
+        let windows = automatic
+            .map(|offer| offer.promotion.window())
+            .chain(lists.map(|list| RuleWindow(list.starts_at, list.ends_at)))
+            .chain(rates.map(|rate| RuleWindow(rate.starts_at, rate.ends_at)));
+        let spans =
+            windows.map(|RuleWindow(start, end)| start.map_or(0, Timestamp::ms)..end.map_or(i64::MAX, Timestamp::ms));
+        let effective_ms = spans.reduce(|all, one| all.start.min(one.start)..all.end.max(one.end)).unwrap_or(0..0);
+        Self { set, offers, batches_by_code, effective_ms }
     }
 
     pub fn set(&self) -> &RuleSet {
         &self.set
     }
 
-    /// Returns whether every basket without shipping costs just the own prices of its SKUs.
+    /// Returns true only if every basket without coupons and shipping costs the own prices of its SKUs.
+    pub fn have_no_effect_at(&self, now_ms: i64) -> bool {
+        !self.effective_ms.contains(&now_ms)
+    }
+
+    /// Returns whether [`Self::have_no_effect_at`] holds at all times.
     pub fn have_no_effect(&self) -> bool {
-        self.have_no_effect
+        self.effective_ms.is_empty()
     }
 
     /// Returns the coupon batch that has a code.

@@ -56,6 +56,16 @@ fn buyers_learn_nothing_of_future_sales_or_private_codes() {
 }
 
 #[test]
+fn rules_have_no_effect_outside_their_windows_or_without_their_coupons() {
+    let setup = Setup::new(&json!({"promotions": [
+        {"code": "MAY", "type": "FIXED", "off_minor": 5, "starts_at": "2026-05-01", "ends_at": "2026-05-31"},
+        {"code": "VIP", "type": "FIXED", "off_minor": 5, "needs_coupon": true},
+    ]}));
+    let (rules, start, end) = (PricingRules::new(setup.rules), ms("2026-04-30T16:00:00Z"), ms("2026-05-31T16:00:00Z"));
+    assert_eq!([start - 1, start, end - 1, end].map(|at| rules.have_no_effect_at(at)), [true, false, false, true]);
+}
+
+#[test]
 fn the_code_of_a_batch_uses_the_coupon_that_expires_first() {
     let coupon =
         |code, end: Option<&str>| json!({"batch": "TEN", "customer_id": "buyer", "code": code, "ends_at": end});
