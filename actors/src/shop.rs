@@ -136,11 +136,27 @@ impl Shop {
         purchase: &Purchase,
         options: &QuoteOptions,
     ) -> agora_storage::Result<Result<Quote, Rejection>> {
-        match Supply::of_view(view, &*self.rules()?, |supply| quote(supply, purchase, options, None)) {
-            Ok(quote) => Ok(Ok(quote)),
-            Err(QuoteError::Rejected(rejection)) => Ok(Err(rejection)),
-            Err(QuoteError::Storage(error)) => Err(error),
-        }
+        Ok(self.quote_each(view, [purchase], options)?.remove(0))
+    }
+
+    /// Returns a [`Self::quote`] for each purchase. SKUs and products that they share are read once.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn quote_each<'a>(
+        &self,
+        view: &ReadView,
+        purchases: impl IntoIterator<Item = &'a Purchase>,
+        options: &QuoteOptions,
+    ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
+        Supply::of_view(view, &*self.rules()?, |supply| {
+            let quotes = purchases.into_iter().map(|purchase| match quote(supply, purchase, options, None) {
+                Ok(quote) => Ok(Ok(quote)),
+                Err(QuoteError::Rejected(rejection)) => Ok(Err(rejection)),
+                Err(QuoteError::Storage(error)) => Err(error),
+            });
+            quotes.collect()
+        })
     }
 
     /// Returns the latency of the stages of writes.

@@ -113,12 +113,14 @@ pub fn shipping_options(
     now_ms: i64,
 ) -> ApiResult<Result<Vec<ShippingOptionView>, Rejection>> {
     let rules = shop.rules().map_err(Problem::storage)?;
-    let methods = &rules.pricing.set().shipping_methods;
-    let (mut purchase, at) = (purchase.clone(), QuoteOptions { now_ms, simulation: None });
+    let methods = rules.pricing.set().shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
+    let purchases: Vec<Purchase> =
+        methods.clone().map(|(id, _)| Purchase { shipping_method: Some(*id), ..purchase.clone() }).collect();
+    let quotes =
+        shop.quote_each(view, &purchases, &QuoteOptions { now_ms, simulation: None }).map_err(Problem::storage)?;
     let mut options = BTreeMap::new();
-    for (id, method) in methods.iter().filter(|(_, method)| method.status == RuleStatus::Active) {
-        purchase.shipping_method = Some(*id);
-        let bill = match shop.quote(view, &purchase, &at).map_err(Problem::storage)? {
+    for ((id, method), quote) in methods.zip(quotes) {
+        let bill = match quote {
             Ok(quote) => quote.priced.bill,
             Err(Rejection::Coded(refusal)) if refusal.code == RefusalCode::NotDeliverable.as_str() => continue,
             Err(rejection) => return Ok(Err(rejection)),
