@@ -54,7 +54,7 @@ impl Availability for Plenty {
         0
     }
 
-    fn gift(&self, sku: SkuId) -> Option<(Article, u64)> {
+    fn gift(&self, sku: SkuId, _: &[(SkuId, u32)]) -> Option<(Article, u64)> {
         Some((article(sku), u64::MAX))
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::CodedRefusal,
     id::{AccountId, OrderId, SkuId},
-    money::Money,
+    money::{AMOUNT_MINOR_MAX, Money},
     order::OrderStatus,
     sku::{QUANTITY_UNITS_MAX, Sku},
 };
@@ -87,6 +87,13 @@ pub enum Rejection {
 }
 
 impl Rejection {
+    pub fn total_too_large() -> Self {
+        Self::LimitExceeded {
+            what: "the order's total in minor units".to_owned(),
+            limit: AMOUNT_MINOR_MAX.unsigned_abs(),
+        }
+    }
+
     pub fn too_many_units(sku: SkuId) -> Self {
         Self::LimitExceeded { what: format!("units of {sku} in one request"), limit: QUANTITY_UNITS_MAX.into() }
     }

@@ -134,21 +134,17 @@ fn price_lines(
     summed: &BTreeMap<SkuId, u32>,
     granted: &BTreeMap<SkuId, Grant<Sku>>,
 ) -> Result<(Vec<Line>, Money), Rejection> {
-    let too_much = || Rejection::LimitExceeded {
-        what: "the order's total in minor units".to_owned(),
-        limit: agora_domain::money::AMOUNT_MINOR_MAX.unsigned_abs(),
-    };
     let mut lines = Vec::with_capacity(summed.len());
     let mut total: Option<Money> = None;
     for (sku, quantity) in summed {
         let Some(terms) = granted.get(sku).map(|grant| &grant.terms) else { continue };
-        let line_total = terms.price.times(*quantity).ok_or_else(too_much)?;
+        let line_total = terms.price.times(*quantity).ok_or_else(Rejection::total_too_large)?;
         total = Some(match total {
             None => line_total,
             Some(sum) if sum.currency != line_total.currency => {
                 return Err(Rejection::CurrencyMismatch { left: sum, right: line_total });
             }
-            Some(sum) => sum.plus(line_total).ok_or_else(too_much)?,
+            Some(sum) => sum.plus(line_total).ok_or_else(Rejection::total_too_large)?,
         });
         lines.push(Line {
             sku: *sku,

@@ -61,7 +61,7 @@ pub(super) fn buyer(
         buyer.level = supply.view.customer_level(supply.rules, account)?;
     }
     if let Some(simulation) = simulation {
-        buyer.account.get_or_insert(super::stock::UNKNOWN_BUYER);
+        buyer.account.get_or_insert(AccountId::NOBODY);
         buyer.level = simulation.level.clone().or(buyer.level);
         buyer.agent_tier.clone_from(&simulation.agent_tier);
     }

@@ -78,16 +78,12 @@ pub(super) fn check(
         lines(false).filter(|(sku, _)| !purchased.contains_key(sku)).map(|(sku, quantity)| (sku, u64::from(quantity)));
     for (sku, amount) in bundles.chain(purchased.iter().map(|(sku, amount)| (*sku, *amount))) {
         if let Some(limit) = policies.get(&sku).and_then(|policy| policy.purchase_cap_per_user) {
-            let quota = QuotaKey::Purchased(sku, buyer.unwrap_or(UNKNOWN_BUYER));
+            let quota = QuotaKey::Purchased(sku, buyer.unwrap_or(AccountId::NOBODY));
             check.use_quota(supply, sku, QuotaUse { quota, amount, limit })?;
         }
     }
     Ok(check)
 }
-
-/// Stands for the buyer of a quote without an account. No account has this id, so it has used no
-/// quotas.
-pub(super) const UNKNOWN_BUYER: AccountId = AccountId(Uid(0));
 
 impl StockCheck {
     fn reserve(&mut self, supply: &Supply<'_>, sku: SkuId, requested: u64) -> std::result::Result<(), QuoteError> {
@@ -183,9 +179,11 @@ impl Availability for Offer<'_> {
         simulated.or_else(|| self.read(self.supply.used(quota))).unwrap_or(0)
     }
 
-    fn gift(&self, sku: SkuId) -> Option<(Article, u64)> {
+    fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)> {
         let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable)?;
-        let left = |sku| Ok(self.supply.free_units(sku)?.saturating_sub(*self.purchased.get(&sku).unwrap_or(&0)));
+        let given = units_of(self.supply.rules, earlier.iter().copied());
+        let taken = |sku: SkuId| self.purchased.get(&sku).unwrap_or(&0) + given.get(&sku).unwrap_or(&0);
+        let left = |sku| Ok(self.supply.free_units(sku)?.saturating_sub(taken(sku)));
         self.read(self.supply.article(&gift)).zip(self.read(complete_units(self.supply.rules, sku, left)))
     }
 }

@@ -157,6 +157,18 @@ async fn a_quote_reserves_nothing_and_agrees_with_the_order() {
 }
 
 #[tokio::test]
+async fn a_gift_and_a_bundle_of_it_do_not_share_the_last_unit() {
+    let gift = |code, sku| json!({"code": code, "type": "GIFT", "gifts": [{"sku_id": sku, "quantity": 1}]});
+    let skus = ["tea", "cup", "set"].map(|name| json!({"id": name, "price": 100, "available": 1}));
+    let shop = ExampleShop::with(&json!({"skus": skus, "promotions": [gift("A", "cup"), gift("B", "set")]})).await;
+    let [tea, cup, set] = ["tea", "cup", "set"].map(|name| shop.id("sku", name).unwrap());
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{set}/policy")).header("if-match", "*");
+    shop.bench.write(policy.json(&json!({"bundle": items(&[(&cup, 1)])}))).await.expect(200);
+    let quote = shop.bench.send(post(QUOTES, json!({"items": items(&[(&tea, 1)])}))).await.expect(200);
+    assert_eq!((&quote["rejected"][0]["sku_id"], &quote["shortages"]), (&json!(set), &json!([])));
+}
+
+#[tokio::test]
 async fn a_shipping_quote_lists_the_methods_that_deliver_the_cheapest_first() {
     let (shop, tea) = tea_with_ten_off().await;
     let got = shop.bench.send(post("/api/v2/shipping/quote", json!({"items": items(&[(&tea, 1)])}))).await.expect(200);
@@ -207,6 +219,7 @@ async fn the_simulator_tries_promotions_that_are_not_stored_and_checks_them() {
         (SIMULATE, json!({"customer": {"uses": {"NONE": 1}}}), "/customer/uses"),
         (SIMULATE, json!({"at": "2027-02-29T00:00:00Z"}), "/at"),
         (SIMULATE, json!({"total": 1}), "/total"),
+        (QUOTES, json!({"address": {"country": "CN", "region": "CN-ZZ"}}), "/address/region"),
         (QUOTES, json!({"customer": {"level": "GOLD"}}), "/customer"),
     ] {
         assert_eq!(send(path, body).await.expect(400)["errors"][0]["pointer"], pointer);

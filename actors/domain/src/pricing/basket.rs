@@ -84,7 +84,7 @@ impl Basket {
 pub trait Availability {
     fn used(&self, quota: QuotaKey) -> u64;
 
-    /// Returns a SKU and the units that are left beyond the purchased ones, or `None` if it is not
-    /// for sale.
-    fn gift(&self, sku: SkuId) -> Option<(Article, u64)>;
+    /// Returns a SKU and the units that are left beyond the purchased ones and the `earlier` gifts,
+    /// with which a bundle can share components. `None` if the SKU is not for sale.
+    fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)>;
 }

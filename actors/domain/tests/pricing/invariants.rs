@@ -76,7 +76,7 @@ fn limits_hold(setup: &Setup, Priced { bill, quota_uses, .. }: &Priced) {
     let gifts = || bill.lines.iter().filter(|line| line.gift);
     for gift in gifts() {
         let units: u64 = gifts().filter(|line| line.sku == gift.sku).map(|line| u64::from(line.quantity)).sum();
-        assert!(units <= setup.gift(gift.sku).unwrap().1);
+        assert!(units <= setup.gift(gift.sku, &[]).unwrap().1);
     }
 }
 

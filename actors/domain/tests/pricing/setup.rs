@@ -194,8 +194,9 @@ impl Availability for Setup {
         self.used.get(&quota).copied().unwrap_or(0)
     }
 
-    fn gift(&self, sku: SkuId) -> Option<(Article, u64)> {
-        self.stock.get(&sku).cloned()
+    fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)> {
+        let given: u64 = earlier.iter().filter(|(gift, _)| *gift == sku).map(|(_, units)| u64::from(*units)).sum();
+        self.stock.get(&sku).map(|(article, left)| (article.clone(), left - given))
     }
 }
 

@@ -3,7 +3,7 @@
 use super::worksheet::{Worksheet, line_id};
 use crate::{
     catalogue::is_for_customer,
-    id::{AccountId, SkuId, Uid},
+    id::{AccountId, SkuId},
     pricing::{
         basket::Basket,
         priced::RejectedRule,
@@ -16,9 +16,6 @@ use crate::{
     },
     quota::{QuotaKey, QuotaUse},
 };
-
-/// Stands for an unknown buyer in the names of quotas. No account has this id.
-const UNKNOWN_BUYER: AccountId = AccountId(Uid(0));
 
 /// The first condition that a promotion fails.
 pub enum Obstacle<'a> {
@@ -98,7 +95,7 @@ impl<'a> Worksheet<'a> {
     ) -> Result<(), RejectionReason> {
         let (id, promotion) = (offer.id, &*offer.promotion);
         let uses = if offer.is_flash_sale { self.units(lines).unsigned_abs() } else { 1 };
-        let own = QuotaKey::CustomerUses(id, self.basket.buyer.account.unwrap_or(UNKNOWN_BUYER));
+        let own = QuotaKey::CustomerUses(id, self.basket.buyer.account.unwrap_or(AccountId::NOBODY));
         // Without a limit, counting would cost one row for every customer.
         let own_uses = if promotion.uses_per_customer_max.is_some() { uses } else { 0 };
         // Amounts in different currencies cannot be added.

@@ -12,9 +12,9 @@ impl<'a> Worksheet<'a> {
     pub fn gifts(&self, promotion: &Promotion) -> Result<Vec<BillLine>, Obstacle<'a>> {
         let mut lines: Vec<BillLine> = Vec::with_capacity(promotion.gifts.len());
         for &Gift { sku_id, quantity } in &promotion.gifts {
-            let earlier = self.bill.lines.iter().chain(&lines).filter(|line| line.gift && line.sku == sku_id);
-            let needed: u64 = earlier.map(|line| line.quantity).chain([quantity]).map(u64::from).sum();
-            let in_stock = self.availability.gift(sku_id).filter(|(_, left)| *left >= needed);
+            let earlier = self.bill.lines.iter().chain(&lines).filter(|line| line.gift);
+            let earlier: Vec<_> = earlier.map(|line| (line.sku, line.quantity)).collect();
+            let in_stock = self.availability.gift(sku_id, &earlier).filter(|(_, left)| *left >= u64::from(quantity));
             let (article, _) = in_stock.ok_or(Obstacle::MissingGift(sku_id))?;
             let line = self.line_of(&article, quantity).ok_or(RejectionReason::WrongCurrency)?;
             lines.push(BillLine { gift: true, ..line });

@@ -141,11 +141,7 @@ pub fn line_id(position: usize) -> u32 {
 }
 
 pub fn check_total(minor: i64) -> Result<i64, Rejection> {
-    if (0..=AMOUNT_MINOR_MAX).contains(&minor) {
-        return Ok(minor);
-    }
-    let what = "the order's total in minor units".to_owned();
-    Err(Rejection::LimitExceeded { what, limit: AMOUNT_MINOR_MAX.unsigned_abs() })
+    if (0..=AMOUNT_MINOR_MAX).contains(&minor) { Ok(minor) } else { Err(Rejection::total_too_large()) }
 }
 
 fn no_price(Article { sku, own_price, .. }: &Article, basket: &Basket) -> CodedRefusal {
