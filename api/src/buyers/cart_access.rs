@@ -2,8 +2,8 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
-    Document, Uid,
-    buyers::{Cart, Customer, Registration},
+    AccountId, Document, Uid,
+    buyers::{Cart, Customer, CustomerStatus, Registration},
     document::DocumentBody,
 };
 
@@ -12,7 +12,7 @@ use crate::{
     documents::path_id,
     endpoint::Call,
     identity::read,
-    problem::{ApiResult, Problem},
+    problem::{ApiResult, Code, Problem},
 };
 
 pub struct StoredCart {
@@ -47,8 +47,23 @@ impl StoredCart {
     }
 }
 
-/// Returns the guest with an e-mail address, if one has checked out before.
-pub fn guest_with(view: &ReadView, email: &str) -> ApiResult<Option<Customer>> {
-    let document = view.document_by_code::<Customer>(&Registration::Guest.code(email)).map_err(Problem::storage)?;
+/// Returns the account of the guests with an e-mail address, if one has checked out before.
+pub fn guest_with(view: &ReadView, email: &str) -> ApiResult<Option<AccountId>> {
+    Ok(customer_with(view, Registration::Guest, email)?.map(|guest| guest.account_id))
+}
+
+/// # Errors
+/// 403 if staff have disabled the guest or the registered customer with an e-mail address.
+pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
+    for registration in [Registration::Guest, Registration::Registered] {
+        if customer_with(view, registration, email)?.is_some_and(|found| found.status == CustomerStatus::Disabled) {
+            return Err(Problem::new(Code::Forbidden, "this e-mail address is blocked: contact the shop"));
+        }
+    }
+    Ok(())
+}
+
+fn customer_with(view: &ReadView, registration: Registration, email: &str) -> ApiResult<Option<Customer>> {
+    let document = view.document_by_code::<Customer>(&registration.code(email)).map_err(Problem::storage)?;
     document.map(|document| document.read().map_err(Problem::storage)).transpose()
 }

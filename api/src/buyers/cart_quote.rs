@@ -53,7 +53,7 @@ impl CartQuote {
     pub fn new(call: &Call, view: &ReadView, cart: &Cart) -> ApiResult<Self> {
         let mut purchase = purchase_of(cart);
         if let (None, Some(email)) = (purchase.account, &cart.email) {
-            purchase.account = guest_with(view, email)?.map(|guest| guest.account_id);
+            purchase.account = guest_with(view, email)?;
         }
         for (sku, quantity) in std::mem::take(&mut purchase.items) {
             if find_sku(view, sku)?.terms.sellable {

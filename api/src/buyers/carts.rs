@@ -136,7 +136,7 @@ impl CartPatch {
             choices.push(CartChoice::ShippingMethod(check.shipping_method("", id).map(Into::into)));
         }
         if let Some(email) = self.email {
-            choices.push(CartChoice::Email(email.and_then(|email| check.email(format_args!("/email"), email.trim()))));
+            choices.push(CartChoice::Email(email.and_then(|email| check.buyer_email(&email))));
         }
         check.done(Some(choices))
     }

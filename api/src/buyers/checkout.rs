@@ -6,7 +6,7 @@
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     AccountId, Answer, Command,
-    buyers::{BuyerRequest, Cart, CustomerStatus},
+    buyers::{BuyerRequest, Cart},
     command::TEXT_CHARS_MAX,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
 };
@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    cart_access::{StoredCart, guest_with},
+    cart_access::{StoredCart, check_not_disabled, guest_with},
     cart_quote::purchase_of,
 };
 use crate::{
@@ -100,7 +100,7 @@ impl CartCheckout<'_> {
         let mut check = Check::default();
         let version =
             self.cart_version.and_then(|given| check.whole(format_args!("/cart_version"), given, 1, i64::MAX));
-        let email = self.email.and_then(|email| check.email(format_args!("/email"), email.trim()));
+        let email = self.email.and_then(|email| check.buyer_email(&email));
         let purchase = Purchase {
             destination: check.destination("", self.address.map(|address| address.0), self.address_id),
             shipping_method: check.shipping_method("", self.shipping_method_id),
@@ -167,10 +167,9 @@ async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutCho
 /// Returns the account of the guests with an e-mail address. The first checkout creates it, and it
 /// remains if the order is then rejected.
 async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&Destination>) -> ApiResult<AccountId> {
-    if let Some(guest) = guest_with(view, email)? {
-        let disabled =
-            || Problem::new(Code::Forbidden, "orders with this e-mail address are blocked: contact the shop");
-        return (guest.status == CustomerStatus::Active).then_some(guest.account_id).ok_or_else(disabled);
+    check_not_disabled(view, email)?;
+    if let Some(account) = guest_with(view, email)? {
+        return Ok(account);
     }
     call.api.limits.count_new_account(call.network)?;
     let name = match to {
@@ -182,7 +181,7 @@ async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&De
         // Another checkout has created it at the same time.
         Err(problem) if problem.code == Code::DuplicateExternalId => {
             let view = read(&call.api, Consistency::Linearizable, None).await?;
-            guest_with(&view, email)?.map(|guest| guest.account_id).ok_or(problem)
+            guest_with(&view, email)?.ok_or(problem)
         }
         written => Ok(AccountId(written_document(&written?)?.id)),
     }

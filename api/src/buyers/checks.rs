@@ -150,6 +150,19 @@ impl Call {
 }
 
 impl Check {
+    /// Checks the field `email`. Invisible or similar characters would make one address count as many.
+    pub(super) fn buyer_email(&mut self, text: &str) -> Option<String> {
+        if !text.trim().is_ascii() {
+            self.wrong(
+                format_args!("/email"),
+                "INVALID",
+                format_args!("must have only ASCII characters: type it again"),
+            );
+            return None;
+        }
+        self.email(format_args!("/email"), text.trim())
+    }
+
     /// Checks that the field `address` is enough for a parcel, and for its tax and shipping fee.
     pub fn complete_address(&mut self, rules: &ShopRules, address: &Address) {
         if address.region.is_none() && has_regional_rules(rules, &address.country) {

@@ -10,7 +10,10 @@ use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::profile::{PHONE_CHARS_MAX, ProfileView};
+use super::{
+    cart_access::check_not_disabled,
+    profile::{PHONE_CHARS_MAX, ProfileView},
+};
 use crate::{
     auth::Access,
     body::parse,
@@ -103,12 +106,13 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<NewCustomer>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.email(format_args!("/email"), given.email.trim());
+    let email = check.buyer_email(&given.email);
     let password = check.password(format_args!("/password"), &given.password);
     let name = check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX);
     let phone = check.phone(&given.phone.unwrap_or_default());
     let ((email, password), name) = check.done(email.zip(password).zip(name))?;
     call.api.limits.count_new_account(call.network)?;
+    check_not_disabled(&call.api.shop.read_local()?, &email)?;
     let salt = call.api.new_trace().to_be_bytes();
     let password_hash = Some(call.api.passwords.hash(password, salt).await?);
     let written = call.write_once(Command::Buyer(BuyerRequest::Register { email, name, phone, password_hash })).await;

@@ -149,3 +149,15 @@ async fn a_purchase_limit_holds_for_guests_but_their_carts_do_not_reveal_its_use
         guest.check_out(as_guest()).await.expect(status);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disabled_customer_cannot_order_as_a_guest_with_the_same_address() {
+    let (bench, tea) = open_shop().await;
+    let ((_, account), guest) = (Shopper::customer(&bench, "ada@example.com").await, Shopper::guest(&bench).await);
+    bench.write(change(&format!("/api/v2/customers/{account}"), json!({"status": "DISABLED"}))).await.expect(200);
+    guest.put(&tea, 1).await;
+    guest.check_out(as_guest()).await.problem(403, "FORBIDDEN");
+    let disguised = "ada\u{200b}@example.com";
+    guest.check_out(json!({"email": disguised, "payment_provider": "mock"})).await.expect(400);
+    bench.send(registration(disguised)).await.expect(400);
+}
