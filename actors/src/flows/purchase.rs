@@ -134,6 +134,9 @@ async fn place_after(
     let holder = Holder { order: id, account, has: &Holdings::default(), is_paid };
     let holdings = secure(checkout, rules, &holder, &mut quote, decided).await?;
     let ttl_ms = rules.checkout.time_to_pay_ms(checkout.order_ttl_ms, method, quote.priced.has_flash_sale);
+    // A presale accepts no deposit after the time for its balance.
+    let left_ms = quote.priced.bill.presale.map(|presale| presale.balance_until_ms.saturating_sub(checkout.now_ms));
+    let ttl_ms = left_ms.map_or(ttl_ms, |left_ms| ttl_ms.min(left_ms.max(0).unsigned_abs()));
     let note = purchase.note.clone();
     let other_method = method.filter(|method| *method != PaymentMethod::Balance);
     let placed = if other_method.is_none() && is_plain(&quote, &holdings) {

@@ -248,6 +248,8 @@ async fn a_presale_takes_its_deposit_once_and_only_staff_can_return_it() {
         "balance_starts_at": Time(now_ms() + 2_000), "balance_ends_at": Time(now_ms() + 3_600_000),
     });
     sale.create("promotions", presale).await;
+    let by_transfer = sale.place(json!({"payment_provider": "bank_transfer"})).await;
+    assert!(text(&by_transfer["expire_time"]) < text(&json!(Time(now_ms() + 7_200_000))), "{by_transfer}");
     let mut orders = Vec::new();
     for _ in 0..3 {
         let order = sale.place(json!({"payment_provider": "balance"})).await;
