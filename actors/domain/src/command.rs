@@ -7,6 +7,7 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::lengths::{BATCH_ORDERS_MAX, CODE_CHARS_MAX, COUPONS_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX};
 use crate::{
     account::AccountKind,
     buyers::BuyerRequest,
@@ -19,16 +20,6 @@ use crate::{
     rule_request::RuleRequest,
 };
 
-/// Maximum number of orders in one batch.
-pub const BATCH_ORDERS_MAX: usize = 100;
-/// Maximum number of characters in a name.
-pub const NAME_CHARS_MAX: usize = 200;
-/// Maximum number of characters in a SKU code.
-pub const CODE_CHARS_MAX: usize = 64;
-/// Maximum number of characters in a reason, a note, a carrier or a tracking number.
-pub const TEXT_CHARS_MAX: usize = 500;
-/// Maximum number of coupon codes in one order.
-pub const COUPONS_MAX: usize = 20;
 /// Feature level from which the carrier, tracking number and note of a shipment are stored as
 /// separate fields.
 const SHIPPING_DETAILS_LEVEL: u32 = 2;

@@ -23,6 +23,7 @@ pub mod fact;
 pub mod id;
 mod json_text;
 pub mod ledger;
+mod lengths;
 pub mod media;
 pub mod money;
 pub mod order;

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    command::COUPONS_MAX,
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, RefusalCode, SELLING_LEVEL},
     id::{AccountId, PrefixedId, SkuId, as_text},
     json_text::currency_text,
+    lengths::COUPONS_MAX,
     money::{Currency, Money},
     order::LINES_MAX,
     pricing::ShippingMethod,

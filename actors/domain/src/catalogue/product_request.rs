@@ -13,9 +13,9 @@ use super::{
     product::{PRODUCT_BYTES_MAX, Product, ProductAction, ProductPicture, ProductStatus, ProductVariant},
 };
 use crate::{
-    command::NAME_CHARS_MAX,
     document::{CodedRefusal, DocumentId, DocumentOperation},
     id::{SkuId, as_text},
+    lengths::NAME_CHARS_MAX,
     money::Money,
 };
 

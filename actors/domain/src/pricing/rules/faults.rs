@@ -4,7 +4,7 @@
 use std::{collections::BTreeSet, fmt::Display};
 
 use super::{place::is_country, status::RuleWindow};
-use crate::{catalogue::PRICE_CODE_CHARS_MAX, command::NAME_CHARS_MAX, money::AMOUNT_MINOR_MAX};
+use crate::{catalogue::PRICE_CODE_CHARS_MAX, lengths::NAME_CHARS_MAX, money::AMOUNT_MINOR_MAX};
 
 /// An invalid field of a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
