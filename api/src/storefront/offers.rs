@@ -72,7 +72,7 @@ impl GuestOffers {
 
     /// Returns the price and its reasons. `None` if there are no rules, or the SKU cannot be priced.
     pub fn quote(&self, rows: &ReadView, sku: SkuId) -> ApiResult<Option<(Money, GuestOffer)>> {
-        if self.rules.pricing.have_no_effect() {
+        if self.rules.pricing.have_no_effect_at(self.options.now_ms) {
             return Ok(None);
         }
         let purchase = Purchase { items: vec![(sku, 1)], ..Purchase::default() };

@@ -134,11 +134,6 @@ impl PricingRules {
         !self.effective_ms.contains(&now_ms)
     }
 
-    /// Returns whether [`Self::have_no_effect_at`] holds at all times.
-    pub fn have_no_effect(&self) -> bool {
-        self.effective_ms.is_empty()
-    }
-
     /// Returns the coupon batch that has a code.
     pub fn batch(&self, code: &str) -> Option<(Uid, &CouponBatch)> {
         let id = self.batches_by_code.get(code)?;
