@@ -11,7 +11,7 @@ export default function Checkout() {
 }
 
 /** @param {import('./frame.js').Editor} editor */
-const Form = ({ values, field }) => html`
+const Form = ({ values, field, set }) => html`
   <div class="stack">
     <${Card} title=${t('Online shop')}>
       <${Check}
@@ -54,6 +54,7 @@ const Form = ({ values, field }) => html`
       <${Period}
         ...${field('finish_overtime', t('Close completed orders after'))}
         value=${values.finish_overtime ?? 'd'}
+        onInput=${(/** @type {string} */ text) => set({ finish_overtime: /\d/.test(text) ? text : null })}
         help=${!values.finish_overtime && t('If empty: 7 days, but simple wallet orders are never closed.')}
       />
     </div>
