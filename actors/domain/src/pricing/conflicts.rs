@@ -31,7 +31,9 @@ pub fn conflicts(rules: &PricingRules, tree: &dyn CatalogueTree, now_ms: i64) ->
         .offers
         .iter()
         .filter(|offer| {
-            !offer.promotion.exclusive && offer.promotion.window().check(now_ms) != Err(RejectionReason::Ended)
+            !offer.is_flash_sale
+                && !offer.promotion.exclusive
+                && offer.promotion.window().check(now_ms) != Err(RejectionReason::Ended)
         })
         .map(|offer| (offer.turn, &*offer.promotion, samples(&offer.promotion, tree)))
         .collect();

@@ -86,7 +86,9 @@ impl ActiveOffer {
     }
 
     fn rank(&self) -> impl Ord {
-        (self.turn, Reverse(self.promotion.priority), &self.promotion.code, self.is_flash_sale)
+        // After the cheapest flash sale of a SKU, the others have no effect and so count no units.
+        let flash_price = self.promotion.prices.first().filter(|_| self.is_flash_sale).map(|price| price.price_minor);
+        (self.turn, Reverse(self.promotion.priority), flash_price, &self.promotion.code)
     }
 }
 

@@ -44,6 +44,25 @@ fn a_flash_sale_counts_units_and_checks_its_queue_last() {
 }
 
 #[test]
+fn only_the_cheapest_available_flash_sale_counts_a_unit() {
+    let sale = |code, price, quota| json!({"code": code, "sku_id": "tea", "price_minor": price, "quota": quota});
+    let rules = json!({"flash_sales": [sale("A", 60, 9), sale("B", 50, 9), sale("C", 40, 0)]});
+    assert_eq!(check(&rules, &json!({}), 100, &["USES_EXHAUSTED", "NO_EFFECT"]).quota_uses.len(), 1);
+}
+
+#[test]
+fn an_unknown_tax_class_has_the_standard_rate() {
+    for (class, total) in [("standrad", 220), ("exempt", 200)] {
+        let rules = json!({
+            "skus": [{"id": "tea", "price": 100, "tax_class": class}],
+            "tax_classes": [{"code": "standard", "rates": [{"rate_ppm": 100_000}]}, {"code": "exempt"}],
+            "settings": {"prices_include_tax": false},
+        });
+        check(&rules, &json!({}), total, &[]);
+    }
+}
+
+#[test]
 fn buyers_learn_nothing_of_future_sales_or_private_codes() {
     let rules = json!({
         "promotions": [

@@ -169,6 +169,11 @@ impl Promotion {
         }
         let can_repeat = matches!(self.tiers[..], [DiscountTier { off_minor: Some(_), .. }]);
         check.require(can_repeat || self.repeat != Some(true), "/repeat", "requires exactly one tier, with off_minor");
+        if let (Some(true), [DiscountTier { min_minor: Some(min), off_minor: Some(off), .. }]) =
+            (self.repeat, &self.tiers[..])
+        {
+            check.require(off < min, "/tiers/0/off_minor", "must be below min_minor with repeat, or goods are free");
+        }
     }
 }
 

@@ -73,9 +73,10 @@ pub struct TaxSettings {
 
 impl TaxSettings {
     /// Returns the rate for the region, otherwise for the country, otherwise the one without a
-    /// place, otherwise 0.
+    /// place, otherwise 0. A misspelt or removed class counts as the standard one, not as tax-free.
     pub fn rate_ppm(&self, class: &str, country: &str, region: Option<&str>, now_ms: i64) -> u32 {
-        let Some(class) = self.classes.iter().find(|known| known.code == class) else { return 0 };
+        let named = |code: &str| self.classes.iter().find(|known| known.code == code);
+        let Some(class) = named(class).or_else(|| named(STANDARD_TAX_CLASS)) else { return 0 };
         let rate_in =
             |place| class.rates.iter().find(|rate| rate.place() == place && rate.window().check(now_ms).is_ok());
         let region = region.map(canonical_place);
