@@ -1,7 +1,7 @@
 //! The SKUs, quotas and coupons that a purchase finds: the rows, with the changes that its own
 //! transaction makes before it.
 
-use std::{cell::RefCell, collections::BTreeMap};
+use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     Change, DocumentEvent, QuotaEvent, Rejection, Sku, SkuEvent, SkuId, Uid,
@@ -94,7 +94,15 @@ impl<'a> Supply<'a> {
     }
 
     pub(super) fn article(&self, sku: &Sku) -> Result<Article> {
-        Ok(Article { sku: sku.id, own_price: sku.terms.price, facts: self.item(sku.id)?.facts })
+        let mut facts = self.item(sku.id)?.facts;
+        // A bundle without a weight of its own weighs as much as its components.
+        if let Some(policy) = self.rules.policies.get(&sku.id).filter(|_| facts.weight_g == 0) {
+            for component in &policy.bundle {
+                let added_g = self.item(component.sku_id)?.facts.weight_g.saturating_mul(component.quantity);
+                Arc::make_mut(&mut facts).weight_g = facts.weight_g.saturating_add(added_g);
+            }
+        }
+        Ok(Article { sku: sku.id, own_price: sku.terms.price, facts })
     }
 
     /// Returns the article of each line. A rejection lists all SKUs that cannot be ordered.

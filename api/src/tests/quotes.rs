@@ -157,15 +157,23 @@ async fn a_quote_reserves_nothing_and_agrees_with_the_order() {
 }
 
 #[tokio::test]
-async fn a_gift_and_a_bundle_of_it_do_not_share_the_last_unit() {
+async fn a_bundle_has_the_stock_and_the_weight_of_its_components() {
     let gift = |code, sku| json!({"code": code, "type": "GIFT", "gifts": [{"sku_id": sku, "quantity": 1}]});
-    let skus = ["tea", "cup", "set"].map(|name| json!({"id": name, "price": 100, "available": 1}));
-    let shop = ExampleShop::with(&json!({"skus": skus, "promotions": [gift("A", "cup"), gift("B", "set")]})).await;
+    let sku = |name, weight_g: Option<u32>| json!({"id": name, "price": 100, "available": 2, "weight_g": weight_g});
+    let per_gram = json!({"regions": ["*"], "first": 1, "first_fee_minor": 1, "step": 1, "step_fee_minor": 1});
+    let rules = json!({
+        "skus": [sku("tea", None), sku("cup", Some(70)), sku("set", None)],
+        "promotions": [gift("A", "cup"), gift("B", "set")],
+        "shipping_methods": [{"id": "post", "template": {"by": "WEIGHT", "zones": [per_gram]}}],
+    });
+    let shop = ExampleShop::with(&rules).await;
     let [tea, cup, set] = ["tea", "cup", "set"].map(|name| shop.id("sku", name).unwrap());
     let policy = ask(Method::PUT, &format!("/api/v2/skus/{set}/policy")).header("if-match", "*");
-    shop.bench.write(policy.json(&json!({"bundle": items(&[(&cup, 1)])}))).await.expect(200);
+    shop.bench.write(policy.json(&json!({"bundle": items(&[(&cup, 2)])}))).await.expect(200);
     let quote = shop.bench.send(post(QUOTES, json!({"items": items(&[(&tea, 1)])}))).await.expect(200);
     assert_eq!((&quote["rejected"][0]["sku_id"], &quote["shortages"]), (&json!(set), &json!([])));
+    let fees = shop.bench.send(post("/api/v2/shipping/quote", json!({"items": items(&[(&set, 1)])}))).await.expect(200);
+    assert_eq!(fees["data"][0]["fee"], money(140));
 }
 
 #[tokio::test]
@@ -213,7 +221,10 @@ async fn the_simulator_tries_promotions_that_are_not_stored_and_checks_them() {
     ] {
         assert_eq!(send(SIMULATE, body.clone()).await.expect(200)["totals"]["grand_total"], money(total), "{body}");
     }
+    let swapped = json!([{"min_minor": 50, "off_minor": 300}]);
+    let free = json!({"code": "FREE", "type": "THRESHOLD_OFF", "tiers": swapped, "repeat": true});
     for (path, body, pointer) in [
+        (SIMULATE, json!({"draft": free}), "/draft/tiers/0/off_minor"),
         (SIMULATE, json!({"promotions": [half, half]}), "/promotions/1/code"),
         (SIMULATE, json!({"draft": {"code": "ALL", "type": "PERCENT", "off_bps": 10_001}}), "/draft/off_bps"),
         (SIMULATE, json!({"customer": {"uses": {"NONE": 1}}}), "/customer/uses"),
