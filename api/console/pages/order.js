@@ -40,10 +40,10 @@ export default function OrderPage({ no }) {
     return html`
       <${Page} title=${html`<${OrderNo} of=${no} />`} name=${no} back=${back}>
         <div class="beside">
-          <${Card} title="…">
+          <${Card} title=${t('Items')}>
             <${Loading} rows=${8} />
           <//>
-          <${Card} title="…">
+          <${Card} title=${t('Customer')}>
             <${Loading} />
           <//>
         </div>

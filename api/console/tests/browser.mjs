@@ -49,7 +49,9 @@ afterEach(async () => {
 /** Opens a page of the console, as a link does. */
 export async function open(path) {
   await page.evaluate(hash => (location.hash = hash), path);
-  await page.waitForFunction(hash => location.hash === hash, `#${path}`);
+  // The previous page stays until the code of this one has loaded.
+  const router = await page.evaluateHandle(() => import('/console/lib/router.js'));
+  await page.waitForFunction(([{ route }, wanted]) => route.value.path === wanted, [router, path.split('?')[0]]);
   await page.locator('h1').first().waitFor();
   await page.waitForFunction(() => !document.querySelector(':is(.ghost, [aria-busy="true"]):not(.show *)'));
 }

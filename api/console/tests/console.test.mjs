@@ -101,6 +101,7 @@ test('staff place an order for a customer', async () => {
 
 test('a customer who is not known yet is added with the order', async () => {
   await open('/orders/new');
+  await page.locator('input:focus').waitFor();
   // A barcode scanner presses Enter before the results are there.
   await page.keyboard.type(`JAS-${run}`);
   await page.keyboard.press('Enter');
@@ -167,6 +168,7 @@ test('errors are shown at their fields, in the language of the person', async ()
   await page.reload();
   await page.locator('.app').waitFor();
   await open('/products/new');
+  await page.locator('input:focus').waitFor();
   await page.keyboard.type(`月光白 ${run} `);
   await page.keyboard.press('Control+s');
   await page.getByText('请填写此项').waitFor();

@@ -26,6 +26,7 @@ const sources = [
 const elsewhere = {
   'accounts.rs': [/^must be customer or house$/],
   'bodies.rs': [/^must be one of/, /^must not be bank_transfer/],
+  'checks.rs': [/^must have only ASCII/],
   'place.rs': [/^must have 1 to \d+ orders/],
   'product_bodies.rs': [/^must be a hash of 64/],
   'promotion_check.rs': [/^requires (needs_coupon|exactly one tier)/],

@@ -170,7 +170,7 @@ export default {
   'Too many attempts. Try again in {n} min.': '尝试次数过多，请在 {n} 分钟后重试。',
   'Check the marked field|Check the {n} marked fields': '请检查标出的 {n} 处',
   'Price lists': '价目表',
-  Marketing: '市场',
+  Marketing: '营销',
   'To ship, unpaid': '待发货（到付）',
   'order on hold|orders on hold': '个订单已挂起',
   'order to refund|orders to refund': '个订单待退款',

@@ -124,7 +124,7 @@ export default {
   '{n} other offer doesn’t apply|{n} other offers don’t apply': '另有 {n} 个优惠不适用',
   'Buyer pays': '买家应付',
   'Paid from the customer’s balance in your shop.': '用顾客在本店的余额支付。',
-  'The order waits until you confirm that the money has arrived.': '你确认到账后，订单才能发货。',
+  'The order waits until you confirm that the money has arrived.': '您确认到账后，订单才能发货。',
   'Cash on delivery': '货到付款',
   'You ship first, and confirm the payment later.': '先发货，再确认收款。',
   'Test payment': '模拟支付',
@@ -210,10 +210,10 @@ export default {
   'Closes the order without payment, such as after a refused parcel. Its stock is not put back.':
     '未收款即关闭订单，适用于拒收等情况。库存不会自动加回。',
   'Its stock is released. You have to pay back cash or a transfer yourself. This cannot be undone.':
-    '库存将被释放。现金或转账需要你自行退还。此操作无法撤销。',
+    '库存将被释放。现金或转账需要您自行退还。此操作无法撤销。',
   'The terms of this presale allow you to keep it.': '按本次预售的规则，定金可以不退。',
   'It is priced again by the current rules. You confirm a new total before it is saved.':
-    '订单将按当前规则重新计价。总额有变化时，经你确认才会保存。',
+    '订单将按当前规则重新计价。总额有变化时，经您确认才会保存。',
   'Save for {amount}': '按 {amount} 保存',
   'The total changes from {before} to {after}.': '总额将从 {before} 变为 {after}。',
   Confirmed: '已确认',
