@@ -61,6 +61,7 @@ const messages = [
     /^must be (?:the .*code of a region|a country such as)/,
     () => t('Enter a region of this country, such as {example}', { example: 'US-NY' }),
   ],
+  [/^must be below min_minor/, () => t('A repeated discount must be less than its minimum spend')],
   [/^requires step/, () => t('Also enter the weight or quantity for which it is charged')],
   [/^another rate applies/, () => t('Another rate applies at the same place and time')],
   [/ does not exist$/, () => t('Something that you chose has been deleted. Remove it.')],

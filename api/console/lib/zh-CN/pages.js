@@ -647,4 +647,5 @@ export default {
   'It has coupons. Set an end date instead.': '该批次已发放优惠券，请改为设置结束时间。',
   'A shipping method uses it. Give that method another template first.': '有配送方式正在使用它，请先为其更换模板。',
   'A bundle can’t contain another bundle': '套装不能包含其他套装',
+  'A repeated discount must be less than its minimum spend': '每满减的优惠金额必须小于门槛',
 };
