@@ -128,7 +128,7 @@ impl AppliedRules {
         }
         let view = ReadView::of(rows)?;
         let before = parsed.as_ref().map(|parsed| parsed.rules.as_ref()).zip(changes.ids.as_ref());
-        let rules = Arc::new(RuleReader { view: &view, before }.all(&self.defaults)?);
+        let rules = Arc::new(RuleLoader { view: &view, before }.all(&self.defaults)?);
         // While a snapshot is installed, the caller may still have the rows that it replaces.
         if view.index() >= changes.index {
             *parsed = Some(ParsedRules { rules: Arc::clone(&rules), changes: changes.count });
@@ -141,13 +141,13 @@ impl AppliedRules {
     }
 }
 
-struct RuleReader<'a> {
+struct RuleLoader<'a> {
     view: &'a ReadView,
     /// The previous rules, and the documents that have changed since.
     before: Option<(&'a ShopRules, &'a BTreeSet<Uid>)>,
 }
 
-impl RuleReader<'_> {
+impl RuleLoader<'_> {
     fn all(&self, defaults: &GeneralSettings) -> Result<ShopRules> {
         let general = self.only::<GeneralSettings>()?.or(defaults);
         let set = RuleSet {

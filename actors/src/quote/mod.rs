@@ -22,7 +22,7 @@ use agora_domain::{
 };
 
 pub use self::buyer::Simulation;
-use self::stock::{Offer, units_of};
+use self::stock::{StoredAvailability, units_of};
 pub(crate) use self::{
     stock::StockNeeds,
     supply::{OwnChanges, QuoteError, Supply},
@@ -77,7 +77,7 @@ pub(crate) fn quote(
         Some(currency) => currency,
         None => common_currency(lines.iter().map(|(article, _)| article.own_price))?.unwrap_or(rules.set().currency),
     };
-    let offer = Offer::new(
+    let offer = StoredAvailability::new(
         supply,
         units_of(supply.rules, items.iter().copied()),
         simulation.map(|simulation| &simulation.uses),

@@ -147,7 +147,7 @@ impl ReadView {
 }
 
 /// Answers the questions of the pricing function, which knows no storage errors.
-pub(super) struct Offer<'a> {
+pub(super) struct StoredAvailability<'a> {
     supply: &'a Supply<'a>,
     purchased: UnitsBySku,
     /// The buyer's uses of promotions in a simulation.
@@ -155,7 +155,7 @@ pub(super) struct Offer<'a> {
     error: Cell<Option<Error>>,
 }
 
-impl<'a> Offer<'a> {
+impl<'a> StoredAvailability<'a> {
     pub(super) fn new(supply: &'a Supply<'a>, purchased: UnitsBySku, uses: Option<&'a BTreeMap<Uid, u64>>) -> Self {
         Self { supply, purchased, uses, error: Cell::new(None) }
     }
@@ -170,7 +170,7 @@ impl<'a> Offer<'a> {
     }
 }
 
-impl Availability for Offer<'_> {
+impl Availability for StoredAvailability<'_> {
     fn used(&self, quota: QuotaKey) -> u64 {
         let simulated = match (quota, self.uses) {
             (QuotaKey::CustomerUses(rule, _), Some(uses)) => uses.get(&rule).copied(),

@@ -12,7 +12,7 @@ use agora_actors::{Consistency, RaftConfig, ReadView, Shop, ShopConfig, World, W
 use agora_domain::{
     AccountId, AccountKind, Answer, Command, Currency, KeyRef, Money, OrderId, OrderStatus, PlaceOrder,
     ShippingDetails, SkuId,
-    order::{OrderAction, PaymentMethod, Provider, StaffAction},
+    order::{OrderAction, PaymentMethod, Provider, StaffOrderAction},
     purchase::{OrderEdit, PurchaseRequest},
 };
 use agora_raft::{Boot, Member};
@@ -113,10 +113,10 @@ fn steps(order: OrderId, sku: SkuId, way: usize) -> Vec<Command> {
         3 => vec![pay, cancel],
         4 => vec![pay, Command::ship(order, ShippingDetails::default())],
         5 => vec![pay, Command::ship(order, details)],
-        6 => vec![pay, staff(StaffAction::Hold(None)), staff(StaffAction::Release)],
-        7 => vec![transfer, cancel, staff(StaffAction::ConfirmRefund { reference: String::new() })],
+        6 => vec![pay, staff(StaffOrderAction::Hold(None)), staff(StaffOrderAction::Release)],
+        7 => vec![transfer, cancel, staff(StaffOrderAction::ConfirmRefund { reference: String::new() })],
         8 => vec![
-            staff(StaffAction::Tag(vec!["gift".into()])),
+            staff(StaffOrderAction::Tag(vec!["gift".into()])),
             Command::Purchase(PurchaseRequest::Edit(edit.into())),
             pay,
         ],

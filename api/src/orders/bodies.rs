@@ -5,7 +5,7 @@ use std::fmt;
 use agora_domain::{
     Command, OrderId, ShippingDetails,
     command::TEXT_CHARS_MAX,
-    order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, Provider, StaffAction},
+    order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, Provider, StaffOrderAction},
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -88,7 +88,7 @@ impl Cancellation {
         let mut check = Check::default();
         let reason = check.text(format_args!("/reason"), self.reason);
         check.done(reason.map(|reason| match self.refund_deposit {
-            Some(true) => staff_command(order, StaffAction::CancelWithRefund { reason }),
+            Some(true) => staff_command(order, StaffOrderAction::CancelWithRefund { reason }),
             _ => Command::CancelOrder { order, reason },
         }))
     }

@@ -3,7 +3,7 @@
 use agora_domain::{
     Command, OrderId,
     command::TEXT_CHARS_MAX,
-    order::{Instalment, OrderAction, PaymentRequest, StaffAction, StaffNote},
+    order::{Instalment, OrderAction, PaymentRequest, StaffNote, StaffOrderAction},
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -36,7 +36,7 @@ pub fn schemas() -> Value {
     })
 }
 
-pub fn staff_command(order: OrderId, action: StaffAction) -> Command {
+pub fn staff_command(order: OrderId, action: StaffOrderAction) -> Command {
     Command::OrderAction { order, action: OrderAction::Staff(action) }
 }
 
@@ -86,7 +86,7 @@ impl RefundConfirmation {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
         let reference = check.text(format_args!("/reference"), self.reference);
-        Ok(staff_command(order, StaffAction::ConfirmRefund { reference: check.done(reference)? }))
+        Ok(staff_command(order, StaffOrderAction::ConfirmRefund { reference: check.done(reference)? }))
     }
 }
 
@@ -101,7 +101,7 @@ impl HoldReason {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
         let reason = check.text(format_args!("/reason"), self.reason);
-        Ok(staff_command(order, StaffAction::Hold(note(check.done(reason)?))))
+        Ok(staff_command(order, StaffOrderAction::Hold(note(check.done(reason)?))))
     }
 }
 
@@ -119,7 +119,7 @@ impl NewStaffNote {
         if note == Some(None) {
             check.wrong(format_args!("/text"), "REQUIRED", format_args!("must not be blank"));
         }
-        Ok(staff_command(order, StaffAction::Note(check.done(note.flatten())?)))
+        Ok(staff_command(order, StaffOrderAction::Note(check.done(note.flatten())?)))
     }
 }
 
@@ -145,6 +145,6 @@ impl OrderTags {
             let tag = check.label(format_args!("/tags/{row}"), tag, TAG_CHARS_MAX).filter(|tag| !tags.contains(tag));
             tags.extend(tag);
         }
-        check.done(Some(staff_command(order, StaffAction::Tag(tags))))
+        check.done(Some(staff_command(order, StaffOrderAction::Tag(tags))))
     }
 }

@@ -2,7 +2,7 @@
 
 use agora_domain::{
     Command, OrderId,
-    order::{OrderAction, PaymentMethod, StaffAction},
+    order::{OrderAction, PaymentMethod, StaffOrderAction},
     people::Staff,
 };
 use http::Method;
@@ -43,19 +43,19 @@ pub fn endpoints() -> Vec<Endpoint> {
         step("/api/v2/orders/{order_no}/ship", "shipOrder", Shipment::into_command)
             .about("Marks an order as shipped. It must be paid, or to be paid on delivery.")
             .may_take("Shipment"),
-        staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffAction::Deliver)
+        staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffOrderAction::Deliver)
             .about("Records that the carrier has delivered an order."),
         step("/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", |Nothing {}, order| {
             Ok(Command::ConfirmReceipt { order })
         })
         .about("Confirms that a shipped order has arrived, and completes it.")
         .may_take("Nothing"),
-        staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffAction::Close)
+        staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffOrderAction::Close)
             .about("Closes a completed order, or a shipped one whose cash on delivery will not arrive."),
         step("/api/v2/orders/{order_no}/hold", "holdOrder", HoldReason::into_command)
             .about("Blocks the shipment of an order. The reason becomes a staff note.")
             .may_take("HoldReason"),
-        staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffAction::Release)
+        staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffOrderAction::Release)
             .about("Allows the shipment of an order that is on hold."),
         step("/api/v2/orders/{order_no}/address", "changeOrderAddress", AddressChange::into_command)
             .about("Replaces the address of an order before its shipment, if fee and tax stay the same.")
@@ -71,7 +71,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// An action of staff that has no parameters.
-fn staff_step(path: &'static str, operation: &'static str, action: StaffAction) -> Endpoint {
+fn staff_step(path: &'static str, operation: &'static str, action: StaffOrderAction) -> Endpoint {
     step(path, operation, move |Nothing {}, order| Ok(staff_command(order, action.clone()))).may_take("Nothing")
 }
 
@@ -115,7 +115,9 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
             OrderAction::Staff(_) if call.caller.account.is_some() => {
                 return Err(Problem::new(Code::Forbidden, "only the shop's staff can do this: ask the shop"));
             }
-            OrderAction::Staff(StaffAction::Note(note) | StaffAction::Hold(Some(note))) => note.author = author(call)?,
+            OrderAction::Staff(StaffOrderAction::Note(note) | StaffOrderAction::Hold(Some(note))) => {
+                note.author = author(call)?
+            }
             _ => {}
         },
         _ => {}

@@ -23,12 +23,12 @@ pub enum OrderAction {
     ChangeAddress(Box<Address>),
     /// Takes the step whose deadline has passed. Only the leader's timer sends this action.
     ProcessDue,
-    Staff(StaffAction),
+    Staff(StaffOrderAction),
 }
 
 /// The actions that only staff may request and that need no settings. Append only.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum StaffAction {
+pub enum StaffOrderAction {
     /// Blocks the shipment, optionally with a reason.
     Hold(Option<StaffNote>),
     Release,
@@ -90,7 +90,7 @@ pub enum OrderCommand {
     ProcessDue {
         now_ms: i64,
     },
-    Staff(StaffAction),
+    Staff(StaffOrderAction),
 }
 
 /// Reasons for refusing a command, in order of precedence.

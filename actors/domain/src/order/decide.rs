@@ -6,7 +6,7 @@
 use serde_json::{Value, json};
 
 use super::{
-    command::{OrderCommand, OrderRefusal, StaffAction},
+    command::{OrderCommand, OrderRefusal, StaffOrderAction},
     event::OrderEvent,
     parts::{Overtimes, Part, ShippingDetails},
     payment::{Instalment, PaymentMethod, PaymentReceipt, PaymentRequest},
@@ -201,36 +201,38 @@ fn process_due(order: &Order, now_ms: i64) -> OrderDecision {
     transition(order, to, Cause::Expired, "", Vec::new())
 }
 
-fn manage(order: &Order, action: &StaffAction) -> OrderDecision {
+fn manage(order: &Order, action: &StaffOrderAction) -> OrderDecision {
     use OrderStatus::{Cancelled, Closed, Completed, Confirmed, Delivered, OnHold, Paid, Refunding};
     match (action, order.status()) {
-        (StaffAction::Hold(_), OnHold) | (StaffAction::Release, Paid | Confirmed) => NO_CHANGE,
-        (StaffAction::Tag(tags), _) if tags == order.tags() => NO_CHANGE,
-        (StaffAction::Hold(_) | StaffAction::Note(_) | StaffAction::Tag(_), _)
+        (StaffOrderAction::Hold(_), OnHold) | (StaffOrderAction::Release, Paid | Confirmed) => NO_CHANGE,
+        (StaffOrderAction::Tag(tags), _) if tags == order.tags() => NO_CHANGE,
+        (StaffOrderAction::Hold(_) | StaffOrderAction::Note(_) | StaffOrderAction::Tag(_), _)
             if order.steps.len() >= STAFF_STEPS_MAX =>
         {
             Err(CodedRefusal::limit("the changes to the order", STAFF_STEPS_MAX).into())
         }
-        (StaffAction::Note(note), _) => Ok(amend(order, "", vec![Part::StaffNote(note.clone())])),
-        (StaffAction::Tag(tags), _) => Ok(amend(order, "", vec![Part::Tags(tags.as_slice().into())])),
-        (StaffAction::Hold(reason), _) => {
+        (StaffOrderAction::Note(note), _) => Ok(amend(order, "", vec![Part::StaffNote(note.clone())])),
+        (StaffOrderAction::Tag(tags), _) => Ok(amend(order, "", vec![Part::Tags(tags.as_slice().into())])),
+        (StaffOrderAction::Hold(reason), _) => {
             transition(order, OnHold, Cause::Request, "", reason.iter().cloned().map(Part::StaffNote).collect())
         }
-        (StaffAction::Release, OnHold) => transition(order, order.shippable_status(), Cause::Request, "", Vec::new()),
-        (StaffAction::Release, _) => Err(not_allowed(order, "is not on hold")),
+        (StaffOrderAction::Release, OnHold) => {
+            transition(order, order.shippable_status(), Cause::Request, "", Vec::new())
+        }
+        (StaffOrderAction::Release, _) => Err(not_allowed(order, "is not on hold")),
         // The carrier's report may arrive after the buyer's confirmation.
-        (StaffAction::Deliver, _) if order.step_to(Completed).is_some() => NO_CHANGE,
-        (StaffAction::Deliver, _) => reach(order, Delivered),
-        (StaffAction::Close, _) => reach(order, Closed),
-        (StaffAction::CancelWithRefund { .. }, _) if order.is_deposit_forfeited() => {
+        (StaffOrderAction::Deliver, _) if order.step_to(Completed).is_some() => NO_CHANGE,
+        (StaffOrderAction::Deliver, _) => reach(order, Delivered),
+        (StaffOrderAction::Close, _) => reach(order, Closed),
+        (StaffOrderAction::CancelWithRefund { .. }, _) if order.is_deposit_forfeited() => {
             Err(not_allowed(order, "has already forfeited its deposit"))
         }
-        (StaffAction::CancelWithRefund { reason }, _) => cancel(order, Cause::Request, reason, true),
-        (StaffAction::ConfirmRefund { reference }, Refunding) => {
+        (StaffOrderAction::CancelWithRefund { reason }, _) => cancel(order, Cause::Request, reason, true),
+        (StaffOrderAction::ConfirmRefund { reference }, Refunding) => {
             transition(order, Cancelled, Cause::Request, reference, Vec::new())
         }
-        (StaffAction::ConfirmRefund { .. }, _) if order.step_to(Refunding).is_some() => NO_CHANGE,
-        (StaffAction::ConfirmRefund { .. }, _) => Err(not_allowed(order, "does not wait for a refund")),
+        (StaffOrderAction::ConfirmRefund { .. }, _) if order.step_to(Refunding).is_some() => NO_CHANGE,
+        (StaffOrderAction::ConfirmRefund { .. }, _) => Err(not_allowed(order, "does not wait for a refund")),
     }
 }
 

@@ -24,7 +24,7 @@ mod settlement;
 mod state;
 mod status;
 
-pub use command::{OrderAction, OrderCommand, OrderRefusal, StaffAction};
+pub use command::{OrderAction, OrderCommand, OrderRefusal, StaffOrderAction};
 pub use decide::{REVISIONS_MAX, STAFF_STEPS_MAX};
 pub use event::OrderEvent;
 pub use parts::{

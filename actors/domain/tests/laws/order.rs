@@ -3,7 +3,7 @@
 use agora_domain::{
     AccountId, At, Currency, Entity, Money, Order, OrderCommand, OrderEvent, OrderStatus, ShippingDetails, SkuId, Uid,
     media::PictureHash,
-    order::{Cause, Line, OrderRefusal, Overtimes, Part, PaymentMethod, PaymentReceipt, StaffAction},
+    order::{Cause, Line, OrderRefusal, Overtimes, Part, PaymentMethod, PaymentReceipt, StaffOrderAction},
 };
 use proptest::{prelude::*, sample::select};
 
@@ -58,13 +58,13 @@ impl Subject for Order {
         let expire_ms = at(1).time_ms + TTL_MS as i64;
         let overtimes = proptest::option::of(Just(Overtimes { confirm_ms: 2_000, finish_ms: 10_000 }));
         let staff = vec![
-            StaffAction::Hold(None),
-            StaffAction::Release,
-            StaffAction::Deliver,
-            StaffAction::Close,
-            StaffAction::CancelWithRefund { reason: String::new() },
-            StaffAction::ConfirmRefund { reference: String::new() },
-            StaffAction::Tag(vec!["gift".into()]),
+            StaffOrderAction::Hold(None),
+            StaffOrderAction::Release,
+            StaffOrderAction::Deliver,
+            StaffOrderAction::Close,
+            StaffOrderAction::CancelWithRefund { reason: String::new() },
+            StaffOrderAction::ConfirmRefund { reference: String::new() },
+            StaffOrderAction::Tag(vec!["gift".into()]),
         ];
         prop_oneof![
             4 => select(&PaymentMethod::ALL[..]).prop_map(pay),

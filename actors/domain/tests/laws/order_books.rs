@@ -7,7 +7,7 @@ use agora_domain::{
     AccountCommand, AccountId, Currency, Entity, Money, Order, OrderCommand, OrderEvent, OrderStatus, SkuId, Uid,
     address::Address,
     ledger::{self, LedgerAccount},
-    order::{Line, Part, PaymentMethod, REVISIONS_MAX, STAFF_STEPS_MAX, Settlement, StaffAction},
+    order::{Line, Part, PaymentMethod, REVISIONS_MAX, STAFF_STEPS_MAX, Settlement, StaffOrderAction},
     pricing::{Bill, BillLine, BillPresale, BillSettings, BillShipping, MissedBalance, TradeSettings},
     shop::Rounding,
 };
@@ -172,9 +172,9 @@ impl Books {
 
     fn finish(&mut self) {
         self.run(OrderCommand::Cancel { reason: String::new() });
-        self.run(OrderCommand::Staff(StaffAction::ConfirmRefund { reference: String::new() }));
+        self.run(OrderCommand::Staff(StaffOrderAction::ConfirmRefund { reference: String::new() }));
         self.run(OrderCommand::ConfirmReceipt);
-        self.run(OrderCommand::Staff(StaffAction::Close));
+        self.run(OrderCommand::Staff(StaffOrderAction::Close));
         assert!(self.order.transitions().is_empty() && self.order.due().is_none(), "{:?}", self.order);
         assert_eq!(self.ledger.get(&LedgerAccount::CustomerDeposits), None);
         for then in &self.earlier {
@@ -235,13 +235,13 @@ fn an_order_at_all_its_limits_is_still_shipped() {
     let home_country = TradeSettings::default().country;
     let address = Box::new(Address { country: home_country.clone(), ..Address::default() });
     assert!(!books.run(OrderCommand::ChangeAddress { address, home_country, has_tax_rates: true }));
-    assert!(books.run(pay(PaymentMethod::Mock)) && books.run(OrderCommand::Staff(StaffAction::Hold(None))));
+    assert!(books.run(pay(PaymentMethod::Mock)) && books.run(OrderCommand::Staff(StaffOrderAction::Hold(None))));
     for tag in 0..STAFF_STEPS_MAX {
-        books.run(OrderCommand::Staff(StaffAction::Tag(vec![tag.to_string()])));
+        books.run(OrderCommand::Staff(StaffOrderAction::Tag(vec![tag.to_string()])));
     }
     assert_eq!(books.order.steps.len(), STAFF_STEPS_MAX);
-    assert!(books.run(OrderCommand::Staff(StaffAction::Release)));
-    assert!(!books.run(OrderCommand::Staff(StaffAction::Hold(None))));
+    assert!(books.run(OrderCommand::Staff(StaffOrderAction::Release)));
+    assert!(!books.run(OrderCommand::Staff(StaffOrderAction::Hold(None))));
     assert!(books.run(ship()));
     books.finish();
 }

@@ -6,7 +6,7 @@ use agora_domain::{
     buyers::BuyerRequest,
     coupon_request::{CodeSeed, CouponRequest},
     document::{DocumentOperation, DocumentRequest},
-    order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, StaffAction, StaffNote},
+    order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, StaffNote, StaffOrderAction},
     purchase::{Destination, OrderEdit, Purchase, PurchaseRequest, QueuePass},
     rule_request::RuleRequest,
 };
@@ -49,14 +49,14 @@ fn order_actions() -> impl Iterator<Item = OrderAction> {
     };
     let note = StaffNote { text: "check the address".into(), author: "Clerk".into() };
     let of_staff = [
-        StaffAction::Hold(Some(note.clone())),
-        StaffAction::Release,
-        StaffAction::Deliver,
-        StaffAction::Close,
-        StaffAction::CancelWithRefund { reason: "sold out".into() },
-        StaffAction::ConfirmRefund { reference: "R-2".into() },
-        StaffAction::Note(note),
-        StaffAction::Tag(vec!["vip".into()]),
+        StaffOrderAction::Hold(Some(note.clone())),
+        StaffOrderAction::Release,
+        StaffOrderAction::Deliver,
+        StaffOrderAction::Close,
+        StaffOrderAction::CancelWithRefund { reason: "sold out".into() },
+        StaffOrderAction::ConfirmRefund { reference: "R-2".into() },
+        StaffOrderAction::Note(note),
+        StaffOrderAction::Tag(vec!["vip".into()]),
     ];
     let others = [
         pay(Instalment::Deposit),
