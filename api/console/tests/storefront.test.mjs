@@ -47,7 +47,7 @@ async function add({ path }) {
 }
 
 async function fillAddress() {
-  await fill('Name', 'Jane Doe');
+  await fill('Name', 'Test buyer');
   await fill('Phone', '138 0000 0000');
   await page.getByLabel('Province or state').selectOption('CN-33');
   await fill('City', 'Hangzhou');
@@ -69,7 +69,7 @@ async function beginToBuy(item) {
 
 async function register(email = newEmail()) {
   await press('New here?');
-  await fill('Name', 'Jane Doe');
+  await fill('Name', 'Test buyer');
   await fill('E-mail', email);
   await fill('Password', PASSWORD);
   await press('Create account');
