@@ -15,7 +15,7 @@ export function statusOf(order) {
     CONFIRMED: packing,
     PAID: order.awaited_stock?.length ? [t('Paid'), 'info', t('Thank you. We’ll ship when all items are in.')] : packing,
     ON_HOLD: [t('On hold'), '', t('We’re checking your order.')],
-    SHIPPED: [t('On its way'), 'info', t('Your order is on its way.')],
+    SHIPPED: [t('In transit'), 'info', t('Your order is in transit.')],
     DELIVERED: arrived,
     COMPLETED: arrived,
     CLOSED: order.payment_status === 'PAID' ? arrived : [t('Closed'), '', t('This order is closed.')],

@@ -65,7 +65,7 @@ function Stages({ order }) {
   const stages = [
     ['receipt-text', t('Ordered'), order.created_at],
     ['credit-card', stepTo(order, 'CONFIRMED') ? t('Confirmed') : t('Paid'), stepTo(order, 'PAID', 'CONFIRMED')?.time],
-    ['truck', t('On its way'), stepTo(order, 'SHIPPED')?.time],
+    ['truck', t('In transit'), stepTo(order, 'SHIPPED')?.time],
     ['house', t('Delivered'), stepTo(order, 'DELIVERED', 'COMPLETED')?.time],
   ];
   const reached = stages.findLastIndex(([, , when]) => when);
