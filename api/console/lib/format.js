@@ -31,9 +31,16 @@ function formatter(kind, options) {
   return made.get(key);
 }
 
-/** @param {string} currency */
-export const digits = currency =>
-  formatter('NumberFormat', { style: 'currency', currency }).resolvedOptions().maximumFractionDigits;
+/**
+ * Returns the decimal places of the minor unit, like `Currency::exponent` of the server (ISO 4217).
+ * `Intl` knows only the places in everyday use, which are fewer for IDR, HUF and others.
+ * @param {string} currency
+ */
+export function digits(currency) {
+  if (/BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|UYI|VND|VUV|XAF|XOF|XPF/.test(currency)) return 0;
+  if (/BHD|IQD|JOD|KWD|LYD|OMR|TND/.test(currency)) return 3;
+  return /CLF|UYW/.test(currency) ? 4 : 2;
+}
 
 /** @param {import('../types').Money} money @param {{ sign?: boolean, whole?: boolean }} [options] */
 export function money({ amount, currency }, { sign = false, whole = false } = {}) {

@@ -120,6 +120,20 @@ test('an order is edited, paid by transfer, held with a note, and released', asy
   await hasStatus('To ship');
 });
 
+test('amounts are shown and read in the minor units of the server', async () => {
+  const sku_id = await product('RUPIAH');
+  const sale = { code: code('RUPIAH'), sku_id, currency: 'IDR', price_minor: 1_500_000, quota: 1, status: 'PAUSED' };
+  const path = `/flash-sales/${(await api('POST', '/flash-sales', sale)).id}`;
+  await open(path);
+  assert.equal(await field('Sale price').inputValue(), '15000.00');
+  await field('Sale price').fill('20000');
+  await press('Save');
+  await said('Saved');
+  assert.equal((await api('GET', path)).price_minor, 2_000_000);
+  await open('/flash-sales');
+  await page.getByRole('row', { name: sale.code }).getByText('IDR 20,000.00').waitFor();
+});
+
 test('the pages of rules and settings are accessible and fit a phone', async () => {
   const sku_id = await product('CADDY');
   const create = async (path, body) => `${path}/${(await api('POST', path, body)).id}`;
