@@ -17,6 +17,8 @@ import { signal, useEffect, useRef, useState } from './ui.js';
 /** @typedef {{ headers: Headers, body: any }} Reply */
 
 export const base = '/api/v2';
+/** Retries of a write before its failure is shown. The pauses add up to 12 seconds. */
+const RETRIES_MAX = 6;
 
 /** Log index, node and staleness, as reported by the latest response. */
 export const heard = signal({ index: 0, node: '', leader: '', staleMs: 0, offline: false });
@@ -102,28 +104,45 @@ export const calculate = (path, body, signal) =>
 /** Headers of a read. Another node may answer than the one that confirmed the latest write. @returns {Record<string, string>} */
 const afterWrite = () => (Date.now() < written.until ? { 'Min-Index': String(written.index) } : {});
 
+/** Returns whether a failed write may yet succeed, or has succeeded unnoticed. @param {unknown} error */
+export const isTemporary = error => !(error instanceof Problem) || error.unknown || !!error.body.retryable;
+
+/** The latest write, while its outcome is unknown. @type {{ write: string, key: string, body: any } | null} */
+let pending = null;
+session.subscribe(now => void (now || (pending = null)));
+
 /**
- * Sends a write. `version` becomes If-Match.
- * @param {string} method @param {string} path @param {any} [body] @param {{ version?: number, key?: string }} [options]
+ * Sends a write. `version` becomes If-Match. If all attempts fail and the person repeats the write,
+ * it keeps its key.
+ * @param {string} method @param {string} path @param {any} [body] @param {{ version?: number }} [options]
  * @returns {Promise<any>}
  */
-export async function send(method, path, body, { version, key = uuid() } = {}) {
+export async function send(method, path, body, { version } = {}) {
+  const write = JSON.stringify([method, path, body, version]);
+  const sent = pending?.write === write ? pending : { write, key: uuid(), body };
+  pending = null;
   /** @type {Record<string, string>} */
-  const headers = { 'Idempotency-Key': key };
+  const headers = { 'Idempotency-Key': sent.key };
   if (body !== undefined) headers['Content-Type'] = 'application/json';
   if (version !== undefined) headers['If-Match'] = `"v${version}"`;
 
   for (let attempt = 0; ; attempt += 1) {
     try {
-      const reply = await exchange({ method, path, query: {}, body, headers });
+      const reply = await exchange({ method, path, query: {}, body: sent.body, headers });
       written = { index: Number(reply.headers.get('x-log-index') ?? 0), until: Date.now() + 10_000 };
       return reply.body;
     } catch (error) {
-      // Orders and payments must work before an upgrade is finished. No rule or edit changes a total until then.
-      if (error instanceof Problem && error.body.code === 'UPGRADING' && body?.expected_total)
-        return send(method, path, { ...body, expected_total: undefined }, { version, key });
-      const unsure = !(error instanceof Problem) || error.unknown || error.body.retryable;
-      if (!unsure || attempt === 6) throw error;
+      // Orders and payments must work before an upgrade is finished, when no total can be expected.
+      // Orders cannot be edited until then, but a new one may get another price than its quote.
+      if (error instanceof Problem && error.code === 'UPGRADING' && sent.body?.expected_total) {
+        sent.body = { ...sent.body, expected_total: undefined };
+        continue;
+      }
+      if (!isTemporary(error)) throw error;
+      if (attempt >= RETRIES_MAX) {
+        pending = sent;
+        throw error;
+      }
       heard.value = { ...heard.value, offline: !(error instanceof Problem) };
       await new Promise(done => setTimeout(done, Math.min(4_000, 250 * 2 ** attempt)));
     }

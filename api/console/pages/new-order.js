@@ -1,12 +1,12 @@
 // An order that staff place for a customer, for example on the phone. It is placed only at the quoted total.
 
-import { get, send } from '../lib/api.js';
+import { get, isTemporary, send } from '../lib/api.js';
 import { rejection } from '../lib/faults.js';
 import { money, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { beforeLeaving, go } from '../lib/router.js';
 import { may } from '../lib/session.js';
-import { html } from '../lib/ui.js';
+import { html, useState } from '../lib/ui.js';
 import { AddressFields, addressText } from '../components/address.js';
 import { Explanation, useQuote } from '../components/bill.js';
 import { paymentMethods, useSetting, useShippingMethods } from '../components/choices.js';
@@ -39,7 +39,10 @@ export default function NewOrder() {
     shipping_method_id: values.shipping_method_id,
     ...(address_id === TYPED ? { address: values.address } : { address_id }),
   };
-  const { quote, error, busy: isPricing } = useQuote('/quotes', items.length > 0 && purchase, problem);
+  // Only a rejection renews the quote. An order that was placed unnoticed may have used up an offer,
+  // and repeating it with another total would place a second one.
+  const [rejected, setRejected] = useState(null);
+  const { quote, error, busy: isPricing } = useQuote('/quotes', items.length > 0 && purchase, rejected);
   const total = quote?.totals.grand_total;
 
   const place = () =>
@@ -49,6 +52,9 @@ export default function NewOrder() {
         payment_provider,
         expected_total: total,
         note: values.note?.trim() || undefined,
+      }).catch(fault => {
+        if (!isTemporary(fault)) setRejected(fault);
+        throw fault;
       });
       // The wallet already holds the amount. If paying fails, the page of the order offers it again: here, a
       // second attempt would place a second order.

@@ -25,6 +25,22 @@ async function pick(input, text) {
   await input.press('Enter');
 }
 
+/** Fills in an order of one new product, for a new customer who has ¥500. Returns the ids of both. */
+async function beginOrder(name, promotion) {
+  const sku = await product(name);
+  if (promotion) await api('POST', '/promotions', { code: code(name), scope: { sku_ids: [sku] }, ...promotion });
+  const { id: buyer } = await api('POST', '/accounts', { name: code(name), kind: 'customer' });
+  await api('POST', `/wallets/${buyer}/adjust`, { amount: cny(50_000), reason: 'opening balance' });
+  await open('/orders/new');
+  await pick(field('Add a product'), code(name));
+  await page.getByRole('button', { name: 'Place order for' }).waitFor();
+  await pick(field('Find a customer'), code(name));
+  await field('Payment method').selectOption('Wallet');
+  await page.getByRole('button', { name: 'Place order for' }).click({ trial: true });
+  return { sku, buyer };
+}
+const setPrice = (sku, amount) => api('PATCH', `/skus/${sku}`, { price: cny(amount) }, { 'if-match': '*' });
+
 let customer;
 before(async () => {
   await signInApi();
@@ -132,6 +148,26 @@ test('amounts are shown and read in the minor units of the server', async () => 
   assert.equal((await api('GET', path)).price_minor, 2_000_000);
   await open('/flash-sales');
   await page.getByRole('row', { name: sale.code }).getByText('IDR 20,000.00').waitFor();
+});
+
+test('an order that is placed again after all responses were lost exists once', async () => {
+  const { buyer } = await beginOrder('LOST', { type: 'FIXED', off_minor: 1_000, uses_max: 1 });
+  await page.route('**/api/v2/orders', route => route.fetch().then(() => route.abort()));
+  await press('Place order for ¥90.00');
+  await region('Payment').getByText('Can’t reach the server').waitFor({ timeout: 20_000 });
+  await page.unrouteAll();
+  await page.getByRole('button', { name: 'Place order for' }).click();
+  await hasStatus('To ship');
+  assert.equal((await api('GET', `/orders?user_id=${buyer}`)).data.length, 1);
+  for (const report of trouble.splice(0)) assert.match(report, /ERR_FAILED/);
+});
+
+test('a new order whose price has changed is quoted again', async () => {
+  await setPrice((await beginOrder('DEARER')).sku, 12_000);
+  await press('Place order for ¥100.00');
+  await press('Place order for ¥120.00');
+  await hasStatus('To ship');
+  for (const report of trouble.splice(0)) assert.match(report, /409/);
 });
 
 test('the pages of rules and settings are accessible and fit a phone', async () => {
