@@ -1,4 +1,4 @@
-// An order that staff place for a customer, for example on the phone. It is placed only at the quoted total.
+// An order that staff place for a customer, for example on the phone. It is paid only at the quoted total.
 
 import { get, isTemporary, send } from '../lib/api.js';
 import { rejection } from '../lib/faults.js';
@@ -56,10 +56,12 @@ export default function NewOrder() {
         if (!isTemporary(fault)) setRejected(fault);
         throw fault;
       });
+      // Before an upgrade is finished, the server cannot compare the totals.
+      const isAsQuoted = order.totals.grand_total.amount === total?.amount;
       // The wallet already holds the amount. If paying fails, the page of the order offers it again: here, a
       // second attempt would place a second order.
-      if (payment_provider === 'balance' && order.status === 'CREATED')
-        await send('POST', `/orders/${order.order_no}/pay`, { provider: 'balance' }).catch(() => {});
+      if (payment_provider === 'balance' && order.status === 'CREATED' && isAsQuoted)
+        await send('POST', `/orders/${order.order_no}/pay`, { provider: 'balance', expected_total: total }).catch(() => {});
       beforeLeaving(null);
       go(`/orders/${order.order_no}`);
     }, t('Order placed'));

@@ -170,6 +170,24 @@ test('a new order whose price has changed is quoted again', async () => {
   for (const report of trouble.splice(0)) assert.match(report, /409/);
 });
 
+test('during an upgrade, an order is placed, and paid only at a total that was shown', async () => {
+  await setPrice((await beginOrder('UPGRADE')).sku, 12_000);
+  await page.route(/\/api\/v2\/orders(\/\w+\/pay)?$/, route =>
+    route.request().postDataJSON().expected_total
+      ? route.fulfill({ status: 503, json: { code: 'UPGRADING', applied: false, retryable: true } })
+      : route.continue(),
+  );
+  await press('Place order for ¥100.00');
+  await hasStatus('Awaiting payment');
+  await press('Pay from wallet');
+  await press('Pay ¥120.00');
+  await hasStatus('To ship');
+  assert.deepEqual(
+    trouble.splice(0).map(report => /503/.test(report)),
+    [true, true],
+  );
+});
+
 test('the pages of rules and settings are accessible and fit a phone', async () => {
   const sku_id = await product('CADDY');
   const create = async (path, body) => `${path}/${(await api('POST', path, body)).id}`;
