@@ -1,20 +1,20 @@
 // The options that settings offer to other pages. They are empty for people who may not read settings.
 
-import { useResource } from '../lib/api.js';
+import { useList, useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
 import { may } from '../lib/session.js';
 
 /** @typedef {[value: string, label: string][]} Options */
 
-/** @param {string} path @param {object} [query] */
-export const useSetting = (path, query) => useResource(may('settings:read') && path, query).data;
+/** @param {string} path */
+export const useSetting = path => useResource(may('settings:read') && path).data;
 
 /** @returns {Options} */
 export const useLevels = () => useSetting('/config/levels')?.levels.map((/** @type {any} */ one) => [one.code, one.name]) ?? [];
 
 /** @returns {Options} */
 export const useShippingMethods = () =>
-  useSetting('/shipping-methods', { status_in: 'ACTIVE', limit: 200 })?.data.map((/** @type {any} */ one) => [
+  useList(may('settings:read') && '/shipping-methods', { status_in: 'ACTIVE' }).data?.data.map((/** @type {any} */ one) => [
     one.id,
     one.name,
   ]) ?? [];

@@ -1,6 +1,6 @@
 // Individual coupons: their state, and issuing and revoking them.
 
-import { send, useResource } from '../lib/api.js';
+import { send, useList } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -58,7 +58,7 @@ export function Revoke({ of: { code, status } }) {
 /** Asks for whichever of the batch's code and the customer is not given. @param {{ code?: string, customer?: object, onClose: () => void }} props */
 export function Issue({ code, customer, onClose }) {
   /** @type {{ code: string }[]} */
-  const batches = useResource(!code && '/coupons/batches', { limit: 200 }).data?.data ?? [];
+  const batches = useList(!code && '/coupons/batches').data?.data ?? [];
   return html`
     <${FormDialog}
       title=${t('Issue a coupon')}

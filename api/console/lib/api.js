@@ -219,8 +219,8 @@ export const refresh = () => void (changed.value += 1);
  * @param {string | null | false} path @param {Record<string, any>} [query]
  * @returns {{ data: any, error?: Problem, loading: boolean, old: boolean }}
  */
-export function useResource(path, query = {}) {
-  const key = path ? lang.value + url(path, query) : '';
+export function useResource(path, query = {}, read = get) {
+  const key = path ? lang.value + read.name + url(path, query) : '';
   const [, redraw] = useState(0);
   const last = useRef(/** @type {any} */ (undefined));
   const failed = useRef(/** @type {{ key: string, error: Problem } | null} */ (null));
@@ -229,7 +229,7 @@ export function useResource(path, query = {}) {
   useEffect(() => {
     if (!path) return;
     let isWanted = true;
-    const { reply, leave } = join(`${turn} ${key}`, signal => get(path, query, signal));
+    const { reply, leave } = join(`${turn} ${key}`, signal => read(path, query, signal));
     reply
       .then(
         ({ body }) => {
@@ -254,3 +254,25 @@ export function useResource(path, query = {}) {
   const error = failed.current?.key === key ? failed.current?.error : undefined;
   return { data: error ? undefined : last.current, error, loading: !fresh && !error, old: !fresh && !!last.current };
 }
+
+/** Maximum page size of the API. */
+const PAGE_ROWS_MAX = 200;
+/** Maximum number of pages that `useList` reads. `has_more` is true if the list is longer. */
+const LIST_PAGES_MAX = 25;
+
+/** Reads the pages of a list, and returns them as one. @type {typeof get} */
+async function getPages(path, query, signal) {
+  const data = [];
+  for (let page = 1, cursor; ; page += 1) {
+    const { headers, body } = await get(path, { ...query, limit: PAGE_ROWS_MAX, cursor }, signal);
+    data.push(...body.data);
+    if (!body.has_more || page === LIST_PAGES_MAX) return { headers, body: { ...body, data } };
+    cursor = body.next_cursor;
+  }
+}
+
+/**
+ * Reads a list that is shown without pages, such as the options of a choice, and keeps it up to date.
+ * @param {string | null | false} path @param {Record<string, any>} [query]
+ */
+export const useList = (path, query) => useResource(path, query, getPages);

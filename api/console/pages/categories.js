@@ -1,6 +1,6 @@
 // The tree of categories: create, rename, hide, schedule, move, delete.
 
-import { refresh, send, useResource } from '../lib/api.js';
+import { refresh, send, useList } from '../lib/api.js';
 import { fromShopTime } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
@@ -18,7 +18,7 @@ import { toast } from '../components/toast.js';
 /** @typedef {{ kind: 'add' | 'edit' | 'move' | 'delete', of?: Category }} Task */
 
 export default function Categories() {
-  const { data, error } = useResource('/categories/tree', { limit: 200 });
+  const { data, error } = useList('/categories/tree');
   const [task, setTask] = useState(/** @type {Task | null} */ (null));
   const rows = /** @type {Category[]} */ (data?.data ?? []);
   const close = () => setTask(null);

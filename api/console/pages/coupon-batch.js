@@ -1,6 +1,6 @@
 // One batch of coupons: its terms, and the coupons that have been issued or printed.
 
-import { get, send, useResource } from '../lib/api.js';
+import { get, send, useList, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
@@ -71,7 +71,7 @@ function Form(form) {
 /** @param {RuleForm} form */
 function Terms({ rule, values, field }) {
   /** @type {import('../types').Promotion[]} */
-  const all = useResource(!rule.id && '/promotions', { status_in: 'ACTIVE', limit: 200 }).data?.data ?? [];
+  const all = useList(!rule.id && '/promotions', { status_in: 'ACTIVE' }).data?.data ?? [];
   const { data } = useResource(values.promotion_id && `/promotions/${encodeURIComponent(values.promotion_id)}`);
   const chosen = values.promotion_id && data;
   const options = new Map([...all, chosen].filter(one => one?.needs_coupon).map(one => [one.id, one.name]));

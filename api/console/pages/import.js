@@ -2,7 +2,7 @@
 // say; nothing is written until the person starts the import. It then continues on the server, so the
 // page can be closed, and other people see it, too.
 
-import { get, Problem, refresh, send, sendFile, useResource } from '../lib/api.js';
+import { get, Problem, refresh, send, sendFile, useList, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { useFeed } from '../lib/feed.js';
 import { money, number } from '../lib/format.js';
@@ -174,7 +174,7 @@ function Earlier() {
 /** One import, while it runs and afterwards. @param {{ id: string }} props */
 function Progress({ id }) {
   const { data, error } = useResource(`/imports/${id}`);
-  const { data: staff } = useResource(may('staff:read') && '/staff', { limit: 200 });
+  const { data: staff } = useList(may('staff:read') && '/staff');
   const [problem, setProblem] = useState(/** @type {any} */ (null));
   const one = /** @type {Import | undefined} */ (data);
   const open = isOpen(one);

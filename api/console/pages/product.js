@@ -1,6 +1,6 @@
 // One product with its variants. Texts, options and new variants are saved together, as one log entry.
 
-import { refresh, send, useResource } from '../lib/api.js';
+import { refresh, send, useList, useResource } from '../lib/api.js';
 import { uuid } from '../lib/browser.js';
 import { home, money, number, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
@@ -302,7 +302,7 @@ function Act({ run, main, children }) {
 
 /** @param {{ of: string[], set: (some: object) => void }} props */
 function Categories({ of, set }) {
-  const { data: tree } = useResource('/categories/tree', { limit: 200 });
+  const { data: tree } = useList('/categories/tree');
   return html`
     <${Card} title=${t('Categories')}>
       ${tree?.data.length === 0 && html`

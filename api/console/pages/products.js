@@ -1,4 +1,4 @@
-import { useResource } from '../lib/api.js';
+import { useList } from '../lib/api.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href, route } from '../lib/router.js';
@@ -25,7 +25,7 @@ const add = () => html`
 `;
 
 export default function Products() {
-  const { data: tree } = useResource('/categories/tree', { limit: 200 });
+  const { data: tree } = useList('/categories/tree');
   const { cursor, from, ...query } = route.value.query;
   return html`
     <${Page}

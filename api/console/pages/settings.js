@@ -1,4 +1,4 @@
-import { refresh, send, useResource } from '../lib/api.js';
+import { refresh, send, useList, useResource } from '../lib/api.js';
 import { currencies, home, period, zone } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
@@ -107,7 +107,7 @@ function General({ settings }) {
 }
 
 function Locations() {
-  const { data, error } = useResource('/locations', { limit: 200 });
+  const { data, error } = useList('/locations');
   const [editing, setEditing] = useState(/** @type {Location | 'new' | null} */ (null));
   const [removing, setRemoving] = useState(/** @type {Location | null} */ (null));
   return html`

@@ -1,6 +1,6 @@
 // People who may sign in, and keys for programs.
 
-import { refresh, send, useResource } from '../lib/api.js';
+import { refresh, send, useList } from '../lib/api.js';
 import { fromShopTime } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
@@ -47,7 +47,7 @@ export default function StaffPage() {
 
 /** @param {{ onSecret: OnSecret }} props */
 function People({ onSecret }) {
-  const { data, error } = useResource('/staff', { limit: 200 });
+  const { data, error } = useList('/staff');
   const [editing, setEditing] = useState(/** @type {Staff | 'new' | null} */ (null));
   const { problem, run } = useWrite(() => {});
   /** @param {Staff} one */
@@ -172,7 +172,7 @@ function EditPerson({ old, onSecret, onClose }) {
 
 /** @param {{ onSecret: OnSecret }} props */
 function Keys({ onSecret }) {
-  const { data, error } = useResource('/api-keys', { limit: 200 });
+  const { data, error } = useList('/api-keys');
   const [adding, setAdding] = useState(false);
   const [removing, setRemoving] = useState(/** @type {ApiKey | null} */ (null));
   const { busy, problem, run } = useWrite(() => setRemoving(null));

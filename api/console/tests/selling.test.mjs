@@ -188,6 +188,16 @@ test('during an upgrade, an order is placed, and paid only at a total that was s
   );
 });
 
+test('a choice offers the options of every page of its list', async () => {
+  const scope = { sku_ids: [await product('PAGED')] };
+  const names = ['PAGED-A', 'PAGED-B', 'PAGED-C'].map(code);
+  for (const name of names)
+    await api('POST', '/promotions', { code: name, type: 'FIXED', off_minor: 1, needs_coupon: true, scope });
+  await page.route(/limit=200/, route => route.continue({ url: route.request().url().replace('limit=200', 'limit=2') }));
+  await open('/coupons/batches/new');
+  for (const label of names) await field('Promotion').selectOption({ label });
+});
+
 test('the pages of rules and settings are accessible and fit a phone', async () => {
   const sku_id = await product('CADDY');
   const create = async (path, body) => `${path}/${(await api('POST', path, body)).id}`;

@@ -1,6 +1,6 @@
 // The products to which a promotion applies: categories and SKUs, with exceptions.
 
-import { useResource } from '../../lib/api.js';
+import { useList } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
@@ -23,7 +23,7 @@ function Selection({ value, onInput, prefix, empty, ...group }) {
     onInput: (/** @type {string[]} */ ids) => onInput({ ...value, [name]: [...new Set(ids)] }),
   }));
   /** @type {{ id: string, name: string, depth: number }[]} */
-  const tree = useResource('/categories/tree', { limit: 200 }).data?.data ?? [];
+  const tree = useList('/categories/tree').data?.data ?? [];
   const skus = useSkus(products.value);
   const adding = (/** @type {string} */ label) => html`
     <${Icon} name="plus" size="s" />

@@ -1,6 +1,6 @@
 // Shipping methods, which buyers choose, and the templates from which their fees are calculated.
 
-import { send, useResource } from '../../lib/api.js';
+import { send, useList } from '../../lib/api.js';
 import { currencies, home, money, number } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { placeName } from '../../lib/regions.js';
@@ -24,7 +24,7 @@ import { SettingsPage } from './frame.js';
 /** @typedef {import('../../components/form.js').Binder} Binder */
 
 export default function Shipping() {
-  const reads = [useResource('/shipping-methods', { limit: 200 }), useResource('/shipping-templates', { limit: 200 })];
+  const reads = [useList('/shipping-methods'), useList('/shipping-templates')];
   const [methods, templates] = /** @type {[Method[]?, Template[]?]} */ (reads.map(read => read.data?.data));
   const error = reads[0].error ?? reads[1].error;
   const [dialog, show] = useState(/** @type {any} */ (null));
