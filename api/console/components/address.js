@@ -1,21 +1,13 @@
 // Postal addresses, and the country and region that determine tax and shipping fees.
 
-import { lang, t } from '../lib/i18n.js';
-import { countries, placeName, regionsOf } from '../lib/regions.js';
+import { t } from '../lib/i18n.js';
+import { addressText, countries, regionsOf } from '../lib/regions.js';
 import { html } from '../lib/ui.js';
 import { Text } from './fields.js';
 import { Code, Optional } from './inputs.js';
 
 /** @typedef {import('../types').Address} Address */
 /** @typedef {import('./form.js').Binder} Binder */
-
-/** Returns an address on one line, without the recipient. Chinese begins with the largest unit. @param {Address} address */
-export function addressText({ country, region, city, district, line1, line2, postal_code }) {
-  const area = [district, city, region && placeName(region), placeName(country)];
-  return lang.value === 'zh-CN'
-    ? [...area.reverse(), line1, line2, postal_code].filter(Boolean).join(' ')
-    : [line1, line2, ...area, postal_code].filter(Boolean).join(', ');
-}
 
 /** @param {{ of: Address }} props */
 export const AddressLines = ({ of }) => html`

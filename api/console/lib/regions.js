@@ -56,3 +56,16 @@ export const regionsOf = country =>
 /** Returns the name of a country or region, or its code if the name is unknown. @param {string} code */
 export const placeName = code =>
   (code.includes('-') ? regionsOf(code.slice(0, 2)) : countries()).find(([one]) => one === code)?.[1] ?? code;
+
+/**
+ * Returns an address on one line, without its recipient. In Chinese, an address in China begins with
+ * the largest unit.
+ * @param {Partial<import('../types').Address>} address
+ */
+export function addressText({ country = '', region, city, district, line1, line2, postal_code }) {
+  // Some cities, such as Shanghai, are regions too.
+  const area = [...new Set([district, city, region && placeName(region)])];
+  return lang.value === 'zh-CN' && country === 'CN'
+    ? [placeName(country), ...area.reverse(), line1, line2, postal_code].filter(Boolean).join(' ')
+    : [line1, line2, ...area, postal_code, placeName(country)].filter(Boolean).join(', ');
+}

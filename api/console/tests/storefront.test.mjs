@@ -4,11 +4,10 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { PHONE, assertAccessible, context, page, trouble, visit } from './browser.mjs';
-import { api, home, run, signInApi } from './shop.mjs';
+import { api, cny, home, run, signInApi } from './shop.mjs';
 
 const PASSWORD = 'a long enough password';
 const ANY_VERSION = { 'if-match': '*' };
-const cny = amount => ({ amount, currency: 'CNY' });
 let count = 0;
 const unique = () => `S${run}-${++count}`.toUpperCase();
 const newEmail = () => `${unique()}@example.com`.toLowerCase();

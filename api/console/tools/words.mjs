@@ -2,7 +2,8 @@
 //
 //   node tools/words.mjs
 
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import storefront from '../../storefront/buying/zh-CN.js';
 import first from '../lib/zh-CN/first.js';
 import pages from '../lib/zh-CN/pages.js';
 import selling from '../lib/zh-CN/selling.js';
@@ -31,8 +32,6 @@ const used = textsOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
 // The pages of a first visit show no errors of fields.
 const early = textsOf(withImports('app.js', 'pages/login.js', 'pages/today.js').filter(file => file !== 'lib/faults.js'));
 const known = [first, pages, selling].flatMap(Object.keys);
-const buying = new URL('../storefront/buying/zh-CN.js', root);
-const storefront = existsSync(buying) ? (await import(buying)).default : {};
 
 const faults = Object.entries({
   missing: [...used.keys()].filter(text => !known.includes(text)),

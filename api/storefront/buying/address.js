@@ -1,21 +1,14 @@
 // A postal address as fields and as text.
 
 import { Select, Text } from '../../console/components/fields.js';
-import { lang, t } from '../../console/lib/i18n.js';
-import { countries, placeName, regionsOf } from '../../console/lib/regions.js';
+import { t } from '../../console/lib/i18n.js';
+import { addressText, countries, regionsOf } from '../../console/lib/regions.js';
 import { html } from '../../console/lib/ui.js';
 
 const FIELDS = ['name', 'phone', 'country', 'region', 'city', 'district', 'line1', 'line2', 'postal_code'];
 
 /** Returns the address among the values of a form. @param {Record<string, string>} values */
 export const addressIn = values => Object.fromEntries(FIELDS.filter(name => values[name]).map(name => [name, values[name]]));
-
-/** Returns an address without its recipient, on one line. @param {Record<string, string>} address */
-export function addressText({ country, region, city, district, line1, line2, postal_code }) {
-  const parts = [...new Set([line2, line1, district, city, region && placeName(region)])];
-  if (lang.value !== 'en' && country === 'CN') return [...parts.reverse(), postal_code].filter(Boolean).join(' ');
-  return [...parts, postal_code, placeName(country)].filter(Boolean).join(', ');
-}
 
 /** @param {{ of: Record<string, string> }} props */
 export const Address = ({ of }) => html`
