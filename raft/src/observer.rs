@@ -24,18 +24,18 @@ pub(crate) async fn run(core: Arc<Core>) {
     loop {
         // The engine is checked in any case; its metrics also show a closed channel.
         let changed = tokio::time::timeout(INTERVAL, server.changed()).await;
-        if core.pulse.stopping() && (matches!(changed, Ok(Err(_))) || metrics(&core.raft).running_state.is_err()) {
-            return;
-        }
-        if matches!(changed, Ok(Err(_))) {
-            core.fatal.report("the consensus engine stopped unexpectedly; start the node again");
-            core.journal.set_leading(None);
-            return;
-        }
         let metrics = metrics(&core.raft);
-        if let Err(fatal) = &metrics.running_state {
-            core.fatal.report(format!("the consensus engine failed: {fatal}"));
-            core.journal.set_leading(None);
+        // A failed engine also closes the channel, but only its metrics have the cause.
+        let reason = match (&metrics.running_state, changed) {
+            (Err(fatal), _) => Some(format!("the consensus engine failed: {fatal}")),
+            (_, Ok(Err(_))) => Some("the consensus engine stopped unexpectedly; start the node again".to_owned()),
+            _ => None,
+        };
+        if let Some(reason) = reason {
+            if !core.pulse.stopping() {
+                core.fatal.report(reason);
+                core.journal.set_leading(None);
+            }
             return;
         }
         last.look(&core, &metrics);

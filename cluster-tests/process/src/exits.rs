@@ -64,8 +64,6 @@ const NO_SUCCESSOR_SEEN: &str = "no successor was seen";
 const STUCK: &str = "has not moved for";
 /// Words in reasons that damaged rows explain.
 const OF_ROWS: [&str; 3] = ["rows", "fjall", ".jnl"];
-const ENGINE_STOPPED: &str = "the consensus engine stopped unexpectedly";
-const STORE_FAILED: &str = "the row store has failed";
 /// Attacks that can cut a node off from others or keep them from responding.
 const SILENCING: [&str; 15] =
     ["N1", "N2", "N3", "N4", "N5", "N6", "N7", "N8", "N9", "N10", "N11", "N12", "N13", "N14", "N16"];
@@ -143,10 +141,7 @@ fn is_meanwhile(fault: &Fault, exit: &Exit, nemesis: &str) -> bool {
 
 /// Returns whether bytes of this node were damaged before. The damage may be found at any time.
 fn has_damaged_files(fault: &Fault, exit: &Exit, reason: &str) -> bool {
-    // If the consensus engine meets the failed store first, only the log names the cause.
-    let has_store_failed =
-        || reason.contains(ENGINE_STOPPED) && exit.lines.iter().any(|line| line.contains(STORE_FAILED));
-    let of_rows = || OF_ROWS.iter().any(|word| reason.contains(word)) || has_store_failed();
+    let of_rows = || OF_ROWS.iter().any(|word| reason.contains(word));
     let spoils = |kind: &str| {
         let holed = (fault.nemesis == "N6" || kind.starts_with("N6 ")) && kind.contains("holed");
         let rotten_rows = fault.nemesis == "N10" && kind.contains("Rows");
