@@ -1,5 +1,29 @@
 //! Codes of countries and regions.
 
+/// Places that have two codes: one as a region and one as a country, or an official and a common one.
+const SAME_PLACES: [[&str; 2]; 12] = [
+    ["CN-HK", "HK"],
+    ["CN-MO", "MO"],
+    ["CN-TW", "TW"],
+    ["FI-01", "AX"],
+    ["GB", "UK"],
+    ["GR", "EL"],
+    ["US-AS", "AS"],
+    ["US-GU", "GU"],
+    ["US-MP", "MP"],
+    ["US-PR", "PR"],
+    ["US-UM", "UM"],
+    ["US-VI", "VI"],
+];
+
+/// Returns the codes by which a rule can name a destination, the most specific first.
+pub fn place_codes<'a>(country: &'a str, region: Option<&'a str>) -> impl Iterator<Item = &'a str> {
+    region.map(canonical_place).into_iter().chain([country]).flat_map(|code| {
+        let same = SAME_PLACES.iter().filter(move |pair| pair.contains(&code)).flatten().copied();
+        [code].into_iter().chain(same.filter(move |other| *other != code))
+    })
+}
+
 pub fn is_country(code: &str) -> bool {
     code.len() == 2 && code.bytes().all(|byte| byte.is_ascii_uppercase())
 }
@@ -70,5 +94,19 @@ pub fn canonical_place(code: &str) -> &str {
         "CN-91" => "CN-HK",
         "CN-92" => "CN-MO",
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_applies_under_both_codes_of_a_place() {
+        let codes = |country, region| place_codes(country, region).collect::<Vec<_>>();
+        assert_eq!(codes("CN", Some("CN-91")), ["CN-HK", "HK", "CN"]);
+        assert_eq!(codes("PR", None), ["PR", "US-PR"]);
+        assert_eq!(codes("UK", None), ["UK", "GB"]);
+        assert_eq!(codes("US", Some("US-NY")), ["US-NY", "US"]);
     }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     faults::{CheckedRule, RuleCheck, RuleFault},
-    place::{canonical_place, country_of_region, is_country},
+    place::{canonical_place, country_of_region, is_country, place_codes},
     status::RuleStatus,
     tax::STANDARD_TAX_CLASS,
 };
@@ -77,7 +77,7 @@ impl ShippingTemplate {
         let listing = |place: &str| {
             self.zones.iter().find(|zone| zone.regions.iter().any(|listed| canonical_place(listed) == place))
         };
-        region.map(canonical_place).into_iter().chain([country, EVERYWHERE]).find_map(listing)
+        place_codes(country, region).chain([EVERYWHERE]).find_map(listing)
     }
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     faults::{CheckedRule, RuleCheck, RuleFault},
-    place::{canonical_place, country_of_region},
+    place::{canonical_place, country_of_region, place_codes},
     status::RuleWindow,
 };
 use crate::{
@@ -79,8 +79,7 @@ impl TaxSettings {
         let Some(class) = named(class).or_else(|| named(STANDARD_TAX_CLASS)) else { return 0 };
         let rate_in =
             |place| class.rates.iter().find(|rate| rate.place() == place && rate.window().check(now_ms).is_ok());
-        let region = region.map(canonical_place);
-        region.map(Some).into_iter().chain([Some(country), None]).find_map(rate_in).map_or(0, |rate| rate.rate_ppm)
+        place_codes(country, region).map(Some).chain([None]).find_map(rate_in).map_or(0, |rate| rate.rate_ppm)
     }
 }
 
