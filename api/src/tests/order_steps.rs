@@ -259,6 +259,8 @@ async fn a_presale_takes_its_deposit_once_and_only_staff_can_return_it() {
     }
     sale.wait_for(&orders[0], "AWAITING_BALANCE").await;
     sale.step(&orders[0], "pay", json!({"provider": "balance", "kind": "DEPOSIT"})).await.expect(200);
+    let unnamed = sale.step(&orders[0], "confirm-payment", json!({"provider": "bank_transfer"})).await;
+    unnamed.problem(409, "INVALID_TRANSITION");
     assert_eq!(sale.books().await, json!({"customer_deposits": -3_000}));
     assert_eq!(sale.pay(&orders[0], "balance").await.expect(200)["status"], "PAID");
     assert_eq!(statuses(&sale.take(&orders[1], "cancel").await), "CANCELLED PARTIALLY_PAID UNFULFILLED NONE");

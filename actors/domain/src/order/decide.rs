@@ -92,6 +92,12 @@ fn pay(order: &Order, payment: &PaymentRequest, now_ms: i64, levels: &CustomerLe
     let parts = (!is_implied).then_some(receipt).into_iter().chain(growth).collect();
     match from {
         DepositPaid => Err(not_allowed(order, "does not accept its balance yet: pay when it is AWAITING_BALANCE")),
+        // The money may be the deposit, which the buyer has also paid in another way.
+        AwaitingBalance
+            if method.is_manual() && payment.instalment.is_none() && order.payment_method() != Some(method) =>
+        {
+            Err(not_allowed(order, "got its deposit in another way: send the kind BALANCE if this is the balance"))
+        }
         Created | Confirmed | AwaitingBalance => transition(order, Paid, Cause::Request, &payment.reference, parts),
         _ => Ok(amend(order, &payment.reference, parts)),
     }
