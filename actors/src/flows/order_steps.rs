@@ -21,9 +21,8 @@ use crate::{
         document_grants::failed,
         documents::perform,
         quotas::change_quota,
-        wallets::{account_changes, ask_account},
+        wallets::change_account,
     },
-    grant::numbers_of,
     refusals,
 };
 
@@ -132,10 +131,7 @@ struct StepEffects<'a> {
 impl StepEffects<'_> {
     async fn settle(&mut self, Settlement { wallet, legs }: Settlement) -> FlowResult<()> {
         for command in wallet {
-            let own = numbers_of(&self.decided.grants.accounts, self.order.account.0.0);
-            let grant = ask_account(self.checkout, self.order.account, command, own).await?;
-            self.decided.changes.extend(account_changes(&grant));
-            self.decided.grants.accounts.push(grant);
+            change_account(self.checkout, self.order.account, command, self.decided).await?;
         }
         self.decided.legs = legs;
         Ok(())

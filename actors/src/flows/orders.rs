@@ -81,11 +81,8 @@ async fn place(checkout: &Checkout<'_>, order: &PlaceOrder, held: &Held, round: 
     changes.extend(grants.skus.iter().flat_map(sku_changes));
     let (account, held, ttl_ms, note) = (order.account, order.hold_balance, checkout.order_ttl_ms, order.note.clone());
     let pictures = line_pictures(checkout, &lines)?;
-    let lines = lines.into();
-    let placed = match pictures {
-        None => OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note },
-        Some(pictures) => OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, pictures },
-    };
+    let placed =
+        OrderEvent::Placed { id, account, lines: lines.into(), total, held, ttl_ms, note }.with_pictures(pictures);
     changes.push(Change::Order(id, placed));
     Ok(DecidedOrder { order: id, changes, grants })
 }

@@ -7,8 +7,8 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
-    AccountCommand, AccountId, Change, Entity, Kind, Money, Order, OrderCommand, OrderEvent, OrderId, OrderStatus,
-    PlaceOrder, Rejection, SELLING_LEVEL,
+    AccountCommand, Change, Entity, Kind, Money, Order, OrderCommand, OrderEvent, OrderId, OrderStatus, PlaceOrder,
+    Rejection, SELLING_LEVEL,
     order::{Holdings, Part, PaymentMethod},
     purchase::{Destination, OrderEdit, Purchase, PurchaseRequest},
     transaction::Outcome,
@@ -21,9 +21,8 @@ use crate::{
         holdings::{Holder, held_by, secure},
         orders,
         purchase_checks::checked_quote,
-        wallets::{account_changes, ask_account},
+        wallets::change_account,
     },
-    grant::numbers_of,
     quote::{OwnChanges, Quote},
     read::ReadView,
     refusals,
@@ -128,8 +127,13 @@ async fn place_after(
     let is_paid = is_discounted && total.minor == 0;
     let held = method == Some(PaymentMethod::Balance) && !is_paid;
     if held {
-        hold(checkout, account, AccountCommand::Hold { order: id, amount: quote.priced.bill.due_first() }, decided)
-            .await?;
+        change_account(
+            checkout,
+            account,
+            AccountCommand::Hold { order: id, amount: quote.priced.bill.due_first() },
+            decided,
+        )
+        .await?;
     }
     let holder = Holder { order: id, account, has: &Holdings::default(), is_paid };
     let holdings = secure(checkout, rules, &holder, &mut quote, decided).await?;
@@ -144,12 +148,8 @@ async fn place_after(
         let mut lines: Vec<_> = quote.lines.into_iter().zip(quote.pictures).collect();
         lines.sort_unstable_by_key(|(line, _)| line.sku);
         let (lines, pictures): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
-        let lines = lines.into();
-        if pictures.iter().any(Option::is_some) {
-            OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, pictures: pictures.into() }
-        } else {
-            OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
-        }
+        let pictures = pictures.iter().any(Option::is_some).then(|| pictures.into());
+        OrderEvent::Placed { id, account, lines: lines.into(), total, held, ttl_ms, note }.with_pictures(pictures)
     } else {
         let lines = std::mem::take(&mut quote.lines).into();
         let parts = parts(quote, holdings).chain(other_method.map(Part::PaymentMethod)).collect();
@@ -173,18 +173,6 @@ fn parts(quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> {
     let always =
         [Part::Bill(Arc::new(quote.priced.bill)), Part::Holdings(holdings), Part::Pictures(quote.pictures.into())];
     always.into_iter().chain(quote.address.map(Box::new).map(Part::Address))
-}
-
-async fn hold(
-    checkout: &Checkout<'_>,
-    account: AccountId,
-    command: AccountCommand,
-    decided: &mut Decided,
-) -> FlowResult<()> {
-    let grant = ask_account(checkout, account, command, numbers_of(&decided.grants.accounts, account.0.0)).await?;
-    decided.changes.extend(account_changes(&grant));
-    decided.grants.accounts.push(grant);
-    Ok(())
 }
 
 /// Prices an unpaid order again. It keeps what it holds, and takes or releases only the difference.
@@ -212,7 +200,7 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
         } else {
             AccountCommand::ReleaseHold { order: id, amount }
         };
-        hold(checkout, order.account, command, &mut decided).await?;
+        change_account(checkout, order.account, command, &mut decided).await?;
     }
     let holder = Holder { order: id, account: order.account, has: &order.holdings(), is_paid: false };
     let holdings = secure(checkout, rules, &holder, &mut quote, &mut decided).await?;

@@ -8,7 +8,7 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Grants, granted},
-    grant::Grant,
+    grant::{Grant, numbers_of},
     refusals,
 };
 
@@ -54,6 +54,19 @@ pub(super) async fn ask_account(
 ) -> FlowResult<Grant<Account>> {
     let asked = checkout.hosts.accounts.ask(checkout.reign, account.0.0, command, own, false);
     granted(account.0.0, asked, |refusal| refusals::account(account, refusal)).await
+}
+
+/// Adds a command for an account to a transaction that holds grants.
+pub(super) async fn change_account(
+    checkout: &Checkout<'_>,
+    account: AccountId,
+    command: AccountCommand,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let grant = ask_account(checkout, account, command, numbers_of(&decided.grants.accounts, account.0.0)).await?;
+    decided.changes.extend(account_changes(&grant));
+    decided.grants.accounts.push(grant);
+    Ok(())
 }
 
 /// Returns the granted events of an account as changes.

@@ -76,6 +76,16 @@ impl OrderEvent {
         }
     }
 
+    /// Turns `Placed` into `PlacedWithPictures` if there are pictures.
+    pub fn with_pictures(self, pictures: Option<LinePictures>) -> Self {
+        match (self, pictures) {
+            (Self::Placed { id, account, lines, total, held, ttl_ms, note }, Some(pictures)) => {
+                Self::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, pictures }
+            }
+            (event, _) => event,
+        }
+    }
+
     /// Returns the second event of the transaction that places an order, if the order does not wait
     /// for a payment: discounts have reduced it to 0, or it is paid on delivery.
     pub fn after_placing(total: Money, method: Option<PaymentMethod>, has_discount: bool) -> Option<Self> {
