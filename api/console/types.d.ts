@@ -112,6 +112,7 @@ export type NewCustomer = { email: string; name: string; password: string; phone
 export type NewFlashSale = { admissions_per_second?: number | null; code: string; currency?: string; ends_at?: string | null; name?: string; per_user_cap?: number | null; price_minor: number; queue?: boolean; quota: number; sku_id: string; starts_at?: string | null; status?: "ACTIVE" | "PAUSED" };
 export type NewLocation = { address?: string; code: string; name: string };
 export type NewMember = { http: string; id: number; peer: string };
+export type NewMemberAddress = { http?: string; peer: string };
 export type NewOrder = { address?: NewAddress; address_id?: string; coupon_codes?: (string)[] | null; currency?: string; expected_total?: Money; items: (Item)[]; note?: string; payment_provider?: PaymentMethod; queue_tokens?: (string)[]; shipping_method_id?: string; user_id: string };
 export type NewOrders = { orders: (NewOrder)[] };
 export type NewPriceList = { agent_tiers?: (string)[]; code: string; currency?: string; customer_levels?: (string)[]; ends_at?: string | null; name: string; starts_at?: string | null; status?: PriceListStatus };

@@ -24,14 +24,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Corrects the addresses of a member, even if there is no leader. `http` is unchanged if it is missing.",
             )
-            .takes("NewAddress")
+            .takes("NewMemberAddress")
             .gives("MemberAddress"),
     ]
 }
 
 pub fn schemas() -> Value {
     json!({
-        "NewAddress": object([("peer", string()), ("http?", string())]),
+        "NewMemberAddress": object([("peer", string()), ("http?", string())]),
         "MemberAddress": object([
             ("id", count()),
             ("peer", string()),
@@ -44,7 +44,7 @@ pub fn schemas() -> Value {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct NewAddress {
+struct NewMemberAddress {
     #[serde(alias = "peer_addr")]
     peer: String,
     #[serde(default, alias = "http_addr")]
@@ -66,7 +66,7 @@ struct MemberAddress {
 
 async fn correct(mut call: Call) -> ApiResult<Reply> {
     let id = node_of(&call)?;
-    let NewAddress { peer, http } = parse(&call.body().await?)?;
+    let NewMemberAddress { peer, http } = parse(&call.body().await?)?;
     // If the HTTP address is missing, the peer address is checked twice, so that there are no
     // additional errors.
     let checked =

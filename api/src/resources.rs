@@ -77,8 +77,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn document() -> Value {
+    openapi::document(&endpoints(), &schema::merge(schema_groups()))
+}
+
+fn schema_groups() -> impl Iterator<Item = Value> {
     let schemas = RESOURCES.iter().map(|(_, schemas)| schemas).chain(SHARED_SCHEMAS);
-    openapi::document(&endpoints(), &schema::merge(schemas.map(|schemas| schemas())))
+    schemas.map(|schemas| schemas())
 }
 
 /// Returns a router for all endpoints, the pictures, the console and the storefront.
@@ -105,5 +109,18 @@ impl ApiState {
         let pages = [console::ROUTE].into_iter().chain(storefront::routes()).chain(media::ROUTES);
         let pages = pages.map(|(method, path)| (method.to_owned(), path));
         Self::with_endpoints(shop, config, endpoints.chain(pages).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_two_resources_define_the_same_schema() {
+        let mut names = std::collections::BTreeSet::new();
+        for group in super::schema_groups() {
+            for name in group.as_object().unwrap().keys() {
+                assert!(names.insert(name.clone()), "{name} is defined twice");
+            }
+        }
     }
 }
