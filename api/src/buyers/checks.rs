@@ -11,6 +11,7 @@ use agora_domain::{
 };
 use serde_json::json;
 
+use super::cart_access::check_not_disabled;
 use crate::{
     auth::{Principal, key_hash},
     check::Check,
@@ -134,6 +135,19 @@ impl Call {
         self.api.limits.count_guesses(self.principal(), self.network, unknown)
     }
 
+    /// Checks that a guest's token, which cannot be revoked, does not get goods shipped unpaid after
+    /// staff have disabled the guest.
+    ///
+    /// # Errors
+    /// 403 if they have.
+    pub async fn check_guest_enabled(&self) -> ApiResult<()> {
+        let Principal::GuestOrder(order) = self.principal() else { return Ok(()) };
+        let view = read(&self.api, Consistency::Linearizable, None).await?;
+        let account = view.order(order).map_err(Problem::storage)?.map_or(AccountId::NOBODY, |order| order.account);
+        let guest = view.content::<Customer>(account.0).map_err(Problem::storage)?;
+        guest.and_then(|guest| guest.email).map_or(Ok(()), |email| check_not_disabled(&view, &email))
+    }
+
     /// Checks that a guest does not use the wallet, which all guests with one e-mail address share.
     /// The leader checks whether the shop offers the method.
     ///
@@ -169,7 +183,7 @@ impl Check {
             self.needed_for_delivery("/address/region");
         }
         for (at, text) in [("/address/name", &address.name), ("/address/line1", &address.line1)] {
-            if text.is_empty() {
+            if !text.chars().any(char::is_alphanumeric) {
                 self.needed_for_delivery(at);
             }
         }

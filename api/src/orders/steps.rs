@@ -107,6 +107,7 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
         Command::PayOrder { .. } => call.check_payment(PaymentMethod::Balance)?,
         Command::OrderAction { action, .. } => match action {
             OrderAction::Pay(payment) => call.check_payment(payment.method)?,
+            OrderAction::PayOnDelivery { .. } => call.check_guest_enabled().await?,
             OrderAction::ChangeAddress(address) if call.caller.is_buyer() => {
                 let mut check = Check::default();
                 check.complete_address(call.api.shop.rules().map_err(Problem::storage)?.as_ref(), address);

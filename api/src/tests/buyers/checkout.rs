@@ -130,7 +130,9 @@ async fn a_buyer_cannot_avoid_the_tax_of_a_region() {
         json!({"classes": [{"code": "standard", "rates": [{"country": "CN", "region": "CN-33", "rate_ppm": 1}]}]});
     bench.write(ask(Method::PUT, "/api/v2/config/tax").json(&tax).header("if-match", "*")).await.expect(200);
     assert_eq!(ada.put(&tea, 1).await["needs_address"], true);
-    for body in [json!({}), without_region, json!({"address_id": "adr_1"})] {
+    let mut invisible_street = json!({"address": address()});
+    invisible_street["address"]["line1"] = "\u{200b}".into();
+    for body in [json!({}), without_region, invisible_street, json!({"address_id": "adr_1"})] {
         ada.check_out(body).await.problem(400, "VALIDATION_FAILED");
     }
     ada.check_out(json!({"address": address()})).await.expect(201);
@@ -160,4 +162,21 @@ async fn a_disabled_customer_cannot_order_as_a_guest_with_the_same_address() {
     let disguised = "ada\u{200b}@example.com";
     guest.check_out(json!({"email": disguised, "payment_provider": "mock"})).await.expect(400);
     bench.send(registration(disguised)).await.expect(400);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disabled_guest_cannot_choose_cash_on_delivery_for_an_earlier_order() {
+    let (bench, tea) = open_shop().await;
+    let methods = json!({"payment_methods": ["mock", "cash_on_delivery"]});
+    bench.write(patch("/api/v2/config/checkout", 2, methods)).await.expect(200);
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&tea, 1).await;
+    let order = guest.check_out(as_guest()).await.expect(201);
+    let holder = Shopper { token: text(&order["order_token"]), ..guest };
+    let pay = format!("/api/v2/orders/{}/pay", text(&order["order_no"]));
+    for (status, expected) in [("DISABLED", 403), ("ACTIVE", 200)] {
+        let customer = format!("/api/v2/customers/{}", text(&order["user_id"]));
+        bench.write(change(&customer, json!({"status": status}))).await.expect(200);
+        holder.send(post(&pay, json!({"provider": "cash_on_delivery"}))).await.expect(expected);
+    }
 }
