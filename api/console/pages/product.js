@@ -1,6 +1,6 @@
 // One product with its variants. Texts, options and new variants are saved together, as one log entry.
 
-import { refresh, send, useList, useResource } from '../lib/api.js';
+import { get, refresh, send, useList, useResource } from '../lib/api.js';
 import { uuid } from '../lib/browser.js';
 import { home, money, number, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
@@ -115,8 +115,16 @@ function Edit({ product }) {
       const named = (/** @type {Variant} */ one) =>
         one.sku_id || one.code ? one : { ...one, code: newCode(editor.values.title) };
       const body = all.variants ? { ...all, variants: all.variants.map(named) } : all;
-      if (!isNew) return send('PATCH', `/products/${product.id}`, body, { version });
-      return `/products/${(await send('POST', '/products', body)).id}`;
+      if (isNew) return `/products/${(await send('POST', '/products', body)).id}`;
+      const saved = await send('PATCH', `/products/${product.id}`, body, { version });
+      // Without its product, a SKU would be sold without weight, tax class and categories.
+      const kept = (body.variants ?? product.variants).map((/** @type {Variant} */ one) => one.sku_id);
+      for (const { sku_id } of product.variants) {
+        if (kept.includes(sku_id)) continue;
+        const { body: sku } = await get(`/skus/${sku_id}`);
+        await send('PATCH', `/skus/${sku_id}`, { sellable: false }, { version: sku.version });
+      }
+      return saved;
     },
   });
   const { values, field, set, fault } = editor;

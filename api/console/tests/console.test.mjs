@@ -163,6 +163,18 @@ test('a product is created with its variants, gets a new price and is published'
   assert.equal((await api('GET', `/skus/by-code/CUP-${run}`)).price.amount, 1_300);
 });
 
+test('a removed variant is no longer for sale', async () => {
+  const price = { amount: 900, currency: 'CNY' };
+  const variants = ['tall', 'flat'].map(shape => ({ code: `${shape}-${run}`, options: [shape], price }));
+  const jug = await api('POST', '/products', { title: `Jug ${run}`, status: 'ACTIVE', options: ['Shape'], variants });
+  await open(`/products/${jug.id}`);
+  await page.getByRole('button', { name: 'Remove flat' }).click();
+  await page.getByRole('button', { name: 'Save' }).click();
+  await said('Saved');
+  assert.equal((await api('GET', `/skus/by-code/flat-${run}`)).sellable, false);
+  assert.equal((await api('GET', `/skus/by-code/tall-${run}`)).sellable, true);
+});
+
 test('errors are shown at their fields, in the language of the person', async () => {
   await page.evaluate(() => localStorage.setItem('agora.lang', 'zh-CN'));
   await page.reload();
