@@ -40,7 +40,8 @@ use crate::{
 /// | 3 | 0.3 | documents and quotas; claims can be released |
 /// | 4 | 0.4 | imports; orders keep the pictures of their lines |
 /// | 5 | 0.5 | pricing rules, coupons, customers and carts; orders with bills, addresses and more statuses |
-pub const FEATURE_LEVEL: u32 = 5;
+/// | 6 | 0.6 | payments through providers, refunds and reconciliations |
+pub const FEATURE_LEVEL: u32 = 6;
 
 /// Feature level from which stored responses are deleted by the number of newer buckets instead of
 /// by age.

@@ -68,6 +68,13 @@ pub enum Code {
     PresaleMixed,
     NotDeliverable,
     PaymentMethodUnavailable,
+    RefundExceedsCaptured,
+    RefundInProgress,
+    FourEyesRequired,
+    SignatureInvalid,
+    TimestampOutOfRange,
+    ProviderError,
+    ProviderUnavailable,
     QueueRequired,
     /// The current status does not allow the request.
     InvalidTransition,
@@ -124,7 +131,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 56] = [
+    pub const ALL: [Self; 63] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -153,6 +160,13 @@ impl Code {
         Self::PresaleMixed,
         Self::NotDeliverable,
         Self::PaymentMethodUnavailable,
+        Self::RefundExceedsCaptured,
+        Self::RefundInProgress,
+        Self::FourEyesRequired,
+        Self::SignatureInvalid,
+        Self::TimestampOutOfRange,
+        Self::ProviderError,
+        Self::ProviderUnavailable,
         Self::QueueRequired,
         Self::InvalidTransition,
         Self::IdempotencyInFlight,
@@ -229,6 +243,21 @@ impl Code {
             }
             Self::PaymentMethodUnavailable => {
                 (409, "PAYMENT_METHOD_UNAVAILABLE", "This payment method is not available", "该支付方式不可用")
+            }
+            Self::RefundExceedsCaptured => {
+                (409, "REFUND_EXCEEDS_CAPTURED", "The refund exceeds what is left of the payment", "退款超出可退金额")
+            }
+            Self::RefundInProgress => {
+                (409, "REFUND_IN_PROGRESS", "Another refund of this order waits for approval", "该订单有待审批的退款")
+            }
+            Self::FourEyesRequired => (403, "FOUR_EYES_REQUIRED", "Another person must approve this", "需要另一人审批"),
+            Self::SignatureInvalid => (401, "SIGNATURE_INVALID", "The signature is not valid", "签名无效"),
+            Self::TimestampOutOfRange => {
+                (401, "TIMESTAMP_OUT_OF_RANGE", "The signed time is too far from now", "时间戳超出范围")
+            }
+            Self::ProviderError => (502, "PROVIDER_ERROR", "The provider has rejected the request", "服务商拒绝了请求"),
+            Self::ProviderUnavailable => {
+                (502, "PROVIDER_UNAVAILABLE", "The provider is not available", "服务商暂时不可用")
             }
             Self::QueueRequired => (429, "QUEUE_REQUIRED", "The flash sale has a queue", "请先排队"),
             Self::InvalidTransition => {

@@ -16,6 +16,8 @@ use crate::id::Uid;
 pub const DOCUMENTS_LEVEL: u32 = 3;
 /// Feature level from which orders are priced by rules, and there are customers and carts.
 pub const SELLING_LEVEL: u32 = 5;
+/// Feature level from which there are payment providers, refunds and reconciliations.
+pub const PAYMENTS_LEVEL: u32 = 6;
 
 /// Identifies one kind of documents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

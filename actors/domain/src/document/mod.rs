@@ -24,7 +24,7 @@ mod request;
 pub mod state;
 
 pub use self::{
-    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL, hide_secrets},
+    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL, hide_secrets},
     decide::DocumentRefusal,
     due::Due,
     entity::{DocumentCommand, DocumentEvent},

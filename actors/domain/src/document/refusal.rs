@@ -31,10 +31,12 @@ pub enum RefusalCode {
     PresaleMixed,
     NotDeliverable,
     PaymentMethodUnavailable,
+    RefundExceedsCaptured,
+    RefundInProgress,
 }
 
 impl RefusalCode {
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 20] = [
         Self::NotFound,
         Self::VersionMismatch,
         Self::DuplicateExternalId,
@@ -53,6 +55,8 @@ impl RefusalCode {
         Self::PresaleMixed,
         Self::NotDeliverable,
         Self::PaymentMethodUnavailable,
+        Self::RefundExceedsCaptured,
+        Self::RefundInProgress,
     ];
 
     /// Returns the name that the API uses. Stored refusals contain it, so it must never change.
@@ -76,6 +80,8 @@ impl RefusalCode {
             Self::PresaleMixed => "PRESALE_MIXED",
             Self::NotDeliverable => "NOT_DELIVERABLE",
             Self::PaymentMethodUnavailable => "PAYMENT_METHOD_UNAVAILABLE",
+            Self::RefundExceedsCaptured => "REFUND_EXCEEDS_CAPTURED",
+            Self::RefundInProgress => "REFUND_IN_PROGRESS",
         }
     }
 }

@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{own_account, permission::Permission, staff::Staff};
 use crate::{
-    document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction, SELLING_LEVEL},
+    document::{
+        CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL,
+    },
     id::AccountId,
     time::Timestamp,
 };
@@ -42,6 +44,11 @@ impl DocumentBody for ApiKey {
             ("account_id", own_account::OWN_ACCOUNT_LEVEL),
             ("permissions=promotions:read", SELLING_LEVEL),
             ("permissions=promotions:write", SELLING_LEVEL),
+            ("permissions=payments:read", PAYMENTS_LEVEL),
+            ("permissions=payments:write", PAYMENTS_LEVEL),
+            ("permissions=refunds:write", PAYMENTS_LEVEL),
+            ("permissions=refunds:approve", PAYMENTS_LEVEL),
+            ("permissions=providers:write", PAYMENTS_LEVEL),
         ],
     };
     const SECRETS: &'static [&'static str] = &["secret_hash"];

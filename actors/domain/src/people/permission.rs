@@ -47,10 +47,20 @@ pub enum Permission {
     PromotionsRead,
     #[serde(rename = "promotions:write")]
     PromotionsWrite,
+    #[serde(rename = "payments:read")]
+    PaymentsRead,
+    #[serde(rename = "payments:write")]
+    PaymentsWrite,
+    #[serde(rename = "refunds:write")]
+    RefundsWrite,
+    #[serde(rename = "refunds:approve")]
+    RefundsApprove,
+    #[serde(rename = "providers:write")]
+    ProvidersWrite,
 }
 
 impl Permission {
-    pub const ALL: [Self; 21] = [
+    pub const ALL: [Self; 26] = [
         Self::OrdersRead,
         Self::OrdersWrite,
         Self::ShipmentsWrite,
@@ -72,6 +82,11 @@ impl Permission {
         Self::ClusterWrite,
         Self::PromotionsRead,
         Self::PromotionsWrite,
+        Self::PaymentsRead,
+        Self::PaymentsWrite,
+        Self::RefundsWrite,
+        Self::RefundsApprove,
+        Self::ProvidersWrite,
     ];
 
     /// Returns the name that the API uses.
@@ -98,6 +113,11 @@ impl Permission {
             Self::ClusterWrite => "cluster:write",
             Self::PromotionsRead => "promotions:read",
             Self::PromotionsWrite => "promotions:write",
+            Self::PaymentsRead => "payments:read",
+            Self::PaymentsWrite => "payments:write",
+            Self::RefundsWrite => "refunds:write",
+            Self::RefundsApprove => "refunds:approve",
+            Self::ProvidersWrite => "providers:write",
         }
     }
 

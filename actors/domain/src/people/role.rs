@@ -6,8 +6,8 @@ use super::permission::{Permission, Permissions};
 
 use Permission::{
     CatalogRead, CatalogWrite, ChangesRead, ClusterRead, ClusterWrite, CustomersRead, CustomersWrite, OrdersRead,
-    OrdersWrite, PromotionsRead, PromotionsWrite, SettingsRead, ShipmentsWrite, StaffRead, StockRead, StockWrite,
-    WalletsWrite,
+    OrdersWrite, PaymentsRead, PaymentsWrite, PromotionsRead, PromotionsWrite, RefundsApprove, RefundsWrite,
+    SettingsRead, ShipmentsWrite, StaffRead, StockRead, StockWrite, WalletsWrite,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,7 +15,7 @@ use Permission::{
 pub enum Role {
     /// Everything in the shop, and who else may use it.
     Owner,
-    /// Orders and customers.
+    /// Orders, refunds and customers.
     Manager,
     /// Products and categories.
     Catalog,
@@ -25,7 +25,7 @@ pub enum Role {
     Marketing,
     /// Reads orders and customers.
     Support,
-    /// Reads orders, and changes the balance of wallets.
+    /// Payments, refunds and their approval, reconciliation, and the balance of wallets.
     Finance,
     /// Reads everything except customers.
     Auditor,
@@ -87,6 +87,8 @@ impl Role {
                 ChangesRead,
                 StaffRead,
                 PromotionsRead,
+                PaymentsRead,
+                RefundsWrite,
             ]),
             Self::Catalog => Permissions::of(&[CatalogRead, CatalogWrite, StockRead, SettingsRead]),
             Self::Warehouse => {
@@ -95,10 +97,25 @@ impl Role {
             Self::Marketing => {
                 Permissions::of(&[PromotionsRead, PromotionsWrite, CatalogRead, StockRead, SettingsRead])
             }
-            Self::Support => {
-                Permissions::of(&[OrdersRead, CustomersRead, CatalogRead, StockRead, PromotionsRead, SettingsRead])
-            }
-            Self::Finance => Permissions::of(&[OrdersRead, CustomersRead, WalletsWrite, SettingsRead]),
+            Self::Support => Permissions::of(&[
+                OrdersRead,
+                CustomersRead,
+                CatalogRead,
+                StockRead,
+                PromotionsRead,
+                PaymentsRead,
+                SettingsRead,
+            ]),
+            Self::Finance => Permissions::of(&[
+                OrdersRead,
+                CustomersRead,
+                WalletsWrite,
+                PaymentsRead,
+                PaymentsWrite,
+                RefundsWrite,
+                RefundsApprove,
+                SettingsRead,
+            ]),
             Self::Auditor => {
                 let reads = Permission::ALL
                     .map(|permission| if permission.as_str().ends_with(":read") { permission } else { SettingsRead });
