@@ -10,6 +10,7 @@ use crate::{
     entity::Impossible,
     id::AccountId,
     money::{Currency, Money},
+    payment_method::PaymentMethod,
 };
 
 /// Maximum number of legs in one transaction.
@@ -38,6 +39,12 @@ pub enum LedgerAccount {
     Bank,
     /// The contra account of payments that collected no money.
     MockPayments,
+    /// Money that a provider has collected for the shop. Used from feature level 6, like all
+    /// following accounts.
+    ProviderClearing(PaymentMethod),
+    /// Approved refunds and surplus payments that have not been paid out yet.
+    RefundClearing,
+    ProviderFee,
 }
 
 /// One debit or credit of a posting.
@@ -78,6 +85,21 @@ impl LedgerAccount {
             Self::Cash => 8 << 32 | letters,
             Self::Bank => 9 << 32 | letters,
             Self::MockPayments => 10 << 32 | letters,
+            Self::ProviderClearing(provider) => 11 << 32 | (provider as u128) << 24 | letters,
+            Self::RefundClearing => 12 << 32 | letters,
+            Self::ProviderFee => 13 << 32 | letters,
+        }
+    }
+}
+
+impl PaymentMethod {
+    /// Returns the account that a buyer's payment debits, and that the payout of a refund credits.
+    pub fn payout_account(self, buyer: AccountId) -> LedgerAccount {
+        match self {
+            Self::Balance => LedgerAccount::Wallet(buyer),
+            Self::CashOnDelivery => LedgerAccount::Cash,
+            Self::BankTransfer => LedgerAccount::Bank,
+            Self::Mock | Self::Wechat | Self::Alipay | Self::Stripe => LedgerAccount::ProviderClearing(self),
         }
     }
 }

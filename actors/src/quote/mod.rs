@@ -19,10 +19,11 @@ use agora_domain::{
     pricing::{Basket, Priced, PricingRules, RuleSet, price},
     purchase::{Purchase, summed_items},
     rejection::Shortage,
+    stock::units_of,
 };
 
 pub use self::buyer::Simulation;
-use self::stock::{StoredAvailability, units_of};
+use self::stock::StoredAvailability;
 pub(crate) use self::{
     stock::StockNeeds,
     supply::{OwnChanges, QuoteError, Supply},
@@ -79,7 +80,7 @@ pub(crate) fn quote(
     };
     let offer = StoredAvailability::new(
         supply,
-        units_of(supply.rules, items.iter().copied()),
+        units_of(&supply.rules.policies, items.iter().copied()),
         simulation.map(|simulation| &simulation.uses),
     );
     let basket = Basket {

@@ -12,6 +12,7 @@ use agora_domain::{
     quota::{QuotaKey, QuotaUse},
     rejection::Shortage,
     sku::QUANTITY_UNITS_MAX,
+    stock::units_of,
 };
 use agora_storage::{Error, Result};
 use serde_json::json;
@@ -38,19 +39,6 @@ pub(super) struct StockCheck {
     pub(super) exceeded: Vec<CodedRefusal>,
 }
 
-/// Returns the units of some lines, with bundles replaced by their components.
-pub(super) fn units_of(rules: &ShopRules, lines: impl IntoIterator<Item = (SkuId, u32)>) -> UnitsBySku {
-    let mut units = UnitsBySku::new();
-    for (sku, quantity) in lines {
-        let mut add = |sku, each: u32| *units.entry(sku).or_default() += u64::from(each) * u64::from(quantity);
-        match rules.policies.get(&sku).filter(|policy| !policy.bundle.is_empty()) {
-            Some(policy) => policy.bundle.iter().for_each(|component| add(component.sku_id, component.quantity)),
-            None => add(sku, 1),
-        }
-    }
-    units
-}
-
 pub(super) fn check(
     supply: &Supply<'_>,
     bill: &Bill,
@@ -58,8 +46,8 @@ pub(super) fn check(
 ) -> std::result::Result<StockCheck, QuoteError> {
     let lines = |gift| bill.lines.iter().filter(move |line| line.gift == gift).map(|line| (line.sku, line.quantity));
     let policies = &supply.rules.policies;
-    let purchased = units_of(supply.rules, lines(false));
-    let mut from_stock = units_of(supply.rules, lines(true));
+    let purchased = units_of(&supply.rules.policies, lines(false));
+    let mut from_stock = units_of(&supply.rules.policies, lines(true));
     let mut check = StockCheck::default();
     for (&sku, &amount) in &purchased {
         if amount > u64::from(QUANTITY_UNITS_MAX) {
@@ -130,7 +118,7 @@ fn backorders(supply: &Supply<'_>, sku: SkuId) -> Result<(u64, u64)> {
 
 /// Returns how many units of a SKU or bundle can be made from the `units` of its components.
 fn complete_units(rules: &ShopRules, sku: SkuId, units: impl Fn(SkuId) -> Result<u64>) -> Result<u64> {
-    let mut components = units_of(rules, [(sku, 1)]).into_iter();
+    let mut components = units_of(&rules.policies, [(sku, 1)]).into_iter();
     components.try_fold(u64::MAX, |least, (component, each)| Ok(least.min(units(component)? / each.max(1))))
 }
 
@@ -181,7 +169,7 @@ impl Availability for StoredAvailability<'_> {
 
     fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)> {
         let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable)?;
-        let given = units_of(self.supply.rules, earlier.iter().copied());
+        let given = units_of(&self.supply.rules.policies, earlier.iter().copied());
         let taken = |sku: SkuId| self.purchased.get(&sku).unwrap_or(&0) + given.get(&sku).unwrap_or(&0);
         let left = |sku| Ok(self.supply.free_units(sku)?.saturating_sub(taken(sku)));
         self.read(self.supply.article(&gift)).zip(self.read(complete_units(self.supply.rules, sku, left)))

@@ -6,10 +6,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     parts::{Line, Overtimes, Part, ShippingDetails, StaffNote},
-    payment::PaymentRequest,
+    payment::{CapturedPayment, PaidOut, PaymentRequest, RefundOrder},
     status::OrderStatus,
 };
-use crate::{address::Address, buyers::CustomerLevels, document::CodedRefusal, money::Money};
+use crate::{
+    address::Address, buyers::CustomerLevels, document::CodedRefusal, id::Uid, money::Money, stock::SkuPolicies,
+};
 
 /// A request that needs feature level 5. It is sent between nodes and is part of idempotency
 /// fingerprints: append only.
@@ -91,6 +93,35 @@ pub enum OrderCommand {
         now_ms: i64,
     },
     Staff(StaffOrderAction),
+    /// Begins a payment of the amount that is due. The wallet pays immediately.
+    OpenAttempt {
+        payment: Uid,
+        request: PaymentRequest,
+        now_ms: i64,
+        levels: CustomerLevels,
+    },
+    EndAttempt {
+        payment: Uid,
+    },
+    /// Takes the money of a payment, open or not. A refusal means that the money is surplus.
+    Capture {
+        captured: CapturedPayment,
+        now_ms: i64,
+        levels: CustomerLevels,
+    },
+    Refund {
+        request: RefundOrder,
+        /// The policies of all bundles.
+        bundles: SkuPolicies,
+        /// If the order's refunds would together exceed this amount, the refund is only requested.
+        approval_above_minor: Option<i64>,
+    },
+    RejectRefund {
+        refund: Uid,
+    },
+    PayOut(PaidOut),
+    /// Repeats a command that was refused with [`OrderRefusal::NeedsRefundId`].
+    WithRefundId(Uid, Box<Self>),
 }
 
 /// Reasons for refusing a command, in order of precedence.
@@ -105,6 +136,8 @@ pub enum OrderRefusal {
     /// No deadline has passed.
     NotDue,
     Coded(CodedRefusal),
+    /// The command cancels the order with a refund, for which only the leader can make an id.
+    NeedsRefundId,
 }
 
 impl From<CodedRefusal> for OrderRefusal {

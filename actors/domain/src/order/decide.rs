@@ -3,21 +3,22 @@
 //! A command whose result has already been reached changes nothing, also if a timer has moved the
 //! order further. Only steps that can be repeated are limited, so an order can always be finished.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
     command::{OrderCommand, OrderRefusal, StaffOrderAction},
+    decide_payment::{capture, end_attempt, open_attempt, pay, pay_on_delivery},
+    decide_refund::{check_no_request, pay_out, refund, refund_rest, reject},
+    decision::{NO_CHANGE, OrderDecision, amend, invalid_transition, not_allowed, transition},
     event::OrderEvent,
     parts::{Overtimes, Part, ShippingDetails},
-    payment::{Instalment, PaymentMethod, PaymentReceipt, PaymentRequest},
     state::Order,
     status::{Cause, OrderStatus},
 };
 use crate::{
     address::Address,
-    buyers::CustomerLevels,
     document::{CodedRefusal, RefusalCode},
-    money::Money,
+    id::Uid,
     pricing::canonical_place,
 };
 
@@ -27,20 +28,19 @@ pub const REVISIONS_MAX: usize = 10;
 /// reach it.
 pub const STAFF_STEPS_MAX: usize = 100;
 
-type OrderDecision = Result<Vec<OrderEvent>, OrderRefusal>;
-
-const NO_CHANGE: OrderDecision = Ok(Vec::new());
-
-pub(super) fn decide(order: &Order, command: &OrderCommand) -> OrderDecision {
+/// `refund_id` is for the refund that a cancellation may need.
+pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Uid>) -> OrderDecision {
     match command {
         OrderCommand::Pay { payment, now_ms, levels } => pay(order, payment, *now_ms, levels),
         OrderCommand::PayOnDelivery { expected_total } => pay_on_delivery(order, *expected_total),
-        OrderCommand::Cancel { reason } => cancel(order, Cause::Request, reason, order.is_deposit_refundable()),
-        OrderCommand::Expire { .. } if order.status() != OrderStatus::Created => {
+        OrderCommand::Cancel { reason } => {
+            cancel(order, Cause::Request, reason, order.is_deposit_refundable(), refund_id)
+        }
+        OrderCommand::Expire { .. } if !order.status().awaits_payment() => {
             Err(invalid_transition(order, OrderStatus::Cancelled))
         }
         OrderCommand::Expire { now_ms } if *now_ms < order.expire_ms => Err(OrderRefusal::NotDue),
-        OrderCommand::Expire { .. } => cancel(order, Cause::Expired, "", true),
+        OrderCommand::Expire { .. } => cancel(order, Cause::Expired, "", true, refund_id),
         OrderCommand::Ship { details, overtimes, closes_plain: false } if order.is_plain() => {
             ship(order, details, overtimes.map(|times| Overtimes { finish_ms: u64::MAX, ..times }))
         }
@@ -53,77 +53,34 @@ pub(super) fn decide(order: &Order, command: &OrderCommand) -> OrderDecision {
         OrderCommand::ChangeAddress { address, home_country, has_tax_rates } => {
             change_address(order, address, home_country, *has_tax_rates)
         }
-        OrderCommand::ProcessDue { now_ms } => process_due(order, *now_ms),
-        OrderCommand::Staff(action) => manage(order, action),
-    }
-}
-
-fn pay(order: &Order, payment: &PaymentRequest, now_ms: i64, levels: &CustomerLevels) -> OrderDecision {
-    use OrderStatus::{AwaitingBalance, Confirmed, Created, DepositPaid, OnHold, Paid};
-    let (from, method) = (order.status(), payment.method);
-    let is_repeated_deposit = payment.instalment == Some(Instalment::Deposit) && order.received_minor().is_some();
-    let Some(amount) = order.amount_due().filter(|_| !is_repeated_deposit) else {
-        return match from {
-            _ if from.is_cancelled() => Err(invalid_transition(order, Paid)),
-            _ if !order.is_plain() && order.receipts().any(|(_, receipt)| receipt.method == method) => NO_CHANGE,
-            _ if method.is_manual() => {
-                Err(not_allowed(order, "was paid in another way: return this money to the buyer"))
-            }
-            Paid | OnHold | DepositPaid | AwaitingBalance => NO_CHANGE,
-            _ => Err(invalid_transition(order, Paid)),
-        };
-    };
-    check_total(order, payment.expected_total)?;
-    let receipt = Part::Receipt(PaymentReceipt { method, amount });
-    if let (Created, Some(presale)) = (from, order.deposit().and(order.presale())) {
-        if payment.instalment == Some(Instalment::Balance) {
-            return Err(not_allowed(order, "needs its deposit first"));
+        OrderCommand::ProcessDue { now_ms } => process_due(order, *now_ms, refund_id),
+        OrderCommand::Staff(action) => manage(order, action, refund_id),
+        OrderCommand::OpenAttempt { payment, request, now_ms, levels } => {
+            open_attempt(order, *payment, request, *now_ms, levels)
         }
-        if now_ms >= presale.balance_until_ms {
-            return Err(not_allowed(order, "accepts no deposit, because the time for the balance is over"));
+        OrderCommand::EndAttempt { payment } => end_attempt(order, *payment),
+        OrderCommand::Capture { captured, now_ms, levels } => capture(order, *captured, *now_ms, levels),
+        OrderCommand::Refund { request, bundles, approval_above_minor } => {
+            refund(order, request, bundles, *approval_above_minor)
         }
-        let to = if now_ms < presale.balance_from_ms { DepositPaid } else { AwaitingBalance };
-        return transition(order, to, Cause::Request, &payment.reference, vec![receipt]);
-    }
-    let is_implied = from == Created
-        && method == PaymentMethod::Balance
-        && order.payment_method().is_none_or(|chosen| chosen == method);
-    let growth = Some(levels.growth_of(order.total)).filter(|points| *points > 0).map(Part::Growth);
-    let parts = (!is_implied).then_some(receipt).into_iter().chain(growth).collect();
-    match from {
-        DepositPaid => Err(not_allowed(order, "does not accept its balance yet: pay when it is AWAITING_BALANCE")),
-        // The money may be the deposit, which the buyer has also paid in another way.
-        AwaitingBalance
-            if method.is_manual() && payment.instalment.is_none() && order.payment_method() != Some(method) =>
-        {
-            Err(not_allowed(order, "got its deposit in another way: send the kind BALANCE if this is the balance"))
-        }
-        Created | Confirmed | AwaitingBalance => transition(order, Paid, Cause::Request, &payment.reference, parts),
-        _ => Ok(amend(order, &payment.reference, parts)),
+        OrderCommand::RejectRefund { refund } => reject(order, *refund),
+        OrderCommand::PayOut(paid) => pay_out(order, *paid),
+        OrderCommand::WithRefundId(id, command) => decide(order, command, Some(*id)),
     }
 }
 
-fn pay_on_delivery(order: &Order, expected_total: Option<Money>) -> OrderDecision {
-    let method = PaymentMethod::CashOnDelivery;
-    match order.status() {
-        OrderStatus::Created => check_total(order, expected_total)?,
-        status if !status.is_cancelled() && order.payment_method() == Some(method) => return NO_CHANGE,
-        _ => return Err(invalid_transition(order, OrderStatus::Confirmed)),
+fn cancel(order: &Order, cause: Cause, reason: &str, refunds_deposit: bool, refund_id: Option<Uid>) -> OrderDecision {
+    if order.was_shipped() {
+        return Err(invalid_transition(order, OrderStatus::Cancelled));
     }
-    transition(order, OrderStatus::Confirmed, Cause::Request, "", vec![Part::PaymentMethod(method)])
-}
-
-fn check_total(order: &Order, expected: Option<Money>) -> Result<(), CodedRefusal> {
-    let other = expected.filter(|expected| *expected != order.total);
-    other.map_or(Ok(()), |expected| Err(CodedRefusal::price_changed(expected, order.total)))
-}
-
-fn cancel(order: &Order, cause: Cause, reason: &str, refunds_deposit: bool) -> OrderDecision {
+    check_no_request(order)?;
     match order.status() {
         status if status.is_cancelled() => NO_CHANGE,
-        status if status.is_shipped() => Err(invalid_transition(order, OrderStatus::Cancelled)),
         OrderStatus::DepositPaid | OrderStatus::AwaitingBalance if !refunds_deposit => {
             transition(order, OrderStatus::Cancelled, cause, reason, vec![Part::DepositForfeited])
+        }
+        _ if order.needs_refund_document() => {
+            refund_rest(order, refund_id.ok_or(OrderRefusal::NeedsRefundId)?, cause, reason)
         }
         _ => transition(order, order.status_after_refund(), cause, reason, Vec::new()),
     }
@@ -135,13 +92,17 @@ fn ship(order: &Order, details: &ShippingDetails, overtimes: Option<Overtimes>) 
     if order.status().is_shipped() && !is_confirmed {
         return NO_CHANGE;
     }
+    check_no_request(order)?;
+    if order.status() == OrderStatus::Paid && order.units_left() == 0 {
+        return Err(not_allowed(order, "has nothing to ship, because all units were refunded: cancel it"));
+    }
     let parcel = (!details.is_note_only()).then(|| Part::ShippingDetails(details.clone()));
     let parts = parcel.into_iter().chain(overtimes.map(Part::Overtimes)).collect();
     transition(order, OrderStatus::Shipped, Cause::Request, &details.text(), parts)
 }
 
 fn check_edit(order: &Order, expected_version: u64) -> Result<(), OrderRefusal> {
-    if order.status() != OrderStatus::Created {
+    if !order.status().awaits_payment() {
         return Err(not_allowed(order, "can no longer be edited"));
     }
     let current = order.version();
@@ -191,14 +152,14 @@ fn change_address(order: &Order, address: &Address, home_country: &str, has_tax_
     Ok(amend(order, "", vec![Part::Address(Box::new(address.clone()))]))
 }
 
-fn process_due(order: &Order, now_ms: i64) -> OrderDecision {
+fn process_due(order: &Order, now_ms: i64, refund_id: Option<Uid>) -> OrderDecision {
     order.due().filter(|due| due.at_ms <= now_ms).ok_or(OrderRefusal::NotDue)?;
     let to = match order.status() {
         OrderStatus::AwaitingBalance => {
             // If the shop was down for the whole time, the buyer had no chance to pay.
             let opened = order.step_to(OrderStatus::AwaitingBalance).zip(order.presale());
             let opened_late = opened.is_some_and(|(step, presale)| step.at_ms >= presale.balance_until_ms);
-            return cancel(order, Cause::Expired, "", order.is_deposit_refundable() || opened_late);
+            return cancel(order, Cause::Expired, "", order.is_deposit_refundable() || opened_late, refund_id);
         }
         OrderStatus::DepositPaid => OrderStatus::AwaitingBalance,
         OrderStatus::Completed => OrderStatus::Closed,
@@ -207,7 +168,7 @@ fn process_due(order: &Order, now_ms: i64) -> OrderDecision {
     transition(order, to, Cause::Expired, "", Vec::new())
 }
 
-fn manage(order: &Order, action: &StaffOrderAction) -> OrderDecision {
+fn manage(order: &Order, action: &StaffOrderAction, refund_id: Option<Uid>) -> OrderDecision {
     use OrderStatus::{Cancelled, Closed, Completed, Confirmed, Delivered, OnHold, Paid, Refunding};
     match (action, order.status()) {
         (StaffOrderAction::Hold(_), OnHold) | (StaffOrderAction::Release, Paid | Confirmed) => NO_CHANGE,
@@ -233,7 +194,10 @@ fn manage(order: &Order, action: &StaffOrderAction) -> OrderDecision {
         (StaffOrderAction::CancelWithRefund { .. }, _) if order.is_deposit_forfeited() => {
             Err(not_allowed(order, "has already forfeited its deposit"))
         }
-        (StaffOrderAction::CancelWithRefund { reason }, _) => cancel(order, Cause::Request, reason, true),
+        (StaffOrderAction::CancelWithRefund { reason }, _) => cancel(order, Cause::Request, reason, true, refund_id),
+        (StaffOrderAction::ConfirmRefund { .. }, _) if !order.open_payouts().is_empty() => {
+            Err(not_allowed(order, "is paid back by its refunds: confirm those, or wait for the provider"))
+        }
         (StaffOrderAction::ConfirmRefund { reference }, Refunding) => {
             transition(order, Cancelled, Cause::Request, reference, Vec::new())
         }
@@ -245,36 +209,4 @@ fn manage(order: &Order, action: &StaffOrderAction) -> OrderDecision {
 /// Moves the order to a status, unless it has had that status already.
 fn reach(order: &Order, to: OrderStatus) -> OrderDecision {
     if order.step_to(to).is_some() { NO_CHANGE } else { transition(order, to, Cause::Request, "", Vec::new()) }
-}
-
-fn transition(order: &Order, to: OrderStatus, cause: Cause, note: &str, parts: Vec<Part>) -> OrderDecision {
-    if !order.can_become(to) {
-        return Err(invalid_transition(order, to));
-    }
-    Ok(vec![OrderEvent::step(order.status(), to, cause, note.to_owned(), parts)])
-}
-
-/// Adds parts in a step that keeps the status.
-fn amend(order: &Order, note: &str, parts: Vec<Part>) -> Vec<OrderEvent> {
-    vec![OrderEvent::step(order.status(), order.status(), Cause::Request, note.to_owned(), parts)]
-}
-
-fn invalid_transition(order: &Order, to: OrderStatus) -> OrderRefusal {
-    if order.is_plain() {
-        return OrderRefusal::InvalidTransition { from: order.status(), to };
-    }
-    status_refusal(order, &format!("cannot become {}", to.as_str()), json!({"requested": to.as_str()}))
-}
-
-/// `reason` continues the sentence "the order is PAID and".
-fn not_allowed(order: &Order, reason: &str) -> OrderRefusal {
-    status_refusal(order, reason, json!({}))
-}
-
-fn status_refusal(order: &Order, reason: &str, mut details: Value) -> OrderRefusal {
-    let status = order.status().as_str();
-    details["order_no"] = order.id.number().into();
-    details["status"] = status.into();
-    details["allowed_transitions"] = order.allowed_transitions().iter().map(|status| status.as_str()).collect();
-    CodedRefusal::new(RefusalCode::InvalidTransition, format!("the order is {status} and {reason}"), &details).into()
 }

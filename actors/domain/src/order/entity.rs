@@ -37,7 +37,7 @@ impl Entity for Order {
     }
 
     fn decide(state: Option<&Self>, command: &OrderCommand) -> Result<Vec<OrderEvent>, OrderRefusal> {
-        decide(state.ok_or(OrderRefusal::NotFound)?, command)
+        decide(state.ok_or(OrderRefusal::NotFound)?, command, None)
     }
 
     fn evolve(state: &mut Option<Self>, event: &OrderEvent, at: At) -> Result<(), Impossible> {
@@ -122,6 +122,7 @@ impl Order {
     pub fn advance(&mut self, event: &OrderEvent, at: At) -> Result<(), Impossible> {
         let (id, status, to) = (self.id, self.status(), event.status());
         let can_move = status.next().contains(&to) && self.can_become(to);
+        self.check_refunds(to, event.parts())?;
         let (cause, note, parts) = match event {
             _ if event.is_placement() => return Err(Impossible::because(format!("{id} placed twice"))),
             OrderEvent::Moved { cause, note, .. } if can_move => (*cause, note.clone(), Vec::new()),
@@ -134,7 +135,15 @@ impl Order {
                 self.check_payment(to, parts)?;
                 (*cause, note.clone(), parts.clone())
             }
-            OrderEvent::Edited { lines, total, parts } if status == to => {
+            OrderEvent::Stepped { cause, note, parts, .. } if event.is_revival() => {
+                let is_paid = Part::receipt_in(parts).is_some() && !to.awaits_payment() && to != OrderStatus::Confirmed;
+                let unpaid = self.before_expiry().filter(|unpaid| is_paid && unpaid.can_become(to));
+                unpaid
+                    .ok_or_else(|| Impossible::because(format!("{id} revived without a late payment")))?
+                    .check_payment(to, parts)?;
+                (*cause, note.clone(), parts.clone())
+            }
+            OrderEvent::Edited { lines, total, parts } if status.awaits_payment() => {
                 check_contents(id, lines, *total, parts)?;
                 if self.bill().is_some() && Part::bill_in(parts).is_none() {
                     return Err(Impossible::because(format!("{id} edited without a new bill")));
@@ -153,6 +162,9 @@ impl Order {
     fn check_payment(&self, to: OrderStatus, parts: &[Part]) -> Result<(), Impossible> {
         let needs_receipt = match self.status() {
             OrderStatus::Created => matches!(to, OrderStatus::DepositPaid | OrderStatus::AwaitingBalance),
+            OrderStatus::Paying => {
+                matches!(to, OrderStatus::DepositPaid | OrderStatus::AwaitingBalance | OrderStatus::Paid)
+            }
             _ => to == OrderStatus::Paid && !self.is_paid(),
         };
         let (paid, due) = (Part::receipt_in(parts).map(|receipt| receipt.amount), self.amount_due());

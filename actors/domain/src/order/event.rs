@@ -131,8 +131,15 @@ impl OrderEvent {
         }
     }
 
-    /// Whether the event cancels the order. At most one event of an order does.
+    /// Whether the event cancels the order before its shipment. Only an order that a late payment
+    /// has revived can have a second such event.
     pub fn is_cancellation(&self) -> bool {
-        self.status().is_cancelled() && !matches!(self, Self::Stepped { from, .. } if from.is_cancelled())
+        self.status().is_cancelled()
+            && !matches!(self, Self::Stepped { from, .. } if from.is_cancelled() || from.is_shipped())
+    }
+
+    /// Whether a late payment revives the expired order.
+    pub fn is_revival(&self) -> bool {
+        matches!(self, Self::Stepped { from: OrderStatus::Cancelled, to, .. } if !to.is_cancelled())
     }
 }

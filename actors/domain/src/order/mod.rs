@@ -6,31 +6,47 @@
 //!    └─▶ CONFIRMED (cash on delivery) ───────────┘
 //!
 //! PAID, CONFIRMED ◀─▶ ON_HOLD            any status before SHIPPED ─▶ (REFUNDING) ─▶ CANCELLED
+//! CREATED ◀─▶ PAYING                     any status from SHIPPED   ─▶ (REFUNDING) ─▶ REFUNDED
 //! ```
 //!
-//! Invariants: an order makes only the transitions of [`Order::transitions`], and never receives
-//! more than its total. A late timer never expires an order that was paid in time, because the same
-//! entity decides both and the first one in the log wins. Steps and parts are only ever added, so
-//! every earlier version can be restored.
+//! `PAYING` continues like `CREATED`, and so does an expired order whose payment arrives late.
+//!
+//! Invariants: an order makes only these transitions, never receives more than its total, and never
+//! refunds more than it has received. A late timer never expires an order that was paid in time,
+//! because the same entity decides both and the first one in the log wins. Steps and parts are only
+//! ever added, so every earlier version can be restored.
 
+mod balance;
 mod command;
 mod decide;
+mod decide_payment;
+mod decide_refund;
+mod decision;
 mod entity;
 mod event;
 mod parts;
 mod payment;
 mod progress;
+mod refund_calculation;
+mod refund_shares;
 mod settlement;
 mod state;
 mod status;
 
 pub use command::{OrderAction, OrderCommand, OrderRefusal, StaffOrderAction};
 pub use decide::{REVISIONS_MAX, STAFF_STEPS_MAX};
+pub use decide_payment::ATTEMPTS_MAX;
+pub use decide_refund::REFUNDS_MAX;
 pub use event::OrderEvent;
 pub use parts::{
     Holdings, LINE_PICTURES_LEVEL, LINES_MAX, Line, LinePictures, Overtimes, Part, ShippingDetails, StaffNote,
 };
-pub use payment::{Instalment, PaymentMethod, PaymentReceipt, PaymentRequest, Provider};
+pub use payment::{
+    CapturedPayment, Instalment, OpenAttempt, OrderPayout, OrderRefund, PaidOut, PaymentMethod, PaymentReceipt,
+    PaymentRequest, Provider, ReceiptSource, RefundOrder,
+};
+pub use refund_calculation::Refundable;
+pub use refund_shares::{LineShare, RefundScope, RefundShares, Share};
 pub use settlement::Settlement;
 pub use state::{Order, Step};
 pub use status::{Cause, OrderStatus};

@@ -1,10 +1,10 @@
 //! The lines of an order, and the data that only some orders have. All of it is stored in rows.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::payment::{PaymentMethod, PaymentReceipt};
+use super::payment::{OpenAttempt, OrderRefund, PaidOut, PaymentMethod, PaymentReceipt, ReceiptSource};
 use crate::{
     address::Address,
     id::{SkuId, Uid},
@@ -97,6 +97,27 @@ impl Holdings {
         let presold = self.presold.iter().map(|&(sku, units)| (QuotaKey::Presold(sku).id(), units.into()));
         self.waiting_quotas().chain(presold)
     }
+
+    /// Removes some units and returns them. Units without stock go first, so that the rest of the
+    /// order can be shipped sooner.
+    pub fn split_off(&mut self, units: &[(SkuId, u32)]) -> Self {
+        let mut wanted: BTreeMap<SkuId, u32> = units.iter().copied().collect();
+        let [backordered, presold, reserved] =
+            [&mut self.backordered, &mut self.presold, &mut self.reserved].map(|held| {
+                let mut removed = Vec::new();
+                held.retain_mut(|(sku, quantity)| {
+                    if let Some(wanted) = wanted.get_mut(sku).filter(|wanted| **wanted > 0) {
+                        let taken = (*wanted).min(*quantity);
+                        *wanted -= taken;
+                        *quantity -= taken;
+                        removed.push((*sku, taken));
+                    }
+                    *quantity > 0
+                });
+                removed
+            });
+        Self { reserved, backordered, presold, ..Self::default() }
+    }
 }
 
 /// The times after which a shipped order continues without a request.
@@ -143,12 +164,31 @@ pub enum Part {
     StaffNote(StaffNote),
     /// Replaces all earlier tags. Buyers never see them.
     Tags(Arc<[String]>),
+    /// Used from feature level 6, like all following variants.
+    AttemptOpened(OpenAttempt),
+    /// The payment has failed or was closed. Absent if a step ends all open attempts.
+    AttemptEnded(Uid),
+    ReceiptSource(ReceiptSource),
+    /// The refund waits for its approval, and has no effect yet.
+    RefundRequested(Uid),
+    RefundRejected(Uid),
+    Refund(Arc<OrderRefund>),
+    PaidOut(PaidOut),
 }
 
 impl Part {
     /// Returns the bill among the parts of one event.
     pub fn bill_in(parts: &[Self]) -> Option<&Bill> {
         parts.iter().find_map(|part| if let Self::Bill(bill) = part { Some(bill.as_ref()) } else { None })
+    }
+
+    /// Returns the refund among the parts of one event.
+    pub fn refund_in(parts: &[Self]) -> Option<&OrderRefund> {
+        parts.iter().find_map(Self::as_refund)
+    }
+
+    pub fn as_refund(&self) -> Option<&OrderRefund> {
+        if let Self::Refund(refund) = self { Some(refund) } else { None }
     }
 
     /// Returns the payment among the parts of one event.

@@ -1,55 +1,19 @@
-//! How orders are paid.
+//! How orders are paid and paid back. An order names the documents of payments and refunds by id.
 
 use serde::{Deserialize, Serialize};
 
-use crate::{id::AccountId, ledger::LedgerAccount, money::Money};
+use super::refund_shares::{RefundScope, RefundShares};
+pub use crate::payment_method::PaymentMethod;
+use crate::{
+    id::{SkuId, Uid},
+    money::Money,
+};
 
 /// The payment methods of the first release, as its commands name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Provider {
     /// The buyer's wallet.
     Balance,
-}
-
-/// Stored in rows: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum PaymentMethod {
-    /// The buyer's wallet.
-    Balance,
-    CashOnDelivery,
-    BankTransfer,
-    /// Succeeds immediately and collects no money. For demonstrations and tests.
-    Mock,
-}
-
-impl PaymentMethod {
-    pub const ALL: [Self; 4] = [Self::Balance, Self::CashOnDelivery, Self::BankTransfer, Self::Mock];
-
-    /// Returns the name that the API uses.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Balance => "balance",
-            Self::CashOnDelivery => "cash_on_delivery",
-            Self::BankTransfer => "bank_transfer",
-            Self::Mock => "mock",
-        }
-    }
-
-    /// Whether the money moves outside the system, so that staff confirm payments and refunds.
-    pub fn is_manual(self) -> bool {
-        matches!(self, Self::CashOnDelivery | Self::BankTransfer)
-    }
-
-    /// Returns the account that a payment of this buyer debits.
-    pub(super) fn ledger_account(self, buyer: AccountId) -> LedgerAccount {
-        match self {
-            Self::Balance => LedgerAccount::Wallet(buyer),
-            Self::CashOnDelivery => LedgerAccount::Cash,
-            Self::BankTransfer => LedgerAccount::Bank,
-            Self::Mock => LedgerAccount::MockPayments,
-        }
-    }
 }
 
 /// One of the two payments of a presale.
@@ -84,4 +48,90 @@ impl From<PaymentMethod> for PaymentRequest {
 pub struct PaymentReceipt {
     pub method: PaymentMethod,
     pub amount: Money,
+}
+
+/// A payment whose money the order waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenAttempt {
+    pub payment: Uid,
+    pub method: PaymentMethod,
+}
+
+/// Money that a provider has collected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CapturedPayment {
+    pub payment: Uid,
+    pub method: PaymentMethod,
+    pub amount: Money,
+    /// The instalment that was due when the payment began. A deposit can equal the balance.
+    pub instalment: Option<Instalment>,
+}
+
+/// The payment that a receipt came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReceiptSource {
+    /// Position among the order's receipts, from 0.
+    pub receipt: u32,
+    pub payment: Uid,
+    /// Whether the order had expired when the money arrived.
+    pub late: bool,
+}
+
+/// A request to refund an order or a part of it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefundOrder {
+    /// Id of the refund.
+    pub id: Uid,
+    pub scope: RefundScope,
+    pub to_wallet: bool,
+    /// Whether shipped units return to the stock. Units that were not shipped always do.
+    pub restock: bool,
+    pub reason: String,
+}
+
+/// A refund that is in effect, even if its money has not reached the buyer yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderRefund {
+    pub id: Uid,
+    pub shares: RefundShares,
+    /// The latest payment comes first. A refund of 0 has none.
+    pub payouts: Vec<OrderPayout>,
+    /// Stock that is released or, after the shipment, restocked. Empty if the refund cancels the
+    /// order, which releases everything.
+    pub units: Vec<(SkuId, u32)>,
+}
+
+impl OrderRefund {
+    pub fn amount_minor(&self) -> i64 {
+        self.shares.amount_minor()
+    }
+}
+
+/// The part of a refund that is taken from one receipt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderPayout {
+    /// Position among the order's receipts, from 0.
+    pub receipt: u32,
+    /// The payment that the receipt came from.
+    pub payment: Option<Uid>,
+    /// The way to the buyer: that of the receipt, or the wallet.
+    pub method: PaymentMethod,
+    pub amount: Money,
+}
+
+impl OrderPayout {
+    /// Whether the step of the refund pays it, because neither a provider nor staff have to act.
+    pub fn is_immediate(&self) -> bool {
+        matches!((self.method, self.payment), (PaymentMethod::Balance, _) | (PaymentMethod::Mock, None))
+    }
+}
+
+/// The confirmation that a payout has reached the buyer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PaidOut {
+    pub refund: Uid,
+    /// Position among the refund's payouts, from 0.
+    pub payout: u32,
+    /// Differs from the payout's method if that has failed.
+    pub by: PaymentMethod,
 }

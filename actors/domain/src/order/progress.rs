@@ -3,9 +3,9 @@
 
 use super::{
     parts::Part,
-    payment::{PaymentMethod, PaymentReceipt},
+    payment::{Instalment, PaymentMethod, PaymentReceipt},
     state::{Order, Step},
-    status::OrderStatus,
+    status::{Cause, OrderStatus},
 };
 use crate::{
     document::Due,
@@ -62,16 +62,37 @@ impl Order {
         }
     }
 
-    /// Returns the money that the buyer's wallet holds for the order now.
-    pub fn held_amount(&self) -> Option<Money> {
-        self.amount_due().filter(|_| self.held && self.status() == OrderStatus::Created)
+    /// Returns which payment of a presale is the next one.
+    pub fn instalment_due(&self) -> Option<Instalment> {
+        let next = if self.received_minor().is_none() { Instalment::Deposit } else { Instalment::Balance };
+        self.deposit().map(|_| next)
     }
 
-    /// Returns the money that only staff can pay back, if there is any.
+    /// Returns the time at which the order is cancelled if the next payment has not arrived.
+    pub fn pay_until_ms(&self) -> Option<i64> {
+        match self.status() {
+            OrderStatus::AwaitingBalance => Some(self.presale()?.balance_until_ms),
+            status => status.awaits_payment().then_some(self.expire_ms),
+        }
+    }
+
+    /// Returns the order as it was before it expired, if a late payment can still revive it.
+    pub fn before_expiry(&self) -> Option<Self> {
+        let steps = self.steps.iter().position(|step| step.status == OrderStatus::Cancelled)?;
+        let is_revivable = self.steps[steps].cause == Cause::Expired && self.received_minor().is_none();
+        is_revivable.then(|| self.clone().at_version(steps as u64))
+    }
+
+    /// Returns the money that the buyer's wallet holds for the order now.
+    pub fn held_amount(&self) -> Option<Money> {
+        self.amount_due().filter(|_| self.held && self.status().awaits_payment())
+    }
+
+    /// Returns the money that staff have to pay back after a cancellation without a refund document.
     pub fn manual_refund(&self) -> Option<Money> {
         let manual = self.receipts().filter(|(_, receipt)| receipt.method.is_manual());
         let minor: i64 = manual.map(|(_, receipt)| receipt.amount.minor).sum();
-        (minor > 0).then(|| Money::new(minor, self.total.currency))
+        (minor > 0 && !self.needs_refund_document()).then(|| Money::new(minor, self.total.currency))
     }
 
     /// Returns the status after a cancellation that returns all payments.
@@ -85,15 +106,16 @@ impl Order {
     }
 
     /// Returns the statuses that can follow the current one. `Cancelled` also stands for a
-    /// cancellation that passes through `Refunding`.
+    /// cancellation that passes through `Refunding`. Opening a payment, a late payment and a
+    /// refund after the shipment are not listed, because they are no requests to the order.
     pub fn transitions(&self) -> &'static [OrderStatus] {
         use OrderStatus::{
             AwaitingBalance, Cancelled, Closed, Completed, Confirmed, Created, Delivered, DepositPaid, OnHold, Paid,
-            Refunding, Shipped,
+            Paying, Refunded, Refunding, Shipped,
         };
         match (self.status(), self.is_paid()) {
-            (Created, _) if self.deposit().is_some() => &[DepositPaid, AwaitingBalance, Cancelled],
-            (Created, _) => &[Paid, Confirmed, Cancelled],
+            (Created | Paying, _) if self.deposit().is_some() => &[DepositPaid, AwaitingBalance, Cancelled],
+            (Created | Paying, _) => &[Paid, Confirmed, Cancelled],
             (DepositPaid, _) => &[AwaitingBalance, Cancelled],
             (AwaitingBalance, _) | (OnHold, true) => &[Paid, Cancelled],
             (OnHold, false) => &[Confirmed, Cancelled],
@@ -105,8 +127,9 @@ impl Order {
             (Shipped, false) => &[Delivered, Completed, Closed],
             (Delivered, false) => &[Completed, Closed],
             (Completed, _) => &[Closed],
+            (Refunding, _) if self.was_shipped() => &[Refunded],
             (Refunding, _) => &[Cancelled],
-            (Closed | Cancelled, _) => &[],
+            (Closed | Cancelled | Refunded, _) => &[],
         }
     }
 
@@ -117,11 +140,17 @@ impl Order {
     }
 
     pub(super) fn can_become(&self, to: OrderStatus) -> bool {
-        self.transitions().contains(if to.is_cancelled() { &OrderStatus::Cancelled } else { &to })
+        use OrderStatus::{Cancelled, Created, Paying, Refunded, Refunding};
+        match (self.status(), to) {
+            (Created, Paying) | (Paying, Created) => true,
+            (from, Refunding | Refunded) if from.is_shipped() => self.is_paid(),
+            (_, Refunding) => self.transitions().contains(&Cancelled),
+            _ => self.transitions().contains(&to),
+        }
     }
 
     /// Returns the time at which the order takes its next step without a request. The expiry of an
-    /// order that is `CREATED` has an index of its own.
+    /// order that awaits its first payment has an index of its own.
     pub fn due(&self) -> Option<Due> {
         // An unpaid order stays open, so that staff notice the missing cash.
         let overtimes = || {

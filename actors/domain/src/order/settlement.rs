@@ -1,15 +1,17 @@
 //! The money that one step of an order moves.
 //!
 //! A deposit is a debt of the shop until the balance is paid; only then is the sale booked. A
-//! refund takes the way that the payment took, so a mock payment never becomes money in a wallet.
+//! refund reverses its part of the sale at once, and is a debt of the shop until it is paid out.
 
 use super::{
-    payment::{PaymentMethod, PaymentReceipt},
+    parts::Part,
+    payment::{OrderPayout, OrderRefund, PaymentMethod, PaymentReceipt},
     state::Order,
     status::OrderStatus,
 };
 use crate::{
     account::AccountCommand,
+    id::Uid,
     ledger::{self, LedgerAccount, Leg},
     money::Money,
 };
@@ -19,13 +21,16 @@ pub struct Settlement {
     /// Commands for the buyer's account.
     pub wallet: Vec<AccountCommand>,
     pub legs: Vec<Leg>,
+    /// Payments of which an amount has reached the buyer again.
+    pub refunded: Vec<(Uid, Money)>,
 }
 
 impl Settlement {
     /// Returns the settlement of the step from `before` to `after`, which must not be an edit.
     pub fn of_step(before: &Order, after: &Order) -> Self {
         let mut settlement = Self::default();
-        let receipt = after.receipts().nth(before.receipts().count()).map(|(_, receipt)| receipt);
+        let position = before.receipts().count();
+        let receipt = after.receipts().nth(position).map(|(_, receipt)| receipt);
         let from_wallet =
             receipt.filter(|receipt| receipt.method == PaymentMethod::Balance).map(|receipt| receipt.amount);
         let ended_hold = before.held_amount().filter(|_| after.held_amount().is_none());
@@ -36,14 +41,23 @@ impl Settlement {
             (None, Some(amount)) => Some(AccountCommand::ReleaseHold { order, amount }),
             (None, None) => None,
         });
+        let part = after.parts_of(before.steps.len() + 1).next();
         if let Some(PaymentReceipt { method, amount }) = receipt {
-            settlement.legs.push(Leg { account: method.ledger_account(before.account), amount });
+            let payment = after.source_of(position as u32).map(|source| source.payment);
+            settlement.legs.push(Leg { account: account_of(after, method, payment), amount });
             settlement.legs.extend(credits(before).into_iter().map(Leg::reversed).chain(credits(after)));
+        } else if let Some(Part::Refund(refund)) = part {
+            settlement.refund(after, refund);
+        } else if let Some(Part::PaidOut(paid)) = part
+            && let Some(payout) = before.open_payout(*paid)
+        {
+            settlement.legs.push(Leg { account: LedgerAccount::RefundClearing, amount: payout.amount });
+            settlement.pay_out(after, OrderPayout { method: paid.by, ..payout });
         } else if after.status().is_cancelled() && !before.status().is_cancelled() {
             settlement.cancel(after);
         } else if (before.status(), after.status()) == (OrderStatus::Refunding, OrderStatus::Cancelled) {
             for (_, paid) in after.receipts().filter(|(_, receipt)| receipt.method.is_manual()) {
-                let source = paid.method.ledger_account(after.account);
+                let source = account_of(after, paid.method, None);
                 settlement.legs.extend(ledger::transfer(LedgerAccount::RefundsPayable, source, paid.amount));
             }
         }
@@ -56,31 +70,63 @@ impl Settlement {
             let account = match method {
                 _ if order.is_deposit_forfeited() => LedgerAccount::ForfeitedDeposits,
                 _ if method.is_manual() => LedgerAccount::RefundsPayable,
-                _ => method.ledger_account(order.account),
+                _ => account_of(order, method, None),
             };
-            if let LedgerAccount::Wallet(_) = account {
-                self.wallet.push(AccountCommand::Refund { order: order.id, amount });
-            }
-            self.legs.push(Leg { account, amount }.reversed());
+            self.credit(order, account, amount);
         }
+    }
+
+    fn refund(&mut self, order: &Order, OrderRefund { shares, payouts, .. }: &OrderRefund) {
+        let shipping = shares.shipping.amount_minor - shares.shipping.tax_minor;
+        let sale = sale(order, shares.amount_minor(), shares.tax_minor(), shipping);
+        self.legs.extend(sale.into_iter().filter(|leg| leg.amount.minor != 0).map(Leg::reversed));
+        for payout in payouts {
+            if payout.is_immediate() {
+                self.pay_out(order, *payout);
+            } else {
+                self.credit(order, LedgerAccount::RefundClearing, payout.amount);
+            }
+        }
+    }
+
+    fn pay_out(&mut self, order: &Order, OrderPayout { payment, method, amount, .. }: OrderPayout) {
+        self.credit(order, account_of(order, method, payment), amount);
+        self.refunded.extend(payment.map(|payment| (payment, amount)));
+    }
+
+    fn credit(&mut self, order: &Order, account: LedgerAccount, amount: Money) {
+        if let LedgerAccount::Wallet(_) = account {
+            self.wallet.push(AccountCommand::Refund { order: order.id, amount });
+        }
+        self.legs.push(Leg { account, amount }.reversed());
+    }
+}
+
+/// Returns the account through which money moves. The mock provider's statements list only payments,
+/// so other mock receipts stay out of its account.
+fn account_of(order: &Order, method: PaymentMethod, payment: Option<Uid>) -> LedgerAccount {
+    match (method, payment) {
+        (PaymentMethod::Mock, None) => LedgerAccount::MockPayments,
+        _ => method.payout_account(order.account),
     }
 }
 
 /// Returns the credits that stand against the payments of an order.
 fn credits(order: &Order) -> Vec<Leg> {
-    let credit = |account, minor: i64| Leg { account, amount: Money::new(-minor, order.total.currency) };
-    if !order.is_paid() {
-        return order
-            .received_minor()
-            .map(|minor| credit(LedgerAccount::CustomerDeposits, minor))
-            .into_iter()
-            .collect();
-    }
     let (tax, shipping) = order.bill().map_or((0, 0), |bill| {
         (bill.tax_minor(), bill.shipping.as_ref().map_or(0, |shipping| shipping.payable_minor - shipping.tax_minor))
     });
-    let others = [credit(LedgerAccount::TaxPayable, tax), credit(LedgerAccount::ShippingIncome, shipping)];
-    let mut legs = vec![credit(LedgerAccount::SalesRevenue, order.total.minor - tax - shipping)];
+    order.received_minor().map_or_else(Vec::new, |received| sale(order, received, tax, shipping))
+}
+
+/// Returns the credits for an amount that includes tax and a shipping fee.
+fn sale(order: &Order, amount_minor: i64, tax_minor: i64, shipping_minor: i64) -> Vec<Leg> {
+    let credit = |account, minor: i64| Leg { account, amount: Money::new(-minor, order.total.currency) };
+    if !order.is_paid() {
+        return vec![credit(LedgerAccount::CustomerDeposits, amount_minor)];
+    }
+    let others = [credit(LedgerAccount::TaxPayable, tax_minor), credit(LedgerAccount::ShippingIncome, shipping_minor)];
+    let mut legs = vec![credit(LedgerAccount::SalesRevenue, amount_minor - tax_minor - shipping_minor)];
     legs.extend(others.into_iter().filter(|leg| leg.amount.minor != 0));
     legs
 }

@@ -93,6 +93,11 @@ impl Order {
         self.steps.iter().find(|step| step.status == status)
     }
 
+    /// Whether the goods have left the warehouse, also if they were refunded since.
+    pub fn was_shipped(&self) -> bool {
+        self.step_to(OrderStatus::Shipped).is_some()
+    }
+
     /// Returns the parts that a step added. Steps are counted from 1.
     pub fn parts_of(&self, step: usize) -> impl Iterator<Item = &Part> {
         self.parts.iter().filter(move |(added, _)| *added as usize == step).map(|(_, part)| part)
@@ -147,8 +152,19 @@ impl Order {
         method.or(self.held.then_some(PaymentMethod::Balance))
     }
 
-    /// Returns what the order took when it was placed or last edited.
+    /// Returns what the order took, without the units that were refunded before the shipment.
     pub fn holdings(&self) -> Holdings {
+        let mut holdings = self.original_holdings();
+        for (step, part) in self.parts_with_steps() {
+            if let (OrderStatus::Paid | OrderStatus::OnHold, Part::Refund(refund)) = (step.status, part) {
+                holdings.split_off(&refund.units);
+            }
+        }
+        holdings
+    }
+
+    /// Returns what the order took when it was placed or last edited.
+    pub(super) fn original_holdings(&self) -> Holdings {
         let stored = self.latest(|part| if let Part::Holdings(holdings) = part { Some(holdings) } else { None });
         stored.cloned().unwrap_or_else(|| Holdings {
             reserved: self.lines.iter().map(|line| (line.sku, line.quantity)).collect(),
@@ -156,9 +172,13 @@ impl Order {
         })
     }
 
-    /// Returns the growth points that the buyer received for paying the order.
+    /// Returns the growth points that the buyer received for paying the order, less the share of
+    /// its refunds.
     pub fn growth(&self) -> u64 {
-        self.latest(|part| if let Part::Growth(points) = part { Some(*points) } else { None }).unwrap_or(0)
+        let points =
+            self.latest(|part| if let Part::Growth(points) = part { Some(*points) } else { None }).unwrap_or(0);
+        let lost = i128::from(points) * i128::from(self.refunded_minor()) / i128::from(self.total.minor.max(1));
+        points.saturating_sub(u64::try_from(lost).unwrap_or(points))
     }
 
     pub fn tags(&self) -> &[String] {
@@ -171,7 +191,16 @@ impl Order {
             Part::Bill(bill) => bill.is_plain(),
             Part::Holdings(holdings) => holdings.awaited().next().is_none(),
             Part::PaymentMethod(method) => *method == PaymentMethod::Balance,
-            Part::Address(_) | Part::Receipt(_) | Part::DepositForfeited => false,
+            Part::Address(_)
+            | Part::Receipt(_)
+            | Part::DepositForfeited
+            | Part::AttemptOpened(_)
+            | Part::AttemptEnded(_)
+            | Part::ReceiptSource(_)
+            | Part::RefundRequested(_)
+            | Part::RefundRejected(_)
+            | Part::Refund(_)
+            | Part::PaidOut(_) => false,
             Part::ShippingDetails(_)
             | Part::Pictures(_)
             | Part::Growth(_)

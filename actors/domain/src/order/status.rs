@@ -26,14 +26,19 @@ pub enum OrderStatus {
     Delivered = 10,
     /// The time for complaints is over.
     Closed = 11,
-    /// Cancelled, but staff still have to pay back cash or a bank transfer.
+    /// Cancelled or refunded in full, but not all money has reached the buyer yet.
     Refunding = 12,
+    /// Like `Created`, with a payment that is open at a provider.
+    Paying = 13,
+    /// Shipped, and then refunded in full.
+    Refunded = 14,
 }
 
 impl OrderStatus {
     /// All statuses, in the order in which they can be reached.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 14] = [
         Self::Created,
+        Self::Paying,
         Self::Confirmed,
         Self::DepositPaid,
         Self::AwaitingBalance,
@@ -44,6 +49,7 @@ impl OrderStatus {
         Self::Completed,
         Self::Closed,
         Self::Refunding,
+        Self::Refunded,
         Self::Cancelled,
     ];
 
@@ -62,17 +68,24 @@ impl OrderStatus {
             Self::Delivered => "DELIVERED",
             Self::Closed => "CLOSED",
             Self::Refunding => "REFUNDING",
+            Self::Paying => "PAYING",
+            Self::Refunded => "REFUNDED",
         }
     }
 
-    /// Whether the goods have left the warehouse.
+    /// Whether the order waits for its first payment, and expires without it.
+    pub fn awaits_payment(self) -> bool {
+        matches!(self, Self::Created | Self::Paying)
+    }
+
+    /// Whether the goods have left the warehouse, and the sale is still in effect.
     pub fn is_shipped(self) -> bool {
         matches!(self, Self::Shipped | Self::Delivered | Self::Completed | Self::Closed)
     }
 
-    /// Whether the order has released its stock and will never be shipped.
+    /// Whether a cancellation or a full refund has undone the sale. The order holds no stock.
     pub fn is_cancelled(self) -> bool {
-        matches!(self, Self::Refunding | Self::Cancelled)
+        matches!(self, Self::Refunding | Self::Refunded | Self::Cancelled)
     }
 
     /// Returns the statuses that may follow this one in the first release. Every release checks

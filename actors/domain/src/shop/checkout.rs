@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, RefusalCode, SELLING_LEVEL},
+    document::{
+        CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, PAYMENTS_LEVEL, RefusalCode, SELLING_LEVEL,
+    },
     money::Money,
     order::{Overtimes, PaymentMethod},
     pricing::Bill,
@@ -108,7 +110,11 @@ impl DocumentBody for CheckoutSettings {
         event_prefix: "shop.checkout",
         event_verbs: &["changed"],
         level: SELLING_LEVEL,
-        additions: &[],
+        additions: &[
+            ("payment_methods=wechat", PAYMENTS_LEVEL),
+            ("payment_methods=alipay", PAYMENTS_LEVEL),
+            ("payment_methods=stripe", PAYMENTS_LEVEL),
+        ],
     };
     type Action = NoAction;
 

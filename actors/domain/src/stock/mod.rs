@@ -4,4 +4,4 @@ mod location;
 mod policy;
 
 pub use location::{LOCATION_CODE_CHARS_MAX, Location};
-pub use policy::{BUNDLE_COMPONENTS_MAX, BundleComponent, SkuPolicy};
+pub use policy::{BUNDLE_COMPONENTS_MAX, BundleComponent, SkuPolicies, SkuPolicy, units_of};

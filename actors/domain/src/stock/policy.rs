@@ -3,6 +3,8 @@
 //! The document has the id of its SKU. It is a rule and not part of the SKU, because the limit of a
 //! quota may only change while no order uses it.
 
+use std::{collections::BTreeMap, sync::Arc};
+
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -33,6 +35,21 @@ pub struct SkuPolicy {
     pub presale_quota: Option<u64>,
     /// If not empty, orders reserve these SKUs instead of this one.
     pub bundle: Vec<BundleComponent>,
+}
+
+pub type SkuPolicies = BTreeMap<SkuId, Arc<SkuPolicy>>;
+
+/// Returns the units of some lines, with bundles replaced by their components.
+pub fn units_of(policies: &SkuPolicies, lines: impl IntoIterator<Item = (SkuId, u32)>) -> BTreeMap<SkuId, u64> {
+    let mut units = BTreeMap::<SkuId, u64>::new();
+    for (sku, quantity) in lines {
+        let mut add = |sku, each: u32| *units.entry(sku).or_default() += u64::from(each) * u64::from(quantity);
+        match policies.get(&sku).filter(|policy| !policy.bundle.is_empty()) {
+            Some(policy) => policy.bundle.iter().for_each(|component| add(component.sku_id, component.quantity)),
+            None => add(sku, 1),
+        }
+    }
+    units
 }
 
 impl DocumentBody for SkuPolicy {

@@ -67,7 +67,7 @@ impl Subject for Order {
             StaffOrderAction::Tag(vec!["gift".into()]),
         ];
         prop_oneof![
-            4 => select(&PaymentMethod::ALL[..]).prop_map(pay),
+            4 => select(&PaymentMethod::ALL[..=4]).prop_map(pay),
             1 => Just(OrderCommand::PayOnDelivery { expected_total: None }),
             1 => Just(OrderCommand::Cancel { reason: "changed my mind".into() }),
             1 => (expire_ms - 1..=expire_ms).prop_map(|now_ms| OrderCommand::Expire { now_ms }),
@@ -107,8 +107,12 @@ impl Subject for Order {
     }
 
     fn sound(&self) -> bool {
-        // A shipment and a cancellation are final, and nothing is paid twice.
-        let is_final = |is: fn(OrderStatus) -> bool| self.steps.is_sorted_by_key(|step| is(step.status));
+        // Without refunds, a shipment is final. So is a cancellation, unless a late payment has
+        // undone it. Nothing is paid twice.
+        let paid = self.steps.iter().position(|step| step.status == OrderStatus::Paid).unwrap_or(0);
+        let has_expired = self.step_to(OrderStatus::Cancelled).is_some_and(|step| step.cause == Cause::Expired);
+        let steps = &self.steps[if has_expired { paid } else { 0 }..];
+        let is_final = |is: fn(OrderStatus) -> bool| steps.is_sorted_by_key(|step| is(step.status));
         let legal =
             is_final(OrderStatus::is_shipped) && is_final(OrderStatus::is_cancelled) && self.receipts().count() <= 1;
         // The first release must be able to read the whole shipment.

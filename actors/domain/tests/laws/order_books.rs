@@ -7,7 +7,7 @@ use agora_domain::{
     AccountCommand, AccountId, Currency, Entity, Money, Order, OrderCommand, OrderEvent, OrderStatus, SkuId, Uid,
     address::Address,
     ledger::{self, LedgerAccount},
-    order::{Line, Part, PaymentMethod, REVISIONS_MAX, STAFF_STEPS_MAX, Settlement, StaffOrderAction},
+    order::{Line, PaidOut, Part, PaymentMethod, REVISIONS_MAX, STAFF_STEPS_MAX, Settlement, StaffOrderAction},
     pricing::{Bill, BillLine, BillPresale, BillSettings, BillShipping, MissedBalance, TradeSettings},
     shop::Rounding,
 };
@@ -20,12 +20,16 @@ use crate::{
 
 const BUYER: AccountId = AccountId(Uid(7));
 
-fn cny(minor: i64) -> Money {
+pub fn cny(minor: i64) -> Money {
     Money::new(minor, Currency::CNY)
 }
 
 /// The deposit of a presale whose balance is due from second 5 to second 12, and its policy.
-type Presale = Option<(i64, MissedBalance)>;
+pub type Presale = Option<(i64, MissedBalance)>;
+
+pub fn presale() -> impl Strategy<Value = Presale> {
+    option::of((select(vec![0, 30, 75, 150]), select(vec![MissedBalance::Forfeit, MissedBalance::Refund])))
+}
 
 /// Units at 100 with 10 of tax each, and shipping at 50 with 5 of tax.
 fn contents(quantity: u32, presale: Presale) -> (Arc<[Line]>, Money, Vec<Part>) {
@@ -80,8 +84,8 @@ fn contents(quantity: u32, presale: Presale) -> (Arc<[Line]>, Money, Vec<Part>) 
 }
 
 /// An order with everything that its steps have moved. Each command takes one second.
-struct Books {
-    order: Order,
+pub struct Books {
+    pub order: Order,
     earlier: Vec<Order>,
     index: u64,
     ledger: BTreeMap<LedgerAccount, i64>,
@@ -90,7 +94,7 @@ struct Books {
 }
 
 impl Books {
-    fn new(presale: Presale, held: bool) -> Self {
+    pub fn new(presale: Presale, held: bool) -> Self {
         let (lines, total, parts) = contents(1, presale);
         let placed = OrderEvent::PlacedWithParts {
             id: order_id(1),
@@ -116,11 +120,15 @@ impl Books {
     }
 
     /// Returns whether the command changed the order.
-    fn run(&mut self, mut command: OrderCommand) -> bool {
+    pub fn run(&mut self, mut command: OrderCommand) -> bool {
         self.index += 1;
-        if let OrderCommand::Pay { now_ms, .. } | OrderCommand::ProcessDue { now_ms } = &mut command {
+        if let OrderCommand::Pay { now_ms, .. }
+        | OrderCommand::ProcessDue { now_ms }
+        | OrderCommand::Capture { now_ms, .. } = &mut command
+        {
             *now_ms = at(self.index).time_ms;
         }
+        let command = OrderCommand::WithRefundId(Uid(1_000), Box::new(command));
         let before = self.order.clone();
         let Some(event) = Order::decide(Some(&before), &command).unwrap_or_default().pop() else { return false };
         self.order.advance(&event, at(self.index)).unwrap();
@@ -135,7 +143,7 @@ impl Books {
         true
     }
 
-    fn post(&mut self, Settlement { wallet, legs }: Settlement) {
+    fn post(&mut self, Settlement { wallet, legs, .. }: Settlement) {
         ledger::balanced(&legs).unwrap();
         legs.iter().for_each(|leg| *self.ledger.entry(leg.account).or_default() += leg.amount.minor);
         self.ledger.retain(|_, minor| *minor != 0);
@@ -155,23 +163,42 @@ impl Books {
     fn check(&self) {
         let (order, status) = (&self.order, self.order.status());
         let credit = |account| -self.ledger.get(&account).copied().unwrap_or(0);
-        assert!(self.spent_minor >= 0 && order.received_minor() <= Some(order.total.minor));
+        assert!(
+            (self.spent_minor >= 0 || order.refunded_minor() > 0) && order.received_minor() <= Some(order.total.minor)
+        );
         assert_eq!((self.held_minor, self.spent_minor), (held_minor(order), -credit(LedgerAccount::Wallet(BUYER))));
         let units = i64::from(order.lines[0].quantity);
         let sale = if order.is_paid() && !status.is_cancelled() { [90 * units, 10 * units + 5, 45] } else { [0; 3] };
-        assert_eq!(
-            [LedgerAccount::SalesRevenue, LedgerAccount::TaxPayable, LedgerAccount::ShippingIncome].map(credit),
-            sale
-        );
-        assert_eq!(credit(LedgerAccount::RefundsPayable) > 0, status == OrderStatus::Refunding);
-        assert!(status != OrderStatus::Cancelled || order.is_deposit_forfeited() || self.ledger.is_empty());
+        let booked =
+            [LedgerAccount::SalesRevenue, LedgerAccount::TaxPayable, LedgerAccount::ShippingIncome].map(credit);
+        let refunded = if status.is_cancelled() { 0 } else { order.refunded_minor() };
+        assert_eq!(booked.iter().sum::<i64>(), sale.iter().sum::<i64>() - refunded);
+        assert!(booked.iter().zip(sale).all(|(booked, sold)| (0..=sold).contains(booked)), "{booked:?}");
+        let owed: i64 = order.open_payouts().iter().map(|(_, payout)| payout.amount.minor).sum();
+        assert_eq!(credit(LedgerAccount::RefundClearing), owed);
+        let owes_rest = credit(LedgerAccount::RefundsPayable) > 0 || (status.is_cancelled() && owed > 0);
+        assert_eq!(owes_rest, status == OrderStatus::Refunding);
+        if matches!(status, OrderStatus::Cancelled | OrderStatus::Refunded) && !order.is_deposit_forfeited() {
+            // A refund may take another way than its payment, but never that of mock money.
+            assert!(self.ledger.is_empty() || order.refunded_minor() > 0);
+            assert_eq!(
+                [LedgerAccount::MockPayments, LedgerAccount::ProviderClearing(PaymentMethod::Mock)].map(credit),
+                [0, 0]
+            );
+        }
+        let is_at_provider = order.open_attempts().iter().any(|open| open.method.lane().is_some());
+        assert_eq!(status == OrderStatus::Paying, status.awaits_payment() && is_at_provider);
         assert!(
             !status.is_shipped() || order.is_paid() || order.payment_method() == Some(PaymentMethod::CashOnDelivery)
         );
     }
 
-    fn finish(&mut self) {
+    pub fn finish(&mut self) {
+        self.run(OrderCommand::RejectRefund { refund: self.order.requested_refund().unwrap_or(Uid(0)) });
         self.run(OrderCommand::Cancel { reason: String::new() });
+        for ((refund, payout), open) in self.order.open_payouts() {
+            assert!(self.run(OrderCommand::PayOut(PaidOut { refund, payout, by: open.method })));
+        }
         self.run(OrderCommand::Staff(StaffOrderAction::ConfirmRefund { reference: String::new() }));
         self.run(OrderCommand::ConfirmReceipt);
         self.run(OrderCommand::Staff(StaffOrderAction::Close));
@@ -182,12 +209,12 @@ impl Books {
         }
     }
 
-    fn edit(&mut self, quantity: u32, presale: Presale) -> bool {
+    pub fn edit(&mut self, quantity: u32, presale: Presale) -> bool {
         let (lines, total, parts) = contents(quantity, presale);
         self.run(OrderCommand::Edit { expected_version: self.order.version(), lines, total, parts })
     }
 
-    fn process_due_at(&mut self, second: u64) -> OrderStatus {
+    pub fn process_due_at(&mut self, second: u64) -> OrderStatus {
         self.index = second - 1;
         self.run(OrderCommand::ProcessDue { now_ms: 0 });
         self.order.status()
@@ -200,8 +227,6 @@ fn held_minor(order: &Order) -> i64 {
 
 #[test]
 fn the_books_follow_every_step_and_the_order_can_be_finished() {
-    let presale =
-        || option::of((select(vec![0, 30, 150]), select(vec![MissedBalance::Forfeit, MissedBalance::Refund])));
     let runs = (presale(), any::<bool>(), vec((1..4_u32, presale()), 0..3), vec(Order::action(), 0..30));
     crate::holds(&runs, |(presale, held, edits, commands)| {
         let mut books = Books::new(presale, held);

@@ -186,6 +186,7 @@ impl Words for Order {
             OrderRefusal::NotFound => "no such order".into(),
             OrderRefusal::InvalidTransition { from, to } => format!("{} cannot become {}", from.as_str(), to.as_str()),
             OrderRefusal::NotDue => "not due".into(),
+            OrderRefusal::NeedsRefundId => "needs the id of a refund".into(),
             OrderRefusal::Coded(refusal) => refusal.to_string(),
         }
     }
