@@ -28,8 +28,10 @@ use crate::ids::claim_id;
 mod documents;
 mod entities;
 mod latest_movements;
+mod ledger;
 
 pub use entities::StoredEntity;
+pub use ledger::PlacedPosting;
 
 /// Maximum page size.
 pub const PAGE_MAX: usize = 200;
@@ -229,7 +231,9 @@ impl ReadView {
             OrderFilter { account: Some(account), .. } => {
                 (Keyspace::Index, key::index_entry(schema::ORDERS_BY_ACCOUNT, &account.0.0.to_be_bytes(), &[]))
             }
-            OrderFilter { status: Some(OrderStatus::Created), .. } => (Keyspace::Index, vec![schema::TIMERS]),
+            OrderFilter { status: Some(OrderStatus::Created | OrderStatus::Paying), .. } => {
+                (Keyspace::Index, vec![schema::TIMERS])
+            }
             OrderFilter { status: Some(status), .. } => {
                 (Keyspace::Index, key::index_entry(schema::ORDERS_BY_STATUS, &[status as u8], &[]))
             }

@@ -41,7 +41,8 @@ pub(crate) fn order(order: OrderId, refusal: OrderRefusal) -> Rejection {
     match refusal {
         OrderRefusal::InvalidTransition { from, to } => Rejection::InvalidTransition { order, from, to },
         OrderRefusal::Coded(refusal) => refusal.into(),
-        // Only the timer gets `NotDue`, and it reads the index rows instead of the reason.
-        OrderRefusal::NotFound | OrderRefusal::NotDue => Rejection::OrderNotFound(order),
+        // Only the timer gets `NotDue`, and it reads the index rows instead of the reason. The
+        // flow answers `NeedsRefundId` itself.
+        OrderRefusal::NotFound | OrderRefusal::NotDue | OrderRefusal::NeedsRefundId => Rejection::OrderNotFound(order),
     }
 }

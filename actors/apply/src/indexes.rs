@@ -52,7 +52,7 @@ impl IndexChanges {
         let status_key = |status| match status {
             // Unpaid orders have no row in the index by status, because the timer index already
             // lists them.
-            OrderStatus::Created => schema::timer(order.expire_ms, id),
+            OrderStatus::Created | OrderStatus::Paying => schema::timer(order.expire_ms, id),
             status => schema::order_by_status(status, id),
         };
         // A row that is removed and added again is not written, see [`Self::write`].

@@ -8,7 +8,7 @@
 use std::{cmp::Ordering, collections::BTreeMap};
 
 use agora_domain::{
-    AccountId, Kind, OrderId, QuotaCommand, SkuCommand, SkuId, Uid,
+    AccountId, Kind, Order, OrderId, QuotaCommand, SkuCommand, SkuId, Uid,
     document::DocumentBody,
     order::Holdings,
     pricing::{Coupon, CouponAction, CouponUse},
@@ -53,7 +53,32 @@ pub(super) fn held_by(view: &ReadView, holdings: &Holdings) -> FlowResult<OwnCha
     })
 }
 
-fn quota_amounts(holdings: &Holdings) -> BTreeMap<Uid, u64> {
+/// Returns the limits that the rules now set for the quotas that an order may have used.
+pub(super) fn present_limits(rules: &ShopRules, order: &Order) -> BTreeMap<Uid, u64> {
+    let (set, holdings, buyer) = (rules.pricing.set(), order.holdings(), order.account);
+    let mut limits = Vec::new();
+    for id in order.bill().into_iter().flat_map(|bill| &bill.promotions).map(|applied| applied.id) {
+        let quotas = [QuotaKey::Uses(id), QuotaKey::CustomerUses(id, buyer), QuotaKey::Budget(id)];
+        let promotion = set
+            .promotions
+            .get(&id)
+            .map(|rule| [rule.uses_max, rule.uses_per_customer_max, rule.budget_minor.map(i64::unsigned_abs)]);
+        let sale = set.flash_sales.get(&id).map(|sale| [Some(sale.quota), sale.per_user_cap, None]);
+        limits.extend(quotas.into_iter().zip(promotion.or(sale).unwrap_or_default()));
+    }
+    let components = holdings.awaited().chain(holdings.reserved.iter().copied()).map(|(sku, _)| sku);
+    for sku in components.chain(order.lines.iter().map(|line| line.sku)) {
+        let Some(policy) = rules.policies.get(&sku) else { continue };
+        limits.extend([
+            (QuotaKey::Purchased(sku, buyer), policy.purchase_cap_per_user),
+            (QuotaKey::Backordered(sku), policy.backorder_cap.or(Some(0))),
+            (QuotaKey::Presold(sku), policy.presale_quota.or(Some(0))),
+        ]);
+    }
+    limits.into_iter().filter_map(|(quota, limit)| Some((quota.id(), limit?))).collect()
+}
+
+pub(super) fn quota_amounts(holdings: &Holdings) -> BTreeMap<Uid, u64> {
     let mut amounts = BTreeMap::new();
     for (id, amount) in holdings.stock_quotas().chain(holdings.quotas.iter().copied()) {
         *amounts.entry(id).or_default() += amount;

@@ -19,6 +19,7 @@ use crate::{
     flows::{
         document_grants::failed,
         holdings::{Holder, held_by, secure},
+        order_effects::end_attempts,
         orders,
         purchase_checks::checked_quote,
         wallets::change_account,
@@ -181,7 +182,7 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
     let (order, mut quote) = {
         let view = ReadView::of(checkout.rows.as_ref())?;
         let order = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
-        if order.status() != OrderStatus::Created {
+        if !order.status().awaits_payment() {
             let rejection = Rejection::InvalidTransition { order: id, from: order.status(), to: OrderStatus::Created };
             return Err(Halt::Refuse(rejection, view.index()));
         }
@@ -215,6 +216,7 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
     };
     decided.changes.extend(grant.events.iter().map(|event| Change::Order(id, event.clone())));
     decided.grants.orders.push(grant);
+    end_attempts(checkout, &order, None, None, &mut decided).await?;
     Ok(decided)
 }
 

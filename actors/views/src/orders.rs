@@ -11,7 +11,7 @@ use std::{
 
 use agora_domain::{
     AccountId, Currency, Money, Order, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
-    order::{Line, Part},
+    order::{Line, OrderRefund, Part},
     pricing::Bill,
 };
 
@@ -24,7 +24,7 @@ const NUMBER_PART_CHARS_MIN: usize = 4;
 /// Length of an order number.
 const NUMBER_CHARS: usize = 26;
 
-/// One line of an order.
+/// One line of an order, less its refunds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OrderedUnits {
     pub sku: SkuId,
@@ -39,10 +39,14 @@ pub struct OrderEntry {
     pub id: OrderId,
     pub account: AccountId,
     pub total_minor: i64,
+    /// The total less refunds.
+    pub net_minor: i64,
     pub currency: Currency,
     pub status: OrderStatus,
     /// True also if the order was cancelled after the payment.
     pub was_paid: bool,
+    /// True also if the order was refunded after the shipment.
+    pub was_shipped: bool,
     pub lines: Box<[OrderedUnits]>,
     pub tags: Box<[String]>,
 }
@@ -60,9 +64,11 @@ impl OrderEntry {
             id,
             account,
             total_minor: total.minor,
+            net_minor: total.minor,
             currency: total.currency,
             status: OrderStatus::Created,
             was_paid: false,
+            was_shipped: false,
             lines: lines.collect(),
             tags: Box::default(),
         }
@@ -81,7 +87,19 @@ impl OrderEntry {
         if let [Part::Tags(tags)] = event.parts() {
             after.tags = tags.as_ref().into();
         }
-        after
+        after.was_shipped |= after.status.is_shipped();
+        Part::refund_in(event.parts()).into_iter().fold(after, Self::less)
+    }
+
+    fn less(mut self, refund: &OrderRefund) -> Self {
+        self.net_minor = self.net_minor.saturating_sub(refund.amount_minor());
+        for refunded in &refund.shares.lines {
+            if let Some(line) = self.lines.get_mut((refunded.line_id as usize).wrapping_sub(1)) {
+                line.quantity = line.quantity.saturating_sub(refunded.quantity);
+                line.total_minor = line.total_minor.saturating_sub(refunded.share.amount_minor);
+            }
+        }
+        self
     }
 
     pub fn total(&self) -> Money {
@@ -96,7 +114,13 @@ impl OrderEntry {
 impl From<&Order> for OrderEntry {
     fn from(order: &Order) -> Self {
         let placed = Self::placed(order.id, order.account, order.total, &order.lines, order.bill());
-        Self { status: order.status(), was_paid: order.is_paid(), tags: order.tags().into(), ..placed }
+        Self {
+            status: order.status(),
+            was_paid: order.is_paid(),
+            was_shipped: order.was_shipped(),
+            tags: order.tags().into(),
+            ..order.refunds().fold(placed, Self::less)
+        }
     }
 }
 
@@ -347,9 +371,11 @@ mod tests {
             id: OrderId(Uid(id)),
             account: AccountId(Uid(account)),
             total_minor,
+            net_minor: total_minor,
             currency: Currency::CNY,
             status: OrderStatus::Created,
             was_paid: false,
+            was_shipped: false,
             lines: Box::new([line]),
             tags: Box::default(),
         }

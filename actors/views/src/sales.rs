@@ -16,11 +16,11 @@ use crate::{
 /// Key figures of a period. Money is that of orders in one currency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SalesFigures {
-    /// Orders that were not cancelled.
+    /// Orders that were neither cancelled nor refunded in full.
     pub orders: u64,
     /// Customers who placed them.
     pub customers: u64,
-    /// Total of the paid orders that were not cancelled.
+    /// Total of the paid orders that were not cancelled, less refunds.
     pub revenue_minor: i64,
     /// Number of orders that make up the revenue.
     pub paid_orders: u64,
@@ -68,7 +68,7 @@ impl OrderTable {
         for order in self.placed_between(from_ms, until_ms) {
             add(&mut sales.placed, 1);
             add(&mut sales.paid, order.was_paid.into());
-            add(&mut sales.shipped, order.status.is_shipped().into());
+            add(&mut sales.shipped, order.was_shipped.into());
             if order.is_cancelled() {
                 continue;
             }
@@ -76,7 +76,7 @@ impl OrderTable {
             customers.insert(order.account);
             if order.was_paid && order.currency == currency {
                 add(&mut sales.paid_orders, 1);
-                sales.revenue_minor = sales.revenue_minor.saturating_add(order.total_minor);
+                sales.revenue_minor = sales.revenue_minor.saturating_add(order.net_minor);
                 add(&mut sales.units, order.lines.iter().map(|line| u64::from(line.quantity)).sum());
             }
         }
@@ -99,6 +99,7 @@ impl OrderTable {
         }
         let mut sold: Vec<BestSeller> =
             sold.into_iter().map(|(sku, (units, revenue_minor))| BestSeller { sku, units, revenue_minor }).collect();
+        sold.retain(|one| one.units > 0);
         sold.sort_unstable_by_key(|one| Reverse((one.units, one.revenue_minor, one.sku)));
         sold.truncate(limit);
         sold
@@ -129,9 +130,11 @@ mod tests {
                 id: OrderId(Uid::new(minute * MINUTE_MS + 5, 1, number as u64)),
                 account: AccountId(Uid(account)),
                 total_minor,
+                net_minor: total_minor,
                 currency: Currency::CNY,
                 status,
                 was_paid,
+                was_shipped: status.is_shipped(),
                 lines: Box::new([line]),
                 tags: Box::default(),
             });

@@ -95,7 +95,7 @@ impl ShopTables {
         let Some(customer) = self.customers.get_mut(order.account).filter(|_| !order.is_cancelled()) else { return };
         customer.orders = customer.orders.saturating_add_signed(sign);
         if order.was_paid {
-            customer.spend(Money::new(order.total_minor.saturating_mul(sign), order.currency));
+            customer.spend(Money::new(order.net_minor.saturating_mul(sign), order.currency));
         }
     }
 }
