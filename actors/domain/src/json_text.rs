@@ -43,3 +43,46 @@ pub mod optional_id {
         text.map(|text| I::parse_prefixed(&text).map_err(D::Error::custom)).transpose()
     }
 }
+
+/// `{"amount": 12345, "currency": "CNY"}`, in minor units.
+pub mod money_object {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use crate::money::{Currency, Money};
+
+    #[derive(Deserialize)]
+    struct MoneyObject {
+        amount: i64,
+        #[serde(with = "super::currency_text")]
+        currency: Currency,
+    }
+
+    pub fn value(money: Money) -> serde_json::Value {
+        serde_json::json!({"amount": money.minor, "currency": money.currency.as_str()})
+    }
+
+    pub fn serialize<S: Serializer>(money: &Money, serializer: S) -> Result<S::Ok, S::Error> {
+        value(*money).serialize(serializer)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Money, D::Error> {
+        MoneyObject::deserialize(deserializer).map(|object| Money::new(object.amount, object.currency))
+    }
+}
+
+pub mod optional_money {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use crate::money::Money;
+
+    #[derive(Serialize, Deserialize)]
+    struct PresentMoney(#[serde(with = "super::money_object")] Money);
+
+    pub fn serialize<S: Serializer>(money: &Option<Money>, serializer: S) -> Result<S::Ok, S::Error> {
+        money.map(PresentMoney).serialize(serializer)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Money>, D::Error> {
+        Ok(Option::deserialize(deserializer)?.map(|PresentMoney(money)| money))
+    }
+}

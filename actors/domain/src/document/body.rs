@@ -30,7 +30,7 @@ pub struct DocumentKind {
     pub id_prefix: &'static str,
     /// First two parts of the types of its events, such as `catalog.category`.
     pub event_prefix: &'static str,
-    /// Last parts of the types of its events, such as `created`.
+    /// Last parts of the types of its events, such as `created`, or whole types with another prefix.
     pub event_verbs: &'static [&'static str],
     /// Feature level of the cluster from which there are documents of this kind. Below it, a node of
     /// an older release may lead, which could not decide requests for them.
@@ -44,7 +44,7 @@ pub struct DocumentKind {
 impl DocumentKind {
     /// Returns the type of an event, such as `catalog.category.created`.
     pub fn event_type(&self, verb: &str) -> String {
-        format!("{}.{verb}", self.event_prefix)
+        if verb.contains('.') { verb.to_owned() } else { format!("{}.{verb}", self.event_prefix) }
     }
 
     /// Returns the types of all events of this kind.
@@ -95,6 +95,11 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     /// kind. Such a document is never created or removed.
     fn initial() -> Option<Self> {
         None
+    }
+
+    /// Returns the last part of the type of the event that creates the document.
+    fn creation_verb(&self) -> &'static str {
+        "created"
     }
 
     /// Performs an action. Returns the new content and the last part of the event type.

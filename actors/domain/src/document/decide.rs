@@ -69,7 +69,10 @@ pub fn decide<T: DocumentBody>(
         check_version(previous.as_ref(), version_before(document, T::KIND.number, id), request)?;
     }
     let (next, verb) = match (&request.operation, previous.clone()) {
-        (DocumentOperation::Create(body), None) => (parse(body)?, "created"),
+        (DocumentOperation::Create(body), None) => {
+            let body: T = parse(body)?;
+            return next_body(&body, body.creation_verb()).map(Some);
+        }
         (DocumentOperation::Create(_), Some(_)) => return Err(broken::<T>(id, "created twice")),
         (DocumentOperation::Put(body), previous) => {
             let verb = if previous.is_some() { "changed" } else { "created" };

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::money::Money;
+use crate::{json_text::money_object, money::Money};
 
 /// The codes that a [`CodedRefusal`] can have. Each is a code of the API with status 404, 409 or
 /// 412, because only responses with these statuses are stored under the idempotency key.
@@ -139,7 +139,7 @@ impl CodedRefusal {
 
     /// The total is not the one that the buyer has seen.
     pub fn price_changed(expected: Money, total: Money) -> Self {
-        let money = |money: Money| json!({"amount": money.minor, "currency": money.currency.as_str()});
+        let money = money_object::value;
         let details = json!({"expected_total": money(expected), "grand_total": money(total)});
         let detail =
             format!("the total has changed: expected {expected}, now {total}; check it and send the new total");

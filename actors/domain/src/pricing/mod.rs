@@ -15,6 +15,7 @@ mod reason;
 mod rule_set;
 mod rules;
 
+pub(crate) use self::calculation::{allocate, round, share_of_units};
 pub use self::{
     basket::{Article, ArticleFacts, Availability, Basket, Buyer, EnteredCoupon},
     bill::{AppliedPromotion, Bill, BillLine, BillPresale, BillSettings, BillShipping, GiftCondition, LineDiscount},

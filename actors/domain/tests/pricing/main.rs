@@ -1,9 +1,10 @@
 //! Tests of pricing: [`examples`] with exact results, the cases that they leave out in [`details`],
-//! and the [`invariants`] of [`random`] baskets.
+//! the [`invariants`] of [`random`] baskets, and the [`refunds`] of both.
 
 mod cases;
 mod details;
 mod examples;
 mod invariants;
 mod random;
+mod refunds;
 mod setup;

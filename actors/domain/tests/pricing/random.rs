@@ -26,11 +26,11 @@ impl Dice {
         (self.state % max as u128) as i64 + 1
     }
 
-    fn one_in(&mut self, times: i64) -> bool {
+    pub fn one_in(&mut self, times: i64) -> bool {
         self.up_to(times) == 1
     }
 
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.up_to(choices.len() as i64) as usize - 1]
     }
 

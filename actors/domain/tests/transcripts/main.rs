@@ -11,6 +11,7 @@ mod money;
 mod names;
 mod orders;
 mod quotas;
+mod refunds;
 mod stock;
 mod words;
 

@@ -51,6 +51,12 @@ pub fn unit_shares(amount: i64, quantity: u32) -> [(i64, i64); 2] {
     [(share, units - dearer_units), (share + 1, dearer_units)]
 }
 
+/// Returns the share of `units` out of `quantity` equal units. The dearer units come first.
+pub fn share_of_units(amount: i64, units: u32, quantity: u32) -> i64 {
+    let [(share, _), (_, dearer_units)] = unit_shares(amount, quantity);
+    share * i64::from(units) + dearer_units.min(units.into())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

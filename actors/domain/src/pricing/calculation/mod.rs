@@ -14,6 +14,7 @@ mod shipping;
 mod tax;
 mod worksheet;
 
+pub(crate) use self::arithmetic::{allocate, round, share_of_units};
 use self::worksheet::{Worksheet, check_total};
 use super::{
     basket::{Availability, Basket},

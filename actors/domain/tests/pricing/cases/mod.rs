@@ -5,7 +5,7 @@
 
 use serde_json::Value;
 
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
     include_str!("prices.json"),
     include_str!("discounts.json"),
     include_str!("conditions.json"),
@@ -13,6 +13,7 @@ const FILES: [&str; 7] = [
     include_str!("tax.json"),
     include_str!("shipping.json"),
     include_str!("presales.json"),
+    include_str!("refunds.json"),
 ];
 
 pub fn of_kind(kind: &str) -> Vec<Value> {

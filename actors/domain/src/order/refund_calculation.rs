@@ -1,0 +1,177 @@
+//! The calculation of refunds.
+//!
+//! A refund never prices an order again: it takes a share of what is left of each line.
+//!
+//! Invariant: however an order is divided into refunds, their units, amounts and taxes add up to
+//! exactly those of the order.
+
+use serde_json::json;
+
+use super::{
+    refund_shares::{LineShare, RefundScope, RefundShares, Share},
+    state::Order,
+};
+use crate::{
+    document::{CodedRefusal, RefusalCode},
+    json_text::money_object,
+    money::Money,
+    pricing::{AppliedPromotion, allocate, round, share_of_units},
+    shop::Rounding,
+};
+
+impl Order {
+    /// Calculates the next refund, regardless of the order's status.
+    pub(super) fn refund_shares(&self, scope: &RefundScope) -> Result<RefundShares, CodedRefusal> {
+        Refundable::after(self, self.refunds().map(|refund| &refund.shares)).shares(scope)
+    }
+}
+
+/// The units and the money of an order that have not been refunded.
+#[derive(Debug)]
+pub struct Refundable<'a> {
+    order: &'a Order,
+    /// The refund that would return everything. It has all lines, also those with nothing left.
+    rest: RefundShares,
+}
+
+impl<'a> Refundable<'a> {
+    /// Returns what is left of an order's payments after some refunds.
+    pub fn after<'b>(order: &'a Order, refunds: impl IntoIterator<Item = &'b RefundShares>) -> Self {
+        let mut rest = paid_shares(order);
+        for refund in refunds {
+            deduct(&mut rest, refund);
+        }
+        Self { order, rest }
+    }
+
+    /// Returns what is left of lines and shipping, without money that was withheld for gifts.
+    pub fn left(&self) -> Money {
+        Money::new(self.rest.gross_minor(), self.order.total.currency)
+    }
+
+    fn shares(&self, scope: &RefundScope) -> Result<RefundShares, CodedRefusal> {
+        let mut shares = match scope {
+            RefundScope::Units { lines, shipping } => self.of_units(lines, *shipping)?,
+            RefundScope::Amount(amount) => self.of_amount(*amount)?,
+            RefundScope::Rest => self.rest.clone(),
+        };
+        shares.lines.retain(|line| line.quantity > 0 || line.share.amount_minor > 0);
+        if shares == RefundShares::default() {
+            let subject = if *scope == RefundScope::Rest { "the order" } else { "the shipping fee" };
+            return Err(self.exceeded(format!("nothing of {subject} is left to refund")));
+        }
+        Ok(shares)
+    }
+
+    fn of_units(&self, lines: &[(u32, u32)], has_shipping: bool) -> Result<RefundShares, CodedRefusal> {
+        let mut quantities = vec![0u32; self.rest.lines.len()];
+        for &(line_id, quantity) in lines {
+            let sum = quantities.get_mut(position(line_id));
+            let sum = sum.ok_or_else(|| CodedRefusal::not_found("line", &line_id.to_string()))?;
+            *sum = sum.saturating_add(quantity);
+        }
+        let lines = self.rest.lines.iter().zip(quantities).map(|(left, quantity)| units_of(left, quantity));
+        let shipping = if has_shipping { self.rest.shipping } else { Share::default() };
+        let mut shares = RefundShares { lines: lines.collect::<Result<_, _>>()?, shipping, withheld_minor: 0 };
+        let mut kept = self.rest.clone();
+        deduct(&mut kept, &shares);
+        let promotions = self.order.bill().into_iter().flat_map(|bill| &bill.promotions);
+        let owed: i64 = promotions.map(|promotion| self.owed_for_gifts(promotion, &kept.lines)).sum();
+        let withheld_before = -self.rest.withheld_minor;
+        shares.withheld_minor = (owed - withheld_before).min(shares.gross_minor());
+        Ok(shares)
+    }
+
+    /// Returns the price of a promotion's gifts among the `kept` lines, or 0 if these lines still
+    /// meet its condition.
+    fn owed_for_gifts(&self, promotion: &AppliedPromotion, kept: &[LineShare]) -> i64 {
+        let Some(keep) = &promotion.keep else { return 0 };
+        let line = |line_id: &u32| (&self.order.lines[position(*line_id)], kept[position(*line_id)].quantity);
+        let (mut units, mut minor) = (0, 0);
+        for ((sold, kept_units), counted) in promotion.line_ids.iter().map(line).zip(&keep.amounts) {
+            units += u64::from(kept_units);
+            minor += counted - share_of_units(*counted, sold.quantity - kept_units, sold.quantity);
+        }
+        if units >= keep.min_quantity.max(1).into() && minor >= keep.min_minor.unwrap_or(0) {
+            return 0;
+        }
+        promotion.gift_line_ids.iter().map(line).map(|(gift, units)| gift.unit_price.minor * i64::from(units)).sum()
+    }
+
+    fn of_amount(&self, amount: Money) -> Result<RefundShares, CodedRefusal> {
+        let left = self.left();
+        if amount.currency != left.currency || !(1..=left.minor).contains(&amount.minor) {
+            return Err(self.exceeded(format!("cannot refund {amount}: {left} is left of the order")));
+        }
+        // An order without a bill has no tax to round.
+        let rounding = self.order.bill().map_or(Rounding::HalfEven, |bill| bill.settings.rounding);
+        let tax = |left: Share, part| round(left.tax_minor, part, left.amount_minor.max(1), rounding);
+        let mut shares = scaled(&self.rest, amount.minor, tax);
+        for line in &mut shares.lines {
+            line.quantity = 0;
+        }
+        Ok(shares)
+    }
+
+    fn exceeded(&self, detail: String) -> CodedRefusal {
+        let details = json!({"left": money_object::value(self.left())});
+        CodedRefusal::new(RefusalCode::RefundExceedsCaptured, detail, &details)
+    }
+}
+
+/// Returns the position of a line, from 0. For the id 0, it is out of range.
+fn position(line_id: u32) -> usize {
+    (line_id as usize).wrapping_sub(1)
+}
+
+/// Returns all units of an order, with the money that was paid for them.
+fn paid_shares(order: &Order) -> RefundShares {
+    let bill = order.bill();
+    let share = |amount_minor, tax_minor| Share { amount_minor, tax_minor };
+    let lines = order.lines.iter().zip(1..).map(|(line, line_id)| {
+        let billed = bill.and_then(|bill| bill.lines.get(position(line_id)));
+        let share = billed.map_or(share(line.total.minor, 0), |line| share(line.payable_minor, line.tax_minor));
+        LineShare { line_id, quantity: line.quantity, share }
+    });
+    let shipping = bill.and_then(|bill| bill.shipping.as_ref()).map(|fee| share(fee.payable_minor, fee.tax_minor));
+    let whole = RefundShares { lines: lines.collect(), shipping: shipping.unwrap_or_default(), withheld_minor: 0 };
+    // A deposit includes no tax, because the sale is booked with the balance.
+    if order.is_paid() { whole } else { scaled(&whole, order.received_minor().unwrap_or(0), |_, _| 0) }
+}
+
+/// Splits an amount in proportion to the shares of `whole`. `tax` returns the tax in a part of one.
+fn scaled(whole: &RefundShares, amount_minor: i64, tax: impl Fn(Share, i64) -> i64) -> RefundShares {
+    let weights: Vec<i64> = whole.shares().map(|share| share.amount_minor).collect();
+    let mut parts = RefundShares { withheld_minor: 0, ..whole.clone() };
+    let shares = parts.lines.iter_mut().map(|line| &mut line.share).chain([&mut parts.shipping]);
+    for (share, part) in shares.zip(allocate(amount_minor, &weights)) {
+        *share = Share { amount_minor: part, tax_minor: tax(*share, part) };
+    }
+    parts
+}
+
+fn units_of(line: &LineShare, quantity: u32) -> Result<LineShare, CodedRefusal> {
+    let LineShare { line_id, quantity: left, share } = *line;
+    if quantity > left {
+        let detail = format!("too many units of line {line_id}: requested {quantity}, left to refund {left}");
+        let details = json!({"line_id": line_id, "left": left});
+        return Err(CodedRefusal::new(RefusalCode::RefundExceedsCaptured, detail, &details));
+    }
+    let part = |minor| share_of_units(minor, quantity, left);
+    let share = Share { amount_minor: part(share.amount_minor), tax_minor: part(share.tax_minor) };
+    Ok(LineShare { line_id, quantity, share })
+}
+
+fn deduct(rest: &mut RefundShares, refund: &RefundShares) {
+    let subtract = |left: &mut Share, part: Share| {
+        left.amount_minor -= part.amount_minor;
+        left.tax_minor -= part.tax_minor;
+    };
+    for line in &refund.lines {
+        let left = &mut rest.lines[position(line.line_id)];
+        left.quantity -= line.quantity;
+        subtract(&mut left.share, line.share);
+    }
+    subtract(&mut rest.shipping, refund.shipping);
+    rest.withheld_minor -= refund.withheld_minor;
+}

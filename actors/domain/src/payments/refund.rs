@@ -1,0 +1,177 @@
+//! A refund: its figures, and the payouts that bring the money to the buyer.
+//!
+//! ```text
+//! REQUESTED ─▶ APPROVED ─▶ PROCESSING ─▶ SUCCEEDED
+//!     └▶ REJECTED  ▲           └▶ FAILED ─▶ (paid by hand) SUCCEEDED
+//!                  └──── retry ─────┘
+//! ```
+//!
+//! The order decides how much can be refunded. `refund_creation` turns its decision into a
+//! document, and `refund_steps` has the transitions.
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    payment::Payment,
+    refund_payout::{Payout, PayoutCall, PayoutNumber},
+    refund_request::RefundDestination,
+};
+use crate::{
+    calls::CallAttempts,
+    document::ListKey,
+    id::{AccountId, OrderId, Uid, as_text},
+    json_text::money_object,
+    money::Money,
+    order::{PaymentMethod, RefundScope},
+};
+
+const BY_ORDER: u8 = 1;
+const BY_STATUS: u8 = 2;
+const BY_PAYOUT_TIME: u8 = 3;
+
+/// The numbers are stored in list keys: append only.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum RefundStatus {
+    /// It waits for a second person, and has moved neither money nor stock.
+    Requested,
+    Rejected,
+    /// It waits for the call to the provider, or for staff to pay it.
+    Approved,
+    Processing,
+    Succeeded,
+    /// A payout has failed. The shop still owes the money.
+    Failed,
+}
+
+impl RefundStatus {
+    pub const ALL: [Self; 6] =
+        [Self::Requested, Self::Rejected, Self::Approved, Self::Processing, Self::Succeeded, Self::Failed];
+
+    /// Returns the name in lower case, which is the last part of an event type.
+    pub fn verb(self) -> &'static str {
+        match self {
+            Self::Requested => "requested",
+            Self::Rejected => "rejected",
+            Self::Approved => "approved",
+            Self::Processing => "processing",
+            Self::Succeeded => "succeeded",
+            Self::Failed => "failed",
+        }
+    }
+
+    /// Whether the buyer is entitled to the money, or has received it.
+    pub fn is_granted(self) -> bool {
+        !matches!(self, Self::Requested | Self::Rejected)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum RefundCause {
+    Request,
+    Cancellation,
+    /// A payment that its order could not take. The order records neither it nor this refund.
+    Surplus,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RefundedLine {
+    pub line_id: u32,
+    pub quantity: u32,
+    #[serde(with = "money_object")]
+    pub amount: Money,
+    #[serde(with = "money_object")]
+    pub tax: Money,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RefundedShipping {
+    #[serde(with = "money_object")]
+    pub amount: Money,
+    #[serde(with = "money_object")]
+    pub tax: Money,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Refund {
+    #[serde(with = "as_text")]
+    pub order_id: OrderId,
+    #[serde(with = "as_text")]
+    pub customer_id: AccountId,
+    pub cause: RefundCause,
+    pub status: RefundStatus,
+    /// The sum of the payouts. Like the amounts of lines and shipping, it includes tax.
+    #[serde(with = "money_object")]
+    pub amount: Money,
+    #[serde(with = "money_object")]
+    pub tax: Money,
+    pub lines: Vec<RefundedLine>,
+    pub shipping: RefundedShipping,
+    /// See [`crate::order::RefundShares::withheld_minor`].
+    #[serde(with = "money_object")]
+    pub withheld: Money,
+    /// The amount of the order's lines and shipping that remains after this refund; 0 for surplus.
+    #[serde(with = "money_object")]
+    pub left: Money,
+    /// Codes of the coupons that the buyer can use again.
+    pub coupons_returned: Vec<String>,
+    pub reason: String,
+    pub restock: bool,
+    pub to: RefundDestination,
+    /// `None` if the refund is automatic.
+    pub requested_by: Option<String>,
+    pub reviewed_by: Option<String>,
+    /// The reviewer's reason for rejecting it.
+    pub rejection: Option<String>,
+    /// Kept only until the review, because the order decides the refund when it is approved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<RefundScope>,
+    /// Latest payment first.
+    pub payouts: Vec<Payout>,
+    /// The attempts of [`Self::next_call`].
+    pub calls: CallAttempts,
+}
+
+impl Refund {
+    pub fn of_order(order: OrderId) -> ListKey {
+        ListKey { list: BY_ORDER, value: order.0.0 }
+    }
+
+    pub fn with_status(status: RefundStatus) -> ListKey {
+        ListKey { list: BY_STATUS, value: status as u128 }
+    }
+
+    /// Returns a place in the list of payouts that providers have made, which is sorted by provider
+    /// and [`Payout::succeeded_at`].
+    pub fn paid_out_key(provider: PaymentMethod, at_ms: i64) -> ListKey {
+        ListKey { list: BY_PAYOUT_TIME, ..Payment::paid_key(provider, at_ms) }
+    }
+
+    /// Returns the id of the refund that a [`Payout::refund_no`] belongs to.
+    pub fn id_of(refund_no: &str) -> Option<Uid> {
+        PayoutNumber::parse(refund_no).map(|number| number.refund)
+    }
+
+    /// Returns the payout that has this number, or had it before a retry.
+    pub fn payout(&self, refund_no: &str) -> Option<&Payout> {
+        self.number(refund_no).map(|number| &self.payouts[number.position])
+    }
+
+    /// Parses a number if it is one that this refund has issued.
+    pub(super) fn number(&self, refund_no: &str) -> Option<PayoutNumber> {
+        let number = PayoutNumber::parse(refund_no)?;
+        let latest = PayoutNumber::parse(&self.payouts.get(number.position)?.refund_no)?;
+        (self.status.is_granted() && number.refund == latest.refund && number.retries <= latest.retries)
+            .then_some(number)
+    }
+
+    /// Returns the call to make when the refund is due. A payout that waits for staff does not delay
+    /// the next one.
+    pub fn next_call(&self) -> Option<(PayoutCall, &Payout)> {
+        self.payouts.iter().find_map(|payout| Some((payout.next_call()?, payout))).filter(|_| self.status.is_granted())
+    }
+}

@@ -1,0 +1,133 @@
+//! The three origins of a refund: a request, a cancellation and a surplus payment.
+
+use serde_json::json;
+
+use super::{
+    payment::Payment,
+    refund::{Refund, RefundCause, RefundStatus, RefundedLine, RefundedShipping},
+    refund_payout::Payout,
+    refund_request::{NewRefund, RefundDestination},
+};
+use crate::{
+    buyers::Customer,
+    calls::CallAttempts,
+    document::{CodedRefusal, RefusalCode},
+    id::{AccountId, OrderId, Uid},
+    json_text::money_object,
+    money::Money,
+    order::{LineShare, Order, OrderRefund, PaymentMethod, RefundOrder, RefundShares, Refundable},
+};
+
+impl NewRefund {
+    /// Returns the command with which the order decides the refund `id`.
+    pub fn for_order(&self, id: Uid) -> RefundOrder {
+        let to_wallet = self.to == RefundDestination::Wallet;
+        RefundOrder { id, scope: self.scope.clone(), to_wallet, restock: self.restock, reason: self.reason.clone() }
+    }
+}
+
+impl Refund {
+    /// Returns the refund that an order has `planned` for a request, before its approval.
+    ///
+    /// # Errors
+    /// The amount is not the expected one, or the buyer has no access to a wallet.
+    pub fn requested(
+        request: &NewRefund,
+        order: &Order,
+        planned: &OrderRefund,
+        buyer: Option<&Customer>,
+    ) -> Result<Self, CodedRefusal> {
+        let NewRefund { scope, to, restock, reason, expected_amount, by, .. } = request.clone();
+        if to == RefundDestination::Wallet && buyer.is_some_and(Customer::is_guest) {
+            let detail = "the buyer is a guest and cannot use a wallet: refund to ORIGINAL";
+            let details = json!({"provider": PaymentMethod::Balance});
+            return Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details));
+        }
+        let refund = Self::planned(RefundCause::Request, order, planned);
+        if let Some(expected) = expected_amount.filter(|expected| *expected != refund.amount) {
+            let detail = format!("the refund has changed: expected {expected}, now {}; check it again", refund.amount);
+            let [expected, amount] = [expected, refund.amount].map(money_object::value);
+            let details = json!({"expected_amount": expected, "amount": amount});
+            return Err(CodedRefusal::new(RefusalCode::PriceChanged, detail, &details));
+        }
+        Ok(Self { reason, restock, to, requested_by: Some(by), scope: Some(scope), ..refund })
+    }
+
+    /// Returns the command with which the order carries out the refund `id`; `None` after the review.
+    pub fn for_order(&self, id: Uid) -> Option<RefundOrder> {
+        let (scope, to_wallet) = (self.scope.clone()?, self.to == RefundDestination::Wallet);
+        Some(RefundOrder { id, scope, to_wallet, restock: self.restock, reason: self.reason.clone() })
+    }
+
+    /// Returns the refund of a cancelled order. It needs no approval, because nothing was shipped.
+    pub fn of_cancellation(
+        order: &Order,
+        planned: &OrderRefund,
+        reason: &str,
+        coupons_returned: Vec<String>,
+        now_ms: i64,
+    ) -> Self {
+        let mut refund = Self { reason: reason.to_owned(), ..Self::planned(RefundCause::Cancellation, order, planned) };
+        refund.grant(coupons_returned, now_ms);
+        refund
+    }
+
+    /// Returns the refund `id` of a whole payment that its order could not take.
+    pub fn surplus(id: Uid, payment_id: Uid, payment: &Payment, now_ms: i64) -> Self {
+        let amount = payment.amount();
+        let mut refund =
+            Self::new(RefundCause::Surplus, payment.order_id, payment.customer_id, amount, &RefundShares::default());
+        refund.payouts.push(Payout::new(id, 0, payment.provider, Some(payment_id), amount));
+        refund.grant(Vec::new(), now_ms);
+        refund
+    }
+
+    /// `order` may have recorded the refund already.
+    fn planned(cause: RefundCause, order: &Order, planned: &OrderRefund) -> Self {
+        let refunds = order.refunds().take_while(|earlier| earlier.id != planned.id).chain([planned]);
+        let left = Refundable::after(order, refunds.map(|refund| &refund.shares)).left();
+        let payouts = planned.payouts.iter().enumerate();
+        let payouts = payouts.map(|(at, part)| Payout::new(planned.id, at, part.method, part.payment, part.amount));
+        let amount = Money::new(planned.shares.amount_minor(), left.currency);
+        Self { left, payouts: payouts.collect(), ..Self::new(cause, order.id, order.account, amount, &planned.shares) }
+    }
+
+    fn new(
+        cause: RefundCause,
+        order_id: OrderId,
+        customer_id: AccountId,
+        amount: Money,
+        shares: &RefundShares,
+    ) -> Self {
+        let money = |minor| Money::new(minor, amount.currency);
+        let line = |&LineShare { line_id, quantity, share }| RefundedLine {
+            line_id,
+            quantity,
+            amount: money(share.amount_minor),
+            tax: money(share.tax_minor),
+        };
+        let shipping = shares.shipping;
+        Self {
+            order_id,
+            customer_id,
+            cause,
+            status: RefundStatus::Requested,
+            amount,
+            tax: money(shares.tax_minor()),
+            lines: shares.lines.iter().map(line).collect(),
+            shipping: RefundedShipping { amount: money(shipping.amount_minor), tax: money(shipping.tax_minor) },
+            withheld: money(shares.withheld_minor),
+            left: money(0),
+            coupons_returned: Vec::new(),
+            reason: String::new(),
+            restock: false,
+            to: RefundDestination::Original,
+            requested_by: None,
+            reviewed_by: None,
+            rejection: None,
+            scope: None,
+            payouts: Vec::new(),
+            calls: CallAttempts::default(),
+        }
+    }
+}

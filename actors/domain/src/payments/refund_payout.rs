@@ -1,0 +1,181 @@
+//! A payout: the part of a refund that returns money of one payment.
+//!
+//! Invariant: the provider can pay at most one number of a payout. A payout gets a new number only
+//! after the provider has definitely refused the previous one.
+
+use serde::{Deserialize, Serialize};
+
+use super::payment::Payment;
+use crate::{
+    document::{CodedRefusal, DocumentId},
+    id::Uid,
+    json_text::money_object,
+    lengths::TEXT_CHARS_MAX,
+    money::Money,
+    order::PaymentMethod,
+    time::Timestamp,
+};
+
+/// Maximum number of times that a failed payout is sent again.
+const RETRIES_MAX: u32 = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum PayoutStatus {
+    /// Neither the provider nor staff have confirmed anything yet.
+    Pending,
+    Processing,
+    Succeeded,
+    Failed,
+    /// The provider holds the money and cannot deliver it, so the payout may still succeed.
+    Abnormal,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PayoutCall {
+    Create,
+    Query,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Payout {
+    /// The number under which the provider knows it: `{refund id}P{position}R{retries}`.
+    pub refund_no: String,
+    /// The way that the money takes, unless it is paid by hand.
+    pub provider: PaymentMethod,
+    /// `None` if the order was paid without a payment attempt.
+    pub payment_id: Option<DocumentId<Payment>>,
+    #[serde(with = "money_object")]
+    pub amount: Money,
+    pub status: PayoutStatus,
+    /// The provider's id of the refund, or the reference that staff have entered.
+    pub provider_ref: Option<String>,
+    /// By the provider's clock, which decides the daily file that lists the payout.
+    pub succeeded_at: Option<Timestamp>,
+    pub failure: Option<String>,
+    pub retries: u32,
+    /// Whether staff have paid it outside the system.
+    pub by_hand: bool,
+}
+
+/// The parts of [`Payout::refund_no`].
+#[derive(Clone, Copy)]
+pub(super) struct PayoutNumber {
+    pub refund: Uid,
+    /// Position in the refund, from 0.
+    pub position: usize,
+    pub retries: u32,
+}
+
+impl PayoutNumber {
+    pub fn parse(text: &str) -> Option<Self> {
+        let (rest, retries) = text.rsplit_once('R')?;
+        let (refund, position) = rest.rsplit_once('P')?;
+        let number =
+            Self { refund: refund.parse().ok()?, position: position.parse().ok()?, retries: retries.parse().ok()? };
+        (number.text() == text).then_some(number)
+    }
+
+    /// Returns letters and digits only, which all providers accept.
+    pub fn text(self) -> String {
+        format!("{}P{}R{}", self.refund, self.position, self.retries)
+    }
+}
+
+impl Payout {
+    pub(super) fn new(
+        refund: Uid,
+        position: usize,
+        provider: PaymentMethod,
+        payment: Option<Uid>,
+        amount: Money,
+    ) -> Self {
+        Self {
+            refund_no: PayoutNumber { refund, position, retries: 0 }.text(),
+            provider,
+            payment_id: payment.map(DocumentId::from),
+            amount,
+            status: PayoutStatus::Pending,
+            provider_ref: None,
+            succeeded_at: None,
+            failure: None,
+            retries: 0,
+            by_hand: false,
+        }
+    }
+
+    /// Returns the lane of the provider that pays it. A mock payment without an attempt is only
+    /// reversed in the ledger.
+    pub fn lane(&self) -> Option<u16> {
+        self.provider.lane().filter(|_| self.payment_id.is_some() && !self.by_hand)
+    }
+
+    /// Returns the method whose ledger account is credited if staff pay it by hand.
+    pub fn manual_method(&self, chosen: Option<PaymentMethod>) -> PaymentMethod {
+        match self.provider {
+            // The mock provider has collected nothing, so no real money leaves the books.
+            PaymentMethod::Mock => PaymentMethod::Mock,
+            own if own.is_manual() => chosen.unwrap_or(own),
+            _ => chosen.unwrap_or(PaymentMethod::BankTransfer),
+        }
+    }
+
+    pub fn has_succeeded(&self) -> bool {
+        self.status == PayoutStatus::Succeeded
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        matches!(self.status, PayoutStatus::Failed | PayoutStatus::Abnormal)
+    }
+
+    /// Whether staff may pay it by hand. They may not while the result of a call is unknown.
+    pub fn awaits_staff(&self) -> bool {
+        self.has_failed() || (self.provider.is_manual() && !self.has_succeeded())
+    }
+
+    pub(super) fn next_call(&self) -> Option<PayoutCall> {
+        self.lane()?;
+        match self.status {
+            PayoutStatus::Pending => Some(PayoutCall::Create),
+            PayoutStatus::Processing => Some(PayoutCall::Query),
+            PayoutStatus::Succeeded | PayoutStatus::Failed | PayoutStatus::Abnormal => None,
+        }
+    }
+
+    pub(super) fn advance(&mut self, status: PayoutStatus, provider_ref: Option<&str>) {
+        (self.status, self.failure) = (status, None);
+        self.provider_ref = provider_ref.map(shortened).or(self.provider_ref.take());
+    }
+
+    pub(super) fn succeed(&mut self, provider_ref: Option<&str>, at_ms: i64) {
+        self.advance(PayoutStatus::Succeeded, provider_ref);
+        self.succeeded_at = Timestamp::from_ms(at_ms);
+    }
+
+    pub(super) fn fail(&mut self, status: PayoutStatus, reason: &str) {
+        (self.status, self.failure) = (status, Some(shortened(reason)));
+    }
+
+    /// Sends a failed payout again under a new number. An abnormal one is only queried.
+    pub(super) fn retry(&mut self) -> Result<(), CodedRefusal> {
+        match (self.status, PayoutNumber::parse(&self.refund_no)) {
+            (PayoutStatus::Failed, _) if self.retries >= RETRIES_MAX => {
+                return Err(CodedRefusal::limit("the number of retries of the refund", RETRIES_MAX as usize));
+            }
+            (PayoutStatus::Failed, Some(number)) => {
+                self.retries += 1;
+                self.refund_no = PayoutNumber { retries: self.retries, ..number }.text();
+                (self.status, self.provider_ref, self.failure) = (PayoutStatus::Pending, None, None);
+            }
+            (PayoutStatus::Abnormal, _) => self.advance(PayoutStatus::Processing, None),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// Limits the length of a text that comes from another system.
+fn shortened(text: &str) -> String {
+    text.chars().take(TEXT_CHARS_MAX).collect()
+}

@@ -1,0 +1,236 @@
+//! The transitions of a refund.
+//!
+//! Invariants: a step completes a payout at most once, and no step reverses that. While a provider
+//! has a payout to make, a call is scheduled or is a dead letter.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::{
+    refund::{Refund, RefundStatus},
+    refund_payout::{Payout, PayoutNumber, PayoutStatus},
+    refund_request::{ManualPayout, RefundReport},
+};
+use crate::{
+    calls::{CallAttempts, DEAD_LETTERS},
+    document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, PAYMENTS_LEVEL, RefusalCode},
+};
+
+/// Time from a provider's acceptance of a payout to the first query, in milliseconds.
+const FIRST_QUERY_MS: i64 = 10_000;
+/// Maximum interval between queries, in milliseconds. Refunds to bank cards take days.
+const QUERY_INTERVAL_MS_MAX: i64 = 60 * 60 * 1_000;
+/// Age at which a refund that the provider is still processing becomes a dead letter.
+const PROCESSING_DAYS_MAX: i64 = 30;
+
+const BOTH_RESULTS: &str = "has both succeeded and failed: check whether the buyer has the money";
+const PAID_AFTER_ALL: &str = "was paid after it had failed: check whether the buyer was paid twice";
+
+/// Only the flow of refunds may perform these actions, because it also moves the money.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RefundAction {
+    Approve {
+        by: String,
+        coupons_returned: Vec<String>,
+        now_ms: i64,
+    },
+    Reject {
+        by: String,
+        reason: String,
+    },
+    Retry {
+        now_ms: i64,
+    },
+    Confirm {
+        payout: ManualPayout,
+        now_ms: i64,
+    },
+    Report {
+        refund_no: String,
+        report: RefundReport,
+        now_ms: i64,
+    },
+    /// Makes the next call due now. If none is needed, it only dismisses the dead letter.
+    Redeliver {
+        now_ms: i64,
+    },
+}
+
+impl Refund {
+    /// Whether a callback contains news, so that it has to be written.
+    pub fn is_changed_by(&self, refund_no: &str, report: &RefundReport) -> bool {
+        let mut after = self.clone();
+        after.record(refund_no, report, 0).is_ok() && after.payouts != self.payouts
+    }
+
+    /// Starts the payouts. Those that need neither a provider nor staff are made by the order's step.
+    pub fn grant(&mut self, coupons_returned: Vec<String>, now_ms: i64) {
+        (self.coupons_returned, self.scope) = (coupons_returned, None);
+        for payout in self.payouts.iter_mut().filter(|payout| payout.lane().is_none() && !payout.awaits_staff()) {
+            payout.succeed(None, now_ms);
+        }
+        self.follow_payouts(now_ms);
+    }
+
+    /// Derives the status from the payouts, and schedules the next call if one is needed.
+    fn follow_payouts(&mut self, call_at_ms: i64) {
+        self.status = if self.payouts.iter().all(Payout::has_succeeded) {
+            RefundStatus::Succeeded
+        } else if self.payouts.iter().any(Payout::has_failed) {
+            RefundStatus::Failed
+        } else if self.payouts.iter().any(|payout| payout.status == PayoutStatus::Processing) {
+            RefundStatus::Processing
+        } else {
+            RefundStatus::Approved
+        };
+        self.calls = self.next_call().map(|_| CallAttempts::at(call_at_ms)).unwrap_or_default();
+    }
+
+    fn record(&mut self, refund_no: &str, report: &RefundReport, now_ms: i64) -> Result<(), CodedRefusal> {
+        use PayoutStatus::{Abnormal, Failed, Pending, Processing, Succeeded};
+        let number = self.number(refund_no).ok_or_else(|| CodedRefusal::not_found("payout", refund_no))?;
+        let is_called = self.next_call().is_some_and(|(_, payout)| payout.refund_no == refund_no);
+        let payout = &mut self.payouts[number.position];
+        let is_replaced = payout.refund_no != refund_no || payout.lane().is_none();
+        match (report, payout.status) {
+            (RefundReport::Succeeded { .. }, _) if is_replaced => self.alert(number, PAID_AFTER_ALL),
+            _ if is_replaced => {}
+            (RefundReport::Failed { .. }, Succeeded) => self.alert(number, BOTH_RESULTS),
+            (RefundReport::Succeeded { provider_ref, at_ms }, status @ (Pending | Processing | Failed | Abnormal)) => {
+                payout.succeed(provider_ref.as_deref(), *at_ms);
+                self.follow_payouts(now_ms);
+                // Either report may be the older one, so their order must not change the result.
+                if status == Failed {
+                    self.alert(number, BOTH_RESULTS);
+                }
+            }
+            (RefundReport::Failed { reason }, Pending | Processing | Abnormal) => {
+                payout.fail(Failed, reason);
+                self.follow_payouts(now_ms);
+            }
+            (RefundReport::Abnormal { reason }, Pending | Processing) => {
+                payout.fail(Abnormal, reason);
+                self.follow_payouts(now_ms);
+            }
+            (RefundReport::Processing { provider_ref }, Pending) => {
+                payout.advance(Processing, provider_ref.as_deref());
+                self.follow_payouts(now_ms + FIRST_QUERY_MS);
+            }
+            (RefundReport::Processing { provider_ref }, Processing) if is_called => {
+                payout.advance(Processing, provider_ref.as_deref());
+                self.calls = next_query(now_ms - number.refund.time_ms(), now_ms);
+            }
+            (RefundReport::CallFailed { error }, _) if is_called => {
+                self.calls = self.calls.failed(error, now_ms, number.refund);
+            }
+            // The report is a repetition, or a later one has overtaken it.
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Makes a dead letter, once, because the provider contradicts a result that was acted on.
+    fn alert(&mut self, number: PayoutNumber, finding: &str) {
+        let text = format!("the provider reports that {} {finding}", number.text());
+        if self.payouts[number.position].failure.replace(text.clone()).as_ref() != Some(&text) {
+            self.calls = CallAttempts::dead(&text);
+        }
+    }
+
+    fn confirm(&mut self, manual: &ManualPayout, now_ms: i64) -> Result<(), CodedRefusal> {
+        let is_named = |payout: &Payout| manual.refund_no.as_ref().is_none_or(|number| *number == payout.refund_no);
+        let mut open = self.payouts.iter_mut().filter(|payout| is_named(payout) && payout.awaits_staff());
+        match (open.next(), open.next()) {
+            (Some(payout), None) => {
+                (payout.by_hand, payout.provider_ref) = (true, None);
+                payout.succeed(Some(manual.reference.as_str()).filter(|text| !text.is_empty()), now_ms);
+                self.follow_payouts(now_ms);
+                Ok(())
+            }
+            (Some(_), Some(_)) => Err(self.refusal("it has several payouts, so send the refund_no of one")),
+            (None, _) => {
+                let is_repeated = self.payouts.iter().any(|payout| is_named(payout) && payout.by_hand);
+                let advice = "only its payouts by cash or bank transfer, and failed ones, can be confirmed";
+                if is_repeated { Ok(()) } else { Err(self.refusal(advice)) }
+            }
+        }
+    }
+
+    fn refusal(&self, advice: &str) -> CodedRefusal {
+        let detail = format!("the refund has the status {}: {advice}", self.status.verb().to_ascii_uppercase());
+        CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"from": self.status}))
+    }
+}
+
+/// Schedules the next query. The interval is the age of the refund, so it doubles each time.
+fn next_query(age_ms: i64, now_ms: i64) -> CallAttempts {
+    if age_ms > PROCESSING_DAYS_MAX * 24 * 60 * 60 * 1_000 {
+        return CallAttempts::dead(&format!("the provider has not paid the refund in {PROCESSING_DAYS_MAX} days"));
+    }
+    CallAttempts::at(now_ms + age_ms.clamp(FIRST_QUERY_MS, QUERY_INTERVAL_MS_MAX))
+}
+
+impl DocumentBody for Refund {
+    const KIND: DocumentKind = DocumentKind {
+        number: 28,
+        name: "refund",
+        id_prefix: "ref_",
+        event_prefix: "payment.refund",
+        event_verbs: &["requested", "rejected", "approved", "processing", "succeeded", "failed", "changed"],
+        level: PAYMENTS_LEVEL,
+        additions: &[],
+    };
+    /// The scope has the form of a command, which is not part of the API.
+    const SECRETS: &'static [&'static str] = &["scope"];
+    type Action = RefundAction;
+
+    fn creation_verb(&self) -> &'static str {
+        self.status.verb()
+    }
+
+    fn perform(mut self, action: RefundAction) -> Result<(Self, &'static str), CodedRefusal> {
+        use RefundStatus::{Failed, Rejected, Requested};
+        let before = self.status;
+        match (before, action) {
+            (Requested, RefundAction::Approve { by, coupons_returned, now_ms }) => {
+                if self.requested_by.as_ref() == Some(&by) {
+                    return Err(self.refusal("another person must approve it"));
+                }
+                self.reviewed_by = Some(by);
+                self.grant(coupons_returned, now_ms);
+            }
+            (Requested, RefundAction::Reject { by, reason }) => {
+                (self.status, self.reviewed_by, self.rejection, self.scope) = (Rejected, Some(by), Some(reason), None);
+            }
+            (Requested, _) => return Err(self.refusal("approve it first")),
+            (Rejected, RefundAction::Reject { .. }) => {}
+            (Rejected, _) => return Err(self.refusal("request a new one")),
+            (_, RefundAction::Approve { .. }) => {}
+            (_, RefundAction::Reject { .. }) => return Err(self.refusal("it is too late to reject it")),
+            (_, RefundAction::Retry { now_ms }) if before == Failed || self.next_call().is_some() => {
+                self.payouts.iter_mut().try_for_each(Payout::retry)?;
+                self.follow_payouts(now_ms);
+            }
+            (_, RefundAction::Retry { .. }) => return Err(self.refusal("no provider has anything to pay")),
+            (_, RefundAction::Confirm { payout, now_ms }) => self.confirm(&payout, now_ms)?,
+            (_, RefundAction::Report { refund_no, report, now_ms }) => self.record(&refund_no, &report, now_ms)?,
+            (_, RefundAction::Redeliver { now_ms }) => self.follow_payouts(now_ms),
+        }
+        let verb = if self.status == before { "changed" } else { self.status.verb() };
+        Ok((self, verb))
+    }
+
+    fn due(&self) -> Option<Due> {
+        self.calls.due(self.next_call()?.1.lane()?)
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        let mut keys = vec![ListKey::ALL, Self::of_order(self.order_id), Self::with_status(self.status)];
+        for payout in self.payouts.iter().filter(|payout| payout.lane().is_some()) {
+            keys.extend(payout.succeeded_at.map(|at| Self::paid_out_key(payout.provider, at.ms())));
+        }
+        keys.extend(self.calls.is_dead().then_some(DEAD_LETTERS));
+        keys
+    }
+}
