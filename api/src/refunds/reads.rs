@@ -1,0 +1,79 @@
+//! Reading refunds. Buyers see only the granted refunds of their own orders.
+
+use agora_domain::{
+    OrderId,
+    calls::CallAttempts,
+    document::{DocumentBody, ListKey},
+    order::PaymentMethod,
+    payments::{Refund, RefundStatus},
+};
+
+use super::views::RefundView;
+use crate::{
+    documents::{path_id, sorted_page},
+    endpoint::Call,
+    headers::{self, Reading},
+    problem::{ApiResult, FieldError, Problem, Success},
+    reply::Reply,
+};
+
+pub async fn one(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Refund>(&call)?;
+    let missing = || Problem::not_found(Refund::KIND.name, id.to_string());
+    let view = call.view(Reading::One).await?;
+    let document = view.document(id).map_err(Problem::storage)?.ok_or_else(missing)?;
+    let refund = visible(&call, document.read().map_err(Problem::storage)?).ok_or_else(missing)?;
+    let reply = if headers::has_already(&call.headers, document.version) {
+        Reply::not_modified(document.version)
+    } else {
+        Reply::json(Success::Ok, &RefundView::new(refund, &document, document.index)).version(document.version)
+    };
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let order =
+        query.read_given("order_no", "the number of an order", |text| OrderId::parse_number_or_id(text).ok())?;
+    let names = RefundStatus::ALL.map(RefundStatus::verb).join(", ").to_ascii_uppercase();
+    let statuses = query.read_list("status_in", &format!("a comma-separated list of {names}"), |text| {
+        RefundStatus::ALL.into_iter().find(|status| status.verb().eq_ignore_ascii_case(text))
+    })?;
+    let names = PaymentMethod::ALL.map(PaymentMethod::as_str).join(", ");
+    let provider = query.read_given("provider", &format!("one of {names}"), |text| {
+        PaymentMethod::ALL.into_iter().find(|method| method.as_str() == text)
+    })?;
+    let key = match (order, statuses.as_slice()) {
+        (Some(order), _) => Refund::of_order(order),
+        (None, _) if call.caller.account.is_some() => {
+            let message = "order_no must be the number of one of your orders";
+            return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
+        }
+        (None, [status]) => Refund::with_status(*status),
+        (None, _) => ListKey::ALL,
+    };
+    let is_selected = |refund: &Refund| {
+        (statuses.is_empty() || statuses.contains(&refund.status))
+            && provider.is_none_or(|provider| refund.payouts.iter().any(|payout| payout.provider == provider))
+    };
+    sorted_page::<Refund, _>(&call, key, true, |_, document| {
+        let refund = visible(&call, document.read().map_err(Problem::storage)?).filter(is_selected);
+        Ok(refund.map(|refund| RefundView::new(refund, document, document.index)))
+    })
+    .await
+}
+
+/// Returns as much of a refund as the caller may see. A provider's error can reveal the state of the
+/// shop's account, such as a lack of funds.
+fn visible(call: &Call, mut refund: Refund) -> Option<Refund> {
+    if call.caller.account.is_none() {
+        return Some(refund);
+    }
+    if !refund.status.is_granted() || !call.may_use_order(refund.order_id, refund.customer_id) {
+        return None;
+    }
+    for payout in &mut refund.payouts {
+        payout.failure = None;
+    }
+    Some(Refund { requested_by: None, reviewed_by: None, calls: CallAttempts::default(), ..refund })
+}

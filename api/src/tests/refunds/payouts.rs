@@ -1,0 +1,124 @@
+//! Payouts through the fake providers, the mock, the wallet, and by hand.
+
+use agora_fake_providers::{Brand, Outage, RefundMode};
+use futures_util::future::join_all;
+
+use super::{super::provider_bench::ProviderBench, *};
+
+/// Starts a payment, and returns its number when the provider knows it.
+async fn open_payment(sold: &Sold<'_>, provider: &str) -> String {
+    let scene = if provider == "stripe" { "CARD" } else { "NATIVE" };
+    let body = json!({"order_no": sold.order_no, "provider": provider, "scene": scene});
+    let pay_no = text(&sold.bench.write(post("/api/v2/payments", body)).await.expect(201)["pay_no"]);
+    sold.bench.until(&format!("/api/v2/payments/{pay_no}"), |payment| payment["status"] != "CREATED").await;
+    pay_no
+}
+
+/// Returns an order of 2,000 and the number of its payment.
+async fn paid(shop: &ProviderBench, brand: Brand) -> (Sold<'_>, String) {
+    let sold = Sold::unpaid(shop, 1_000, &[]).await;
+    let pay_no = open_payment(&sold, brand.name()).await;
+    assert!(shop.deliver(&shop.fake.pay(&pay_no)).await.status < 300);
+    (sold, pay_no)
+}
+
+async fn reaches(bench: &Bench, refund: &Value, status: &str) -> Value {
+    bench.until(&path_of(refund), |refund| refund["status"] == status).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn providers_pay_once_after_a_refusal_and_after_a_lost_response() {
+    for brand in Brand::ALL {
+        let shop = ProviderBench::start(brand).await;
+        let (sold, pay_no) = paid(&shop, brand).await;
+        shop.fake.set_outage(Some(Outage::LostResponse));
+        let first = sold.previewed(units(1)).await;
+        shop.until(&path_of(&first), |refund| refund["calls"]["count"] != 0).await;
+        shop.write(action(&first, "confirm")).await.problem(409, "INVALID_TRANSITION");
+        shop.fake.set_outage(None);
+        reaches(&shop, &first, "SUCCEEDED").await;
+        assert_eq!(shop.fake.refunded_minor(&pay_no), 1_000);
+
+        shop.fake.set_refunds(RefundMode::Refuse);
+        let second = reaches(&shop, &sold.previewed(units(1)).await, "FAILED").await;
+        assert_eq!(shop.books().await["refund_clearing"], -1_000);
+        assert_eq!(sold.status().await, "REFUNDING PENDING");
+        shop.fake.set_refunds(RefundMode::Succeed);
+        join_all((0..3).map(|_| shop.write(action(&second, "retry")))).await;
+        assert_eq!(reaches(&shop, &second, "SUCCEEDED").await["payouts"][0]["retries"], 1);
+        assert_eq!((shop.fake.refunded_minor(&pay_no), shop.books().await), (2_000, json!({})));
+        assert_eq!(sold.status().await, "CANCELLED FULL");
+        assert_eq!(shop.send(get(&format!("/api/v2/payments/{pay_no}"))).await.expect(200)["status"], "REFUNDED");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_slow_refund_ends_by_its_callback_or_by_a_query() {
+    for brand in Brand::ALL {
+        let shop = ProviderBench::start(brand).await;
+        let (sold, _) = paid(&shop, brand).await;
+        shop.fake.set_refunds(RefundMode::Pend);
+        for is_callback_lost in [false, true] {
+            let refund = reaches(&shop, &sold.previewed(units(1)).await, "PROCESSING").await;
+            let callback = shop.fake.finish_refund(&text(&refund["payouts"][0]["refund_no"]), true);
+            if let Some(callback) = callback.filter(|_| !is_callback_lost) {
+                let answers = join_all((0..5).map(|_| shop.deliver(&callback))).await;
+                assert!(answers.iter().all(|got| shop.fake.is_accepted(got.status, &got.body)), "{answers:?}");
+                assert_eq!(shop.send(get(&path_of(&refund))).await.expect(200)["status"], "SUCCEEDED");
+            } else {
+                shop.write(action(&refund, "retry")).await;
+                reaches(&shop, &refund, "SUCCEEDED").await;
+            }
+        }
+        assert_eq!(shop.books().await, json!({}));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn money_of_a_provider_can_return_through_the_wallet_or_by_hand() {
+    let shop = ProviderBench::start(Brand::Wechat).await;
+    let (sold, pay_no) = paid(&shop, Brand::Wechat).await;
+    assert_eq!(sold.previewed(json!({"amount": money(500), "to": "WALLET"})).await["status"], "SUCCEEDED");
+    shop.fake.set_refunds(RefundMode::Refuse);
+    let cancelled = sold.step("cancel", json!({})).await.expect(200);
+    let rest = reaches(&shop, &cancelled["refunds"][1], "FAILED").await;
+    assert_eq!(rest["cause"], "CANCELLATION");
+    for _ in 0..2 {
+        assert_eq!(shop.write(action(&rest, "confirm")).await.expect(200)["payouts"][0]["by_hand"], true);
+    }
+    assert_eq!(shop.books().await, json!({"provider_clearing:wechat": 2_000, "bank": -1_500}));
+    assert_eq!((shop.fake.refunded_minor(&pay_no), sold.status().await), (0, "CANCELLED FULL".into()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cash_is_owed_until_staff_confirm_how_they_paid_it() {
+    let bench = Bench::start().await;
+    let sold = Sold::unpaid(&bench, 1_000, &[]).await;
+    sold.step("confirm-payment", json!({"provider": "cash_on_delivery"})).await.expect(200);
+    let refund = sold.previewed(units(2)).await;
+    assert_eq!(refund["allowed_actions"], json!(["confirm"]));
+    assert_eq!(bench.books().await, json!({"cash": 2_000, "refund_clearing": -2_000}));
+    let confirm =
+        |provider| post(&format!("{}/confirm", path_of(&refund)), json!({"provider": provider, "reference": "B-7"}));
+    bench.write(confirm("balance")).await.expect(400);
+    assert_eq!(bench.write(confirm("bank_transfer")).await.expect(200)["payouts"][0]["provider_ref"], "B-7");
+    assert_eq!(bench.books().await, json!({"cash": 2_000, "bank": -2_000}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_refunds_of_the_mock_never_become_real_money() {
+    let bench = Bench::start().await;
+    bench.offer_all_methods().await;
+    for (price, status, remedy) in [(1_010, "FAILED", "retry"), (1_011, "ABNORMAL", "confirm")] {
+        let sold = Sold::unpaid(&bench, price, &[]).await;
+        sold.step("lines:edit", json!({"items": items(&[(&sold.sku, 1)])})).await.expect(200);
+        open_payment(&sold, "mock").await;
+        bench.until(&sold.path(), |order| order["status"] == "PAID").await;
+        sold.refund(json!({"all": true, "to": "WALLET"})).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+        let refund = reaches(&bench, &sold.previewed(units(1)).await, "FAILED").await;
+        assert_eq!(refund["payouts"][0]["status"], status);
+        bench.write(action(&refund, remedy)).await.expect(200);
+        reaches(&bench, &refund, "SUCCEEDED").await;
+        assert_eq!(bench.books().await, json!({}));
+    }
+}
