@@ -1,0 +1,241 @@
+//! The gateway of Alipay's open platform, for an application with RSA2 public keys.
+
+use encoding_rs::GBK;
+use serde_json::{Value, json};
+
+use crate::{
+    faults::{Forgery, Outage, RefundMode, claimed_time_s},
+    keys::{Key, MERCHANT, PLATFORM},
+    protocol::{Callback, Form, Protocol, Request, Response, response, text},
+    records::{CHINA, Records, Trade, TradeRefund, TradeStatus, local_time, major},
+    zip::gbk_archive,
+};
+
+const APP_ID: &str = "2021000000000001";
+const SELLER_ID: &str = "2088000000000099";
+/// The code of errors that concern the content of a request.
+const BUSINESS_FAILED: &str = "40004";
+const NO_TRADE: (&str, &str) = (BUSINESS_FAILED, "ACQ.TRADE_NOT_EXIST");
+
+/// A body, or the code and sub-code of an error.
+type Outcome = Result<Value, (&'static str, &'static str)>;
+
+pub struct Alipay;
+
+impl Protocol for Alipay {
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        vec![
+            ("app_id", APP_ID.into()),
+            ("seller_id", SELLER_ID.into()),
+            ("app_private_key", MERCHANT.private_base64()),
+            ("alipay_public_key", PLATFORM.public_pem().lines().filter(|line| !line.starts_with('-')).collect()),
+        ]
+    }
+
+    fn respond(&self, records: &mut Records, request: &Request) -> Response {
+        let form = Form::of(request);
+        match request.uri().path() {
+            "/gateway.do" => {}
+            "/bill" => return response(200, "application/zip", self.day_file(records, form.get("date"))),
+            _ => return response(404, "text/html", "<h1>Not Found</h1>"),
+        }
+        let content = match route(records, &form) {
+            Ok(mut content) => {
+                (content["code"], content["msg"]) = (json!("10000"), json!("Success"));
+                content
+            }
+            Err((code, sub_code)) => {
+                json!({"code": code, "msg": "Failed", "sub_code": sub_code, "sub_msg": "请求失败"})
+            }
+        };
+        // Alipay escapes slashes, so a client that serialises the content again cannot verify it.
+        let content = content.to_string().replace('/', "\\/");
+        let (name, sign) = (form.get("method").replace('.', "_"), signer(records).sign(content.as_bytes()));
+        response(200, "text/html;charset=utf-8", format!(r#"{{"{name}_response":{content},"sign":"{sign}"}}"#))
+    }
+
+    /// The callback is in GBK, the default of older applications.
+    fn payment_callback(&self, records: &Records, trade: &Trade, forgery: Option<Forgery>) -> Callback {
+        let is = |wanted| forgery == Some(wanted);
+        let funds = json!([{"amount": major(trade.amount_minor), "fundChannel": "ALIPAYACCOUNT"}]);
+        let mut form = Form(serde_json::from_value(trade_json(trade, "gmt_payment")).expect("texts"));
+        form.set("app_id", APP_ID);
+        form.set("seller_id", if is(Forgery::OtherMerchant) { "2088000000000098" } else { SELLER_ID });
+        form.set("charset", "GBK");
+        form.set("subject", "茶杯 A+B&C");
+        form.set("fund_bill_list", funds.to_string());
+        form.set("notify_id", &trade.transaction_id);
+        form.set("notify_type", "trade_status_sync");
+        form.set("notify_time", local_time(claimed_time_s(records.now_s(), 25 * 3600, forgery), CHINA));
+        if is(Forgery::BadAssociatedData) {
+            form.set("sign_type", "RSA2");
+        }
+        let key = if is(Forgery::UnknownKey) { &MERCHANT } else { signer(records) };
+        let sign = key.sign(&GBK.encode(&signed_text(&form)).0);
+        form.set("sign_type", "RSA2");
+        match forgery {
+            Some(Forgery::MissingSignature) => {}
+            Some(Forgery::Probe) => form.set("sign", format!("WECHATPAY/SIGNTEST/{sign}")),
+            Some(Forgery::BadTag) => form.set("sign", &sign[..340]),
+            _ => form.set("sign", sign),
+        }
+        if is(Forgery::Reserialised) {
+            form.set("fund_bill_list", format!("{funds:#}"));
+        }
+        let body = form_urlencoded::Serializer::new(String::new())
+            .encoding_override(Some(&|text| GBK.encode(text).0))
+            .extend_pairs(&form.0)
+            .finish();
+        Callback::new("application/x-www-form-urlencoded; charset=GBK", Vec::new(), body)
+    }
+
+    fn refund_callback(&self, _: &Records, _: &TradeRefund) -> Option<Callback> {
+        None
+    }
+
+    fn day_file(&self, records: &Records, date: &str) -> Vec<u8> {
+        let day: jiff::civil::Date = date.parse().expect("a date");
+        let [from, to] =
+            [day, day.tomorrow().expect("a date")].map(|day| day.strftime("%Y年%m月%d日 00:00:00").to_string());
+        let heading = format!("#账号：[{SELLER_ID}0156]\r\n#起始日期：[{from}]   终止日期：[{to}]\r\n");
+        let mut file = format!(
+            "#支付宝业务明细查询\r\n{heading}#----------业务明细列表----------\r\n\
+             支付宝交易号,商户订单号,业务类型,商品名称,创建时间,完成时间,门店编号,门店名称,操作员,终端号,对方账户,\
+             订单金额（元）,商家实收（元）,支付宝红包（元）,集分宝（元）,支付宝优惠（元）,商家优惠（元）,券核销金额（元）,\
+             券名称,商家红包消费金额（元）,卡消费金额（元）,退款批次号/请求号,服务费（元）,分润（元）,备注\r\n"
+        );
+        let rows = records.day(date, CHINA);
+        for row in &rows {
+            let (kind, refund_no) = row.refund.map_or(("交易", ""), |refund| ("退款", &refund.refund_no));
+            let (time, amount, fee) = (local_time(row.at_s, CHINA), major(row.amount_minor), major(-row.fee_minor()));
+            file += &format!(
+                "{}\t,{}\t,{kind}\t,茶杯,{time},{time},\t,\t,\t,\t,***\t,{amount},{amount},0.00,0.00,0.00,0.00,0.00,\
+                 \t,0.00,0.00,{refund_no}\t,{fee},0.00,\r\n",
+                row.trade.transaction_id, row.trade.pay_no
+            );
+        }
+        file += "#----------业务明细列表结束----------\r\n";
+        for (kind, suffix, is_refund) in [("交易", "", false), ("退款", "退款", true)] {
+            let amounts = rows.iter().filter(|row| row.refund.is_some() == is_refund).map(|row| row.amount_minor);
+            let (count, sum) = (amounts.clone().count(), major(amounts.sum()));
+            file += &format!("#{kind}合计：{count}笔，商家实收{suffix}共{sum}元，商家优惠{suffix}共0.00元\r\n");
+        }
+        let name = format!("{SELLER_ID}0156_{}_业务明细", date.replace('-', ""));
+        gbk_archive(&[
+            (format!("{name}(汇总).csv"), format!("#支付宝业务汇总查询\r\n{heading}")),
+            (format!("{name}.csv"), file),
+        ])
+    }
+}
+
+fn signer(records: &Records) -> &'static Key {
+    if records.outage == Some(Outage::BadSignature) { &MERCHANT } else { &PLATFORM }
+}
+
+fn signed_text(form: &Form) -> String {
+    let signed = form.0.iter().filter(|(name, value)| *name != "sign" && !value.is_empty());
+    signed.map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("&")
+}
+
+pub fn route(records: &mut Records, form: &Form) -> Outcome {
+    if form.get("app_id") != APP_ID {
+        return Err(("40002", "isv.invalid-app-id"));
+    }
+    let is_signed = form.get("sign_type") == "RSA2" && MERCHANT.has_signed(&signed_text(form), form.get("sign"));
+    if !is_signed || records.outage == Some(Outage::ExpiredCertificate) {
+        return Err(("40002", "isv.invalid-signature"));
+    }
+    let content: Value = serde_json::from_str(form.get("biz_content")).unwrap_or_default();
+    let (pay_no, refund_no) = (text(&content["out_trade_no"]), text(&content["out_request_no"]));
+    match (form.get("method"), text(&content["product_code"])) {
+        _ if records.outage == Some(Outage::Busy) => Err((BUSINESS_FAILED, "ACQ.SYSTEM_ERROR")),
+        ("alipay.trade.page.pay", "FAST_INSTANT_TRADE_PAY")
+        | ("alipay.trade.wap.pay", "QUICK_WAP_WAY")
+        | ("alipay.trade.app.pay", "QUICK_MSECURITY_PAY")
+        | ("alipay.trade.precreate", _) => create(records, form, &content),
+        ("alipay.trade.query", _) => {
+            let trade = records.trades.get(pay_no).ok_or(NO_TRADE)?;
+            let mut found = trade_json(trade, "send_pay_date");
+            if records.refunded_minor(pay_no) == trade.amount_minor {
+                found["trade_status"] = json!("TRADE_CLOSED");
+            }
+            Ok(found)
+        }
+        ("alipay.trade.close", _) => match records.close(pay_no).ok_or(NO_TRADE)? {
+            TradeStatus::Open => Ok(json!({"out_trade_no": pay_no})),
+            _ => Err((BUSINESS_FAILED, "ACQ.TRADE_STATUS_ERROR")),
+        },
+        ("alipay.trade.refund", _) => refund(records, pay_no, refund_no, minor(&content["refund_amount"])),
+        ("alipay.trade.fastpay.refund.query", _) => {
+            let trade = records.trades.get(pay_no).ok_or(NO_TRADE)?;
+            Ok(match records.refund(refund_no).filter(|refund| refund.result == RefundMode::Succeed) {
+                None => json!({}),
+                Some(refund) => json!({
+                    "trade_no": trade.transaction_id,
+                    "out_trade_no": pay_no,
+                    "out_request_no": refund_no,
+                    "refund_amount": major(refund.amount_minor),
+                    "refund_status": "REFUND_SUCCESS",
+                    "gmt_refund_pay": local_time(refund.at_s, CHINA),
+                }),
+            })
+        }
+        ("alipay.data.dataservice.bill.downloadurl.query", _) => match text(&content["bill_date"]) {
+            date if records.day(date, CHINA).is_empty() => Err((BUSINESS_FAILED, "isp.bill_not_exist")),
+            date => Ok(json!({"bill_download_url": format!("{}/bill?date={date}", records.url)})),
+        },
+        _ => Err(("40002", "isv.invalid-method")),
+    }
+}
+
+fn create(records: &mut Records, form: &Form, content: &Value) -> Outcome {
+    let (pay_no, amount_minor) = (text(&content["out_trade_no"]), minor(&content["total_amount"]));
+    if pay_no.is_empty() || amount_minor <= 0 || text(&content["subject"]).is_empty() {
+        return Err((BUSINESS_FAILED, "ACQ.INVALID_PARAMETER"));
+    }
+    let notify_url = form.0.get("notify_url").cloned();
+    let trade = Trade { pay_no: pay_no.into(), amount_minor, currency: "CNY".into(), notify_url, ..Trade::default() };
+    match records.open("2200", trade).status {
+        TradeStatus::Open => {
+            Ok(json!({"out_trade_no": pay_no, "qr_code": format!("{}/fake/cashier?{pay_no}", records.url)}))
+        }
+        TradeStatus::Paid => Err((BUSINESS_FAILED, "ACQ.TRADE_HAS_SUCCESS")),
+        TradeStatus::Closed => Err((BUSINESS_FAILED, "ACQ.TRADE_HAS_CLOSE")),
+    }
+}
+
+fn refund(records: &mut Records, pay_no: &str, refund_no: &str, amount_minor: i64) -> Outcome {
+    let trade_no = records.trades.get(pay_no).ok_or(NO_TRADE)?.transaction_id.clone();
+    let earlier = records.refund(refund_no).cloned();
+    let is_new = earlier.is_none();
+    let refund = earlier.or_else(|| records.add_refund("", pay_no, refund_no, amount_minor));
+    match refund.filter(|refund| refund.result != RefundMode::Refuse) {
+        None => Err((BUSINESS_FAILED, "ACQ.SELLER_BALANCE_NOT_ENOUGH")),
+        Some(refund) if refund.amount_minor != amount_minor => Err((BUSINESS_FAILED, "ACQ.DISCORDANT_REPEAT_REQUEST")),
+        Some(refund) => Ok(json!({
+            "trade_no": trade_no,
+            "out_trade_no": pay_no,
+            "fund_change": if is_new && refund.result == RefundMode::Succeed { "Y" } else { "N" },
+            "refund_fee": major(records.refunded_minor(pay_no)),
+        })),
+    }
+}
+
+fn trade_json(trade: &Trade, paid_time_field: &str) -> Value {
+    let mut found = json!({"out_trade_no": trade.pay_no, "trade_no": trade.transaction_id, "total_amount": major(trade.amount_minor)});
+    found["trade_status"] = json!(match trade.status {
+        TradeStatus::Open => "WAIT_BUYER_PAY",
+        TradeStatus::Paid => "TRADE_SUCCESS",
+        TradeStatus::Closed => "TRADE_CLOSED",
+    });
+    if trade.status == TradeStatus::Paid {
+        found[paid_time_field] = json!(local_time(trade.paid_s, CHINA));
+    }
+    found
+}
+
+/// Reads an amount with two decimals. Returns 0 for anything else.
+fn minor(amount: &Value) -> i64 {
+    let parts = text(amount).split_once('.').filter(|(_, fen)| fen.len() == 2);
+    parts.and_then(|(yuan, fen)| format!("{yuan}{fen}").parse().ok()).unwrap_or(0)
+}

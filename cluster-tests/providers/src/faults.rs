@@ -1,0 +1,82 @@
+//! The failures that a test can request from a provider.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outage {
+    /// A proxy responds with 502 and HTML.
+    ErrorPage,
+    /// The provider responds with its own error for overload.
+    Busy,
+    /// Requests get no response.
+    Silence,
+    /// The provider executes the request, and then a proxy responds with 502.
+    LostResponse,
+    /// Responses and callbacks are signed with a wrong key. Stripe does not sign responses.
+    BadSignature,
+    /// The provider refuses the merchant's certificate or key.
+    ExpiredCertificate,
+}
+
+/// The result of new refunds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RefundMode {
+    #[default]
+    Succeed,
+    /// Refunds stay in progress until the test finishes them.
+    Pend,
+    /// The merchant's balance is too low.
+    Refuse,
+    /// The money left the merchant and cannot reach the buyer. Only WeChat Pay reports this; the
+    /// others report a refund in progress.
+    Abnormal,
+}
+
+/// A defect for which a shop must refuse a callback about a successful payment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Forgery {
+    FlippedByte,
+    /// The JSON has the same meaning and other white space. At Alipay, it is inside a parameter.
+    Reserialised,
+    OldTimestamp,
+    FutureTimestamp,
+    UnknownKey,
+    /// The signature has the prefix with which WeChat Pay tests whether shops verify at all.
+    Probe,
+    /// The tag of the encryption is wrong. Without encryption, the signature is truncated.
+    BadTag,
+    /// The associated data of the encryption is wrong. Without encryption, the signature follows
+    /// another scheme of the same provider.
+    BadAssociatedData,
+    OtherMerchant,
+    OtherAmount,
+    UnknownPayment,
+    MissingSignature,
+    /// Alipay's callbacks name no currency.
+    OtherCurrency,
+}
+
+impl Forgery {
+    /// The forgeries that exist for every provider.
+    pub const ALL: [Forgery; 12] = [
+        Self::FlippedByte,
+        Self::Reserialised,
+        Self::OldTimestamp,
+        Self::FutureTimestamp,
+        Self::UnknownKey,
+        Self::Probe,
+        Self::BadTag,
+        Self::BadAssociatedData,
+        Self::OtherMerchant,
+        Self::OtherAmount,
+        Self::UnknownPayment,
+        Self::MissingSignature,
+    ];
+}
+
+/// Returns the time that a callback claims, for a provider whose callbacks are valid for `valid_s`.
+pub(crate) fn claimed_time_s(now_s: i64, valid_s: i64, forgery: Option<Forgery>) -> i64 {
+    match forgery {
+        Some(Forgery::OldTimestamp) => now_s - 3 * valid_s,
+        Some(Forgery::FutureTimestamp) => now_s + 3 * valid_s,
+        _ => now_s,
+    }
+}

@@ -1,0 +1,110 @@
+//! RSA keys and certificates, generated once per process so that no private key is ever stored.
+//!
+//! ring signs with RSA keys but cannot generate them. These are good enough for tests only.
+
+use std::sync::LazyLock;
+
+use base64::{Engine, prelude::BASE64_STANDARD};
+use num_bigint::BigUint;
+use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair, date_time_ymd};
+use ring::{
+    rand::{SystemRandom, generate},
+    signature::{RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256, RsaKeyPair, UnparsedPublicKey},
+};
+
+const PUBLIC_EXPONENT: u32 = 65_537;
+
+pub static MERCHANT: LazyLock<Key> = LazyLock::new(Key::generate);
+pub static PLATFORM: LazyLock<Key> = LazyLock::new(Key::generate);
+
+pub struct Key {
+    signer: RsaKeyPair,
+    issuer: KeyPair,
+    pkcs1: Vec<u8>,
+}
+
+impl Key {
+    fn generate() -> Key {
+        let (p, q, e) = (prime(), prime(), BigUint::from(PUBLIC_EXPONENT));
+        let d = e.modinv(&((&p - 1u8) * (&q - 1u8))).expect("the primes suit the exponent");
+        let (d_p, d_q, q_inverse) = (&d % (&p - 1u8), &d % (&q - 1u8), q.modinv(&p).expect("the primes differ"));
+        // RFC 8017, appendix A.1.2.
+        let numbers = [BigUint::ZERO, &p * &q, e, d, p, q, d_p, d_q, q_inverse];
+        let pkcs1 = yasna::construct_der(|der| {
+            der.write_sequence(|key| {
+                for number in &numbers {
+                    key.next().write_bigint_bytes(&number.to_bytes_be(), true);
+                }
+            });
+        });
+        let pkcs8 = yasna::construct_der(|der| {
+            der.write_sequence(|info| {
+                info.next().write_u8(0);
+                info.next().write_sequence(|algorithm| {
+                    algorithm.next().write_oid(&"1.2.840.113549.1.1.1".parse().expect("the id of RSA"));
+                    algorithm.next().write_null();
+                });
+                info.next().write_bytes(&pkcs1);
+            });
+        });
+        let signer = RsaKeyPair::from_der(&pkcs1).expect("a consistent key");
+        Key { signer, issuer: KeyPair::try_from(pkcs8).expect("a consistent key"), pkcs1 }
+    }
+
+    /// Returns the private key as PKCS #8 in PEM.
+    pub fn private_pem(&self) -> String {
+        self.issuer.serialize_pem()
+    }
+
+    /// Returns the private key as PKCS #1 in bare base64.
+    pub fn private_base64(&self) -> String {
+        BASE64_STANDARD.encode(&self.pkcs1)
+    }
+
+    pub fn public_pem(&self) -> String {
+        self.issuer.public_key_pem()
+    }
+
+    /// Returns a self-signed certificate that expires when `end_year` begins.
+    pub fn certificate(&self, name: &str, serial: u64, end_year: i32) -> String {
+        let mut params = CertificateParams::default();
+        params.distinguished_name = DistinguishedName::new();
+        params.distinguished_name.push(DnType::CommonName, name);
+        params.serial_number = Some(serial.into());
+        params.not_after = date_time_ymd(end_year, 1, 1);
+        params.self_signed(&self.issuer).expect("valid parameters").pem()
+    }
+
+    pub fn sign(&self, message: &[u8]) -> String {
+        let mut signature = [0; 256];
+        self.signer.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), message, &mut signature).expect("2048 bits");
+        BASE64_STANDARD.encode(signature)
+    }
+
+    pub fn has_signed(&self, message: &str, signature: &str) -> bool {
+        let key = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, self.signer.public());
+        BASE64_STANDARD.decode(signature).is_ok_and(|signature| key.verify(message.as_bytes(), &signature).is_ok())
+    }
+}
+
+/// Returns a prime of 1024 bits. For random numbers of this size, one Fermat test is enough.
+fn prime() -> BigUint {
+    loop {
+        let mut bytes: [u8; 128] = generate(&SystemRandom::new()).expect("random bytes").expose();
+        // With the two highest bits set, a product of two has exactly 2048 bits.
+        bytes[0] |= 0xc0;
+        bytes[127] |= 1;
+        let number = BigUint::from_bytes_be(&bytes);
+        let before = &number - 1u8;
+        if (3u32..1000).step_by(2).all(|divisor| &number % divisor != BigUint::ZERO)
+            && &before % PUBLIC_EXPONENT != BigUint::ZERO
+            && BigUint::from(2u8).modpow(&before, &number) == BigUint::from(1u8)
+        {
+            return number;
+        }
+    }
+}
+
+pub fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}

@@ -1,0 +1,22 @@
+//! Servers that behave like WeChat Pay, Alipay and Stripe, including their failures.
+//!
+//! Each verifies requests, keeps trades and refunds, and writes daily files. None opens a
+//! connection: callbacks are returned to the test, which delivers them late, repeatedly, in another
+//! order or never. The crate shares no code with `agora-connectors`, and
+//! `actors/connectors/check-sdks.sh` checks it against client libraries that others wrote.
+
+mod alipay;
+mod faults;
+mod keys;
+mod protocol;
+mod provider;
+mod records;
+mod server;
+mod stripe;
+mod wechat;
+mod zip;
+
+pub use faults::{Forgery, Outage, RefundMode};
+pub use protocol::Callback;
+pub use provider::{Brand, FakeProvider};
+pub use records::{Trade, TradeStatus};

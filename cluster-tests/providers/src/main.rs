@@ -1,0 +1,17 @@
+//! Runs all fake providers until the process is killed, for tests in other languages.
+//!
+//! It prints one line of JSON with the `url` and `keys` of each provider. A request to
+//! `{url}/fake/pay/{pay_no}` pays a trade and returns the `headers` and `body` of its callback.
+//! `{url}/fake/day-file` returns today's file.
+
+use agora_fake_providers::{Brand, FakeProvider};
+use serde_json::{Value, json};
+
+fn main() {
+    let fakes = Brand::ALL.map(|brand| (brand.name(), FakeProvider::start(brand)));
+    let described = fakes.iter().map(|(name, fake)| (*name, json!({"url": fake.url(), "keys": fake.keys()})));
+    println!("{}", described.collect::<Value>());
+    loop {
+        std::thread::park();
+    }
+}

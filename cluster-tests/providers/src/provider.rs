@@ -1,0 +1,243 @@
+//! The handle with which a test plays the buyer and makes a provider fail.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use jiff::{Timestamp, tz::Offset};
+use parking_lot::Mutex;
+use serde_json::json;
+
+use crate::{
+    alipay::{self, Alipay},
+    faults::{Forgery, Outage, RefundMode},
+    keys::{MERCHANT, PLATFORM},
+    protocol::{Callback, Form, Protocol, Request, Response, response},
+    records::{CHINA, Records, Trade, TradeStatus, local_time},
+    server::Server,
+    stripe::Stripe,
+    wechat::{MERCHANT_ID, MERCHANT_SERIAL, PLATFORM_SERIAL, Wechat},
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Brand {
+    Wechat,
+    Alipay,
+    Stripe,
+}
+
+impl Brand {
+    pub const ALL: [Brand; 3] = [Brand::Wechat, Brand::Alipay, Brand::Stripe];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Brand::Wechat => "wechat",
+            Brand::Alipay => "alipay",
+            Brand::Stripe => "stripe",
+        }
+    }
+
+    fn protocol(self) -> &'static dyn Protocol {
+        match self {
+            Brand::Wechat => &Wechat,
+            Brand::Alipay => &Alipay,
+            Brand::Stripe => &Stripe,
+        }
+    }
+}
+
+/// A running provider with one merchant. Methods panic if a test names an unknown trade or refund.
+pub struct FakeProvider {
+    brand: Brand,
+    records: Arc<Mutex<Records>>,
+    server: Server,
+}
+
+impl FakeProvider {
+    pub fn start(brand: Brand) -> FakeProvider {
+        let records = Arc::<Mutex<Records>>::default();
+        let shared = records.clone();
+        let server = Server::start(move |request| respond(brand, &mut shared.lock(), &request));
+        records.lock().url = server.url.clone();
+        FakeProvider { brand, records, server }
+    }
+
+    pub fn url(&self) -> String {
+        self.server.url.clone()
+    }
+
+    /// Returns the merchant's ids and keys by the name of their field in the shop.
+    pub fn keys(&self) -> BTreeMap<String, String> {
+        self.keys_with([])
+    }
+
+    /// Returns keys of WeChat Pay whose certificates have expired.
+    pub fn expired_keys(&self) -> BTreeMap<String, String> {
+        self.keys_with([
+            ("merchant_certificate", MERCHANT.certificate(MERCHANT_ID, MERCHANT_SERIAL, 2020)),
+            ("platform_certificates", PLATFORM.certificate("platform", PLATFORM_SERIAL, 2020)),
+        ])
+    }
+
+    /// Returns well-formed keys that do not belong together.
+    pub fn mismatched_keys(&self) -> BTreeMap<String, String> {
+        self.keys_with([match self.brand {
+            Brand::Wechat => ("merchant_private_key", PLATFORM.private_pem()),
+            Brand::Alipay => ("alipay_public_key", MERCHANT.public_pem()),
+            Brand::Stripe => ("publishable_key", "pk_live_fake".into()),
+        }])
+    }
+
+    fn keys_with(&self, changes: impl IntoIterator<Item = (&'static str, String)>) -> BTreeMap<String, String> {
+        self.brand.protocol().keys().into_iter().chain(changes).map(|(name, value)| (name.into(), value)).collect()
+    }
+
+    /// Sets the provider's clock, which continues from there.
+    pub fn set_clock(&self, now_ms: i64) {
+        self.records.lock().clock_offset_ms = now_ms - Timestamp::now().as_millisecond();
+    }
+
+    pub fn set_outage(&self, outage: Option<Outage>) {
+        self.records.lock().outage = outage;
+    }
+
+    pub fn set_refunds(&self, mode: RefundMode) {
+        self.records.lock().refund_mode = mode;
+    }
+
+    /// Opens a payment link or an app's order string. Only then does Alipay learn of the trade; the
+    /// other providers know it already.
+    pub fn visit(&self, link: &str) {
+        if self.brand == Brand::Alipay {
+            let query = link.split_once('?').map_or(link, |(_, query)| query);
+            alipay::route(&mut self.records.lock(), &Form::of(&Request::new(query.into()))).expect("a valid link");
+        }
+    }
+
+    /// Pays a trade and returns its callback. For a paid trade, it signs the callback again.
+    pub fn pay(&self, pay_no: &str) -> Callback {
+        self.try_pay(pay_no).expect("a trade that can be paid")
+    }
+
+    /// Pays a trade, unless it is unknown or closed.
+    pub fn try_pay(&self, pay_no: &str) -> Option<Callback> {
+        pay(self.brand, &mut self.records.lock(), pay_no)
+    }
+
+    /// Collects another amount than the shop requested.
+    pub fn pay_amount(&self, pay_no: &str, amount_minor: i64) -> Callback {
+        self.records.lock().trades.get_mut(pay_no).expect("a known trade").amount_minor = amount_minor;
+        self.pay(pay_no)
+    }
+
+    /// Returns a genuine callback from the time before the trade was paid.
+    pub fn unpaid_callback(&self, pay_no: &str) -> Callback {
+        let records = self.records.lock();
+        let trade = Trade { status: TradeStatus::Open, ..records.trades[pay_no].clone() };
+        self.brand.protocol().payment_callback(&records, &trade, None)
+    }
+
+    /// Returns a defective callback which claims that the trade is paid. The trade does not change.
+    pub fn forged(&self, pay_no: &str, forgery: Forgery) -> Callback {
+        let records = self.records.lock();
+        let mut trade = Trade { status: TradeStatus::Paid, paid_s: records.now_s(), ..records.trades[pay_no].clone() };
+        match forgery {
+            Forgery::OtherAmount => trade.amount_minor += 1,
+            Forgery::OtherCurrency => trade.currency = "HKD".into(),
+            Forgery::UnknownPayment => trade.pay_no = "1".repeat(pay_no.len()),
+            _ => {}
+        }
+        let mut callback = self.brand.protocol().payment_callback(&records, &trade, Some(forgery));
+        if forgery == Forgery::FlippedByte {
+            // A digit stays a digit, so the body is still well-formed.
+            *callback.body.iter_mut().rfind(|byte| byte.is_ascii_digit()).expect("a digit") ^= 1;
+        }
+        callback
+    }
+
+    /// Returns whether the provider stops repeating a callback after this response.
+    pub fn is_accepted(&self, status: u16, body: &[u8]) -> bool {
+        match self.brand {
+            Brand::Wechat => status == 200 || status == 204,
+            Brand::Alipay => status == 200 && body == b"success",
+            Brand::Stripe => (200..300).contains(&status),
+        }
+    }
+
+    /// Finishes a refund and returns its callback. Alipay has none.
+    pub fn finish_refund(&self, refund_no: &str, succeeds: bool) -> Option<Callback> {
+        let mut records = self.records.lock();
+        let refund = records.refunds.iter_mut().find(|refund| refund.refund_no == refund_no).expect("a known refund");
+        refund.result = if succeeds { RefundMode::Succeed } else { RefundMode::Refuse };
+        self.brand.protocol().refund_callback(&records, records.refund(refund_no)?)
+    }
+
+    pub fn trade(&self, pay_no: &str) -> Option<Trade> {
+        self.records.lock().trades.get(pay_no).cloned()
+    }
+
+    /// Returns the address for callbacks that came with the trade. Stripe takes none.
+    pub fn notify_url(&self, pay_no: &str) -> Option<String> {
+        self.trade(pay_no)?.notify_url
+    }
+
+    /// Returns the sum of a trade's refunds, including those in progress.
+    pub fn refunded_minor(&self, pay_no: &str) -> i64 {
+        self.records.lock().refunded_minor(pay_no)
+    }
+
+    /// Returns the number of API requests received.
+    pub fn requests(&self) -> u64 {
+        self.records.lock().requests
+    }
+
+    /// Returns the date in the time zone of the provider's daily files.
+    pub fn today(&self) -> String {
+        today(self.brand, &self.records.lock())
+    }
+
+    /// Returns the file of a day such as `2026-02-20`, even if the day is not over.
+    pub fn day_file(&self, date: &str) -> Vec<u8> {
+        self.brand.protocol().day_file(&self.records.lock(), date)
+    }
+}
+
+fn today(brand: Brand, records: &Records) -> String {
+    local_time(records.now_s(), if brand == Brand::Stripe { Offset::UTC } else { CHINA })[..10].to_owned()
+}
+
+fn pay(brand: Brand, records: &mut Records, pay_no: &str) -> Option<Callback> {
+    let now_s = records.now_s();
+    let trade = records.trades.get_mut(pay_no).filter(|trade| trade.status != TradeStatus::Closed)?;
+    if trade.status == TradeStatus::Open {
+        (trade.status, trade.paid_s) = (TradeStatus::Paid, now_s);
+    }
+    Some(brand.protocol().payment_callback(records, &records.trades[pay_no], None))
+}
+
+fn respond(brand: Brand, records: &mut Records, request: &Request) -> Option<Response> {
+    if let Some(path) = request.uri().path().strip_prefix("/fake/") {
+        return Some(respond_to_test(brand, records, path));
+    }
+    records.requests += 1;
+    let error_page = response(502, "text/html", "<html><h1>502 Bad Gateway</h1></html>");
+    match records.outage {
+        Some(Outage::Silence) => None,
+        Some(Outage::ErrorPage) => Some(error_page),
+        Some(Outage::LostResponse) => {
+            brand.protocol().respond(records, request);
+            Some(error_page)
+        }
+        _ => Some(brand.protocol().respond(records, request)),
+    }
+}
+
+fn respond_to_test(brand: Brand, records: &mut Records, path: &str) -> Response {
+    if path == "day-file" {
+        return response(200, "application/octet-stream", brand.protocol().day_file(records, &today(brand, records)));
+    }
+    let Some(pay_no) = path.strip_prefix("pay/") else { return response(200, "text/html", "<h1>Cashier</h1>") };
+    let Some(Callback { headers, body }) = pay(brand, records, pay_no) else {
+        return response(404, "text/plain", "the trade is unknown or closed");
+    };
+    let callback = json!({"headers": BTreeMap::from_iter(headers), "body": String::from_utf8_lossy(&body)});
+    response(200, "application/json", callback.to_string())
+}

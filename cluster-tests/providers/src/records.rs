@@ -1,0 +1,159 @@
+//! The state of one provider: its trades and refunds, with the rules that all providers share.
+
+use std::collections::BTreeMap;
+
+use jiff::{Timestamp, tz::Offset};
+use serde_json::Value;
+
+use crate::faults::{Outage, RefundMode};
+
+pub const CHINA: Offset = Offset::constant(8);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TradeStatus {
+    #[default]
+    Open,
+    Paid,
+    Closed,
+}
+
+/// A payment as the provider knows it.
+#[derive(Clone, Debug, Default)]
+pub struct Trade {
+    pub pay_no: String,
+    pub transaction_id: String,
+    pub status: TradeStatus,
+    pub amount_minor: i64,
+    /// In capital letters.
+    pub currency: String,
+    pub(crate) paid_s: i64,
+    pub(crate) scene: String,
+    pub(crate) notify_url: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+pub struct TradeRefund {
+    pub refund_no: String,
+    pub id: String,
+    pub pay_no: String,
+    pub amount_minor: i64,
+    pub result: RefundMode,
+    pub at_s: i64,
+}
+
+/// A row of a daily file. Amount and fee are negative for a refund.
+pub struct Movement<'a> {
+    pub trade: &'a Trade,
+    pub refund: Option<&'a TradeRefund>,
+    pub at_s: i64,
+    pub amount_minor: i64,
+}
+
+impl Movement<'_> {
+    /// Returns 0.6 % of the amount, rounded.
+    pub fn fee_minor(&self) -> i64 {
+        (self.amount_minor * 6 + self.amount_minor.signum() * 500) / 1000
+    }
+}
+
+#[derive(Default)]
+pub struct Records {
+    pub url: String,
+    pub clock_offset_ms: i64,
+    pub outage: Option<Outage>,
+    pub refund_mode: RefundMode,
+    pub requests: u64,
+    /// By the merchant's payment number.
+    pub trades: BTreeMap<String, Trade>,
+    pub refunds: Vec<TradeRefund>,
+    /// Request body, status and response by idempotency key.
+    pub responses: BTreeMap<String, (String, u16, Value)>,
+}
+
+impl Records {
+    pub fn now_s(&self) -> i64 {
+        (Timestamp::now().as_millisecond() + self.clock_offset_ms) / 1000
+    }
+
+    /// Returns the trade with the number of `trade`, which is added if there is none.
+    pub fn open(&mut self, id_prefix: &str, trade: Trade) -> Trade {
+        let transaction_id = self.new_id(id_prefix);
+        self.trades.entry(trade.pay_no.clone()).or_insert(Trade { transaction_id, ..trade }).clone()
+    }
+
+    /// Closes a trade if it is open, and returns its earlier status.
+    pub fn close(&mut self, pay_no: &str) -> Option<TradeStatus> {
+        let trade = self.trades.get_mut(pay_no)?;
+        let before = trade.status;
+        if before == TradeStatus::Open {
+            trade.status = TradeStatus::Closed;
+        }
+        Some(before)
+    }
+
+    pub fn refund(&self, refund_no: &str) -> Option<&TradeRefund> {
+        self.refunds.iter().find(|refund| refund.refund_no == refund_no)
+    }
+
+    /// Adds a refund, also under a number that was used before. Returns `None` if it is refused.
+    pub fn add_refund(
+        &mut self,
+        id_prefix: &str,
+        pay_no: &str,
+        refund_no: &str,
+        amount_minor: i64,
+    ) -> Option<TradeRefund> {
+        let trade = self.trades.get(pay_no).filter(|trade| trade.status == TradeStatus::Paid)?;
+        let left_minor = trade.amount_minor - self.refunded_minor(pay_no);
+        if self.refund_mode == RefundMode::Refuse || !(1..=left_minor).contains(&amount_minor) {
+            return None;
+        }
+        self.refunds.push(TradeRefund {
+            refund_no: refund_no.to_owned(),
+            id: self.new_id(id_prefix),
+            pay_no: pay_no.to_owned(),
+            amount_minor,
+            result: self.refund_mode,
+            at_s: self.now_s(),
+        });
+        self.refunds.last().cloned()
+    }
+
+    pub fn refunded_minor(&self, pay_no: &str) -> i64 {
+        self.debited().filter(|refund| refund.pay_no == pay_no).map(|refund| refund.amount_minor).sum()
+    }
+
+    pub fn movements(&self) -> impl Iterator<Item = Movement<'_>> {
+        let paid = self.trades.values().filter(|trade| trade.status == TradeStatus::Paid);
+        let payments =
+            paid.map(|trade| Movement { trade, refund: None, at_s: trade.paid_s, amount_minor: trade.amount_minor });
+        payments.chain(self.debited().map(|refund| Movement {
+            trade: &self.trades[&refund.pay_no],
+            refund: Some(refund),
+            at_s: refund.at_s,
+            amount_minor: -refund.amount_minor,
+        }))
+    }
+
+    pub fn day(&self, date: &str, zone: Offset) -> Vec<Movement<'_>> {
+        self.movements().filter(|row| local_time(row.at_s, zone).starts_with(date)).collect()
+    }
+
+    fn debited(&self) -> impl Iterator<Item = &TradeRefund> {
+        self.refunds.iter().filter(|refund| refund.result != RefundMode::Refuse)
+    }
+
+    fn new_id(&self, prefix: &str) -> String {
+        format!("{prefix}{:014}{:010}", Timestamp::now().as_millisecond(), self.trades.len() + self.refunds.len())
+    }
+}
+
+/// Formats a time like `2026-02-20 09:15:02`.
+pub fn local_time(at_s: i64, zone: Offset) -> String {
+    zone.to_datetime(Timestamp::from_second(at_s).expect("a time")).strftime("%F %T").to_string()
+}
+
+/// Formats an amount with two decimals.
+pub fn major(minor: i64) -> String {
+    format!("{}{}.{:02}", if minor < 0 { "-" } else { "" }, minor.abs() / 100, minor.abs() % 100)
+}
