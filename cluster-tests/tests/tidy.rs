@@ -22,13 +22,24 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ("actors/apply", "agora-apply", &["agora-domain", "agora-storage"]),
     ("raft", "agora-raft", &["agora-storage"]),
     ("actors", "agora-actors", &["agora-domain", "agora-apply", "agora-raft", "agora-storage"]),
+    ("actors/connectors", "agora-connectors", &["agora-domain", "agora-fake-providers"]),
     // Converts files of other shops, with pure functions.
     ("api/files", "agora-files", &["agora-domain"]),
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     (
         "api",
         "agora-api",
-        &["agora-domain", "agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-views", "agora-files"],
+        &[
+            "agora-domain",
+            "agora-apply",
+            "agora-raft",
+            "agora-storage",
+            "agora-actors",
+            "agora-views",
+            "agora-files",
+            "agora-connectors",
+            "agora-fake-providers",
+        ],
     ),
     ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors"]),
     (
@@ -47,6 +58,8 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ),
     // Deliberate bugs. Only the copy for the hunt contains them.
     ("cluster-tests/planted", "agora-planted", &[]),
+    // Shares no code with the connectors that are tested against it.
+    ("cluster-tests/providers", "agora-fake-providers", &[]),
     // Creates the input for measurements of single steps.
     ("cluster-tests/bench", "agora-bench", &["agora-domain", "agora-apply", "agora-storage"]),
     // The checkers know nothing about the product, and the scenarios only HTTP. Their tests run
@@ -84,6 +97,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-sim",
             "agora-process",
             "agora-bench",
+            "agora-fake-providers",
             "agora-domain",
             "agora-raft",
             "agora-storage",

@@ -1,1 +1,31 @@
-//! Clients of external services.
+//! Clients of external services: the payment providers, and the HTTP client for all servers outside
+//! the cluster.
+//!
+//! This crate stores nothing, reads no clock and never retries. Its callers pass the time, set
+//! deadlines and record the reports. Reading order: `provider` (the trait), `callback`, `mock`, then
+//! one folder per provider with its `keys`, `messages` and `calls`.
+
+mod accounts;
+mod alipay;
+mod callback;
+mod client;
+mod exchange;
+mod formats;
+mod keys;
+mod mock;
+mod provider;
+mod rsa;
+mod stripe;
+mod wechat;
+
+pub use accounts::{connect, key_faults, key_fields};
+pub use alipay::ALIPAY_URL;
+pub use callback::{CallbackRefusal, ProviderNotice, callback_reply};
+pub use client::http_client;
+pub use keys::{KeyFault, KeyField, ProviderKeys};
+pub use mock::{MockCallback, MockCharge, MockProvider};
+pub use provider::{
+    DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderUrls,
+};
+pub use stripe::STRIPE_URL;
+pub use wechat::WECHAT_URL;

@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use agora_connectors::http_client;
 use bytes::{Bytes, BytesMut};
 use http::header::{ACCEPT, LOCATION};
 use reqwest::{
@@ -18,7 +19,7 @@ use reqwest::{
 };
 use tokio::{net::lookup_host, time::timeout};
 
-use super::{address_scope::AddressScope, client::client, picture::PICTURE_BYTES_MAX};
+use super::{address_scope::AddressScope, picture::PICTURE_BYTES_MAX};
 
 /// Maximum length of an address, in characters.
 pub const URL_CHARS_MAX: usize = 2_048;
@@ -117,7 +118,8 @@ impl Resolve for Checked {
 }
 
 async fn request(url: &Url, addresses: Vec<SocketAddr>) -> Result<Response, String> {
-    let client = client().dns_resolver(Checked(addresses)).referer(false).build().map_err(|error| error.to_string())?;
+    let client =
+        http_client().dns_resolver(Checked(addresses)).referer(false).build().map_err(|error| error.to_string())?;
     let sent = client.get(url.clone()).header(ACCEPT, ACCEPTED).send().await;
     sent.map_err(|error| {
         tracing::debug!(%error, "a picture cannot be downloaded");

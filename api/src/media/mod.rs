@@ -11,7 +11,6 @@
 //! for merchants.
 
 mod address_scope;
-mod client;
 pub mod copies;
 pub mod download;
 pub mod intake;

@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use agora_connectors::http_client;
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, FutureExt};
 use object_store::{
@@ -20,7 +21,6 @@ use object_store::{
 use tokio::{sync::Semaphore, time::timeout};
 
 use super::{
-    client::client,
     picture::PICTURE_BYTES_MAX,
     store::{MediaStore, path_of},
 };
@@ -181,7 +181,7 @@ impl MediaStore for S3Store {
     }
 }
 
-/// Makes the library use the client of this crate.
+/// Makes the library use the client of `agora_connectors`.
 struct OwnClient;
 
 impl fmt::Debug for OwnClient {
@@ -192,7 +192,7 @@ impl fmt::Debug for OwnClient {
 
 impl HttpConnector for OwnClient {
     fn connect(&self, _options: &ClientOptions) -> object_store::Result<HttpClient> {
-        let client = client().build().map_err(|error| Error::Generic { store: "S3", source: Box::new(error) })?;
+        let client = http_client().build().map_err(|error| Error::Generic { store: "S3", source: Box::new(error) })?;
         Ok(HttpClient::new(client))
     }
 }

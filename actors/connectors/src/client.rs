@@ -1,4 +1,5 @@
-//! The HTTP client for servers outside the cluster: those of pictures, and the object store.
+//! The HTTP client for servers outside the cluster: payment providers, picture hosts and the object
+//! store.
 
 use std::{
     sync::{Arc, LazyLock},
@@ -25,7 +26,7 @@ static TLS: LazyLock<ClientConfig> = LazyLock::new(|| {
 
 /// Returns a client that follows no redirects and ignores the proxies of the environment, so that
 /// it connects exactly where its user says.
-pub fn client() -> ClientBuilder {
+pub fn http_client() -> ClientBuilder {
     Client::builder()
         .tls_backend_preconfigured(TLS.clone())
         .no_proxy()

@@ -1,0 +1,95 @@
+//! One request to a provider and its response, with outages told apart from refusals.
+
+use std::{error::Error, iter::successors};
+
+use agora_domain::payments::{PaymentReport, RefundReport};
+use http::{HeaderMap, StatusCode};
+use reqwest::{Client, RequestBuilder};
+use serde::Deserialize;
+
+use crate::{client::http_client, provider::ProviderError};
+
+pub const RESPONSE_BYTES_MAX: usize = 4 << 20;
+pub const DAY_FILE_BYTES_MAX: usize = 256 << 20;
+
+/// The result of an API call. The outer error leaves it unknown; the inner one is definite.
+pub type Exchanged<T> = Result<Result<T, Declined>, ProviderError>;
+
+/// A provider's refusal of one request. An earlier copy of that request may have succeeded.
+#[derive(Debug, Deserialize, thiserror::Error)]
+#[error("{code:.64}: {message:.200}")]
+pub struct Declined {
+    pub code: String,
+    #[serde(default)]
+    pub message: String,
+}
+
+impl Declined {
+    pub fn failed_payment(&self) -> PaymentReport {
+        PaymentReport::Failed { reason: self.to_string() }
+    }
+
+    pub fn failed_refund(&self) -> RefundReport {
+        RefundReport::Failed { reason: self.to_string() }
+    }
+}
+
+impl From<Declined> for ProviderError {
+    fn from(declined: Declined) -> Self {
+        Self::Refused(declined.to_string())
+    }
+}
+
+pub struct ProviderResponse {
+    pub status: StatusCode,
+    pub headers: HeaderMap,
+    pub body: Vec<u8>,
+}
+
+impl ProviderResponse {
+    /// Parses the body. The error does not quote it, because it may contain secrets.
+    pub fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, ProviderError> {
+        serde_json::from_slice(&self.body)
+            .map_err(|_| ProviderError::Unavailable(format!("HTTP {} with an unexpected body", self.status)))
+    }
+}
+
+pub fn provider_client() -> Client {
+    http_client().build().expect("the configuration of the client is constant")
+}
+
+/// Sends a request. Statuses that mean an outage become errors.
+pub async fn send(request: RequestBuilder, bytes_max: usize) -> Result<ProviderResponse, ProviderError> {
+    let mut response = request.send().await.map_err(network_error)?;
+    let status = response.status();
+    if status.is_server_error() || status.is_redirection() || status == StatusCode::TOO_MANY_REQUESTS {
+        return Err(ProviderError::Unavailable(format!("HTTP {status}")));
+    }
+    let mut body = Vec::new();
+    while let Some(chunk) = response.chunk().await.map_err(network_error)? {
+        if body.len() + chunk.len() > bytes_max {
+            return Err(ProviderError::Refused(format!("the response is larger than {} MiB", bytes_max >> 20)));
+        }
+        body.extend_from_slice(&chunk);
+    }
+    Ok(ProviderResponse { status, headers: std::mem::take(response.headers_mut()), body })
+}
+
+pub async fn download(request: RequestBuilder) -> Result<Vec<u8>, ProviderError> {
+    let response = send(request, DAY_FILE_BYTES_MAX).await?;
+    if !response.status.is_success() {
+        return Err(ProviderError::Refused(format!("the download failed with HTTP {}", response.status)));
+    }
+    Ok(response.body)
+}
+
+/// Returns the error for a genuine response that lacks a field or describes something else.
+pub fn unexpected_response() -> ProviderError {
+    ProviderError::Refused("the provider's response is incomplete or does not match the request".into())
+}
+
+/// Describes the root cause. The URL is left out, because it may carry a signature.
+fn network_error(error: reqwest::Error) -> ProviderError {
+    let error: &dyn Error = &error.without_url();
+    ProviderError::Unavailable(successors(Some(error), |&error| error.source()).last().unwrap_or(error).to_string())
+}

@@ -1,0 +1,154 @@
+//! The interface of a payment provider.
+//!
+//! Invariant: a definite result is always a report. After an error the result is unknown, and the
+//! caller repeats the call with the same number, which never moves money a second time.
+
+use agora_domain::{
+    Money, Uid,
+    payments::{Payer, Payment, PaymentReport, PaymentScene, Payout, RefundReport},
+};
+use futures_util::future::BoxFuture;
+use http::HeaderMap;
+use jiff::civil::Date;
+
+use crate::callback::{CallbackRefusal, ProviderNotice};
+
+/// The range of times to pay that WeChat Pay and Alipay both accept.
+const TIME_TO_PAY_MS_MIN: i64 = 2 * 60_000;
+const TIME_TO_PAY_MS_MAX: i64 = 7 * 86_400_000;
+
+/// A call to a provider. It has no deadline of its own and can be dropped at any time.
+pub type ProviderCall<'a, T> = BoxFuture<'a, Result<T, ProviderError>>;
+
+/// One merchant's account with a provider. The caller compares reported amounts with its own.
+pub trait PaymentProvider: Send + Sync {
+    fn create<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport>;
+
+    /// Reports `StillOpen` also for a payment that the provider does not know, and `Paid` also for
+    /// one that has been refunded.
+    fn query<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport>;
+
+    /// Reports `Paid` if the buyer was faster, and `StillOpen` if the payment cannot be closed yet.
+    fn close<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport>;
+
+    fn refund<'a>(&'a self, refund: &'a ProviderRefund, now_ms: i64) -> ProviderCall<'a, RefundReport>;
+
+    /// Fails with [`ProviderError::Refused`] if the provider does not know the refund.
+    fn query_refund<'a>(&'a self, refund: &'a ProviderRefund, now_ms: i64) -> ProviderCall<'a, RefundReport>;
+
+    /// Checks signature, time and merchant of a callback. `body` must be exactly as received.
+    fn verify_callback(&self, headers: &HeaderMap, body: &[u8], now_ms: i64)
+    -> Result<ProviderNotice, CallbackRefusal>;
+
+    /// Downloads the records of a day, which is in UTC at Stripe and in China time elsewhere.
+    fn day_file(&self, date: Date, now_ms: i64) -> ProviderCall<'_, DayFile>;
+
+    /// Tests the keys with calls that change nothing.
+    fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()>;
+
+    /// Returns when the account stops working unless it gets a new certificate.
+    fn keys_expire_ms(&self) -> Option<i64> {
+        None
+    }
+}
+
+/// The parts of a payment that concern its provider.
+#[derive(Clone)]
+pub struct ProviderPayment {
+    pub pay_no: String,
+    /// The provider shows it to the buyer.
+    pub order_no: String,
+    pub amount: Money,
+    pub scene: PaymentScene,
+    pub payer: Payer,
+    pub return_url: Option<String>,
+    pub created_ms: i64,
+    pub expires_ms: i64,
+    pub provider_ref: Option<String>,
+    pub transaction_id: Option<String>,
+}
+
+impl ProviderPayment {
+    pub fn new(id: Uid, payment: &Payment) -> Self {
+        Self {
+            pay_no: id.to_string(),
+            order_no: payment.order_id.number(),
+            amount: payment.amount(),
+            scene: payment.scene,
+            payer: payment.payer.clone(),
+            return_url: payment.return_url.clone(),
+            created_ms: id.time_ms(),
+            expires_ms: payment.expires_at.ms(),
+            provider_ref: payment.provider_ref.clone(),
+            transaction_id: payment.transaction_id.clone(),
+        }
+    }
+
+    /// Returns the expiry to send. It does not depend on the time of the call, because a repeated
+    /// call must have the same parameters.
+    pub(crate) fn deadline_ms(&self) -> i64 {
+        self.expires_ms.clamp(self.created_ms + TIME_TO_PAY_MS_MIN, self.created_ms + TIME_TO_PAY_MS_MAX)
+    }
+
+    pub(crate) fn unsupported(&self) -> PaymentReport {
+        let reason = format!("the provider cannot collect {} in scene {}", self.amount, self.scene.as_str());
+        PaymentReport::Failed { reason }
+    }
+}
+
+/// The part of a refund that goes back to one payment.
+#[derive(Clone)]
+pub struct ProviderRefund {
+    pub payment: ProviderPayment,
+    pub refund_no: String,
+    pub amount: Money,
+    /// Whether it has failed under an earlier number.
+    pub is_retry: bool,
+}
+
+impl ProviderRefund {
+    pub fn new(payment: ProviderPayment, payout: &Payout) -> Self {
+        Self { payment, refund_no: payout.refund_no.clone(), amount: payout.amount, is_retry: payout.retries > 0 }
+    }
+
+    pub(crate) fn unconfirmed(&self) -> ProviderError {
+        ProviderError::Refused(format!("the provider does not confirm refund {}", self.refund_no))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DayFile {
+    Content(Vec<u8>),
+    /// No money moved on that day.
+    Empty,
+    NotReady,
+    NotOffered,
+}
+
+/// The reason why the result of a call is unknown. The texts contain no keys.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ProviderError {
+    /// An outage, which other calls will meet too.
+    #[error("the provider is unavailable: {0}")]
+    Unavailable(String),
+    /// The provider refuses the account's keys, or they do not verify its response.
+    #[error("{0}")]
+    Keys(String),
+    /// A problem of this call alone.
+    #[error("{0}")]
+    Refused(String),
+}
+
+#[derive(Clone, Debug)]
+pub struct ProviderUrls {
+    /// The origin of the provider's API.
+    pub base_url: String,
+    /// The shop's public address for the callbacks of this account.
+    pub notify_url: String,
+}
+
+impl ProviderUrls {
+    pub(crate) fn of(&self, path: &str) -> String {
+        format!("{}{path}", self.base_url.trim_end_matches('/'))
+    }
+}

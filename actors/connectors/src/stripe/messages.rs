@@ -1,0 +1,159 @@
+//! The JSON of Stripe's objects and events, and its meaning for the shop.
+
+use agora_domain::{
+    Currency, Money,
+    payments::{PaymentReport, RefundReport},
+};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::callback::{CallbackRefusal, ProviderNotice};
+
+#[derive(Deserialize)]
+pub struct StripePage {
+    pub data: Vec<Value>,
+    pub has_more: bool,
+}
+
+#[derive(Deserialize)]
+pub struct StripeSession {
+    pub id: String,
+    pub status: String,
+    pub url: Option<String>,
+    /// Exists once the buyer has tried to pay.
+    pub payment_intent: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub struct StripeIntent {
+    pub id: String,
+    pub status: String,
+    pub client_secret: Option<String>,
+    amount: i64,
+    /// Less than `amount` after a partial capture.
+    amount_received: Option<i64>,
+    currency: String,
+    /// An object in responses, and only an id in events.
+    #[serde(default)]
+    latest_charge: Value,
+}
+
+impl StripeIntent {
+    /// `at_ms` is the time of the event or call, for an intent without the time of its charge.
+    pub fn report(&self, at_ms: i64) -> Option<PaymentReport> {
+        Some(match self.status.as_str() {
+            "succeeded" => PaymentReport::Paid {
+                transaction_id: self.id.clone(),
+                amount: from_stripe_amount(self.amount_received.unwrap_or(self.amount), &self.currency)?,
+                paid_ms: self.latest_charge["created"].as_i64().map_or(at_ms, |at_s| at_s.saturating_mul(1000)),
+            },
+            "canceled" => PaymentReport::Closed,
+            // After a declined card, the buyer can try another with the same intent.
+            _ => PaymentReport::StillOpen,
+        })
+    }
+}
+
+#[derive(Deserialize)]
+pub struct StripeRefund {
+    id: String,
+    status: String,
+    amount: i64,
+    currency: String,
+    created: u32,
+    failure_reason: Option<String>,
+}
+
+impl StripeRefund {
+    pub fn amount(&self) -> Option<Money> {
+        from_stripe_amount(self.amount, &self.currency)
+    }
+
+    pub fn report(self) -> RefundReport {
+        let provider_ref = Some(self.id);
+        match self.status.as_str() {
+            "succeeded" => RefundReport::Succeeded { provider_ref, at_ms: i64::from(self.created) * 1000 },
+            "failed" | "canceled" => RefundReport::Failed { reason: self.failure_reason.unwrap_or(self.status) },
+            _ => RefundReport::Processing { provider_ref },
+        }
+    }
+}
+
+#[derive(Deserialize)]
+pub struct StripeEvent {
+    pub livemode: bool,
+    /// Set if the event belongs to a connected account, whose money is not the shop's.
+    pub account: Option<String>,
+    created: u32,
+    data: Value,
+}
+
+impl StripeEvent {
+    /// Reads the state of the event's object, whatever the type of the event. Objects without the
+    /// shop's numbers were created by another program or by hand.
+    pub fn notice(&self) -> Result<ProviderNotice, CallbackRefusal> {
+        let object = &self.data["object"];
+        let number = |name: &str| object["metadata"][name].as_str().map(str::to_owned);
+        Ok(match (object["object"].as_str(), number("pay_no"), number("refund_no")) {
+            (Some("payment_intent"), Some(pay_no), _) => {
+                let report = StripeIntent::deserialize(object)?.report(i64::from(self.created) * 1000);
+                ProviderNotice::Payment { pay_no, report: report.ok_or(CallbackRefusal::Malformed)? }
+            }
+            (Some("refund"), _, Some(refund_no)) => {
+                let refund = StripeRefund::deserialize(object)?;
+                let amount = refund.amount().ok_or(CallbackRefusal::Malformed)?;
+                ProviderNotice::Refund { refund_no, amount, report: refund.report() }
+            }
+            _ => ProviderNotice::Ignored,
+        })
+    }
+}
+
+/// Returns the number of decimals in Stripe's amounts, which is not always that of ISO 4217.
+pub fn stripe_exponent(currency: Currency) -> u32 {
+    match currency.as_str() {
+        "ISK" | "UGX" => 2,
+        "MGA" => 0,
+        _ => currency.exponent(),
+    }
+}
+
+/// Returns `None` if Stripe cannot express the amount exactly.
+pub fn to_stripe_amount(amount: Money) -> Option<i64> {
+    rescale(amount.minor, amount.currency.exponent(), stripe_exponent(amount.currency))
+}
+
+fn from_stripe_amount(amount: i64, currency: &str) -> Option<Money> {
+    let currency: Currency = currency.to_uppercase().parse().ok()?;
+    Some(Money::new(rescale(amount, stripe_exponent(currency), currency.exponent())?, currency))
+}
+
+fn rescale(amount: i64, from_exponent: u32, to_exponent: u32) -> Option<i64> {
+    let (scaled, divisor) = (amount.checked_mul(10_i64.pow(to_exponent))?, 10_i64.pow(from_exponent));
+    (scaled % divisor == 0).then_some(scaled / divisor)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn amounts_use_the_decimals_of_stripe() {
+        for (code, at_stripe) in [("USD", 500), ("JPY", 500), ("KWD", 500), ("ISK", 50_000), ("MGA", 5)] {
+            let amount = Money::new(500, code.parse().unwrap());
+            assert_eq!(to_stripe_amount(amount), Some(at_stripe), "{code}");
+            assert_eq!(from_stripe_amount(at_stripe, &code.to_lowercase()), Some(amount));
+        }
+        assert_eq!(to_stripe_amount(Money::new(501, "MGA".parse().unwrap())), None);
+    }
+
+    #[test]
+    fn events_about_other_objects_are_ignored() {
+        for object in [json!({"object": "payment_intent"}), json!({"object": "charge", "metadata": {"pay_no": "1"}})] {
+            let event = StripeEvent { livemode: true, account: None, created: 0, data: json!({"object": object}) };
+            assert_eq!(event.notice(), Ok(ProviderNotice::Ignored));
+        }
+    }
+}

@@ -1,0 +1,9 @@
+//! Stripe, with PaymentIntents for the shop's own card form and Checkout for a hosted page.
+
+mod balance;
+mod calls;
+mod keys;
+mod messages;
+
+pub use calls::{STRIPE_URL, Stripe};
+pub use keys::StripeKeys;

@@ -1,0 +1,307 @@
+//! Calls to WeChat Pay and its callbacks. It recognises a repeated call by the shop's number.
+
+use agora_domain::{
+    Currency,
+    payments::{PayerAction, PaymentReport, PaymentScene, RefundReport},
+};
+use http::{
+    HeaderMap, Method, StatusCode, Uri,
+    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
+};
+use jiff::civil::Date;
+use reqwest::{Client, RequestBuilder};
+use ring::{
+    digest::{SHA1_FOR_LEGACY_USE_ONLY, digest},
+    rand::{SystemRandom, generate},
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    keys::{SERIAL_HEADER, SIGNATURE_HEADER, WechatKeys},
+    messages::{WechatBill, WechatCiphertext, WechatEvent, WechatPrepayment, WechatRefund, WechatTransaction},
+};
+use crate::{
+    callback::{CallbackRefusal, ProviderNotice},
+    exchange::{
+        Declined, Exchanged, ProviderResponse, RESPONSE_BYTES_MAX, download, provider_client, send, unexpected_response,
+    },
+    formats::{absent_day_file, china_time, encode_form, upper_hex},
+    provider::{DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderUrls},
+};
+
+pub const WECHAT_URL: &str = "https://api.mch.weixin.qq.com";
+const PAYMENTS: &str = "/v3/pay/transactions";
+const REFUNDS: &str = "/v3/refund/domestic/refunds";
+
+pub struct Wechat {
+    keys: WechatKeys,
+    urls: ProviderUrls,
+    client: Client,
+}
+
+impl Wechat {
+    pub fn new(keys: WechatKeys, urls: ProviderUrls) -> Self {
+        Self { keys, urls, client: provider_client() }
+    }
+
+    /// Returns a signed POST, or a GET if there is no body. `path` includes the query.
+    fn request(&self, path: &str, body: Option<Value>, now_ms: i64) -> RequestBuilder {
+        let (method, body) = body.map_or((Method::GET, String::new()), |body| (Method::POST, body.to_string()));
+        let (time, nonce) = ((now_ms / 1000).to_string(), nonce());
+        let signature = self.keys.sign(&[method.as_str(), path, &time, &nonce, &body]);
+        let authorization = format!(
+            "WECHATPAY2-SHA256-RSA2048 mchid=\"{}\",nonce_str=\"{nonce}\",signature=\"{signature}\",\
+             timestamp=\"{time}\",serial_no=\"{}\"",
+            self.keys.merchant_id, self.keys.certificate.serial
+        );
+        let mut request = self.client.request(method, self.urls.of(path)).header(AUTHORIZATION, authorization);
+        // This selects the key with which the response is signed.
+        if let Some((id, _)) = &self.keys.public_key {
+            request = request.header(SERIAL_HEADER, id);
+        }
+        request.header(ACCEPT, "application/json").header(CONTENT_TYPE, "application/json").body(body)
+    }
+
+    async fn call(&self, path: &str, body: Option<Value>, now_ms: i64) -> Exchanged<ProviderResponse> {
+        let response = send(self.request(path, body, now_ms), RESPONSE_BYTES_MAX).await?;
+        if response.status == StatusCode::UNAUTHORIZED {
+            let declined: Declined = response.json()?;
+            return Err(ProviderError::Keys(format!(
+                "WeChat Pay refuses merchant_id or merchant_certificate: {declined}"
+            )));
+        }
+        // Not all errors are signed.
+        if response.status.is_success() || response.headers.contains_key(SIGNATURE_HEADER) {
+            self.keys.verify(&response.headers, &response.body, now_ms).map_err(|refusal| match refusal {
+                CallbackRefusal::UnknownKey | CallbackRefusal::Signature => ProviderError::Keys(format!(
+                    "public_key and platform_certificates do not verify the response: {refusal}"
+                )),
+                _ => ProviderError::Unavailable(format!("the response cannot be verified: {refusal}")),
+            })?;
+        }
+        Ok(if response.status.is_success() { Ok(response) } else { Err(response.json()?) })
+    }
+
+    /// Returns `None` if WeChat Pay does not know the payment or refund at `path`.
+    async fn find(&self, path: &str, now_ms: i64) -> Result<Option<ProviderResponse>, ProviderError> {
+        match self.call(path, None, now_ms).await? {
+            Ok(response) => Ok(Some(response)),
+            Err(declined) => match declined.code.as_str() {
+                "ORDER_NOT_EXIST" | "ORDERNOTEXIST" | "RESOURCE_NOT_EXISTS" => Ok(None),
+                _ => Err(declined.into()),
+            },
+        }
+    }
+
+    async fn find_payment(&self, pay_no: &str, now_ms: i64) -> Result<Option<PaymentReport>, ProviderError> {
+        let path = format!("{PAYMENTS}/out-trade-no/{pay_no}?mchid={}", self.keys.merchant_id);
+        let Some(response) = self.find(&path, now_ms).await? else { return Ok(None) };
+        let found: WechatTransaction = response.json()?;
+        let is_requested = found.out_trade_no == pay_no && found.mchid == self.keys.merchant_id;
+        found.report().filter(|_| is_requested).map(Some).ok_or_else(unexpected_response)
+    }
+
+    async fn find_refund(&self, refund: &ProviderRefund, now_ms: i64) -> Result<Option<RefundReport>, ProviderError> {
+        let response = self.find(&format!("{REFUNDS}/{}", refund.refund_no), now_ms).await?;
+        response.map(|response| refund_report(refund, &response, now_ms)).transpose()
+    }
+
+    /// Returns path and body of the request that creates a payment, if WeChat Pay supports it.
+    fn creation(&self, payment: &ProviderPayment) -> Option<(String, Value)> {
+        let mut body = json!({
+            "appid": self.keys.app_id,
+            "mchid": self.keys.merchant_id,
+            "description": format!("订单 {}", payment.order_no),
+            "out_trade_no": payment.pay_no,
+            "time_expire": china_time(payment.deadline_ms()).strftime("%FT%T+08:00").to_string(),
+            "notify_url": self.urls.notify_url,
+            "amount": {"total": payment.amount.minor, "currency": "CNY"},
+        });
+        let product = match payment.scene {
+            _ if payment.amount.currency != Currency::CNY => return None,
+            PaymentScene::Native => "native",
+            PaymentScene::App => "app",
+            PaymentScene::Jsapi => {
+                body["payer"] = json!({"openid": payment.payer.openid});
+                "jsapi"
+            }
+            PaymentScene::H5 => {
+                body["scene_info"] = json!({"payer_client_ip": payment.payer.client_ip, "h5_info": {"type": "Wap"}});
+                "h5"
+            }
+            _ => return None,
+        };
+        Some((format!("{PAYMENTS}/{product}"), body))
+    }
+
+    fn action(&self, payment: &ProviderPayment, handle: String, now_ms: i64) -> PayerAction {
+        let (app_id, time, nonce) = (&self.keys.app_id, (now_ms / 1000).to_string(), nonce());
+        let sign = |last_line: &str| self.keys.sign(&[app_id, &time, &nonce, last_line]);
+        let params =
+            |pairs: &[(&str, &str)]| pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
+        match (payment.scene, &payment.return_url) {
+            (PaymentScene::Jsapi, _) => {
+                let package = format!("prepay_id={handle}");
+                PayerAction::JsapiParams(params(&[
+                    ("appId", app_id),
+                    ("timeStamp", &time),
+                    ("nonceStr", &nonce),
+                    ("package", &package),
+                    ("signType", "RSA"),
+                    ("paySign", &sign(&package)),
+                ]))
+            }
+            (PaymentScene::App, _) => PayerAction::AppParams(params(&[
+                ("appid", app_id),
+                ("partnerid", &self.keys.merchant_id),
+                ("prepayid", &handle),
+                ("package", "Sign=WXPay"),
+                ("noncestr", &nonce),
+                ("timestamp", &time),
+                ("sign", &sign(&handle)),
+            ])),
+            (PaymentScene::H5, Some(url)) => {
+                PayerAction::Redirect { url: format!("{handle}&{}", encode_form(&[("redirect_url", url)])) }
+            }
+            (PaymentScene::H5, None) => PayerAction::Redirect { url: handle },
+            _ => PayerAction::Qr { code_url: handle },
+        }
+    }
+}
+
+impl PaymentProvider for Wechat {
+    fn create<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
+        Box::pin(async move {
+            let Some((path, body)) = self.creation(payment) else { return Ok(payment.unsupported()) };
+            match self.call(&path, Some(body), now_ms).await? {
+                Ok(response) => {
+                    let action = self.action(payment, response.json::<WechatPrepayment>()?.handle, now_ms);
+                    Ok(PaymentReport::Opened { action: Some(action), provider_ref: None })
+                }
+                Err(declined) => match self.query(payment, now_ms).await {
+                    Ok(PaymentReport::StillOpen) | Err(ProviderError::Refused(_)) => Ok(declined.failed_payment()),
+                    other => other,
+                },
+            }
+        })
+    }
+
+    fn query<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
+        Box::pin(
+            async move { Ok(self.find_payment(&payment.pay_no, now_ms).await?.unwrap_or(PaymentReport::StillOpen)) },
+        )
+    }
+
+    fn close<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
+        Box::pin(async move {
+            let path = format!("{PAYMENTS}/out-trade-no/{}/close", payment.pay_no);
+            match self.call(&path, Some(json!({"mchid": self.keys.merchant_id})), now_ms).await? {
+                Ok(_) => Ok(PaymentReport::Closed),
+                Err(_) => Ok(self.find_payment(&payment.pay_no, now_ms).await?.unwrap_or(PaymentReport::Closed)),
+            }
+        })
+    }
+
+    fn refund<'a>(&'a self, refund: &'a ProviderRefund, now_ms: i64) -> ProviderCall<'a, RefundReport> {
+        Box::pin(async move {
+            let body = json!({
+                "out_trade_no": refund.payment.pay_no,
+                "out_refund_no": refund.refund_no,
+                "notify_url": self.urls.notify_url,
+                "amount": {"refund": refund.amount.minor, "total": refund.payment.amount.minor, "currency": "CNY"},
+            });
+            match self.call(REFUNDS, Some(body), now_ms).await? {
+                Ok(response) => refund_report(refund, &response, now_ms),
+                Err(declined) => {
+                    Ok(self.find_refund(refund, now_ms).await?.unwrap_or_else(|| declined.failed_refund()))
+                }
+            }
+        })
+    }
+
+    fn query_refund<'a>(&'a self, refund: &'a ProviderRefund, now_ms: i64) -> ProviderCall<'a, RefundReport> {
+        Box::pin(async move { self.find_refund(refund, now_ms).await?.ok_or_else(|| refund.unconfirmed()) })
+    }
+
+    fn verify_callback(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now_ms: i64,
+    ) -> Result<ProviderNotice, CallbackRefusal> {
+        self.keys.verify(headers, body, now_ms)?;
+        let event: WechatEvent = serde_json::from_slice(body)?;
+        let content = self.keys.decrypt(&event.resource).ok_or(CallbackRefusal::Undecryptable)?;
+        match event.event_type.split_once('.') {
+            Some(("TRANSACTION", _)) => {
+                let payment: WechatTransaction = serde_json::from_slice(&content)?;
+                if payment.mchid != self.keys.merchant_id || payment.appid != self.keys.app_id {
+                    return Err(CallbackRefusal::OtherMerchant);
+                }
+                let report = payment.report().ok_or(CallbackRefusal::Malformed)?;
+                Ok(ProviderNotice::Payment { pay_no: payment.out_trade_no, report })
+            }
+            Some(("REFUND", _)) => {
+                let refund: WechatRefund = serde_json::from_slice(&content)?;
+                if refund.mchid != self.keys.merchant_id {
+                    return Err(CallbackRefusal::OtherMerchant);
+                }
+                let (amount, report) = (refund.amount().ok_or(CallbackRefusal::Malformed)?, refund.report(now_ms));
+                Ok(ProviderNotice::Refund { refund_no: refund.out_refund_no, amount, report })
+            }
+            _ => Ok(ProviderNotice::Ignored),
+        }
+    }
+
+    fn day_file(&self, date: Date, now_ms: i64) -> ProviderCall<'_, DayFile> {
+        Box::pin(async move {
+            let path = format!("/v3/bill/tradebill?bill_date={date}&bill_type=ALL");
+            let bill: WechatBill = match self.call(&path, None, now_ms).await? {
+                Err(declined) if declined.code == "NO_STATEMENT_EXIST" => return Ok(absent_day_file(date, now_ms)),
+                Err(declined) if declined.code == "STATEMENT_CREATING" => return Ok(DayFile::NotReady),
+                other => other?.json()?,
+            };
+            // Signed requests go to the configured origin only.
+            let url: Uri = bill.download_url.parse().map_err(|_| unexpected_response())?;
+            let path = url.path_and_query().ok_or_else(unexpected_response)?;
+            let file = download(self.request(path.as_str(), None, now_ms)).await?;
+            if !upper_hex(digest(&SHA1_FOR_LEGACY_USE_ONLY, &file).as_ref()).eq_ignore_ascii_case(&bill.hash_value) {
+                return Err(ProviderError::Refused("the downloaded file does not match its signed hash".into()));
+            }
+            Ok(DayFile::Content(file))
+        })
+    }
+
+    fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()> {
+        Box::pin(async move {
+            self.find_payment("KEYCHECK", now_ms).await?;
+            // No other response is encrypted. Merchants without platform certificates get an error.
+            let Ok(Ok(response)) = self.call("/v3/certificates", None, now_ms).await else { return Ok(()) };
+            match WechatCiphertext::deserialize(&response.json::<Value>()?["data"][0]["encrypt_certificate"]) {
+                Ok(encrypted) if self.keys.decrypt(&encrypted).is_none() => {
+                    Err(ProviderError::Keys("api_v3_key is not the key that is set at WeChat Pay".into()))
+                }
+                _ => Ok(()),
+            }
+        })
+    }
+
+    fn keys_expire_ms(&self) -> Option<i64> {
+        self.keys.expiries().map(|(_, expires_ms)| expires_ms).min()
+    }
+}
+
+fn refund_report(
+    refund: &ProviderRefund,
+    response: &ProviderResponse,
+    now_ms: i64,
+) -> Result<RefundReport, ProviderError> {
+    let found: WechatRefund = response.json()?;
+    let is_requested = found.out_refund_no == refund.refund_no && found.amount() == Some(refund.amount);
+    is_requested.then(|| found.report(now_ms)).ok_or_else(unexpected_response)
+}
+
+fn nonce() -> String {
+    upper_hex(&generate::<[u8; 16]>(&SystemRandom::new()).expect("the system provides random bytes").expose())
+}

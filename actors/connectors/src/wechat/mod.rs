@@ -1,0 +1,8 @@
+//! WeChat Pay API v3, for a direct merchant in mainland China.
+
+mod calls;
+mod keys;
+mod messages;
+
+pub use calls::{WECHAT_URL, Wechat};
+pub use keys::WechatKeys;

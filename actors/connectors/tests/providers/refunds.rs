@@ -1,0 +1,85 @@
+//! A refund moves its money once, and fails only if it has moved none.
+
+use agora_connectors::{ProviderError, ProviderNotice};
+use agora_domain::payments::RefundReport;
+use agora_fake_providers::{Brand, Outage, RefundMode};
+
+use crate::setup::{DAY_MS, NOW_MS, Setup, paid_amount, refund};
+
+#[tokio::test]
+async fn refund_that_is_repeated_days_later_is_paid_once() {
+    for setup in Brand::ALL.map(Setup::new) {
+        let payment = setup.paid().await;
+        for now_ms in [NOW_MS, NOW_MS, NOW_MS + 3 * DAY_MS] {
+            setup.fake.set_clock(now_ms);
+            for refund_no in ["R1", "R2", "R3"] {
+                let report = setup.provider.refund(&refund(&payment, refund_no, 29), now_ms).await.unwrap();
+                assert!(
+                    matches!(report, RefundReport::Succeeded { at_ms, .. } if at_ms < NOW_MS + DAY_MS),
+                    "{report:?}"
+                );
+            }
+            assert_eq!(setup.fake.refunded_minor(&payment.pay_no), 87);
+        }
+    }
+}
+
+#[tokio::test]
+async fn full_refund_succeeds_after_a_lost_response_and_the_payment_stays_paid() {
+    for setup in Brand::ALL.map(Setup::new) {
+        let refund = refund(&setup.paid().await, "R1", 9_900);
+        setup.fake.set_outage(Some(Outage::LostResponse));
+        assert!(matches!(setup.provider.refund(&refund, NOW_MS).await, Err(ProviderError::Unavailable(_))));
+        setup.fake.set_outage(None);
+        assert!(matches!(setup.provider.refund(&refund, NOW_MS).await, Ok(RefundReport::Succeeded { .. })));
+        assert_eq!(paid_amount(&setup.provider.query(&refund.payment, NOW_MS).await.unwrap()), Some(refund.amount));
+    }
+}
+
+#[tokio::test]
+async fn refusal_is_a_failure_only_if_the_number_has_paid_nothing() {
+    for setup in Brand::ALL.map(Setup::new) {
+        let payment = setup.paid().await;
+        setup.provider.refund(&refund(&payment, "R1", 100), NOW_MS).await.unwrap();
+        setup.fake.set_refunds(RefundMode::Refuse);
+        let (used, unused) = (refund(&payment, "R1", 200), refund(&payment, "R2", 200));
+        assert!(matches!(setup.provider.refund(&used, NOW_MS).await, Err(ProviderError::Refused(_))));
+        assert!(matches!(setup.provider.refund(&unused, NOW_MS).await, Ok(RefundReport::Failed { .. })));
+        assert!(matches!(setup.provider.query_refund(&unused, NOW_MS).await, Err(ProviderError::Refused(_))));
+    }
+}
+
+#[tokio::test]
+async fn callback_and_query_agree_on_the_end_of_a_pending_refund() {
+    for setup in [Brand::Wechat, Brand::Stripe].map(Setup::new) {
+        let payment = setup.paid().await;
+        setup.fake.set_refunds(RefundMode::Pend);
+        for (refund_no, succeeds) in [("R1", true), ("R2", false)] {
+            let refund = refund(&payment, refund_no, 100);
+            assert!(matches!(setup.provider.refund(&refund, NOW_MS).await, Ok(RefundReport::Processing { .. })));
+            let callback = setup.fake.finish_refund(refund_no, succeeds).unwrap();
+            let report = setup.provider.query_refund(&refund, NOW_MS).await.unwrap();
+            assert!(matches!(
+                (&report, succeeds),
+                (RefundReport::Succeeded { .. }, true) | (RefundReport::Failed { .. }, false)
+            ));
+            assert_eq!(
+                setup.verify(&callback),
+                Ok(ProviderNotice::Refund { refund_no: refund.refund_no, amount: refund.amount, report })
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn refund_whose_money_is_stuck_at_the_provider_has_not_failed() {
+    for setup in Brand::ALL.map(Setup::new) {
+        setup.fake.set_refunds(RefundMode::Abnormal);
+        match (setup.brand, setup.provider.refund(&refund(&setup.paid().await, "R1", 100), NOW_MS).await) {
+            (Brand::Wechat, Ok(RefundReport::Abnormal { .. }))
+            | (Brand::Alipay, Err(ProviderError::Refused(_)))
+            | (Brand::Stripe, Ok(RefundReport::Processing { .. })) => {}
+            other => panic!("{other:?}"),
+        }
+    }
+}
