@@ -3,7 +3,10 @@
 use std::ops::Bound;
 
 use agora_apply::schema;
-use agora_domain::{Uid, document::DocumentList};
+use agora_domain::{
+    Uid,
+    document::{DocumentList, ListKey},
+};
 use agora_storage::{Error, Keyspace, Result, rows::RowView};
 
 /// Returns the ids of the documents in a list, oldest first. `after` is the last document of the
@@ -34,8 +37,20 @@ pub(crate) fn sorted_documents_in(
         let edge = if newest_first { &mut to } else { &mut from };
         *edge = Bound::Excluded(if newest_first { &*last } else { &*first });
     }
-    view.scan(Keyspace::Index, from, to, newest_first).map(|row| {
-        let id = schema::tail_id(&row?.0).ok_or_else(|| Error::corrupt("an index row without a document"))?;
-        Ok(Uid(id))
-    })
+    view.scan(Keyspace::Index, from, to, newest_first).map(|row| document_id(&row?.0))
+}
+
+/// Returns the ids of the documents whose key is at least `from` and less than `to`.
+pub(crate) fn documents_between(
+    view: &dyn RowView,
+    kind: u16,
+    from: ListKey,
+    to: ListKey,
+) -> impl Iterator<Item = Result<Uid>> + '_ {
+    let [from, to] = [from, to.max(from)].map(|key| schema::document_list(kind, key, Uid(0)));
+    view.scan(Keyspace::Index, Bound::Included(&from), Bound::Excluded(&to), false).map(|row| document_id(&row?.0))
+}
+
+fn document_id(row_key: &[u8]) -> Result<Uid> {
+    schema::tail_id(row_key).map(Uid).ok_or_else(|| Error::corrupt("an index row without a document"))
 }

@@ -88,7 +88,7 @@ pub(super) async fn create<T: DocumentBody>(
         .await
 }
 
-fn json_of(value: &impl Serialize) -> FlowResult<String> {
+pub(super) fn json_of(value: &impl Serialize) -> FlowResult<String> {
     serde_json::to_string(value).map_err(|error| failed(error.to_string()))
 }
 

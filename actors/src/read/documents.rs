@@ -10,7 +10,7 @@ use agora_storage::{Error, Result};
 
 use super::{PAGE_MAX, Page, ReadView};
 use crate::{
-    document_lists::{documents_in, sorted_documents_in},
+    document_lists::{documents_between, documents_in, sorted_documents_in},
     ids::claim_id,
 };
 
@@ -87,6 +87,16 @@ impl ReadView {
         let list = DocumentList { kind: T::KIND.number, key };
         let ids = sorted_documents_in(self.view.as_ref(), list, after.map(PrefixedId::uid), newest_first);
         ids.map(|id| id.map(DocumentId::from))
+    }
+
+    /// Returns the ids of the documents in a list from the key `from` up to, but without, `to`. The
+    /// caller must limit how many it reads.
+    pub fn document_ids_between<T: DocumentBody>(
+        &self,
+        from: ListKey,
+        to: ListKey,
+    ) -> impl Iterator<Item = Result<Uid>> + '_ {
+        documents_between(self.view.as_ref(), T::KIND.number, from, to)
     }
 
     /// Returns a page of the documents in a list, oldest first.

@@ -1,0 +1,114 @@
+//! A payment or refund about which the shop and its provider disagree.
+
+use serde::{Deserialize, Serialize};
+
+use super::statement::TransferKind;
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, PAYMENTS_LEVEL},
+    id::Uid,
+    json_text::optional_money,
+    money::Money,
+};
+
+/// Maximum number of differences that one reconciliation stores. Further ones are only counted.
+pub const DIFFERENCES_MAX: usize = 200;
+
+/// Changes only together with its reconciliation, which counts its differences.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Difference {
+    pub reconciliation_id: String,
+    pub status: DifferenceStatus,
+    pub resolution: Option<SignOff>,
+    #[serde(flatten)]
+    pub mismatch: Mismatch,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum DifferenceStatus {
+    Open,
+    Resolved,
+}
+
+/// The principal who has accepted a difference or closed a day, and the reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignOff {
+    pub by: String,
+    pub note: String,
+}
+
+/// A difference as a comparison finds it. Sent between nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mismatch {
+    pub class: DifferenceClass,
+    pub kind: TransferKind,
+    pub number: String,
+    pub provider_ref: String,
+    pub order_no: Option<String>,
+    #[serde(with = "optional_money")]
+    pub local: Option<Money>,
+    #[serde(with = "optional_money")]
+    pub remote: Option<Money>,
+    /// Line of the file in which the difference was first found.
+    pub line: Option<u64>,
+    pub suggested_action: SuggestedAction,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum DifferenceClass {
+    MissingLocal,
+    MissingRemote,
+    Amount,
+    Status,
+    Duplicate,
+}
+
+/// `api/docs/reconciliation.md` explains each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum SuggestedAction {
+    QueryPayment,
+    CheckRefund,
+    FindOrigin,
+    AskProvider,
+    SettleAmount,
+    RefundDuplicate,
+    ReviewReversal,
+    CompareEarlierDay,
+}
+
+impl Mismatch {
+    /// Whether another comparison has found the same, perhaps in a file with another order of rows.
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.number == other.number && *self == Self { line: self.line, ..other.clone() }
+    }
+}
+
+impl Difference {
+    /// Returns the list of the differences of a reconciliation, whose id has its prefix.
+    pub fn of(reconciliation_id: &str) -> ListKey {
+        ListKey { list: 1, value: Uid::hash_of(reconciliation_id.as_bytes()).0 }
+    }
+}
+
+impl DocumentBody for Difference {
+    const KIND: DocumentKind = DocumentKind {
+        number: 32,
+        name: "difference",
+        id_prefix: "dif_",
+        event_prefix: "payment.difference",
+        event_verbs: &["created", "changed", "deleted"],
+        level: PAYMENTS_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        vec![Self::of(&self.reconciliation_id)]
+    }
+}

@@ -1,0 +1,31 @@
+//! Money that moves through providers: their accounts, payments, refunds, and the reconciliation of
+//! both with the providers' records.
+
+mod account;
+mod comparison;
+mod difference;
+mod payment;
+mod payment_request;
+mod reconciliation;
+mod refund;
+mod refund_creation;
+mod refund_payout;
+mod refund_request;
+mod refund_settings;
+mod refund_steps;
+mod statement;
+
+pub use account::{ProviderAccount, ProviderStatus};
+pub use comparison::{Comparison, LocalBooks, LocalTransfer, StatementSource, TOLERANCE_MS, TransferProgress};
+pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus, SignOff};
+pub use payment::{AttemptStatus, Payment, PaymentAction, PaymentCall};
+pub use payment_request::{NewPayment, Payer, PayerAction, PaymentCommand, PaymentReport, PaymentScene};
+pub use reconciliation::{
+    ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest, ReconciliationStatus,
+};
+pub use refund::{Refund, RefundCause, RefundStatus, RefundedLine, RefundedShipping};
+pub use refund_payout::{Payout, PayoutCall, PayoutStatus};
+pub use refund_request::{ManualPayout, NewRefund, RefundDestination, RefundReport, RefundRequest};
+pub use refund_settings::RefundSettings;
+pub use refund_steps::RefundAction;
+pub use statement::{STATEMENT_ROWS_MAX, Statement, StatementRow, TransferKind};

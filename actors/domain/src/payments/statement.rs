@@ -1,0 +1,38 @@
+//! A provider's statement: the money that it has moved for the shop, from its file or from queries.
+
+use serde::{Deserialize, Serialize};
+
+use crate::money::Money;
+
+/// Maximum number of rows on each side of a comparison. Both sides are in memory.
+pub const STATEMENT_ROWS_MAX: usize = 1_000_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Statement {
+    pub rows: Vec<StatementRow>,
+    /// One sum per currency; negative if the provider has returned more fees than it has charged.
+    pub fees: Vec<Money>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StatementRow {
+    pub kind: TransferKind,
+    /// The shop's `pay_no` or `refund_no`. Any text, if another system has moved the money.
+    pub number: String,
+    pub provider_ref: String,
+    /// Positive for payments and for refunds.
+    pub amount: Money,
+    pub at_ms: i64,
+    /// Line of the file, from 1.
+    pub line: Option<u64>,
+}
+
+/// Sent between nodes: append only.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum TransferKind {
+    Payment,
+    Refund,
+    /// The provider has undone a payment or a refund by itself, for example after a dispute.
+    Reversal,
+}

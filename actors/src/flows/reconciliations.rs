@@ -1,0 +1,142 @@
+//! Flows of reconciliations: a result, its differences and its fees are one transaction.
+//!
+//! Each flow reads the rows without grants, and then writes the reconciliation for the version that
+//! it has read. Differences change only together with it, so that version covers them too.
+
+use agora_domain::{
+    Uid,
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    id::PrefixedId,
+    payments::{
+        Comparison, DIFFERENCES_MAX, Difference, DifferenceStatus, ReconciledPeriod, Reconciliation,
+        ReconciliationRequest, SignOff,
+    },
+    transaction::Outcome,
+};
+use serde_json::json;
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        document_grants::{again_if_refused, failed, journal_applied},
+        documents::{self, json_of},
+    },
+    read::ReadView,
+};
+
+pub(super) async fn request(checkout: &Checkout<'_>, request: &ReconciliationRequest) -> FlowResult<Decided> {
+    journal_applied(checkout).await?;
+    let flow = ReconciliationFlow { checkout, view: ReadView::of(checkout.rows.as_ref())? };
+    match request {
+        ReconciliationRequest::Start(period) => flow.start(period).await,
+        ReconciliationRequest::Record { id, if_version, comparison } => flow.record(*id, *if_version, comparison).await,
+        ReconciliationRequest::Resolve { id, difference, resolution } => {
+            flow.resolve(*id, *difference, resolution).await
+        }
+    }
+}
+
+struct ReconciliationFlow<'a> {
+    checkout: &'a Checkout<'a>,
+    view: ReadView,
+}
+
+impl ReconciliationFlow<'_> {
+    async fn start(&self, period: &ReconciledPeriod) -> FlowResult<Decided> {
+        let id = period.day_id(0).unwrap_or_else(|| self.new_id());
+        let mut reconciliation = self.view.content(id)?.unwrap_or_else(|| Reconciliation::new(period.clone()));
+        reconciliation.start(self.checkout.now_ms).map_err(|refusal| self.refuse(refusal))?;
+        self.write(id, &reconciliation).await
+    }
+
+    /// Differences that are found again keep their id and their resolution. Open ones that are no
+    /// longer found are removed.
+    async fn record(&self, id: Uid, if_version: Option<u64>, comparison: &Comparison) -> FlowResult<Decided> {
+        let mut reconciliation: Reconciliation = self.read(id)?;
+        let version = self.version(id)?;
+        if if_version.is_some_and(|expected| expected != version) {
+            let detail = "the reconciliation has changed during the comparison";
+            return Err(self.refuse(CodedRefusal::new(RefusalCode::VersionMismatch, detail, &json!({}))));
+        }
+        let reconciliation_id = DocumentId::<Reconciliation>::from(id).to_string();
+        let (mut new, mut obsolete) = (comparison.mismatches.clone(), Vec::new());
+        let (mut open, mut resolved) = (0, 0);
+        for stored_id in self.view.document_ids::<Difference>(Difference::of(&reconciliation_id), None, false) {
+            let stored_id = stored_id?.uid();
+            let stored: Difference =
+                self.view.content(stored_id)?.ok_or_else(|| failed(format!("{stored_id} has no row")))?;
+            let found = new.iter().position(|mismatch| mismatch.is_same(&stored.mismatch)).map(|at| new.remove(at));
+            match (stored.status, found) {
+                (DifferenceStatus::Resolved, _) => resolved += 1,
+                (DifferenceStatus::Open, Some(_)) => open += 1,
+                (DifferenceStatus::Open, None) => obsolete.push(stored_id),
+            }
+        }
+        let unlisted = new.split_off(new.len().min(DIFFERENCES_MAX.saturating_sub(open + resolved)));
+        reconciliation.open_differences = (open + new.len()) as u64;
+        reconciliation.unlisted_differences = comparison.unlisted + unlisted.len() as u64;
+        let legs = reconciliation.record(comparison.summary.clone()).map_err(|refusal| self.refuse(refusal))?;
+
+        let mut decided = self.write(id, &reconciliation).await?;
+        for difference in obsolete {
+            self.change_difference(difference, DocumentOperation::Remove, &mut decided).await?;
+        }
+        for mismatch in new {
+            let reconciliation_id = reconciliation_id.clone();
+            let difference =
+                Difference { reconciliation_id, status: DifferenceStatus::Open, resolution: None, mismatch };
+            documents::create(self.checkout, self.new_id(), &difference, &mut decided).await?;
+        }
+        Ok(Decided { legs, outcome: Outcome::Document(id), ..decided })
+    }
+
+    async fn resolve(&self, id: Uid, difference_id: Uid, resolution: &SignOff) -> FlowResult<Decided> {
+        let (mut reconciliation, difference): (Reconciliation, Difference) =
+            (self.read(id)?, self.read(difference_id)?);
+        if difference.reconciliation_id != DocumentId::<Reconciliation>::from(id).to_string() {
+            return Err(self.missing::<Difference>(difference_id));
+        }
+        let outcome = Outcome::Document(difference_id);
+        if difference.status == DifferenceStatus::Resolved {
+            return Ok(Decided::nothing(outcome, self.view.index()));
+        }
+        reconciliation.resolve_one();
+        let mut decided = self.write(id, &reconciliation).await?;
+        let resolved =
+            Difference { status: DifferenceStatus::Resolved, resolution: Some(resolution.clone()), ..difference };
+        self.change_difference(difference_id, DocumentOperation::Put(json_of(&resolved)?), &mut decided).await?;
+        Ok(Decided { outcome, ..decided })
+    }
+
+    /// Begins the transaction. The flow is repeated if the reconciliation has changed since the view.
+    async fn write(&self, id: Uid, reconciliation: &Reconciliation) -> FlowResult<Decided> {
+        let (if_version, operation) = (Some(self.version(id)?), DocumentOperation::Put(json_of(reconciliation)?));
+        let request = DocumentRequest { kind: Reconciliation::KIND.number, id: Some(id), if_version, operation };
+        documents::request(self.checkout, &request).await.map_err(|halt| again_if_refused(halt, id))
+    }
+
+    async fn change_difference(&self, id: Uid, operation: DocumentOperation, decided: &mut Decided) -> FlowResult<()> {
+        let request = DocumentRequest { kind: Difference::KIND.number, id: Some(id), if_version: None, operation };
+        documents::write_also(self.checkout, id, &request, decided).await
+    }
+
+    fn version(&self, id: Uid) -> FlowResult<u64> {
+        Ok(self.view.document::<Reconciliation>(id.into())?.map_or(0, |document| document.version))
+    }
+
+    fn read<T: DocumentBody>(&self, id: Uid) -> FlowResult<T> {
+        self.view.content(id)?.ok_or_else(|| self.missing::<T>(id))
+    }
+
+    fn missing<T: DocumentBody>(&self, id: Uid) -> Halt {
+        self.refuse(CodedRefusal::not_found(T::KIND.name, &DocumentId::<T>::from(id).to_string()))
+    }
+
+    fn refuse(&self, refusal: CodedRefusal) -> Halt {
+        Halt::Refuse(refusal.into(), self.view.index())
+    }
+
+    fn new_id(&self) -> Uid {
+        self.checkout.ids.next(self.checkout.now_ms, self.checkout.reign)
+    }
+}
