@@ -11,10 +11,12 @@
 pub mod answer;
 pub mod feed;
 mod indexes;
+mod ledger_history;
 pub mod machine;
 mod money;
 pub mod schema;
 pub mod table;
 mod tables;
 
+pub use ledger_history::{Posting, summary_account};
 pub use machine::{ApplyFailure, EntryResult, FEATURE_LEVEL, Machine, TransactionResult};

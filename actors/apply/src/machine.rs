@@ -336,7 +336,7 @@ impl Machine {
     /// Writes the entry's indexes, facts, outcomes and postings, and extends the audit chain.
     fn write(&mut self, staged: &mut Staged, batch: &mut Batch, at: At) {
         staged.indexes.write(&mut self.tables.skus, at.index, batch);
-        staged.postings.write(batch);
+        staged.postings.write(at.index, batch);
         if staged.facts.is_empty() && staged.outcomes.is_empty() {
             return;
         }
@@ -399,7 +399,7 @@ impl Machine {
         match evolved {
             Ok((answer, outcome)) => {
                 self.tables.keep();
-                staged.postings.post(rows, &transaction.legs, at.index)?;
+                staged.postings.post(rows, &transaction, at, self.state.feature_level)?;
                 staged.outcomes.extend(outcome);
                 changes.extend(transaction.changes);
                 Ok(TransactionResult::Applied(answer))

@@ -4,12 +4,15 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use agora_domain::{
-    AccountEvent, AccountId, Change, Currency, Impossible, Kind, Transaction,
+    AccountEvent, AccountId, At, Change, Currency, Impossible, Kind, PAYMENTS_LEVEL, Transaction,
     ledger::{self, LedgerAccount, LedgerRow, Leg},
 };
 use agora_storage::{Batch, Keyspace, Result, rows::Rows};
 
-use crate::schema;
+use crate::{
+    ledger_history::{self, Posting, summary_account},
+    schema,
+};
 
 /// Checks that the transaction's legs balance, and that they match the changes that its events make
 /// to wallets.
@@ -45,43 +48,83 @@ fn money_is_posted(transaction: &Transaction) -> std::result::Result<(), Impossi
     }
 }
 
-/// Ledger rows that the entry changes, by row id: the stored bytes before the entry, and the new
-/// row.
+/// The postings of the entry that is being applied.
 #[derive(Default)]
-pub(crate) struct Postings(BTreeMap<u128, (Option<Vec<u8>>, LedgerRow)>);
+pub(crate) struct Postings {
+    /// The changed sums: the stored bytes before the entry, and the new row.
+    sums: BTreeMap<SumRow, (Option<Vec<u8>>, LedgerRow)>,
+    history: Vec<Posting>,
+}
+
+/// A row with the sums of an account, by [`LedgerAccount::row_id`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum SumRow {
+    Total(u128),
+    OfPeriod(u128),
+}
+
+impl SumRow {
+    fn key(self, index: u64) -> (Keyspace, Vec<u8>) {
+        match self {
+            Self::Total(id) => (Keyspace::Entity, schema::entity(Kind::Ledger, id).to_vec()),
+            Self::OfPeriod(id) => (Keyspace::Index, schema::period_sum(index, id).to_vec()),
+        }
+    }
+}
 
 impl Postings {
-    /// Adds the legs of a transaction that took effect in the entry `index`.
+    /// Adds the legs of a transaction that took effect.
     ///
     /// # Errors
     /// Storage errors.
-    pub(crate) fn post(&mut self, rows: &dyn Rows, legs: &[Leg], index: u64) -> Result<()> {
-        for leg in legs {
-            let id = leg.account.row_id(leg.amount.currency);
-            let (_, row) = match self.0.entry(id) {
-                Entry::Occupied(known) => known.into_mut(),
-                Entry::Vacant(empty) => {
-                    let old = rows.get(Keyspace::Entity, &schema::entity(Kind::Ledger, id))?;
-                    let row = old.as_deref().map(schema::decode).transpose()?;
-                    empty.insert((old, row.unwrap_or_else(|| LedgerRow::empty(leg.account, leg.amount.currency))))
-                }
-            };
-            row.post(leg, index);
+    pub(crate) fn post(
+        &mut self,
+        rows: &dyn Rows,
+        transaction: &Transaction,
+        at: At,
+        feature_level: u32,
+    ) -> Result<()> {
+        for leg in &transaction.legs {
+            self.add(rows, SumRow::Total, leg, at.index)?;
+        }
+        if feature_level >= PAYMENTS_LEVEL
+            && let Some(posting) = Posting::of(transaction, at)
+        {
+            for leg in &posting.legs {
+                self.add(rows, SumRow::OfPeriod, &Leg { account: summary_account(leg.account), ..*leg }, at.index)?;
+            }
+            self.history.push(posting);
         }
         Ok(())
     }
 
-    pub(crate) fn clear(&mut self) {
-        self.0.clear();
+    fn add(&mut self, rows: &dyn Rows, sum: fn(u128) -> SumRow, leg: &Leg, index: u64) -> Result<()> {
+        let (_, row) = match self.sums.entry(sum(leg.account.row_id(leg.amount.currency))) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(empty) => {
+                let (keyspace, key) = empty.key().key(index);
+                let old = rows.get(keyspace, &key)?;
+                let row = old.as_deref().map(schema::decode).transpose()?;
+                empty.insert((old, row.unwrap_or_else(|| LedgerRow::empty(leg.account, leg.amount.currency))))
+            }
+        };
+        row.post(leg, index);
+        Ok(())
     }
 
-    pub(crate) fn write(&self, batch: &mut Batch) {
-        for (id, (old, row)) in &self.0 {
-            let ledger_key = schema::entity(Kind::Ledger, *id);
+    pub(crate) fn clear(&mut self) {
+        self.sums.clear();
+        self.history.clear();
+    }
+
+    pub(crate) fn write(&self, index: u64, batch: &mut Batch) {
+        for (sum, (old, row)) in &self.sums {
+            let (keyspace, key) = sum.key(index);
             match old {
-                None => batch.insert(Keyspace::Entity, ledger_key, schema::encode(row)),
-                Some(old) => batch.replace(Keyspace::Entity, ledger_key, old, schema::encode(row)),
+                None => batch.insert(keyspace, key, schema::encode(row)),
+                Some(old) => batch.replace(keyspace, key, old, schema::encode(row)),
             }
         }
+        ledger_history::write(&self.history, index, batch);
     }
 }

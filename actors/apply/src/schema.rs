@@ -30,8 +30,8 @@ pub const OUTCOME_BUCKETS_MAX: usize = 5;
 
 /// (account, order) → nothing: the orders of an account, oldest first.
 pub const ORDERS_BY_ACCOUNT: u8 = 1;
-/// (status, order) → nothing: the orders with a status, oldest first. Orders that are CREATED are
-/// in [`TIMERS`] instead.
+/// (status, order) → nothing: the orders with a status, oldest first. Orders that are CREATED or
+/// PAYING are in [`TIMERS`] instead.
 pub const ORDERS_BY_STATUS: u8 = 2;
 /// (sku, log index, sub) → [`Moves`]: the events that changed a SKU's stock. Each row has
 /// [`MOVES_MAX`] of them, and the key of the row is the position of the first. The latest ones, too
@@ -51,6 +51,16 @@ pub const DOCUMENT_LISTS: u8 = 5;
 /// (lane, due time in ms, id) → nothing: the documents and orders that must be processed, sorted by
 /// the log time at which they are due.
 pub const DUE: u8 = 6;
+/// (log index, position of the first) → some postings of an entry. Like the next two, these rows
+/// exist from feature level 6.
+pub const POSTINGS: u8 = 7;
+/// (document, log index) → nothing: the entries with a posting of a document and of no order.
+const POSTED_DOCUMENTS: u8 = 8;
+/// (period, row id) → the sums of a ledger account's legs in one period of the log.
+const PERIOD_SUMS: u8 = 9;
+/// Number of log entries in a period. The ledger at an earlier index is calculated from the postings
+/// of one period and the sums of all later ones.
+pub const PERIOD_ENTRIES: u64 = 16_384;
 
 /// Maximum number of bytes that the format of a row adds to its staged content.
 const FRAME_BYTES_MAX: usize = 64;
@@ -121,6 +131,21 @@ pub fn due(due: Due, id: Uid) -> IndexKey {
     prefix[..2].copy_from_slice(&due.lane.to_be_bytes());
     prefix[2..].copy_from_slice(&due.at_ms.max(0).to_be_bytes());
     IndexKey::new(DUE, &prefix, &id.0.to_be_bytes())
+}
+
+/// Key of [`POSTINGS`].
+pub fn postings(index: u64, first: u32) -> IndexKey {
+    IndexKey::new(POSTINGS, &key::feed(index, first), &[])
+}
+
+/// Key of `POSTED_DOCUMENTS`.
+pub fn posted_document(document: Uid, index: u64) -> IndexKey {
+    IndexKey::new(POSTED_DOCUMENTS, &document.0.to_be_bytes(), &index.to_be_bytes())
+}
+
+/// Key of `PERIOD_SUMS`, for the period that contains a log index.
+pub fn period_sum(index: u64, row_id: u128) -> IndexKey {
+    IndexKey::new(PERIOD_SUMS, &(index / PERIOD_ENTRIES).to_be_bytes(), &row_id.to_be_bytes())
 }
 
 /// Parses a key made by [`timer`] or [`due`] into the time and the id.

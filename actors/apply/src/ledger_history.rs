@@ -1,0 +1,75 @@
+//! The postings behind the ledger's sums, which the events of the feed do not contain.
+//!
+//! The postings of a log entry share rows. Those of an order need no index, because its steps have
+//! their log indexes.
+
+use agora_domain::{
+    AccountId, At, Change, DocumentEvent, OrderId, Transaction, Uid,
+    document::DocumentBody,
+    ledger::{LedgerAccount, Leg},
+    payments::{Payment, Reconciliation, Refund},
+};
+use agora_storage::{Batch, Keyspace};
+use serde::{Deserialize, Serialize};
+
+use crate::schema;
+
+/// Maximum number of postings in one row.
+const ROW_POSTINGS_MAX: usize = 16;
+/// The kinds of documents that a posting names.
+const VOUCHERS: [u16; 3] = [Payment::KIND.number, Refund::KIND.number, Reconciliation::KIND.number];
+
+/// The legs of one transaction. Stored in rows, so it must never change.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Posting {
+    /// Log time in milliseconds since the Unix epoch.
+    pub time_ms: i64,
+    pub order: Option<OrderId>,
+    /// Kind and id of the payments, refunds and reconciliations that the transaction changed.
+    pub documents: Vec<(u16, Uid)>,
+    pub legs: Vec<Leg>,
+}
+
+impl Posting {
+    /// Returns `None` if the transaction moves no money.
+    pub(crate) fn of(transaction: &Transaction, at: At) -> Option<Self> {
+        let legs: Vec<Leg> = transaction.legs.iter().filter(|leg| leg.amount.minor != 0).copied().collect();
+        if legs.is_empty() {
+            return None;
+        }
+        let mut posting = Self { time_ms: at.time_ms, order: None, documents: Vec::new(), legs };
+        for change in &transaction.changes {
+            match change {
+                Change::Order(id, _) => posting.order = Some(*id),
+                Change::Document(id, event) => match **event {
+                    DocumentEvent::Written { kind, .. } if VOUCHERS.contains(&kind) => {
+                        posting.documents.push((kind, *id))
+                    }
+                    _ => {}
+                },
+                _ => {}
+            }
+        }
+        Some(posting)
+    }
+}
+
+/// Returns the account in which reports include an account: all wallets are one, because there may
+/// be millions of them.
+pub fn summary_account(account: LedgerAccount) -> LedgerAccount {
+    if let LedgerAccount::Wallet(_) = account { LedgerAccount::Wallet(AccountId::NOBODY) } else { account }
+}
+
+/// Writes the postings of the entry `index`.
+pub(crate) fn write(postings: &[Posting], index: u64, batch: &mut Batch) {
+    for (first, row) in (0..).step_by(ROW_POSTINGS_MAX).zip(postings.chunks(ROW_POSTINGS_MAX)) {
+        batch.insert(Keyspace::Index, &*schema::postings(index, first), schema::encode(&row));
+    }
+    let without_order = postings.iter().filter(|posting| posting.order.is_none());
+    let mut documents: Vec<Uid> = without_order.flat_map(|posting| &posting.documents).map(|(_, id)| *id).collect();
+    documents.sort_unstable();
+    documents.dedup();
+    for document in documents {
+        batch.insert(Keyspace::Index, &*schema::posted_document(document, index), []);
+    }
+}
