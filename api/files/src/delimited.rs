@@ -12,7 +12,7 @@ use crate::error::FileError;
 /// rest of the file into memory as a single cell.
 pub const CELL_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum number of cells of one record; further ones are dropped.
-const CELLS_MAX: usize = 4_096;
+pub const CELLS_MAX: usize = 4_096;
 
 /// One record of a table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

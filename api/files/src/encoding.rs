@@ -216,7 +216,7 @@ fn preview(encoding: &'static Encoding, sample: &[u8]) -> String {
 }
 
 /// Recognises UTF-16 without a byte-order mark by the zero bytes of its ASCII letters.
-fn utf16_without_mark(start: &[u8]) -> Option<&'static Encoding> {
+pub fn utf16_without_mark(start: &[u8]) -> Option<&'static Encoding> {
     match start {
         [1..=0x7f, 0, 1..=0x7f, 0, ..] => Some(UTF_16LE),
         [0, 1..=0x7f, 0, 1..=0x7f, ..] => Some(UTF_16BE),

@@ -3,6 +3,7 @@
 //! [`read`] converts bytes to a [`ReadFile`]: the contents, the problems by row and column, and
 //! questions for everything that the file leaves open. It writes nothing, and does no I/O besides
 //! reading the file. [`export`] writes files that can be read again without a change.
+//! [`read_statement`] reads the daily files of payment providers, by rules of its own.
 //!
 //! Reading order: [`source`] (bytes to rows, the format, what numbers mean), [`formats`] (one module
 //! for each format), [`shelf`] (cells to values). The page `README.md` lists formats and limits.
@@ -28,9 +29,11 @@ mod report;
 mod request;
 mod shelf;
 mod source;
+mod statements;
 mod table;
 mod workbook;
 mod xml;
+mod zip;
 
 use std::io::{self, Read};
 
@@ -50,6 +53,7 @@ pub use report::FileReport;
 pub use request::{ProductRequest, request_key};
 pub use shelf::{AmountUnit, BadAmountUnit};
 pub use source::{PickedRows, ReadFile, pick_rows, read};
+pub use statements::{ExpectedStatement, StatementError, read_statement};
 
 /// Opens a file from its beginning. It is read several times: to recognise its encoding and format,
 /// to understand its numbers, and for its contents.

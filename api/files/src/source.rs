@@ -26,11 +26,11 @@ use crate::{
 };
 
 /// Maximum number of rows above the header.
-const HEADER_ROWS_MAX: usize = 50;
+pub const HEADER_ROWS_MAX: usize = 50;
 /// Maximum number of rows of a file.
 const ROWS_MAX: u64 = 2_000_000;
 /// Characters that separate cells, in order of preference.
-const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
+pub const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// Maximum number of characters of the file that an error repeats.
 const START_CHARS_SHOWN: usize = 60;
 

@@ -3,28 +3,20 @@
 //! Only what an import needs is read: the values of cells, as text. Sheets are decompressed while
 //! they are read, so only the archive and the list of shared texts are in memory.
 
-use std::io::{self, Read};
-
-use miniz_oxide::{
-    DataFormat, MZError, MZFlush, MZStatus,
-    inflate::stream::{InflateState, inflate},
-};
+use std::io::Read;
 
 use crate::{
     delimited::Record,
     error::FileError,
     escape::decode_characters,
     xml::{XmlPart, XmlReader},
+    zip::{ArchivePart, PartContent, damaged, parts},
 };
 
 /// Maximum size of a workbook, in bytes.
 pub const WORKBOOK_BYTES_MAX: u64 = 64 * 1024 * 1024;
-/// Maximum size of one file of the archive after decompression, in bytes.
-const PART_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// Maximum size of all shared texts, in bytes.
 const TEXTS_BYTES_MAX: usize = 128 * 1024 * 1024;
-/// Maximum number of files in the archive.
-const PARTS_MAX: usize = 4_096;
 /// Maximum number of cells in a row.
 const CELLS_MAX: usize = 4_096;
 
@@ -35,83 +27,6 @@ pub struct Workbook {
     texts: Vec<String>,
     /// Names of the files with the visible sheets, in their order.
     sheets: Vec<String>,
-}
-
-/// A file of the archive.
-struct ArchivePart {
-    name: String,
-    is_compressed: bool,
-    range: std::ops::Range<usize>,
-}
-
-fn damaged() -> FileError {
-    FileError::BadWorkbook("it is incomplete: save it again")
-}
-
-fn number(bytes: &[u8], at: usize, length: usize) -> Result<usize, FileError> {
-    let digits = bytes.get(at..at + length).ok_or_else(damaged)?;
-    Ok(digits.iter().rev().fold(0, |number, digit| number << 8 | usize::from(*digit)))
-}
-
-/// Reads the central directory at the end of a ZIP archive.
-fn parts(bytes: &[u8]) -> Result<Vec<ArchivePart>, FileError> {
-    let start = bytes.len().saturating_sub(65_557);
-    let end = bytes[start..].windows(4).rposition(|window| window == b"PK\x05\x06").ok_or_else(damaged)? + start;
-    let (count, mut at) = (number(bytes, end + 10, 2)?, number(bytes, end + 16, 4)?);
-    let mut parts = Vec::new();
-    for _ in 0..count.min(PARTS_MAX) {
-        if bytes.get(at..at + 4) != Some(b"PK\x01\x02") {
-            return Err(damaged());
-        }
-        let flags = number(bytes, at + 8, 2)?;
-        if flags & 1 != 0 {
-            return Err(FileError::BadWorkbook("it is protected with a password: save it without one"));
-        }
-        let method = number(bytes, at + 10, 2)?;
-        let compressed = number(bytes, at + 20, 4)?;
-        let [name, extra, comment] = [28, 30, 32].map(|offset| number(bytes, at + offset, 2));
-        let (name, extra, comment) = (name?, extra?, comment?);
-        let header = number(bytes, at + 42, 4)?;
-        let data = header + 30 + number(bytes, header + 26, 2)? + number(bytes, header + 28, 2)?;
-        let text = bytes.get(at + 46..at + 46 + name).ok_or_else(damaged)?;
-        if bytes.len() < data + compressed {
-            return Err(damaged());
-        }
-        if method == 0 || method == 8 {
-            let name = String::from_utf8_lossy(text).trim_start_matches('/').to_owned();
-            parts.push(ArchivePart { name, is_compressed: method == 8, range: data..data + compressed });
-        }
-        at += 46 + name + extra + comment;
-    }
-    Ok(parts)
-}
-
-/// The content of a part, decompressed while it is read.
-struct PartContent<'a> {
-    input: &'a [u8],
-    state: Option<Box<InflateState>>,
-    read_bytes: u64,
-}
-
-impl Read for PartContent<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let length = match &mut self.state {
-            None => self.input.read(buffer)?,
-            Some(state) => {
-                let result = inflate(state, self.input, buffer, MZFlush::None);
-                self.input = &self.input[result.bytes_consumed..];
-                match result.status {
-                    Ok(MZStatus::Ok | MZStatus::StreamEnd) | Err(MZError::Buf) => result.bytes_written,
-                    _ => return Err(io::Error::other(damaged())),
-                }
-            }
-        };
-        self.read_bytes += length as u64;
-        if self.read_bytes > PART_BYTES_MAX {
-            return Err(io::Error::other(FileError::TooLarge { max_mib: PART_BYTES_MAX >> 20 }));
-        }
-        Ok(length)
-    }
 }
 
 impl Workbook {
@@ -141,8 +56,7 @@ impl Workbook {
 
     fn part(&self, name: &str) -> Option<XmlReader<PartContent<'_>>> {
         let part = self.parts.iter().find(|part| part.name.eq_ignore_ascii_case(name))?;
-        let state = part.is_compressed.then(|| InflateState::new_boxed(DataFormat::Raw));
-        Some(XmlReader::new(PartContent { input: &self.bytes[part.range.clone()], state, read_bytes: 0 }))
+        Some(XmlReader::new(part.content(&self.bytes)))
     }
 
     fn visible_sheets(&self) -> Result<Vec<String>, FileError> {

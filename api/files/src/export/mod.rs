@@ -4,7 +4,7 @@
 //! A file of products, stock or prices can be imported again without a change: codes and texts are
 //! exact, although a text that a spreadsheet would run as a formula begins with an apostrophe.
 
-mod archive;
+pub(crate) mod archive;
 mod lists;
 mod products;
 mod workbook;

@@ -1,0 +1,139 @@
+//! Each provider's file as it is downloaded, and the ways in which it can be the wrong one.
+
+use PaymentMethod::{Alipay, Stripe, Wechat};
+use encoding_rs::GBK;
+
+use super::*;
+use crate::export::archive::ArchiveWriter;
+
+const WECHAT: &str = "\u{feff}\
+交易时间,商户号,微信订单号,商户订单号,交易状态,货币种类,微信退款单号,商户退款单号,退款金额,商品名称,手续费,订单金额,申请退款金额\r
+`2026-11-20 08:00:00,`2088,`41,`p1,`SUCCESS,`CNY,`0,`0,`0.00,`\"茶\\,杯,壶,`0.60000,`100.00,`0.00\r
+`2026-11-20 23:59:59,`2088,`41,`p1,`REFUND,`CNY,`51,`r1,`19.00,`茶,`-0.12000,`0.00,`20.00\r
+总交易单数,退款总金额,手续费总金额,订单总金额,申请退款总金额\r
+`2,`19.00,`0.48000,`100.00,`20.00\r
+";
+const ALIPAY: &str = "#支付宝业务明细查询
+#账号：[20880156]
+#起始日期：[2026年11月20日 00:00:00]   终止日期：[2026年11月21日 00:00:00]
+支付宝交易号,商户订单号,业务类型,商品名称,创建时间,完成时间,订单金额（元）,商家实收（元）,退款批次号/请求号,服务费（元）,备注
+41\t,p1\t,交易\t,\"茶,杯,2026-11-19 23:59:00,2026-11-20 08:00:00,100.00,95.00,\t,-0.60,
+41\t,p1\t,退款\t,茶,2026-11-19 23:59:00,2026-11-20 23:59:59,-20.00,-19.00,r1\t,0.12,破损,退回
+#交易合计：1笔，商家实收共95.00元，商家优惠共5.00元
+#退款合计：1笔，商家实收退款共-19.00元，商家优惠退款共-1.00元
+";
+const STRIPE: &str = "\
+balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_metadata[pay_no],refund_metadata[refund_no]
+txn_0,2026-11-19 23:59:59,cny,7.00,0.10,6.90,charge,p0,
+txn_1,2026-11-20 00:00:00,cny,100.00,0.40,99.60,charge,p1,
+txn_2,2026-11-20 15:59:59,cny,-20.00,0.00,-20.00,refund,p1,r1
+txn_3,2026-11-20 16:00:00,cny,-50.00,0.00,-50.00,payout,,
+txn_4,2026-11-20 16:00:00,cny,-0.08,0.00,-0.08,fee,,
+";
+/// The content of all three files, with times in UTC.
+const CONTENT: &str = "Payment p1 100.00 CNY 0h; Refund r1 20.00 CNY 15h; 0.48 CNY";
+
+fn expected(provider: PaymentMethod) -> ExpectedStatement<'static> {
+    ExpectedStatement { provider, date: "2026-11-20", merchant: "2088", to_utc: None }
+}
+
+fn content(file: &[u8], expected: &ExpectedStatement<'_>) -> String {
+    match read_statement(file, expected) {
+        Ok(Statement { rows, fees }) => {
+            let rows = rows
+                .iter()
+                .map(|row| format!("{:?} {} {} {}h", row.kind, row.number, row.amount, row.at_ms / 3_600_000 % 24));
+            rows.chain(fees.iter().map(ToString::to_string)).collect::<Vec<_>>().join("; ")
+        }
+        Err(error) => error.code().to_owned(),
+    }
+}
+
+#[track_caller]
+fn check(provider: PaymentMethod, file: impl AsRef<[u8]>, result: &str) {
+    assert_eq!(content(file.as_ref(), &expected(provider)), result);
+}
+
+fn zip(texts: &[&str]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let mut archive = ArchiveWriter::new(&mut bytes);
+    for text in texts {
+        archive.begin("bill.csv").unwrap();
+        archive.write(&GBK.encode(text).0).unwrap();
+    }
+    archive.finish().unwrap();
+    bytes
+}
+
+fn gzip(text: &str) -> Vec<u8> {
+    let deflated = miniz_oxide::deflate::compress_to_vec(text.as_bytes(), 6);
+    let trailer = [crc32fast::hash(text.as_bytes()), text.len() as u32].map(u32::to_le_bytes);
+    [b"\x1f\x8b\x08\x08\0\0\0\0\0\x03bill.csv\0", &deflated[..], trailer.as_flattened()].concat()
+}
+
+#[test]
+fn files_are_read_packed_and_unpacked() {
+    check(Wechat, WECHAT, CONTENT);
+    check(Wechat, gzip(WECHAT), CONTENT);
+    check(Wechat, WECHAT.replace(",订单金额", ",总金额").replace("订单总金额", "总交易额"), CONTENT);
+    check(Wechat, "<xml><return_msg>No Bill Exist</return_msg></xml>", "");
+    check(Alipay, ALIPAY, CONTENT);
+    check(Alipay, zip(&["#支付宝业务汇总查询\n门店编号,商家实收（元）\n合计,76.00", ALIPAY]), CONTENT);
+    check(Stripe, STRIPE, CONTENT);
+    check(Stripe, STRIPE.replace(',', ";").replace('.', ","), CONTENT);
+}
+
+#[test]
+fn a_truncated_bill_never_loses_a_row() {
+    for (provider, file) in
+        [(Wechat, WECHAT.into()), (Wechat, gzip(WECHAT)), (Alipay, ALIPAY.into()), (Alipay, zip(&[ALIPAY]))]
+    {
+        for length in 0..file.len() {
+            if read_statement(&file[..length], &expected(provider)).is_ok() {
+                check(provider, &file[..length], CONTENT);
+            }
+        }
+    }
+}
+
+#[test]
+fn wrong_and_edited_files_are_refused() {
+    for (provider, file) in [(Wechat, WECHAT), (Alipay, ALIPAY), (Stripe, STRIPE)] {
+        check(provider, file.replace("2026", "2025"), "WRONG_DAY");
+        check(provider, file.replacen("100.00,", "10.00,", 1).replace("95.00,", "9.50,"), "INCOMPLETE");
+        check(provider, file.replace("100.00", "100.001"), "DAMAGED");
+        check(provider, file.replace("p1", "2.02611E+27"), "DAMAGED");
+        check(provider, file.replace("2026-11-20", "8/1/26"), "DAMAGED");
+        for other in [
+            "",
+            "<html>502</html>",
+            "微信支付账单明细,,,",
+            "电子客户回单",
+            if provider == Wechat { ALIPAY } else { WECHAT },
+        ] {
+            check(provider, other, "WRONG_FILE");
+        }
+    }
+    check(Wechat, WECHAT.replace("2088", "1900"), "WRONG_ACCOUNT");
+    check(Alipay, ALIPAY.replace("2088", "1900"), "WRONG_ACCOUNT");
+    check(Wechat, WECHAT.repeat(2), "INCOMPLETE");
+    check(Wechat, WECHAT.replace("商户退款单号", "备注"), "WRONG_FILE");
+    check(Alipay, zip(&[ALIPAY, ALIPAY]), "WRONG_FILE");
+    check(Stripe, STRIPE.replace('.', ""), "WRONG_FILE");
+}
+
+#[test]
+fn stripe_needs_the_zone_of_local_times() {
+    let file = STRIPE.replace("created_utc", "created");
+    check(Stripe, &file, "TIME_ZONE_REQUIRED");
+    let berlin = ExpectedStatement { to_utc: Some(&|ms| ms - 3_600_000), ..expected(Stripe) };
+    assert_eq!(content(file.as_bytes(), &berlin), "Refund r1 20.00 CNY 14h; 0.08 CNY");
+}
+
+#[test]
+fn stripe_shows_what_the_buyer_paid_and_disputed() {
+    let file = "id,Type,Amount,Fee,Net,Currency,Created (UTC),Customer Facing Amount,Customer Facing Currency,pay_no (metadata)
+txn_1,charge,\"6,10\",\"0,40\",\"5,70\",eur,2026-11-20 7:48,1000,jpy,p1
+txn_2,adjustment,\"-6,10\",\"15,00\",\"-21,10\",eur,2026-11-20 09:00,,,p1";
+    check(Stripe, file, "Payment p1 1000 JPY 7h; Reversal p1 6.10 EUR 9h; 15.40 EUR; 0 JPY");
+}
