@@ -5,7 +5,7 @@
 //! because operators of the cluster do not need to read its orders. Staff and other programs have
 //! [`Permission`]s, which [`crate::permissions`] compares with the endpoint; [`crate::identity`]
 //! recognizes them. Customers and guests have tokens for the endpoints in [`crate::buyer_routes`].
-//! Only health probes, signing in and creating a cart work without any of these.
+//! Only health probes, signing in, signed callbacks and creating a cart work without any of these.
 //!
 //! Keys are compared as keyed hashes in constant time, so that the response time reveals neither
 //! their bytes nor their length. A missing or unknown key gives 401, and one without the permission
@@ -15,7 +15,8 @@ use std::borrow::Cow;
 
 use agora_domain::{
     AccountId, KeyRef, OrderId, Uid,
-    people::{Permissions, Role},
+    document::DocumentId,
+    people::{ApiKey, Permissions, Role, Staff},
 };
 use http::{HeaderMap, header::AUTHORIZATION};
 
@@ -29,7 +30,7 @@ use crate::{
 pub enum Access {
     /// Nothing; only for health probes.
     Open,
-    /// Nothing, because the request itself proves who sends it; only for signing in.
+    /// Nothing, because the request itself proves who sends it; only for signing in and callbacks.
     SignIn,
     /// The session of a member of staff, regardless of the role.
     Staff,
@@ -54,7 +55,7 @@ pub enum Principal {
     Admin,
     /// A member of staff.
     Staff(Uid),
-    /// A program with an [`agora_domain::people::ApiKey`].
+    /// A program with an [`ApiKey`].
     Program(Uid),
     /// A customer who has signed in.
     Customer(AccountId),
@@ -65,6 +66,15 @@ pub enum Principal {
 }
 
 impl Principal {
+    /// Returns the name that documents show: the id of a member of staff or of an API key, or `shop`.
+    pub fn public_name(self) -> String {
+        match self {
+            Self::Staff(id) => DocumentId::<Staff>::from(id).to_string(),
+            Self::Program(id) => DocumentId::<ApiKey>::from(id).to_string(),
+            other => other.name().into_owned(),
+        }
+    }
+
     /// Name of the principal. It is part of the hash under which outcomes are stored, so it must be
     /// the same on every node and must not change when a key is replaced.
     pub fn name(self) -> Cow<'static, str> {

@@ -17,6 +17,7 @@ use agora_domain::{
     coupon_request::CouponRequest,
     document::{DocumentOperation, DocumentRequest},
     order::{OrderAction, Provider},
+    payments::{PaymentCommand, ReconciliationRequest, RefundRequest},
     purchase::PurchaseRequest,
     rule_request::RuleRequest,
 };
@@ -52,6 +53,9 @@ enum Request<'a> {
     Rule(&'a RuleRequest),
     Purchase(&'a PurchaseRequest),
     Buyer(&'a BuyerRequest),
+    Payment(&'a PaymentCommand),
+    Refund(&'a RefundRequest),
+    Reconciliation(&'a ReconciliationRequest),
     OrderAction { order: OrderId, action: &'a OrderAction },
 }
 
@@ -131,6 +135,9 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::Rule(request) => Self::Rule(request),
             Command::Purchase(request) => Self::Purchase(request),
             Command::Buyer(request) => Self::Buyer(request),
+            Command::Payment(request) => Self::Payment(request),
+            Command::Refund(request) => Self::Refund(request),
+            Command::Reconciliation(request) => Self::Reconciliation(request),
             // A retry may arrive at a node that only supports the text, or after the details were
             // stored as text.
             Command::ShipOrderWith { order, details } => Self::ShipOrder { order: *order, note: details.text().into() },

@@ -30,6 +30,7 @@ use crate::{
     imports::work_on_imports,
     limits::PeerAddress,
     media::copies::keep_all,
+    reconciliations::worker::reconcile_daily,
     resources::router,
     scheme,
     state::ApiState,
@@ -85,6 +86,7 @@ pub async fn serve(listener: TcpListener, state: ApiState, shutdown: impl Future
     let phase = watch::Sender::new(Phase::Open);
     let services = Arc::new(Services::new(&state));
     tokio::spawn(keep_all(state.clone()));
+    tokio::spawn(reconcile_daily(state.clone()));
     tokio::spawn(work_on_imports(state.clone()));
     let mut shutdown = std::pin::pin!(shutdown);
     loop {

@@ -80,6 +80,12 @@ impl ShopZone {
         })
     }
 
+    /// Returns the instant of a local time that was read as if it were UTC.
+    pub fn instant_of(&self, local_ms: i64) -> i64 {
+        let local = jiff::Timestamp::from_millisecond(local_ms).map(|time| TimeZone::UTC.to_datetime(time));
+        local.and_then(|local| self.0.to_timestamp(local)).map_or(local_ms, |time| time.as_millisecond())
+    }
+
     /// Writes a time as spreadsheets read it, such as `2026-11-20 08:53:20`.
     pub fn local_text(&self, time_ms: i64) -> String {
         let time = jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX);

@@ -1,13 +1,7 @@
-//! `/wallets` and `/ledger`: money of accounts, and the trial balance of the whole ledger.
-
-use std::collections::BTreeMap;
+//! `/wallets`: the money of accounts.
 
 use agora_domain::{
-    Account, AccountId, Answer, Command, Currency, Money,
-    account::Wallet,
-    command::TEXT_CHARS_MAX,
-    id::PrefixedId,
-    ledger::{LedgerAccount, LedgerRow},
+    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, command::TEXT_CHARS_MAX, id::PrefixedId,
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -23,7 +17,7 @@ use crate::{
     money::{Amount, MoneyView},
     problem::{ApiResult, FieldError, Problem, Success},
     reply::Reply,
-    schema::{body, boolean, count, id, integer, list, object, of, string, text},
+    schema::{body, count, id, list, object, of, string, text},
     text::Text,
 };
 
@@ -37,9 +31,6 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Adds an amount to a wallet, or withdraws it if it is negative.")
             .takes("WalletAdjustment")
             .gives("Wallet"),
-        Endpoint::get("/api/v2/ledger/trial-balance", Access::Shop, "getTrialBalance", trial_balance)
-            .about("Returns the totals of the ledger at one log index. Debits equal credits in every currency.")
-            .gives("TrialBalance"),
     ]
 }
 
@@ -61,25 +52,6 @@ pub fn schemas() -> Value {
             ("wallets", list("CurrencyWallet")),
             ("version", count()),
             ("log_index", count()),
-        ]),
-        "LedgerSum": object([
-            ("account", string()),
-            ("currency", string()),
-            ("debit", count()),
-            ("credit", count()),
-            ("balance", integer()),
-        ]),
-        "CurrencySum": object([
-            ("currency", string()),
-            ("debit", count()),
-            ("credit", count()),
-            ("difference", integer()),
-        ]),
-        "TrialBalance": object([
-            ("balanced", boolean()),
-            ("accounts", list("LedgerSum")),
-            ("totals", list("CurrencySum")),
-            ("as_of_index", count()),
         ]),
     })
 }
@@ -193,124 +165,4 @@ async fn adjust(mut call: Call) -> ApiResult<Reply> {
     let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = Reply::json(Success::Ok, &AccountWalletView::new(account, Some(currency), written.index));
     Ok(reply.version(account.version).written(written.index, written.replayed))
-}
-
-#[derive(Serialize)]
-struct TrialBalanceView {
-    /// True when debits equal credits in every currency.
-    balanced: bool,
-    accounts: Vec<SumView>,
-    totals: Vec<TotalView>,
-    as_of_index: u64,
-}
-
-#[derive(Serialize)]
-struct SumView {
-    account: &'static str,
-    currency: Text<Currency>,
-    debit: i128,
-    credit: i128,
-    balance: i128,
-}
-
-#[derive(Serialize)]
-struct TotalView {
-    currency: Text<Currency>,
-    debit: i128,
-    credit: i128,
-    difference: i128,
-}
-
-async fn trial_balance(call: Call) -> ApiResult<Reply> {
-    let view = call.view(Reading::Many).await?;
-    let rows = view.ledger().map_err(Problem::storage)?;
-    let body = balance(&rows, view.index());
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
-}
-
-/// Sums up the ledger. All wallets become one line, because there may be millions of them; each can
-/// be read with its account.
-fn balance(rows: &[LedgerRow], as_of_index: u64) -> TrialBalanceView {
-    let mut sums: BTreeMap<(&'static str, Currency), (i128, i128)> = BTreeMap::new();
-    let mut totals: BTreeMap<Currency, (i128, i128)> = BTreeMap::new();
-    for row in rows {
-        let account = match row.account {
-            LedgerAccount::Wallet(_) => "customer_wallets",
-            LedgerAccount::SalesRevenue => "sales_revenue",
-            LedgerAccount::WalletFunding => "wallet_funding",
-            LedgerAccount::TaxPayable => "tax_payable",
-            LedgerAccount::ShippingIncome => "shipping_income",
-            LedgerAccount::CustomerDeposits => "customer_deposits",
-            LedgerAccount::ForfeitedDeposits => "forfeited_deposits",
-            LedgerAccount::RefundsPayable => "refunds_payable",
-            LedgerAccount::Cash => "cash",
-            LedgerAccount::Bank => "bank",
-            LedgerAccount::MockPayments => "mock_payments",
-        };
-        let sum = sums.entry((account, row.currency)).or_default();
-        let total = totals.entry(row.currency).or_default();
-        for (debit, credit) in [sum, total] {
-            *debit += row.debit_minor;
-            *credit += row.credit_minor;
-        }
-    }
-    TrialBalanceView {
-        balanced: totals.values().all(|(debit, credit)| debit == credit),
-        accounts: sums
-            .into_iter()
-            .map(|((account, currency), (debit, credit))| SumView {
-                account,
-                currency: Text(currency),
-                debit,
-                credit,
-                balance: debit - credit,
-            })
-            .collect(),
-        totals: totals
-            .into_iter()
-            .map(|(currency, (debit, credit))| TotalView {
-                currency: Text(currency),
-                debit,
-                credit,
-                difference: debit - credit,
-            })
-            .collect(),
-        as_of_index,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use agora_domain::{Money, Uid, ledger::transfer};
-
-    use super::*;
-
-    #[test]
-    fn wallets_are_one_line_and_sums_beyond_64_bits_are_exact() {
-        let usd: Currency = "USD".parse().unwrap();
-        let mut rows = Vec::new();
-        for (account, currency) in [(1, Currency::CNY), (2, Currency::CNY), (1, usd)] {
-            let wallet = LedgerAccount::Wallet(AccountId(Uid(account)));
-            for leg in transfer(LedgerAccount::WalletFunding, wallet, Money::new(70, currency)) {
-                let mut row = LedgerRow::empty(leg.account, currency);
-                row.post(&leg, 1);
-                rows.push(row);
-            }
-        }
-        rows[0].debit_minor += i128::from(i64::MAX);
-        rows[1].credit_minor += i128::from(i64::MAX);
-        let body = balance(&rows, 9);
-        assert_eq!(
-            serde_json::to_string(&body).unwrap(),
-            concat!(
-                r#"{"balanced":true,"accounts":["#,
-                r#"{"account":"customer_wallets","currency":"CNY","debit":0,"credit":9223372036854775947,"balance":-9223372036854775947},"#,
-                r#"{"account":"customer_wallets","currency":"USD","debit":0,"credit":70,"balance":-70},"#,
-                r#"{"account":"wallet_funding","currency":"CNY","debit":9223372036854775947,"credit":0,"balance":9223372036854775947},"#,
-                r#"{"account":"wallet_funding","currency":"USD","debit":70,"credit":0,"balance":70}],"#,
-                r#""totals":[{"currency":"CNY","debit":9223372036854775947,"credit":9223372036854775947,"difference":0},"#,
-                r#"{"currency":"USD","debit":70,"credit":70,"difference":0}],"as_of_index":9}"#
-            )
-        );
-    }
 }

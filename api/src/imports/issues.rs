@@ -9,7 +9,7 @@ use agora_files::RowProblem;
 use serde_json::Value;
 
 use super::{
-    parts::{accepted, new_part, parts, write_once},
+    parts::{new_part, parts},
     row_issue::RowIssue,
     writer::{ImportWriter, StoppedImport},
 };
@@ -18,6 +18,7 @@ use crate::{
     documents::{json_text, path_id},
     endpoint::Call,
     headers::Reading,
+    own_writes::{accepted, write_once},
     page::PageView,
     problem::{ApiResult, Problem, Success},
     reply::Reply,

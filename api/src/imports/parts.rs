@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use agora_actors::{ReadView, WriteRequest, Written};
+use agora_actors::{ReadView, WriteRequest};
 use agora_domain::{
-    Answer, Command, KeyRef, Uid,
+    Command, KeyRef, Uid,
     catalogue::{Import, ImportPart},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
@@ -18,7 +18,8 @@ use super::packed::PackedFile;
 use crate::{
     cursor::now_s,
     documents::json_text,
-    fingerprint::{fingerprint, truncated},
+    fingerprint::truncated,
+    own_writes::accepted,
     problem::{ApiResult, Problem},
     state::ApiState,
 };
@@ -70,23 +71,6 @@ pub async fn store_file(api: &ApiState, owner: Uid, file: &PackedFile, trace: u1
         accepted(api.shop.submit(WriteRequest { key, trace, command }, deadline).await?).map(|_| ())
     });
     stream::iter(parts).buffer_unordered(WRITES).try_collect().await
-}
-
-/// Returns a write that was not rejected.
-///
-/// # Errors
-/// The rejection.
-pub fn accepted(written: Written) -> ApiResult<Written> {
-    match &written.answer {
-        Answer::Refused(rejection) => Err(Problem::rejected(rejection, written.index, written.trace, written.replayed)),
-        _ => Ok(written),
-    }
-}
-
-/// A command for which it does not matter whether it is repeated.
-pub fn write_once(api: &ApiState, command: Command) -> WriteRequest {
-    let key = KeyRef { hash: api.new_trace(), fingerprint: fingerprint(&command) };
-    WriteRequest { key, trace: api.new_trace(), command }
 }
 
 /// Returns the ids of all parts of one owner.

@@ -16,7 +16,6 @@ use agora_files::{ImportedPriceList, PriceListChange, ProductRequest};
 
 use super::{
     levels::unknown,
-    parts::write_once,
     row_issue::RowIssue,
     writer::{ATTEMPTS_MAX, Done, ImportWriter, StoppedImport, is_conflict},
 };
@@ -24,6 +23,7 @@ use crate::{
     body::parse,
     cursor::now_s,
     documents::json_text,
+    own_writes::write_once,
     price_lists::PriceListBody,
     prices::ACTIVE_LISTS_MAX,
     problem::{ApiResult, Problem},

@@ -16,7 +16,7 @@ use super::{
     issues::IssueLog,
     levels,
     pace::Pace,
-    parts::{accepted, part_ids, stored_file, write_once},
+    parts::{part_ids, stored_file},
     pictures::{self, PictureServers},
     price_lists::{self, PriceRules},
     products,
@@ -25,6 +25,7 @@ use super::{
 };
 use crate::{
     documents::json_text,
+    own_writes::{accepted, write_once},
     problem::{ApiResult, Code, Problem},
     state::ApiState,
 };

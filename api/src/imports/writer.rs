@@ -10,13 +10,10 @@ use agora_domain::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::{
-    pace::Pace,
-    parts::{step_key, write_once},
-    row_issue::RowIssue,
-};
+use super::{pace::Pace, parts::step_key, row_issue::RowIssue};
 use crate::{
     fingerprint::fingerprint,
+    own_writes::write_once,
     problem::{ApiResult, Problem},
     state::ApiState,
 };

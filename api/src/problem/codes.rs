@@ -100,6 +100,7 @@ pub enum Code {
     /// Some members do not support the new feature level.
     UpgradeBlocked,
     CursorExpired,
+    AsOfOutOfRange,
     /// The requested part of the feed was deleted.
     FeedTruncated,
     /// The position in the feed belongs to a history that this cluster does not have.
@@ -131,7 +132,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 63] = [
+    pub const ALL: [Self; 64] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -181,6 +182,7 @@ impl Code {
         Self::ConfigChangeInProgress,
         Self::UpgradeBlocked,
         Self::CursorExpired,
+        Self::AsOfOutOfRange,
         Self::FeedTruncated,
         Self::HistoryChanged,
         Self::VersionMismatch,
@@ -284,6 +286,9 @@ impl Code {
             }
             Self::UpgradeBlocked => (409, "UPGRADE_BLOCKED", "The upgrade cannot be finished yet", "升级尚不能完成"),
             Self::CursorExpired => (410, "CURSOR_EXPIRED", "The cursor has expired", "分页游标已过期"),
+            Self::AsOfOutOfRange => {
+                (410, "AS_OF_OUT_OF_RANGE", "The history does not reach back that far", "超出历史记录的范围")
+            }
             Self::FeedTruncated => {
                 (410, "FEED_TRUNCATED", "The requested part of the feed was deleted", "变更记录已被截断")
             }

@@ -1,0 +1,46 @@
+//! The chart of accounts: the names and types that the API uses.
+
+use agora_domain::{AccountId, ledger::LedgerAccount, order::PaymentMethod};
+
+/// Returns the name and the type of an account.
+pub fn describe(account: LedgerAccount) -> (String, &'static str) {
+    let (name, kind) = match account {
+        LedgerAccount::ProviderClearing(provider) => {
+            return (format!("provider_clearing:{}", provider.as_str()), "ASSET");
+        }
+        LedgerAccount::Cash => ("cash", "ASSET"),
+        LedgerAccount::Bank => ("bank", "ASSET"),
+        LedgerAccount::MockPayments => ("mock_payments", "ASSET"),
+        LedgerAccount::WalletFunding => ("wallet_funding", "ASSET"),
+        LedgerAccount::Wallet(_) => ("customer_wallets", "LIABILITY"),
+        LedgerAccount::TaxPayable => ("tax_payable", "LIABILITY"),
+        LedgerAccount::CustomerDeposits => ("customer_deposits", "LIABILITY"),
+        LedgerAccount::RefundsPayable => ("refunds_payable", "LIABILITY"),
+        LedgerAccount::RefundClearing => ("refund_clearing", "LIABILITY"),
+        LedgerAccount::SalesRevenue => ("sales_revenue", "INCOME"),
+        LedgerAccount::ShippingIncome => ("shipping_income", "INCOME"),
+        LedgerAccount::ForfeitedDeposits => ("forfeited_deposits", "INCOME"),
+        LedgerAccount::ProviderFee => ("provider_fee", "EXPENSE"),
+    };
+    (name.to_owned(), kind)
+}
+
+pub fn is_account(name: &str) -> bool {
+    use LedgerAccount::*;
+    let fixed = [
+        Cash,
+        Bank,
+        MockPayments,
+        WalletFunding,
+        Wallet(AccountId::NOBODY),
+        TaxPayable,
+        CustomerDeposits,
+        RefundsPayable,
+        RefundClearing,
+        SalesRevenue,
+        ShippingIncome,
+        ForfeitedDeposits,
+        ProviderFee,
+    ];
+    fixed.into_iter().chain(PaymentMethod::ALL.map(ProviderClearing)).any(|account| describe(account).0 == name)
+}

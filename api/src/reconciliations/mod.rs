@@ -1,0 +1,163 @@
+//! `/reconciliations`: whether the shop's payments and refunds are those that the providers report.
+//!
+//! Reading order: [`periods`] (days and windows), [`books`] (the shop's side), [`sources`] and
+//! [`upload`] (the provider's side), [`worker`] (the leader compares every day by itself).
+
+pub mod backlog;
+mod books;
+mod comparer;
+mod periods;
+mod sources;
+mod upload;
+mod views;
+pub mod worker;
+
+use agora_actors::Consistency;
+use agora_domain::{
+    Command,
+    command::TEXT_CHARS_MAX,
+    document::{DocumentBody, DocumentOperation, ListKey},
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{
+        Difference, DifferenceStatus, Reconciliation, ReconciliationAction, ReconciliationRequest,
+        ReconciliationStatus, SignOff,
+    },
+};
+use http::Method;
+use serde::{Deserialize, de::DeserializeOwned};
+
+pub use self::views::schemas;
+use self::{
+    periods::NewReconciliation,
+    views::{ReconciliationView, STATUSES, find, show_written},
+};
+use crate::{
+    auth::Access,
+    body::{parse, parse_or_empty},
+    check::Check,
+    documents::{self, DocumentView, json_text, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    headers::Reading,
+    problem::{ApiResult, Problem, Success},
+    reply::Reply,
+};
+
+const PATH: &str = "/api/v2/reconciliations";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "startReconciliation", start)
+            .about("Compares a day with the provider's file, or the last hours by queries. A day that exists is compared again.")
+            .takes("NewReconciliation")
+            .accepts("Reconciliation"),
+        Endpoint::get(PATH, Access::Shop, "listReconciliations", list)
+            .about("Lists reconciliations, the latest day first.")
+            .reads(&["provider", "status_in", "limit", "cursor"])
+            .gives("ReconciliationPage"),
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read)
+            .about("Returns a reconciliation with the totals of both sides.")
+            .gives("Reconciliation"),
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload)
+            .about("Compares a day with the provider's file in the body, and posts its fees once.")
+            .reads(&["time_zone"])
+            .takes_file()
+            .gives("Reconciliation"),
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close)
+            .about("Closes a day that has no open differences.")
+            .may_take("DayClosing")
+            .gives("Reconciliation"),
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences)
+            .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
+            .reads(&["status", "limit", "cursor"])
+            .gives("DifferencePage"),
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve)
+            .about("Accepts a difference, with a note that explains it. Moves no money.")
+            .takes("DifferenceResolution")
+            .gives("Difference"),
+    ]
+}
+
+async fn start(mut call: Call) -> ApiResult<Reply> {
+    let body: NewReconciliation = parse(&call.body().await?)?;
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    let command = Command::Reconciliation(ReconciliationRequest::Start(body.period(&call.api, &view)?));
+    drop(view);
+    // A window and `today` mean another period when the request is repeated.
+    let key = upload::key_of_content(&call, &command, json_text(&body).as_bytes())?;
+    let written = call.write_under(key, command).await?;
+    let location = format!("{PATH}/{}{}", Reconciliation::KIND.id_prefix, written_document(&written)?.id);
+    Ok(show_written(&written, Success::Accepted)?.at(location))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let provider: Option<PaymentMethod> = query.read_given("provider", periods::PROVIDERS, periods::provider)?;
+    let statuses: Vec<ReconciliationStatus> =
+        query.read_list("status_in", &format!("a list of {}", STATUSES.join(", ")), named)?;
+    documents::sorted_page::<Reconciliation, _>(&call, ListKey::ALL, true, |_, document| {
+        let Reconciliation { period, status, .. } = document.read().map_err(Problem::storage)?;
+        let is_selected = provider.is_none_or(|provider| provider == period.provider)
+            && (statuses.is_empty() || statuses.contains(&status));
+        is_selected.then(|| ReconciliationView::new(document, document.index)).transpose()
+    })
+    .await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let document = find(&call, &view)?;
+    let reply = Reply::json(Success::Ok, &ReconciliationView::new(&document, document.index)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+}
+
+async fn close(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Reconciliation>(&call)?;
+    let action = ReconciliationAction::Close(sign_off(&mut call, false).await?);
+    show_written(
+        &documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?,
+        Success::Ok,
+    )
+}
+
+async fn differences(call: Call) -> ApiResult<Reply> {
+    let status: Option<DifferenceStatus> = call.query()?.read_given("status", "OPEN or RESOLVED", named)?;
+    find(&call, &call.view(Reading::One).await?)?;
+    let key = Difference::of(&path_id::<Reconciliation>(&call)?.to_string());
+    documents::page::<Difference, _>(&call, key, |_, document| {
+        let difference: Difference = document.read().map_err(Problem::storage)?;
+        let is_selected = status.is_none_or(|status| status == difference.status);
+        Ok(is_selected.then(|| DocumentView::with(difference, document, document.index)))
+    })
+    .await
+}
+
+async fn resolve(mut call: Call) -> ApiResult<Reply> {
+    let (id, difference) = (path_id::<Reconciliation>(&call)?.uid(), path_id::<Difference>(&call)?.uid());
+    let resolution = sign_off(&mut call, true).await?;
+    let written =
+        call.write(Command::Reconciliation(ReconciliationRequest::Resolve { id, difference, resolution })).await?;
+    documents::show_written::<Difference>(&written, written_document(&written)?, Success::Ok)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SignOffBody {
+    #[serde(default)]
+    note: String,
+}
+
+async fn sign_off(call: &mut Call, needs_note: bool) -> ApiResult<SignOff> {
+    let SignOffBody { note } = parse_or_empty(&call.body().await?)?;
+    let mut check = Check::default();
+    if needs_note && note.trim().is_empty() {
+        check.wrong(format_args!("/note"), "REQUIRED", format_args!("must explain the difference"));
+    }
+    let note = check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX);
+    check.done(note.map(|note| SignOff { by: call.principal().public_name(), note }))
+}
+
+/// Returns the variant of an enum that has this name in JSON.
+fn named<T: DeserializeOwned>(name: &str) -> Option<T> {
+    serde_json::from_value(name.into()).ok()
+}

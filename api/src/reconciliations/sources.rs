@@ -1,0 +1,127 @@
+//! Requests the provider's side of a reconciliation: a day's file, or one query per transfer.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use agora_connectors::{DayFile, MockProvider, PaymentProvider, ProviderCall, ProviderPayment, ProviderRefund};
+use agora_domain::{
+    Command, Money, Uid,
+    id::PrefixedId,
+    payments::{
+        Comparison, Payment, PaymentCommand, PaymentReport, RefundReport, Statement, StatementRow, StatementSource,
+        TransferKind,
+    },
+};
+
+use super::{
+    books::{BookedPayout, PeriodBooks},
+    comparer::{Comparer, submit},
+};
+use crate::problem::{ApiResult, Code, Problem};
+
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum number of queries for a window. They are sent one after the other, because they count
+/// against the same rate limit as the buyers' payments.
+const QUERIES_MAX: usize = 1_000;
+/// Time before a day in which the mock's statement searches for attempts, in milliseconds.
+const MOCK_LOOKBACK_MS: i64 = 3_600_000;
+
+/// Returns `None` if the provider has not made the file yet.
+pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
+    let Comparer { api, period, .. } = comparer;
+    let account = period.provider_account_id.map(PrefixedId::uid);
+    let provider = api.providers.get(&api.shop.read_local()?, period.provider, account)?;
+    let Some(date) = &period.date else {
+        let statement = query_window(comparer, &*provider).await?;
+        return comparer.with_books(|books| books.compare(statement, StatementSource::Query)).await.map(Some);
+    };
+    let (date, source) = (date.parse().map_err(Problem::storage)?, StatementSource::Download);
+    let comparison = match within(DOWNLOAD_TIMEOUT, provider.day_file(date, api.shop.wall_ms())).await? {
+        DayFile::Content(file) => comparer.compare_file(file.into(), None, source).await,
+        DayFile::Empty => comparer.with_books(move |books| books.compare(Statement::default(), source)).await,
+        DayFile::NotOffered => comparer.with_books(move |books| books.compare(mock_statement(books)?, source)).await,
+        DayFile::NotReady => return Ok(None),
+    };
+    comparison.map(Some)
+}
+
+/// Queries every attempt and every completed payout of a window. A payment that the shop has missed
+/// is captured, as after any other query.
+async fn query_window(comparer: &Comparer, provider: &dyn PaymentProvider) -> ApiResult<Statement> {
+    let (payments, payouts) = comparer.with_books(transfers_to_query).await?;
+    let (api, mut statement) = (&comparer.api, Statement::default());
+    for (id, payment) in payments {
+        let report =
+            within(QUERY_TIMEOUT, provider.query(&ProviderPayment::new(id, &payment), api.shop.wall_ms())).await?;
+        let PaymentReport::Paid { transaction_id, amount, paid_ms } = &report else { continue };
+        statement.rows.push(payment_row(id, transaction_id.clone(), *amount, *paid_ms));
+        if !payment.status.is_captured() {
+            submit(api, Command::Payment(PaymentCommand::Report { payment: id, report })).await?;
+        }
+    }
+    for booked in payouts {
+        let report =
+            within(QUERY_TIMEOUT, provider.query_refund(&provider_refund(&booked), api.shop.wall_ms())).await?;
+        if matches!(report, RefundReport::Succeeded { .. }) {
+            statement.rows.push(payout_row(booked));
+        }
+    }
+    Ok(statement)
+}
+
+fn transfers_to_query(books: &PeriodBooks<'_>) -> ApiResult<(BTreeMap<Uid, Payment>, Vec<BookedPayout>)> {
+    let payments =
+        books.attempts(books.period.from.ms()).take(QUERIES_MAX + 1).chain(books.paid().take(QUERIES_MAX + 1));
+    let (payments, payouts) = (payments.collect::<ApiResult<BTreeMap<_, _>>>()?, books.payouts()?);
+    if payments.len() + payouts.len() > QUERIES_MAX {
+        let detail = format!("the window has more than {QUERIES_MAX} payments and refunds: choose a shorter one");
+        return Err(Problem::new(Code::LimitExceeded, detail));
+    }
+    Ok((payments, payouts))
+}
+
+/// Returns what the mock has moved according to its scenarios, whatever the status of the attempts.
+fn mock_statement(books: &PeriodBooks<'_>) -> ApiResult<Statement> {
+    let period_ms = books.period.from.ms()..books.end_ms();
+    let from_ms = period_ms.start - MOCK_LOOKBACK_MS;
+    let older = books.paid().filter(|paid| !paid.as_ref().is_ok_and(|(id, _)| id.time_ms() >= from_ms));
+    let mut statement = Statement::default();
+    for attempt in older.chain(books.attempts(from_ms)) {
+        let (id, payment) = attempt?;
+        let charge = MockProvider::charge(&ProviderPayment::new(id, &payment))
+            .filter(|charge| period_ms.contains(&charge.paid_ms));
+        statement
+            .rows
+            .extend(charge.map(|charge| payment_row(id, charge.transaction_id, charge.amount, charge.paid_ms)));
+    }
+    let paid_out = books.payouts()?.into_iter().filter(|booked| MockProvider::pays_refund(&provider_refund(booked)));
+    statement.rows.extend(paid_out.map(payout_row));
+    Ok(statement)
+}
+
+fn provider_refund(booked: &BookedPayout) -> ProviderRefund {
+    ProviderRefund::new(ProviderPayment::new(booked.payment_id, &booked.payment), &booked.payout)
+}
+
+fn payment_row(id: Uid, provider_ref: String, amount: Money, at_ms: i64) -> StatementRow {
+    StatementRow { kind: TransferKind::Payment, number: id.to_string(), provider_ref, amount, at_ms, line: None }
+}
+
+fn payout_row(BookedPayout { payout, .. }: BookedPayout) -> StatementRow {
+    let (provider_ref, at_ms) = (payout.provider_ref.unwrap_or_default(), payout.succeeded_at.map_or(0, |at| at.ms()));
+    StatementRow {
+        kind: TransferKind::Refund,
+        number: payout.refund_no,
+        provider_ref,
+        amount: payout.amount,
+        at_ms,
+        line: None,
+    }
+}
+
+async fn within<T>(timeout: Duration, call: ProviderCall<'_, T>) -> ApiResult<T> {
+    match tokio::time::timeout(timeout, call).await {
+        Ok(result) => result.map_err(|error| Problem::new(Code::ProviderError, error.to_string())),
+        Err(_) => Err(Problem::new(Code::ProviderUnavailable, "the provider has not responded in time")),
+    }
+}
