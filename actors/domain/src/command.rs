@@ -12,10 +12,11 @@ use crate::{
     account::AccountKind,
     buyers::BuyerRequest,
     coupon_request::CouponRequest,
-    document::{DocumentRequest, SELLING_LEVEL, kinds::required_level},
+    document::{DocumentRequest, PAYMENTS_LEVEL, SELLING_LEVEL, kinds::required_level},
     id::{AccountId, OrderId, SkuId},
     money::Money,
     order::{OrderAction, PaymentMethod, Provider, ShippingDetails},
+    payments::{PaymentCommand, ReconciliationRequest, RefundRequest},
     purchase::{Purchase, PurchaseRequest},
     rule_request::RuleRequest,
 };
@@ -160,6 +161,9 @@ pub enum Command {
         action: OrderAction,
     },
     Buyer(BuyerRequest),
+    Payment(PaymentCommand),
+    Refund(RefundRequest),
+    Reconciliation(ReconciliationRequest),
 }
 
 impl Command {
@@ -187,11 +191,20 @@ impl Command {
     /// Returns the feature level that a cluster must have to decide the command. Until then, the
     /// client has to wait for the end of the upgrade.
     pub fn required_level(&self) -> u32 {
+        let level_of =
+            |purchase: &Purchase| purchase.payment_method.map_or(SELLING_LEVEL, PaymentMethod::required_level);
         match self {
             Self::Document(request) => required_level(request),
+            Self::Purchase(PurchaseRequest::Place(purchase)) | Self::Buyer(BuyerRequest::CheckOut { purchase, .. }) => {
+                level_of(purchase)
+            }
+            Self::Purchase(PurchaseRequest::PlaceMany(purchases)) => {
+                purchases.iter().map(level_of).fold(SELLING_LEVEL, u32::max)
+            }
             Self::Purchase(_) | Self::OrderAction { .. } | Self::Coupon(_) | Self::Rule(_) | Self::Buyer(_) => {
                 SELLING_LEVEL
             }
+            Self::Payment(_) | Self::Refund(_) | Self::Reconciliation(_) => PAYMENTS_LEVEL,
             // All others can be decided at the first level, see [`Self::at_level`].
             _ => 1,
         }

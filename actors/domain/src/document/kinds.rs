@@ -14,6 +14,7 @@ use crate::{
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     id::Uid,
     media::MediaFile,
+    payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings},
     people::{ApiKey, Session, Staff},
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
@@ -50,6 +51,12 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Customer>(),
     DocumentRules::of::<Cart>(),
     DocumentRules::of::<CustomerSession>(),
+    DocumentRules::of::<Payment>(),
+    DocumentRules::of::<Refund>(),
+    DocumentRules::of::<RefundSettings>(),
+    DocumentRules::of::<ProviderAccount>(),
+    DocumentRules::of::<Reconciliation>(),
+    DocumentRules::of::<Difference>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

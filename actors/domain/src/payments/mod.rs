@@ -6,6 +6,7 @@ mod comparison;
 mod difference;
 mod payment;
 mod payment_request;
+mod payment_status;
 mod reconciliation;
 mod refund;
 mod refund_creation;
@@ -18,8 +19,9 @@ mod statement;
 pub use account::{ProviderAccount, ProviderStatus};
 pub use comparison::{Comparison, LocalBooks, LocalTransfer, StatementSource, TOLERANCE_MS, TransferProgress};
 pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus, SignOff};
-pub use payment::{AttemptStatus, Payment, PaymentAction, PaymentCall};
+pub use payment::{Payment, PaymentAction, PaymentCall};
 pub use payment_request::{NewPayment, Payer, PayerAction, PaymentCommand, PaymentReport, PaymentScene};
+pub use payment_status::AttemptStatus;
 pub use reconciliation::{
     ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest, ReconciliationStatus,
 };

@@ -1,0 +1,340 @@
+//! One attempt to pay an order.
+//!
+//! Invariants: an attempt is captured at most once, and a capture counts in every other status,
+//! because the provider has the buyer's money. As long as the buyer can pay, a call to the provider
+//! is scheduled or is a dead letter, so that a lost callback loses no payment.
+
+use std::ops::Not;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::{
+    account::ProviderAccount,
+    payment_request::{NewPayment, Payer, PayerAction, PaymentReport, PaymentScene},
+    payment_status::AttemptStatus,
+};
+use crate::{
+    calls::{CallAttempts, DEAD_LETTERS},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, PAYMENTS_LEVEL, RefusalCode},
+    id::{AccountId, OrderId, PrefixedId, as_text},
+    json_text::currency_text,
+    lengths::TEXT_CHARS_MAX,
+    money::{Currency, Money},
+    order::{Instalment, PaymentMethod},
+    time::Timestamp,
+};
+
+/// Interval between queries of an attempt that the buyer can still pay, in milliseconds.
+const QUERY_INTERVAL_MS: i64 = 5 * 60 * 1_000;
+/// Time after its expiry at which an attempt that cannot be closed becomes a dead letter, in
+/// milliseconds.
+const OVERDUE_MS_MAX: i64 = 24 * 60 * 60 * 1_000;
+
+const CONFIRMED: &str = "payment.payment.confirmed";
+const SURPLUS: &str = "payment.payment.surplus";
+const REFUNDED: &str = "payment.payment.refunded";
+
+/// Its id without the prefix is the `pay_no`, under which the provider knows it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Payment {
+    #[serde(with = "as_text")]
+    pub order_id: OrderId,
+    #[serde(with = "as_text")]
+    pub customer_id: AccountId,
+    pub provider: PaymentMethod,
+    /// `None` for the methods that need no account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider_account_id: Option<DocumentId<ProviderAccount>>,
+    pub scene: PaymentScene,
+    /// Kept only while the attempt is open, like `return_url` and `action`.
+    #[serde(default, skip_serializing_if = "Payer::is_empty")]
+    pub payer: Payer,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub return_url: Option<String>,
+    pub amount_minor: i64,
+    #[serde(with = "currency_text")]
+    pub currency: Currency,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub instalment: Option<Instalment>,
+    pub status: AttemptStatus,
+    /// The end of the order's time to pay. It does not apply to cash on delivery.
+    pub expires_at: Timestamp,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub action: Option<PayerAction>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider_ref: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transaction_id: Option<String>,
+    /// By the provider's clock, which decides the daily file that lists the payment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid_at: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure_reason: Option<String>,
+    /// Sum of the completed refunds.
+    pub refunded_minor: i64,
+    /// The money arrived after the order had expired, and the order was revived.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub late: bool,
+    /// The order could not take the money, so it is refunded.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub surplus: bool,
+    /// The attempts of [`Self::next_call`].
+    #[serde(default, skip_serializing_if = "CallAttempts::is_idle")]
+    pub calls: CallAttempts,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PaymentCall {
+    Create,
+    Query,
+    /// Reports `Paid` if the buyer was faster.
+    Close,
+}
+
+/// Only flows perform these, because most of them belong to a step of the order.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PaymentAction {
+    /// Closes an open attempt now, and at the provider as soon as possible. Discards the dead
+    /// letter of one that has ended. Never refused.
+    Close {
+        now_ms: i64,
+    },
+    /// Records the cash or the bank transfer that staff have confirmed. Never refused.
+    Confirm {
+        now_ms: i64,
+    },
+    /// Adds a completed refund.
+    Refunded {
+        amount_minor: i64,
+    },
+    CallNow {
+        now_ms: i64,
+    },
+    /// Records a report that moves no money. `id` is that of the payment.
+    Report {
+        id: DocumentId<Payment>,
+        report: PaymentReport,
+        now_ms: i64,
+    },
+    /// Records the money, in the transaction in which the order takes or refunds it.
+    Capture {
+        transaction_id: String,
+        paid_at: Timestamp,
+        late: bool,
+        surplus: bool,
+    },
+}
+
+impl Payment {
+    const BY_ORDER: u8 = 1;
+    const BY_STATUS: u8 = 2;
+    const BY_PAID_TIME: u8 = 3;
+
+    pub fn new(
+        request: NewPayment,
+        customer_id: AccountId,
+        provider_account_id: Option<DocumentId<ProviderAccount>>,
+        amount: Money,
+        expires_at: Timestamp,
+        now_ms: i64,
+    ) -> Self {
+        let payment = Self {
+            order_id: request.order,
+            customer_id,
+            provider: request.provider,
+            provider_account_id,
+            scene: request.scene,
+            payer: request.payer,
+            return_url: request.return_url,
+            amount_minor: amount.minor,
+            currency: amount.currency,
+            instalment: request.instalment,
+            status: AttemptStatus::Created,
+            expires_at,
+            action: None,
+            provider_ref: None,
+            transaction_id: None,
+            paid_at: None,
+            failure_reason: None,
+            refunded_minor: 0,
+            late: false,
+            surplus: false,
+            calls: CallAttempts::default(),
+        };
+        match payment.provider {
+            PaymentMethod::Balance => payment.confirmed(now_ms),
+            method if method.is_manual() => Self { status: AttemptStatus::Pending, ..payment },
+            _ => payment.called_at(now_ms),
+        }
+    }
+
+    pub fn of_order(order: OrderId) -> ListKey {
+        ListKey { list: Self::BY_ORDER, value: order.0.0 }
+    }
+
+    pub fn with_status(status: AttemptStatus) -> ListKey {
+        ListKey { list: Self::BY_STATUS, value: status as u128 }
+    }
+
+    /// Returns a place in the list of captured payments, which is sorted by provider and `paid_at`.
+    pub fn paid_key(provider: PaymentMethod, paid_ms: i64) -> ListKey {
+        ListKey {
+            list: Self::BY_PAID_TIME,
+            value: (provider as u128) << 64 | u128::from(paid_ms.max(0).unsigned_abs()),
+        }
+    }
+
+    pub fn amount(&self) -> Money {
+        Money::new(self.amount_minor, self.currency)
+    }
+
+    /// Whether this attempt can be returned for another request to pay its order.
+    pub fn serves(&self, request: &NewPayment) -> bool {
+        (self.provider, self.scene) == (request.provider, request.scene)
+            && (&self.payer, &self.return_url) == (&request.payer, &request.return_url)
+            && request.instalment.is_none_or(|instalment| self.instalment == Some(instalment))
+            && self.status.is_open()
+            && !self.calls.is_dead()
+    }
+
+    /// Returns the call to make when the payment is due.
+    pub fn next_call(&self) -> PaymentCall {
+        match self.status {
+            AttemptStatus::Created => PaymentCall::Create,
+            AttemptStatus::Closed => PaymentCall::Close,
+            _ => PaymentCall::Query,
+        }
+    }
+
+    fn ended(self, status: AttemptStatus) -> Self {
+        Self { status, payer: Payer::default(), return_url: None, action: None, calls: CallAttempts::default(), ..self }
+    }
+
+    fn confirmed(self, now_ms: i64) -> Self {
+        Self { paid_at: Timestamp::from_ms(now_ms), ..self.ended(AttemptStatus::Captured) }
+    }
+
+    /// Schedules the next call, if there is a provider to call.
+    fn called_at(self, at_ms: i64) -> Self {
+        if self.provider.lane().is_some() { Self { calls: CallAttempts::at(at_ms), ..self } } else { self }
+    }
+
+    fn with_calls(self, calls: CallAttempts) -> (Self, &'static str) {
+        (Self { calls, ..self }, "changed")
+    }
+
+    fn reported(self, id: DocumentId<Self>, report: PaymentReport, now_ms: i64) -> (Self, &'static str) {
+        let later = CallAttempts::at(now_ms + QUERY_INTERVAL_MS);
+        match report {
+            PaymentReport::Opened { action, provider_ref } if self.status == AttemptStatus::Created => {
+                let status = AttemptStatus::Pending;
+                (Self { status, action, provider_ref, calls: later, ..self }, "opened")
+            }
+            // The attempt was closed while the provider created it.
+            PaymentReport::Opened { provider_ref, .. } if self.status == AttemptStatus::Closed => {
+                Self { provider_ref, ..self }.with_calls(CallAttempts::at(now_ms))
+            }
+            PaymentReport::Opened { .. } => (self, "changed"),
+            PaymentReport::Failed { reason } if self.status.is_open() => {
+                let failure_reason = Some(reason.chars().take(TEXT_CHARS_MAX).collect());
+                (Self { failure_reason, ..self.ended(AttemptStatus::Failed) }, "failed")
+            }
+            PaymentReport::Closed if self.status.is_open() => (self.ended(AttemptStatus::Closed), "closed"),
+            PaymentReport::Failed { .. } | PaymentReport::Closed => self.with_calls(CallAttempts::default()),
+            // A provider also reports this for an attempt that it has refused to create.
+            PaymentReport::StillOpen if self.calls.is_idle() || self.status == AttemptStatus::Failed => {
+                self.with_calls(CallAttempts::default())
+            }
+            PaymentReport::StillOpen if now_ms > self.expires_at.ms() + OVERDUE_MS_MAX => {
+                self.with_calls(CallAttempts::dead("still open at the provider a day after its expiry"))
+            }
+            PaymentReport::StillOpen => self.with_calls(later),
+            PaymentReport::CallFailed { error } => {
+                let calls = self.calls.failed(&error, now_ms, id.uid());
+                self.with_calls(calls)
+            }
+            // The money cannot be captured, so a person has to check it.
+            PaymentReport::Paid { transaction_id, amount, .. } => {
+                let error = if amount == self.amount() {
+                    format!("transaction {transaction_id} already belongs to another payment")
+                } else {
+                    format!(
+                        "transaction {transaction_id} has another amount: expected {}, paid {amount}",
+                        self.amount()
+                    )
+                };
+                self.with_calls(CallAttempts::dead(&error))
+            }
+        }
+    }
+
+    fn refunded(self, amount_minor: i64) -> Result<Self, CodedRefusal> {
+        let refundable = if self.status.is_captured() { self.amount_minor - self.refunded_minor } else { 0 };
+        if !(1..=refundable).contains(&amount_minor) {
+            let detail = format!("the refund exceeds the payment: requested {amount_minor}, refundable {refundable}");
+            let details = json!({"requested_minor": amount_minor, "refundable_minor": refundable});
+            return Err(CodedRefusal::new(RefusalCode::RefundExceedsCaptured, detail, &details));
+        }
+        let status =
+            if amount_minor == refundable { AttemptStatus::Refunded } else { AttemptStatus::PartiallyRefunded };
+        Ok(Self { status, refunded_minor: self.refunded_minor + amount_minor, ..self })
+    }
+}
+
+impl DocumentBody for Payment {
+    const KIND: DocumentKind = DocumentKind {
+        number: 27,
+        name: "payment",
+        id_prefix: "pay_",
+        event_prefix: "payment.attempt",
+        event_verbs: &["created", "opened", "changed", "failed", "closed", CONFIRMED, SURPLUS, REFUNDED],
+        level: PAYMENTS_LEVEL,
+        additions: &[],
+    };
+    /// A return URL can contain the token of a guest's order.
+    const SECRETS: &'static [&'static str] = &["action", "payer", "return_url"];
+    type Action = PaymentAction;
+
+    fn perform(self, action: PaymentAction) -> Result<(Self, &'static str), CodedRefusal> {
+        Ok(match action {
+            PaymentAction::Refunded { amount_minor } => (self.refunded(amount_minor)?, REFUNDED),
+            _ if self.status.is_captured() => (self, "changed"),
+            PaymentAction::Close { now_ms } if self.status.is_open() => {
+                (self.ended(AttemptStatus::Closed).called_at(now_ms), "closed")
+            }
+            PaymentAction::Close { .. } if self.calls.is_dead() => self.with_calls(CallAttempts::default()),
+            PaymentAction::Close { .. } => (self, "changed"),
+            PaymentAction::CallNow { now_ms } => (self.called_at(now_ms), "changed"),
+            PaymentAction::Confirm { now_ms } => (self.confirmed(now_ms), CONFIRMED),
+            PaymentAction::Report { id, report, now_ms } => self.reported(id, report, now_ms),
+            PaymentAction::Capture { transaction_id, paid_at, late, surplus } => {
+                let (transaction_id, paid_at) = (Some(transaction_id), Some(paid_at));
+                let ended = self.ended(AttemptStatus::Captured);
+                let captured = Self { transaction_id, paid_at, late, surplus, failure_reason: None, ..ended };
+                (captured, if surplus { SURPLUS } else { CONFIRMED })
+            }
+        })
+    }
+
+    fn creation_verb(&self) -> &'static str {
+        if self.status.is_captured() { CONFIRMED } else { "created" }
+    }
+
+    fn due(&self) -> Option<Due> {
+        self.calls.due(self.provider.lane()?)
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        let mut keys = vec![ListKey::ALL, Self::of_order(self.order_id), Self::with_status(self.status)];
+        keys.extend(self.paid_at.map(|at| Self::paid_key(self.provider, at.ms())));
+        keys.extend(self.calls.is_dead().then_some(DEAD_LETTERS));
+        keys
+    }
+
+    fn code(&self) -> Option<&str> {
+        self.transaction_id.as_deref()
+    }
+}

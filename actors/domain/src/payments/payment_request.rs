@@ -1,0 +1,159 @@
+//! Requests for payments, and the reports of providers about them.
+//!
+//! These types are sent between nodes and are part of idempotency fingerprints: append only.
+
+use std::{collections::BTreeMap, fmt};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    id::{OrderId, Uid},
+    money::Money,
+    order::{Instalment, PaymentMethod},
+};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum PaymentCommand {
+    Start(Box<NewPayment>),
+    /// Records the result of a call or a verified callback.
+    Report {
+        payment: Uid,
+        report: PaymentReport,
+    },
+    /// Makes the next call to the provider due now, also if it is a dead letter.
+    CallNow {
+        payment: Uid,
+    },
+    /// Abandons an open attempt.
+    Close {
+        payment: Uid,
+    },
+}
+
+/// A request to collect the amount that is due for an order.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NewPayment {
+    pub order: OrderId,
+    pub provider: PaymentMethod,
+    pub scene: PaymentScene,
+    pub payer: Payer,
+    pub return_url: Option<String>,
+    /// The order's total as the client has seen it.
+    pub expected_total: Option<Money>,
+    pub instalment: Option<Instalment>,
+}
+
+/// The place where the buyer pays. It decides the type of the [`PayerAction`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum PaymentScene {
+    /// A page or mini program inside WeChat.
+    Jsapi,
+    /// A QR code that the buyer scans.
+    Native,
+    /// The provider's page for mobile browsers, which Alipay calls WAP.
+    H5,
+    /// The provider's SDK in the shop's app.
+    App,
+    /// The provider's page for desktop browsers.
+    Page,
+    /// The provider's card form in the shop's page.
+    Card,
+    /// The buyer's wallet.
+    Balance,
+    /// Cash or a bank transfer, which staff confirm.
+    Offline,
+}
+
+impl PaymentScene {
+    pub const ALL: [Self; 8] =
+        [Self::Native, Self::Jsapi, Self::H5, Self::App, Self::Page, Self::Card, Self::Balance, Self::Offline];
+
+    /// Returns the scenes that a provider supports, the default first.
+    pub fn of(provider: PaymentMethod) -> &'static [Self] {
+        match provider {
+            PaymentMethod::Wechat => &[Self::Native, Self::Jsapi, Self::H5, Self::App],
+            PaymentMethod::Alipay => &[Self::Page, Self::H5, Self::App, Self::Native],
+            PaymentMethod::Stripe => &[Self::Card, Self::Page],
+            PaymentMethod::Mock => &[Self::Native, Self::Jsapi, Self::H5, Self::App, Self::Page, Self::Card],
+            PaymentMethod::Balance => &[Self::Balance],
+            PaymentMethod::CashOnDelivery | PaymentMethod::BankTransfer => &[Self::Offline],
+        }
+    }
+
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Jsapi => "JSAPI",
+            Self::Native => "NATIVE",
+            Self::H5 => "H5",
+            Self::App => "APP",
+            Self::Page => "PAGE",
+            Self::Card => "CARD",
+            Self::Balance => "BALANCE",
+            Self::Offline => "OFFLINE",
+        }
+    }
+}
+
+/// The data about the buyer that WeChat Pay requires.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Payer {
+    /// Required for [`PaymentScene::Jsapi`].
+    pub openid: Option<String>,
+    /// Required for [`PaymentScene::H5`].
+    pub client_ip: Option<String>,
+}
+
+impl Payer {
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The data with which the buyer's device completes a payment.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PayerAction {
+    Qr { code_url: String },
+    Redirect { url: String },
+    JsapiParams(BTreeMap<String, String>),
+    AppParams(BTreeMap<String, String>),
+    ClientSecret { client_secret: String, publishable_key: String },
+}
+
+/// Omits the content, which gives access to the payment at the provider.
+impl fmt::Debug for PayerAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PayerAction").finish_non_exhaustive()
+    }
+}
+
+/// The state of a payment at its provider. Reports may be repeated and arrive in any order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PaymentReport {
+    Opened {
+        action: Option<PayerAction>,
+        /// The provider's id of the attempt, if later calls need it.
+        provider_ref: Option<String>,
+    },
+    /// The buyer has not paid and still can. After a request to close, that request is repeated.
+    StillOpen,
+    Paid {
+        transaction_id: String,
+        amount: Money,
+        /// By the provider's clock, in milliseconds since the Unix epoch.
+        paid_ms: i64,
+    },
+    /// The provider has refused the attempt, and the buyer cannot pay it any more.
+    Failed {
+        reason: String,
+    },
+    Closed,
+    /// The result of the call is unknown, so it is repeated.
+    CallFailed {
+        error: String,
+    },
+}
