@@ -17,6 +17,7 @@ use ractor::{Actor, ActorRef};
 use tokio::sync::oneshot;
 
 use crate::{
+    document_watches::DocumentWatches,
     grant::{Ask, Feed, HostMessage, HostReply},
     host::{Host, HostConfig, Hosted, Load, Wrong},
     items::SkuItems,
@@ -208,6 +209,7 @@ pub struct Hosts {
     pub(crate) items: SkuItems,
     pub(crate) rules: AppliedRules,
     pub(crate) rulebook: Rulebook,
+    pub(crate) watches: DocumentWatches,
     /// Held by a request that waits for several SKUs whose terms it changes.
     pub terms_turn: tokio::sync::Mutex<()>,
     /// The latest reign in which a command was sent; 0 before the first. Only entities of this
@@ -235,6 +237,7 @@ impl Hosts {
             items: SkuItems::default(),
             rules: AppliedRules::new(default_settings),
             rulebook: Rulebook::default(),
+            watches: DocumentWatches::default(),
             terms_turn: tokio::sync::Mutex::default(),
             reign: AtomicU64::new(0),
         }

@@ -9,7 +9,7 @@ use agora_apply::{ApplyFailure, EntryResult, Machine, TransactionResult};
 use agora_raft::{Applied, Apply, ApplyError, Committed, Payload, StateDigest};
 use agora_storage::{LogPosition, rows::Rows};
 
-use crate::{grant::Feed, hosts::Hosts, metrics::ShopCounters, settings::SettingsInForce};
+use crate::{external::lane::CallLanes, grant::Feed, hosts::Hosts, metrics::ShopCounters, settings::SettingsInForce};
 
 /// The replicated state machine of a shop.
 pub struct ShopMachine {
@@ -20,12 +20,13 @@ pub struct ShopMachine {
     hosts: Arc<Hosts>,
     counters: Arc<ShopCounters>,
     settings: Arc<SettingsInForce>,
+    pub(crate) lanes: Arc<CallLanes>,
 }
 
 impl ShopMachine {
     /// Creates a state machine. The first call of [`Apply::reset`] opens it.
     pub fn new(node: u64, hosts: Arc<Hosts>, counters: Arc<ShopCounters>, settings: Arc<SettingsInForce>) -> Self {
-        Self { node, machine: Machine::default(), hosts, counters, settings }
+        Self { node, machine: Machine::default(), hosts, counters, settings, lanes: Arc::default() }
     }
 }
 
@@ -54,6 +55,7 @@ impl Apply for ShopMachine {
         let EntryResult { results, changes, at, entry_reign, state } = result.map_err(stop)?;
         self.counters.applied(&results, &changes);
         self.settings.applied(&changes);
+        self.lanes.applied(at, &changes);
         self.hosts.rules.applied(at.index, &changes);
         let mut ends_reign = false;
         for result in &results {
@@ -74,6 +76,7 @@ impl Apply for ShopMachine {
                 TransactionResult::Applied(_) | TransactionResult::Fenced => {}
             }
         }
+        self.hosts.watches.applied(&changes);
         self.hosts.applied(Feed { reign: entry_reign, at, changes });
         let digest = StateDigest { chain_head: state.chain_head, digest: state.digest };
         Ok(Applied { outcomes: results, reign: state.reign, state: digest, ends_reign })
@@ -83,6 +86,7 @@ impl Apply for ShopMachine {
         self.machine = Machine::open(rows.as_ref()).map_err(stop)?;
         self.settings.load(rows.as_ref()).map_err(ApplyError::new)?;
         self.hosts.rules.replaced(rows.view().map_err(ApplyError::new)?.applied());
+        self.hosts.watches.replaced();
         Ok(())
     }
 }

@@ -5,6 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use agora_apply::TransactionResult;
 use agora_domain::{Answer, Change, Rejection, SkuEvent};
 use agora_raft::StageHistogram;
+use parking_lot::Mutex;
+
+use crate::payment_counts::PaymentCounts;
 
 /// The live counters. [`ShopMetrics`] describes them.
 #[derive(Debug, Default)]
@@ -23,6 +26,7 @@ pub struct ShopCounters {
     pub(crate) overloaded: AtomicU64,
     pub(crate) forwarded: AtomicU64,
     pub(crate) expired: AtomicU64,
+    payments: Mutex<PaymentCounts>,
     pub(crate) stages: WriteStages,
 }
 
@@ -68,6 +72,9 @@ impl ShopCounters {
             }
         }
         for change in changes {
+            if let Change::Document(_, event) = change {
+                self.payments.lock().add(event);
+            }
             match change {
                 Change::Order(_, event) if event.is_placement() => count(&self.orders_placed, 1),
                 Change::Order(_, event) if event.completes_payment() => count(&self.orders_paid, 1),
@@ -118,6 +125,7 @@ pub struct ShopMetrics {
     pub deciding: u64,
     /// Entities currently in memory.
     pub entities_live: u64,
+    pub payments: PaymentCounts,
 }
 
 impl ShopCounters {
@@ -140,6 +148,7 @@ impl ShopCounters {
             expired: of(&self.expired),
             deciding,
             entities_live,
+            payments: *self.payments.lock(),
         }
     }
 }

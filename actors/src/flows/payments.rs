@@ -1,0 +1,188 @@
+//! Flows of payments. An attempt starts, ends and is captured in one transaction with the step of
+//! its order, whose grant is always requested first.
+//!
+//! The payment in the rows only selects the path: an attempt never opens again, and a captured one
+//! stays captured. The grant of the document decides whether a report counts.
+
+use agora_apply::schema;
+use agora_domain::{
+    Currency, Document, Money, Order, Uid,
+    document::{CodedRefusal, DocumentBody, DocumentId, RefusalCode},
+    order::{CapturedPayment, PaymentMethod, PaymentRequest},
+    payments::{NewPayment, Payment, PaymentAction, PaymentCommand, PaymentReport, ProviderAccount, Refund},
+    time::Timestamp,
+    transaction::Outcome,
+};
+use serde_json::json;
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        document_grants::failed,
+        documents::{create, perform},
+        order_payments::{self, Captured},
+    },
+    read::ReadView,
+};
+
+/// Maximum age of an open attempt that is returned instead of an equal new one, in milliseconds.
+/// WeChat's links for mobile browsers are valid for five minutes.
+const REUSED_AGE_MS_MAX: i64 = 4 * 60 * 1_000;
+
+pub(super) async fn request(checkout: &Checkout<'_>, command: &PaymentCommand) -> FlowResult<Decided> {
+    match command {
+        PaymentCommand::Start(request) => start(checkout, request).await,
+        PaymentCommand::Report { payment, report } => record(checkout, *payment, report).await,
+        PaymentCommand::Close { payment } => close(checkout, *payment).await,
+        PaymentCommand::CallNow { payment } => {
+            let mut decided = unchanged(*payment);
+            let action = PaymentAction::CallNow { now_ms: checkout.now_ms };
+            perform::<Payment>(checkout, *payment, &action, &mut decided).await?;
+            Ok(decided)
+        }
+    }
+}
+
+async fn start(checkout: &Checkout<'_>, request: &NewPayment) -> FlowResult<Decided> {
+    let NewPayment { order, provider, expected_total, instalment, .. } = *request;
+    let account = active_account(checkout, provider)?;
+    if let Some(open) = equal_attempt(checkout, request)? {
+        return Ok(unchanged(open));
+    }
+    let id = checkout.ids.next(checkout.now_ms, checkout.reign);
+    let mut decided = unchanged(id);
+    let wanted = PaymentRequest { expected_total, instalment, ..provider.into() };
+    let order = order_payments::open_attempt(checkout, order, id, wanted, &mut decided).await?.before;
+    let amount =
+        order.amount_due().ok_or_else(|| failed(format!("{} has an attempt, but nothing is due", order.id)))?;
+    check_currency(provider, amount)?;
+    let expires_at =
+        timestamp(order.pay_until_ms().unwrap_or(checkout.now_ms.saturating_add_unsigned(checkout.order_ttl_ms)))?;
+    let request = NewPayment { instalment: order.instalment_due(), ..request.clone() };
+    let payment = Payment::new(request, order.account, account, amount, expires_at, checkout.now_ms);
+    create(checkout, id, &payment, &mut decided).await?;
+    Ok(decided)
+}
+
+fn active_account(checkout: &Checkout<'_>, provider: PaymentMethod) -> FlowResult<Option<DocumentId<ProviderAccount>>> {
+    if !provider.needs_account() {
+        return Ok(None);
+    }
+    let account = ReadView::of(checkout.rows.as_ref())?.document_by_code::<ProviderAccount>(provider.as_str())?;
+    Ok(Some(account.ok_or_else(|| unavailable(provider, "has no active account"))?.id.into()))
+}
+
+fn check_currency(provider: PaymentMethod, amount: Money) -> FlowResult<()> {
+    if matches!(provider, PaymentMethod::Wechat | PaymentMethod::Alipay) && amount.currency != Currency::CNY {
+        return Err(unavailable(provider, &format!("accepts only CNY, and the order is in {}", amount.currency)));
+    }
+    Ok(())
+}
+
+fn unavailable(provider: PaymentMethod, reason: &str) -> Halt {
+    let detail = format!("{} {reason}: choose another payment method", provider.as_str());
+    let refusal = CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &json!({"provider": provider}));
+    Halt::Refuse(refusal.into(), 0)
+}
+
+/// Returns an open attempt of the same request, so that a buyer who reloads a page cannot pay twice.
+fn equal_attempt(checkout: &Checkout<'_>, request: &NewPayment) -> FlowResult<Option<Uid>> {
+    let order: Option<Order> = schema::load(checkout.rows.as_ref(), request.order.0.0)?;
+    let order = order.filter(|order| request.expected_total.is_none_or(|total| total == order.total));
+    for open in order.iter().flat_map(Order::open_attempts) {
+        let is_fresh = open.method.is_manual() || checkout.now_ms - open.payment.time_ms() <= REUSED_AGE_MS_MAX;
+        if is_fresh && stored(checkout, open.payment)?.serves(request) {
+            return Ok(Some(open.payment));
+        }
+    }
+    Ok(None)
+}
+
+async fn record(checkout: &Checkout<'_>, id: Uid, report: &PaymentReport) -> FlowResult<Decided> {
+    let payment = stored(checkout, id)?;
+    let mut decided = unchanged(id);
+    match report {
+        _ if payment.status.is_captured() => return Ok(decided),
+        PaymentReport::Paid { transaction_id, amount, paid_ms } if *amount == payment.amount() => {
+            if let Some(decided) = capture(checkout, id, &payment, transaction_id, *paid_ms).await? {
+                return Ok(decided);
+            }
+        }
+        PaymentReport::Failed { .. } | PaymentReport::Closed if payment.status.is_open() => {
+            order_payments::end_attempt(checkout, payment.order_id, id, &mut decided).await?;
+        }
+        // An order with cash on delivery never expires, so it does not close its attempts.
+        PaymentReport::StillOpen if payment.status.is_open() && checkout.now_ms > payment.expires_at.ms() => {
+            return close(checkout, id).await;
+        }
+        _ => {}
+    }
+    let action = PaymentAction::Report { id: id.into(), report: report.clone(), now_ms: checkout.now_ms };
+    perform::<Payment>(checkout, id, &action, &mut decided).await?;
+    Ok(decided)
+}
+
+/// Gives the money to the order, or refunds it. Returns `None` if another payment has the same
+/// transaction id.
+async fn capture(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    payment: &Payment,
+    transaction_id: &str,
+    paid_ms: i64,
+) -> FlowResult<Option<Decided>> {
+    let mut decided = unchanged(id);
+    let money = CapturedPayment {
+        payment: id,
+        method: payment.provider,
+        amount: payment.amount(),
+        instalment: payment.instalment,
+    };
+    let captured = order_payments::capture(checkout, payment.order_id, money, &mut decided).await?;
+    let (late, surplus) = (matches!(captured, Captured::Late), matches!(captured, Captured::Surplus));
+    let paid_at = timestamp(paid_ms).or_else(|_| timestamp(checkout.now_ms))?;
+    let action = PaymentAction::Capture { transaction_id: transaction_id.to_owned(), paid_at, late, surplus };
+    let changes_before = decided.changes.len();
+    match perform::<Payment>(checkout, id, &action, &mut decided).await {
+        Err(Halt::Refuse(..)) => return Ok(None),
+        result => result?,
+    }
+    if decided.changes.len() == changes_before {
+        // Another report has captured the payment since it was read.
+        return Ok(Some(unchanged(id)));
+    }
+    if surplus {
+        let refund = checkout.ids.next(checkout.now_ms, checkout.reign);
+        create(checkout, refund, &Refund::surplus(refund, id, payment, checkout.now_ms), &mut decided).await?;
+    }
+    Ok(Some(decided))
+}
+
+async fn close(checkout: &Checkout<'_>, id: Uid) -> FlowResult<Decided> {
+    let mut decided = unchanged(id);
+    order_payments::end_attempt(checkout, stored(checkout, id)?.order_id, id, &mut decided).await?;
+    perform::<Payment>(checkout, id, &PaymentAction::Close { now_ms: checkout.now_ms }, &mut decided).await?;
+    // The row is current now, because no change is in flight while the grant is held.
+    let status = stored(checkout, id)?.status;
+    if status.is_captured() {
+        let detail = format!("the payment is {} and cannot be closed: refund it instead", status.as_str());
+        let refusal = CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"status": status}));
+        return Err(Halt::Refuse(refusal.into(), 0));
+    }
+    Ok(decided)
+}
+
+fn unchanged(payment: Uid) -> Decided {
+    Decided::nothing(Outcome::Document(payment), 0)
+}
+
+fn stored(checkout: &Checkout<'_>, id: Uid) -> FlowResult<Payment> {
+    let document: Option<Document> = schema::load(checkout.rows.as_ref(), id.0)?;
+    let missing = || Halt::Refuse(CodedRefusal::not_found(Payment::KIND.name, &id.to_string()).into(), 0);
+    let document = document.filter(|document| document.kind == Payment::KIND.number).ok_or_else(missing)?;
+    document.read().map_err(|error| failed(error.to_string()))
+}
+
+fn timestamp(time_ms: i64) -> FlowResult<Timestamp> {
+    Timestamp::from_ms(time_ms).ok_or_else(|| failed(format!("the time {time_ms} is out of range")))
+}

@@ -1,0 +1,52 @@
+//! Counts the results of payments and refunds in the entries that this node applies.
+
+use agora_domain::{
+    DocumentEvent,
+    document::DocumentBody,
+    order::PaymentMethod,
+    payments::{Payment, Refund},
+};
+use serde::Deserialize;
+
+/// The last parts of the event types that are counted.
+const PAYMENT_RESULTS: [&str; 5] = ["created", "confirmed", "surplus", "failed", "closed"];
+const REFUND_RESULTS: [&str; 4] = ["requested", "rejected", "succeeded", "failed"];
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PaymentCounts {
+    payments: [[u64; PAYMENT_RESULTS.len()]; PaymentMethod::ALL.len()],
+    refunds: [u64; REFUND_RESULTS.len()],
+}
+
+/// The only field of a payment that the apply thread parses.
+#[derive(Deserialize)]
+struct ProviderField {
+    provider: PaymentMethod,
+}
+
+impl PaymentCounts {
+    pub(crate) fn add(&mut self, event: &DocumentEvent) {
+        let DocumentEvent::Written { kind, event_type, body, .. } = event else { return };
+        let among = |results: &[&str]| results.iter().position(|result| event_type.rsplit('.').next() == Some(result));
+        if *kind == Payment::KIND.number
+            && let Some(result) = among(&PAYMENT_RESULTS)
+            && let Ok(ProviderField { provider }) = serde_json::from_str(body)
+        {
+            self.payments[provider as usize][result] += 1;
+        } else if *kind == Refund::KIND.number
+            && let Some(result) = among(&REFUND_RESULTS)
+        {
+            self.refunds[result] += 1;
+        }
+    }
+
+    /// Returns each result with its number of payments.
+    pub fn payments(&self, provider: PaymentMethod) -> impl Iterator<Item = (&'static str, u64)> {
+        PAYMENT_RESULTS.into_iter().zip(self.payments[provider as usize])
+    }
+
+    /// Returns each result with its number of refunds.
+    pub fn refunds(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        REFUND_RESULTS.into_iter().zip(self.refunds)
+    }
+}
