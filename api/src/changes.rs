@@ -25,7 +25,7 @@ use crate::{
     accounts::account_kind,
     auth::{Access, Caller},
     endpoint::{Call, Endpoint},
-    headers::{Reading, duration},
+    headers::Reading,
     orders::{describe_order, order_event_types},
     problem::{ApiResult, Code, Details, FieldError, Problem, Success},
     reply::Reply,
@@ -34,8 +34,6 @@ use crate::{
     time::Time,
 };
 
-/// Maximum duration of a long poll.
-pub const WAIT_MAX: Duration = Duration::from_secs(30);
 /// Default number of events on a page. A page may have more, because its last log entry is returned
 /// whole.
 pub const EVENTS_DEFAULT: usize = 100;
@@ -209,6 +207,7 @@ fn permission(event: &EventView) -> Permission {
     match kind.unwrap_or(event.aggregate) {
         "account" | "customer" | "customer_session" | "cart" => Permission::CustomersRead,
         "order" => Permission::OrdersRead,
+        "payment" | "refund" | "provider_account" | "reconciliation" | "difference" => Permission::PaymentsRead,
         "staff" | "session" => Permission::StaffRead,
         "api_key" => Permission::ApiKeysRead,
         "promotion" | "coupon" | "coupon_batch" | "flash_sale" | "queue_place" => Permission::PromotionsRead,
@@ -222,8 +221,7 @@ fn wanted(call: &Call) -> ApiResult<Wanted> {
     let limit = query.read("limit", &format!("a whole number from 1 to {EVENTS_MAX}"), |text| {
         text.parse().ok().filter(|limit| (1..=EVENTS_MAX).contains(limit))
     })?;
-    let wait =
-        query.read("wait", "a duration of at most 30s", |text| duration(text).filter(|wait| *wait <= WAIT_MAX))?;
+    let wait = query.wait()?;
     // Empty on the first request of a consumer that sends the lineage of its last page.
     let lineage = query.read("lineage", "the lineage of an earlier page, 32 hex digits", |text| {
         if text.is_empty() { Some(None) } else { from_hex(text).map(Some) }

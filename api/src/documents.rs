@@ -206,20 +206,35 @@ pub async fn page<T: DocumentBody, V: Serialize>(
     key: ListKey,
     show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
 ) -> ApiResult<Reply> {
+    sorted_page::<T, V>(call, key, false, show).await
+}
+
+/// Responds like [`page`], with the oldest or the newest document first.
+///
+/// # Errors
+/// The same as [`page`].
+pub async fn sorted_page<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    key: ListKey,
+    newest_first: bool,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+) -> ApiResult<Reply> {
     let query = call.query()?;
     let (limit, name) = (query.limit()?, format!("{} {} {}", call.route(), key.list, key.value));
     let cursor = call.cursor(&query, &name)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let mut last = cursor.map(|cursor| Uid(cursor.after));
-    let (mut data, mut read, mut has_more) = (Vec::new(), 0, true);
-    while has_more && data.len() < limit && read < PAGE_READS_MAX {
-        let part = view.documents::<T>(key, last, limit - data.len()).map_err(Problem::storage)?;
-        for document in &part.items {
-            data.extend(show(&view, document)?);
-            last = Some(document.id);
+    let (mut data, mut has_more) = (Vec::new(), false);
+    for (read, id) in view.document_ids::<T>(key, last.map(DocumentId::from), newest_first).enumerate() {
+        has_more = data.len() == limit || read == PAGE_READS_MAX;
+        if has_more {
+            break;
         }
-        read += part.items.len();
-        has_more = part.more;
+        let id = id.map_err(Problem::storage)?;
+        let document = view.document(id).map_err(Problem::storage)?;
+        let document = document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))?;
+        data.extend(show(&view, &document)?);
+        last = Some(document.id);
     }
     let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
     let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));

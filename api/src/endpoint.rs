@@ -37,7 +37,7 @@ use crate::{
     headers::{self, Freshness, Reading},
     identity::{admit, identify},
     language::Language,
-    limits::Allowance,
+    limits::{Allowance, network_of},
     problem::{ApiResult, Code, FieldError, Problem, WasApplied},
     query::Query,
     reply::{Marks, Reply, refuse, respond},
@@ -153,6 +153,15 @@ impl Endpoint {
         Self::new(Method::POST, path, Access::SignIn, operation, handler)
     }
 
+    /// An endpoint that another service calls. The handler must verify the signature of the body.
+    pub fn callback<F, R>(path: &'static str, operation: &'static str, handler: F) -> Self
+    where
+        F: Fn(Call) -> R + Send + Sync + 'static,
+        R: Future<Output = ApiResult<Reply>> + Send + 'static,
+    {
+        Self::new(Method::POST, path, Access::SignIn, operation, handler).takes_file()
+    }
+
     /// Sets who may use the endpoint.
     pub fn requires(mut self, access: Access) -> Self {
         self.access = access;
@@ -225,6 +234,8 @@ impl Endpoint {
 pub struct Call {
     pub api: ApiState,
     pub caller: Caller,
+    /// The address of a buyer. `None` for other clients.
+    pub address: Option<IpAddr>,
     /// The address or IPv6 network of a buyer. `None` for other clients.
     pub network: Option<IpAddr>,
     pub trace: u128,
@@ -542,12 +553,13 @@ async fn run(
         let detail = format!("path and query have {uri_bytes} bytes, at most {} are allowed", api.config.uri_bytes_max);
         return Err(Problem::new(Code::UriTooLong, detail));
     }
-    endpoint.parse_query(&parts.uri)?;
-    let network = if caller.is_buyer() { api.limits.client_network(&parts.headers, &parts.extensions) } else { None };
+    let is_dry_run = endpoint.parse_query(&parts.uri)?.get("dry_run") == Some("true");
+    let address = if caller.is_buyer() { api.limits.client_address(&parts.headers, &parts.extensions) } else { None };
+    let network = address.map(network_of);
     if endpoint.method != Method::GET && matches!(endpoint.access, Access::Shop | Access::Customer) {
         api.limits.count_write(caller.principal, network)?;
     }
-    if endpoint.is_keyed {
+    if endpoint.is_keyed && !is_dry_run {
         let key = headers::idempotency_key(&parts.headers)?;
         let hash = || key_hash(caller.principal, endpoint.method.as_str(), endpoint.path, key);
         api.shop.admit(hash)?;
@@ -556,6 +568,7 @@ async fn run(
     let call = Call {
         api: api.clone(),
         caller,
+        address,
         network,
         trace,
         language,

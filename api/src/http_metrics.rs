@@ -40,8 +40,10 @@ pub struct HttpMetrics {
     pub connections_refused: AtomicU64,
     /// Connections that were closed because the client was silent or slow, or did not send HTTP.
     pub connections_broken: AtomicU64,
-    /// Permits for waiting long polls.
+    /// Permits for waiting long polls of the change feed.
     pub polls: Semaphore,
+    /// Permits for requests that wait for a payment, so that buyers cannot take those of the feed.
+    pub payment_polls: Semaphore,
     /// Time from a write's head until its command is submitted to the shop, which includes
     /// receiving and checking the body.
     pub receive: StageHistogram,
@@ -60,6 +62,7 @@ impl HttpMetrics {
             connections_refused: AtomicU64::new(0),
             connections_broken: AtomicU64::new(0),
             polls: Semaphore::new(polls_max),
+            payment_polls: Semaphore::new(polls_max),
             receive: StageHistogram::default(),
         }
     }

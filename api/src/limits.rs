@@ -291,7 +291,7 @@ impl RequestLimits {
     /// Returns the address of the client. Every proxy appends the address from which it has received
     /// the request, so the last one that is not a proxy of ours is right, and those before it may be
     /// invented.
-    fn client_address(&self, headers: &HeaderMap, extensions: &Extensions) -> Option<IpAddr> {
+    pub fn client_address(&self, headers: &HeaderMap, extensions: &Extensions) -> Option<IpAddr> {
         let is_proxy = |address: IpAddr| self.config.proxies.iter().any(|range| range.contains(address));
         let mut client = extensions.get::<PeerAddress>()?.0.to_canonical();
         let lists = headers.get_all(X_FORWARDED_FOR).iter().rev().map(|list| list.to_str().unwrap_or_default());
@@ -327,7 +327,7 @@ fn read_address(text: &str) -> Option<IpAddr> {
 
 /// Returns the part of an address that a client cannot choose: an IPv6 client usually has a whole /64
 /// network.
-fn network_of(address: IpAddr) -> IpAddr {
+pub fn network_of(address: IpAddr) -> IpAddr {
     match address {
         IpAddr::V4(_) => address,
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),

@@ -96,7 +96,7 @@ fn operation(endpoint: &Endpoint) -> Value {
     let mut operation = json!({
         "operationId": endpoint.operation,
         // Generators create one module for each tag.
-        "tags": [endpoint.path.strip_prefix("/api/v2/").and_then(|path| path.split(['/', '.']).next()).unwrap_or("node")],
+        "tags": [tag(endpoint.path)],
         "summary": endpoint.summary,
         "parameters": parameters(endpoint),
         "responses": responses(endpoint),
@@ -125,6 +125,11 @@ fn operation(endpoint: &Endpoint) -> Value {
         fields.insert("requestBody".to_owned(), json!({"required": true, "content": content}));
     }
     operation
+}
+
+fn tag(path: &str) -> &str {
+    let outside = if path.starts_with("/api/payment/") { "payments" } else { "node" };
+    path.strip_prefix("/api/v2/").and_then(|path| path.split(['/', '.']).next()).unwrap_or(outside)
 }
 
 fn reference(schema: &str) -> Value {
@@ -174,8 +179,11 @@ fn is_stored(status: u16) -> bool {
 fn refusals(endpoint: &Endpoint) -> &'static [u16] {
     match endpoint.access {
         Access::Open => &[503],
+        // A callback can name an unknown account or payment.
+        Access::SignIn if endpoint.takes_file => &[400, 401, 404, 409, 413, 415, 429, 500, 503, 504],
         Access::SignIn => &[400, 401, 409, 413, 415, 429, 500, 503, 504],
         Access::Staff if endpoint.is_keyed => &[400, 401, 403, 409, 413, 415, 422, 429, 500, 503, 504],
+        _ if endpoint.operation == "checkProviderAccount" => &[400, 401, 403, 404, 429, 500, 502, 503],
         _ if endpoint.needs_version => &[400, 401, 403, 404, 409, 412, 413, 415, 422, 428, 429, 500, 503, 504],
         _ if endpoint.is_keyed => &[400, 401, 403, 404, 409, 413, 415, 422, 429, 500, 503, 504],
         _ if endpoint.method != http::Method::GET => &[400, 401, 403, 404, 409, 413, 415, 429, 500, 503, 504],
@@ -184,6 +192,7 @@ fn refusals(endpoint: &Endpoint) -> &'static [u16] {
             &[400, 401, 403, 404, 409, 429, 500, 503]
         }
         _ if endpoint.path.contains('{') => &[400, 401, 403, 404, 429, 500, 503],
+        _ if endpoint.query.contains(&"order_no") => &[400, 401, 403, 404, 410, 429, 500, 503],
         // A cursor or a position in the feed may be too old.
         _ if endpoint.query.contains(&"cursor") || endpoint.query.contains(&"after") => {
             &[400, 401, 403, 410, 429, 500, 503]
@@ -248,14 +257,16 @@ fn query_schema(name: &str, path: &str) -> Value {
         }),
         "types" => json!({"type": "string", "description": "Event types, separated by commas. Default: all."}),
         "wait" => {
-            json!({"type": "string", "examples": ["30s"], "description": "Time to wait for events, at most 30s."})
+            json!({"type": "string", "examples": ["30s"], "description": "Time to wait for a change, at most 30s."})
         }
+        "until" => json!({"type": "string", "enum": ["action"], "description": "Waits only for the `action`."}),
         "sort" => sort_schema(path),
         "count" => json!({
             "type": "string",
             "enum": ["estimated"],
             "description": "Adds `count`, the number of items on all pages.",
         }),
+        "dry_run" => json!({"type": "boolean", "description": "Changes nothing, and ignores the idempotency key."}),
         "expand" => json!({"type": "string", "enum": ["customer"], "description": "Adds the customer's name."}),
         "q" => json!({"type": "string", "maxLength": SEARCH_CHARS_MAX, "description": search_description(path)}),
         "status_in" => json!({"type": "string", "description": "Statuses, separated by commas."}),
@@ -269,6 +280,7 @@ fn query_schema(name: &str, path: &str) -> Value {
         "total_gte" | "total_lte" => {
             json!({"type": "integer", "minimum": 0, "description": "An amount in minor units."})
         }
+        "refunds" => json!({"type": "string", "enum": ["0", "1"], "description": "1 adds details and refunds."}),
         "details" => json!({"type": "string", "enum": ["0", "1"], "description": "1 adds taxes and addresses."}),
         "low" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for SKUs that are low in stock."}),
         "span" => json!({"type": "string", "enum": ["hour", "day", "week", "month"], "default": "day"}),
@@ -315,6 +327,7 @@ fn search_description(path: &str) -> &'static str {
             "The beginning or the end of an order number, or a part of a customer's name, a SKU code or a SKU name."
         }
         Some("products") if !path.contains("/search/") => "A part of a title, a tag or a SKU code.",
+        Some("payments") => "A whole payment number, order number or transaction id.",
         Some("stock") => "A part of a SKU code or a SKU name.",
         Some("accounts" | "customers") => "An id, or a part of a name.",
         _ => "A part of a number, a code or a name.",

@@ -31,7 +31,12 @@ impl Call {
 
     /// Returns an order that was read, unless the client may not use it.
     pub fn own_order(&self, order: Option<Order>) -> Option<Order> {
-        order.filter(|order| self.caller.may_use(order.account) || self.principal() == Principal::GuestOrder(order.id))
+        order.filter(|order| self.may_use_order(order.id, order.account))
+    }
+
+    /// Whether the client may use an order of this account, with its payments and refunds.
+    pub fn may_use_order(&self, order: OrderId, account: AccountId) -> bool {
+        self.caller.may_use(account) || self.principal() == Principal::GuestOrder(order)
     }
 
     /// Reads the account to which a key or a member of staff is to be restricted.

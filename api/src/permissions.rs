@@ -11,13 +11,15 @@ use http::Method;
 
 use Permission::{
     ApiKeysRead, ApiKeysWrite, CatalogRead, CatalogWrite, ChangesRead, ClusterRead, ClusterWrite, CustomersRead,
-    CustomersWrite, OrdersRead, OrdersWrite, PromotionsRead, PromotionsWrite, SettingsRead, SettingsWrite,
-    ShipmentsWrite, StaffRead, StaffWrite, StockRead, StockWrite, WalletsWrite,
+    CustomersWrite, OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite, PromotionsRead, PromotionsWrite,
+    ProvidersWrite, RefundsApprove, RefundsWrite, SettingsRead, SettingsWrite, ShipmentsWrite, StaffRead, StaffWrite,
+    StockRead, StockWrite, WalletsWrite,
 };
 
 /// Beginning of a route template, and the permissions for reading and for everything else. The
 /// longest matching line applies.
 const RULES: &[(&str, Permission, Permission)] = &[
+    ("/api/payment/create", OrdersWrite, OrdersWrite),
     ("/api/v2/accounts", CustomersRead, CustomersWrite),
     ("/api/v2/api-keys", ApiKeysRead, ApiKeysWrite),
     ("/api/v2/carts", OrdersRead, OrdersWrite),
@@ -36,6 +38,7 @@ const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/flash-sales", PromotionsRead, PromotionsWrite),
     ("/api/v2/flash-sales/{flash_sale_id}/queue-token", OrdersRead, OrdersWrite),
     ("/api/v2/imports", CatalogRead, CatalogWrite),
+    ("/api/v2/lanes", PaymentsRead, PaymentsWrite),
     ("/api/v2/ledger", CustomersRead, WalletsWrite),
     ("/api/v2/locations", StockRead, StockWrite),
     ("/api/v2/openapi.json", SettingsRead, SettingsRead),
@@ -44,12 +47,21 @@ const RULES: &[(&str, Permission, Permission)] = &[
     ("/api/v2/orders/{order_no}/confirm-refund", OrdersRead, WalletsWrite),
     ("/api/v2/orders/{order_no}/deliver", OrdersRead, ShipmentsWrite),
     ("/api/v2/orders/{order_no}/ship", OrdersRead, ShipmentsWrite),
+    ("/api/v2/payment-providers", PaymentsRead, ProvidersWrite),
+    ("/api/v2/payments", PaymentsRead, OrdersWrite),
+    // A client that starts an attempt must be able to follow it.
+    ("/api/v2/payments/{pay_no}", OrdersRead, PaymentsWrite),
     ("/api/v2/price-lists", CatalogRead, CatalogWrite),
     ("/api/v2/prices", CatalogRead, CatalogWrite),
     ("/api/v2/products", CatalogRead, CatalogWrite),
     ("/api/v2/promotions", PromotionsRead, PromotionsWrite),
     ("/api/v2/promotions/simulate", PromotionsRead, PromotionsRead),
     ("/api/v2/quotes", OrdersRead, OrdersRead),
+    ("/api/v2/reconciliations", PaymentsRead, PaymentsWrite),
+    ("/api/v2/refunds", PaymentsRead, RefundsWrite),
+    ("/api/v2/refunds/{refund_id}/approve", PaymentsRead, RefundsApprove),
+    ("/api/v2/refunds/{refund_id}/confirm", PaymentsRead, WalletsWrite),
+    ("/api/v2/refunds/{refund_id}/reject", PaymentsRead, RefundsApprove),
     ("/api/v2/reports", OrdersRead, OrdersWrite),
     // Every role has this permission. The response contains only what the caller may read.
     ("/api/v2/reports/tasks", SettingsRead, SettingsWrite),
@@ -92,9 +104,16 @@ const FOR_ONE_ACCOUNT: &[(Method, &str)] = &[
     (Method::POST, "/api/v2/orders/{order_no}/cancel"),
     (Method::POST, "/api/v2/orders/{order_no}/confirm-receipt"),
     (Method::POST, "/api/v2/orders/{order_no}/pay"),
+    (Method::GET, "/api/v2/payments"),
+    (Method::POST, "/api/v2/payments"),
+    (Method::GET, "/api/v2/payments/{pay_no}"),
+    (Method::POST, "/api/v2/payments/{pay_no}/query"),
+    (Method::POST, "/api/payment/create"),
     (Method::GET, "/api/v2/products"),
     (Method::GET, "/api/v2/products/{product_id}"),
     (Method::POST, "/api/v2/quotes"),
+    (Method::GET, "/api/v2/refunds"),
+    (Method::GET, "/api/v2/refunds/{refund_id}"),
     (Method::GET, "/api/v2/search/products"),
     (Method::GET, "/api/v2/settings"),
     (Method::POST, "/api/v2/shipping/quote"),

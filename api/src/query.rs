@@ -2,9 +2,12 @@
 //! the name of the most similar valid one, because a filter that is silently ignored would return
 //! the wrong data.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, time::Duration};
 
-use crate::problem::{ApiResult, Code, FieldError, Problem};
+use crate::{
+    headers::duration,
+    problem::{ApiResult, Code, FieldError, Problem},
+};
 
 /// Default number of items on a page.
 pub const LIMIT_DEFAULT: usize = 50;
@@ -14,6 +17,8 @@ pub const LIMIT_MAX: usize = 200;
 pub const SEARCH_CHARS_MAX: usize = 200;
 /// Maximum number of values in one parameter.
 pub const LIST_VALUES_MAX: usize = 200;
+/// Maximum duration of a long poll.
+const WAIT_MAX: Duration = Duration::from_secs(30);
 /// Maximum number of parameters in a query string.
 const PARAMETERS_MAX: usize = 64;
 
@@ -133,6 +138,38 @@ impl<'a> Query<'a> {
         Ok(values.unwrap_or_default())
     }
 
+    /// Returns the choice whose `text` is the value of a parameter. An empty one counts as missing.
+    ///
+    /// # Errors
+    /// 400 with all choices.
+    pub fn read_choice<T: Copy>(
+        &self,
+        name: &'static str,
+        choices: &[T],
+        text: fn(T) -> &'static str,
+    ) -> ApiResult<Option<T>> {
+        let texts: Vec<_> = choices.iter().copied().map(text).collect();
+        self.read_given(name, &format!("one of {}", texts.join(", ")), |given| {
+            choices.iter().copied().find(|choice| text(*choice) == given)
+        })
+    }
+
+    /// Returns the choices whose `text` is in a comma-separated list.
+    ///
+    /// # Errors
+    /// 400 with all choices.
+    pub fn read_choices<T: Copy>(
+        &self,
+        name: &'static str,
+        choices: &[T],
+        text: fn(T) -> &'static str,
+    ) -> ApiResult<Vec<T>> {
+        let texts: Vec<_> = choices.iter().copied().map(text).collect();
+        self.read_list(name, &format!("a list of {}", texts.join(", ")), |given| {
+            choices.iter().copied().find(|choice| text(*choice) == given)
+        })
+    }
+
     /// Parses the value of a parameter. `None` if the parameter is missing.
     ///
     /// # Errors
@@ -157,6 +194,14 @@ impl<'a> Query<'a> {
         self.read_given("q", &format!("at most {SEARCH_CHARS_MAX} characters long"), |text| {
             (text.chars().count() <= SEARCH_CHARS_MAX).then(|| text.to_owned())
         })
+    }
+
+    /// Returns the parameter `wait`, the duration of a long poll.
+    ///
+    /// # Errors
+    /// 400 if it is not a duration of at most 30 seconds.
+    pub fn wait(&self) -> ApiResult<Option<Duration>> {
+        self.read("wait", "a duration of at most 30s", |text| duration(text).filter(|wait| *wait <= WAIT_MAX))
     }
 
     /// Returns the parameter `limit`, the number of items on a page.

@@ -20,7 +20,7 @@ use serde::Serialize;
 use crate::{
     headers::etag,
     language::Language,
-    problem::{Problem, Success},
+    problem::{Code, Problem, Success},
     text::Trace,
 };
 
@@ -41,7 +41,7 @@ const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+
 /// A success response, before its conversion to HTTP.
 #[derive(Debug)]
 pub struct Reply {
-    success: Success,
+    status: StatusCode,
     body: Body,
     content_type: HeaderValue,
     etag: Option<u64>,
@@ -79,7 +79,7 @@ impl Reply {
 
     fn bytes(success: Success, body: Vec<u8>, content_type: HeaderValue) -> Self {
         Self {
-            success,
+            status: success.status(),
             body: body.into(),
             content_type,
             etag: None,
@@ -90,6 +90,12 @@ impl Reply {
             staleness: None,
             replayed: false,
         }
+    }
+
+    /// Sets the status of an error, for a client that requires a body in its own format.
+    pub fn failed_with(mut self, code: Option<Code>) -> Self {
+        self.status = code.map_or(self.status, Code::status);
+        self
     }
 
     /// Adds the header `ETag`.
@@ -173,9 +179,9 @@ fn response(status: StatusCode, body: Body) -> Response {
 
 /// Converts a success response to HTTP.
 pub fn respond(reply: Reply, marks: &Marks) -> Response {
-    let mut response = response(reply.success.status(), reply.body);
+    let mut response = response(reply.status, reply.body);
     let headers = response.headers_mut();
-    if reply.success != Success::NotModified {
+    if reply.status != Success::NotModified.status() {
         headers.insert(CONTENT_TYPE, reply.content_type);
     }
     if let Some(version) = reply.etag {

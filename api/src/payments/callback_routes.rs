@@ -1,0 +1,74 @@
+//! `/callbacks`: the endpoints that providers call, with responses in each provider's own format.
+
+use std::time::Duration;
+
+use agora_connectors::callback_reply;
+use agora_domain::{Uid, document::DocumentId, id::PrefixedId, order::PaymentMethod, payments::ProviderAccount};
+use http::{HeaderMap, header::CONTENT_TYPE};
+
+use super::callbacks::{ReceivedCallback, receive_callback};
+use crate::{
+    endpoint::{Call, Endpoint},
+    problem::{ApiResult, Code, Problem},
+    reply::Reply,
+};
+
+/// Maximum size of a callback, in bytes. Anybody can send one; genuine ones have a few KiB.
+const CALLBACK_BYTES_MAX: usize = 256 * 1024;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::callback("/api/v2/callbacks/{provider}/{account}", "receiveCallback", for_account)
+            .about("Receives a provider's signed report about a payment or a refund."),
+        Endpoint::callback("/api/payment/callback", "receiveCallbackByAlias", for_active_account)
+            .about("Receives a callback for the active account of the provider that the headers indicate."),
+    ]
+}
+
+async fn for_account(call: Call) -> ApiResult<Reply> {
+    let is_named = |method: &PaymentMethod| method.lane().is_some() && method.as_str() == call.param("provider");
+    let unknown = || Problem::new(Code::NotFound, "the provider does not exist: use the callback_url of the account");
+    let provider = PaymentMethod::ALL.into_iter().find(is_named).ok_or_else(unknown)?;
+    let account = provider.needs_account().then(|| call.id::<DocumentId<ProviderAccount>>("account")).transpose()?;
+    respond(call, provider, account.map(PrefixedId::uid)).await
+}
+
+async fn for_active_account(call: Call) -> ApiResult<Reply> {
+    let provider = claimed_sender(&call.headers);
+    let account = call.api.providers.active(&call.api.shop.read_local()?, provider)?;
+    respond(call, provider, account).await
+}
+
+/// Selects the keys that verify the callback, and proves nothing.
+fn claimed_sender(headers: &HeaderMap) -> PaymentMethod {
+    let content_type = headers.get(CONTENT_TYPE).map(|value| value.as_bytes()).unwrap_or_default();
+    if headers.contains_key("stripe-signature") {
+        PaymentMethod::Stripe
+    } else if headers.contains_key("webhook-signature") {
+        PaymentMethod::Mock
+    } else if content_type.starts_with(b"application/x-www-form-urlencoded") {
+        PaymentMethod::Alipay
+    } else {
+        PaymentMethod::Wechat
+    }
+}
+
+async fn respond(mut call: Call, provider: PaymentMethod, account: Option<Uid>) -> ApiResult<Reply> {
+    let api = call.api.clone();
+    let body = call.file(CALLBACK_BYTES_MAX, Duration::from_millis(api.config.body_timeout_ms), &api.bodies).await?;
+    let callback = ReceivedCallback {
+        provider,
+        account,
+        headers: &call.headers,
+        body: &body,
+        now_ms: api.shop.wall_ms(),
+        trace: call.trace,
+    };
+    let problem = receive_callback(&api, &callback).await.err();
+    // The sender may be anybody, so it learns nothing about the node's own problems.
+    let reason = problem.as_ref().map(|problem| {
+        if problem.code.status().is_server_error() { problem.code.title() } else { problem.detail.as_ref() }
+    });
+    let (content_type, text) = callback_reply(provider, reason);
+    Ok(Reply::text(text, content_type).failed_with(problem.map(|problem| problem.code)))
+}

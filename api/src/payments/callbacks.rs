@@ -1,0 +1,200 @@
+//! Verifies a provider's callback and records its report, on any node.
+//!
+//! Invariants: nothing is written for a callback that is rejected, and a callback is accepted only
+//! when its report is committed, because the provider repeats it until then.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView, WriteRequest};
+use agora_connectors::{CallbackRefusal, ProviderNotice};
+use agora_domain::{
+    Answer, Command, KeyRef, Money, Uid,
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{Payment, PaymentCommand, PaymentReport, Refund, RefundReport, RefundRequest},
+};
+use http::HeaderMap;
+use tokio::time::Instant;
+
+use super::view::StoredPayment;
+use crate::{
+    auth::{Principal, key_hash},
+    fingerprint::fingerprint,
+    problem::{ApiResult, Code, Problem},
+    state::ApiState,
+    text::Trace,
+};
+
+/// Maximum time to record a callback. WeChat Pay waits five seconds for the response.
+const CALLBACK_TIMEOUT: Duration = Duration::from_secs(4);
+
+pub struct ReceivedCallback<'a> {
+    pub provider: PaymentMethod,
+    /// `None` for the mock provider.
+    pub account: Option<Uid>,
+    pub headers: &'a HeaderMap,
+    /// The bytes exactly as they were received.
+    pub body: &'a [u8],
+    /// The time with which the signed time is compared, in milliseconds since the Unix epoch.
+    pub now_ms: i64,
+    pub trace: u128,
+}
+
+/// The reason why a callback is not accepted.
+struct CallbackFailure {
+    /// The `result` in the metrics.
+    label: &'static str,
+    problem: Box<Problem>,
+}
+
+/// A report that changes a payment or refund, with the version that it was compared with.
+struct NewReport {
+    command: Command,
+    version: u64,
+}
+
+/// Verifies, records and counts a callback.
+///
+/// # Errors
+/// 4xx if it is not genuine or does not match a payment or refund, 5xx if it must be sent again.
+pub async fn receive_callback(api: &ApiState, callback: &ReceivedCallback<'_>) -> ApiResult<()> {
+    let result = callback.process(api).await;
+    let (Ok(label) | Err(CallbackFailure { label, .. })) = result;
+    api.callbacks.add(callback.provider, label);
+    let Err(CallbackFailure { problem, .. }) = result else { return Ok(()) };
+    let (trace_id, provider, detail) = (Trace(callback.trace), callback.provider.as_str(), &problem.detail);
+    // Anybody can cause most other failures, and could fill the log with them.
+    if problem.code == Code::Internal {
+        tracing::error!(%trace_id, provider, %detail, "callback failed");
+    } else {
+        tracing::debug!(%trace_id, provider, %detail, "callback rejected");
+    }
+    Err(problem)
+}
+
+impl ReceivedCallback<'_> {
+    /// Returns the `result` in the metrics.
+    async fn process(&self, api: &ApiState) -> Result<&'static str, CallbackFailure> {
+        let deadline = Instant::now() + CALLBACK_TIMEOUT;
+        let mut view = api.shop.read_local()?;
+        let provider = api.providers.get(&view, self.provider, self.account)?;
+        let notice =
+            provider.verify_callback(self.headers, self.body, self.now_ms).map_err(|refusal| refused(&refusal))?;
+        // This node's rows may be old. They suffice for a payment that they contain, because it
+        // never returns to an earlier status. A refund does when it is retried.
+        let report = match notice {
+            ProviderNotice::Ignored | ProviderNotice::Payment { report: PaymentReport::StillOpen, .. } => {
+                return Ok("ignored");
+            }
+            ProviderNotice::Payment { pay_no, report } => {
+                let id = pay_no.parse().map_err(|_| unknown_number())?;
+                let mut stored = StoredPayment::find(&view, id)?;
+                if stored.is_none() {
+                    view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+                    stored = StoredPayment::find(&view, id)?;
+                }
+                self.of_payment(stored, report)?
+            }
+            ProviderNotice::Refund { refund_no, amount, report } => {
+                view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+                self.of_refund(&view, refund_no, amount, report)?
+            }
+        };
+        drop(view);
+        let Some(report) = report else { return Ok("repeated") };
+        Ok(if self.record(api, report, deadline).await? { "accepted" } else { "repeated" })
+    }
+
+    /// Whether the payment was made through the account whose keys have verified the callback.
+    fn is_about(&self, payment: &Payment) -> bool {
+        payment.provider == self.provider && payment.provider_account_id.map(PrefixedId::uid) == self.account
+    }
+
+    fn of_payment(
+        &self,
+        stored: Option<StoredPayment>,
+        report: PaymentReport,
+    ) -> Result<Option<NewReport>, CallbackFailure> {
+        let StoredPayment { document, payment } =
+            stored.filter(|stored| self.is_about(&stored.payment)).ok_or_else(unknown_number)?;
+        let is_new = if let PaymentReport::Paid { amount, .. } = report {
+            check_amount(payment.amount(), amount)?;
+            !payment.status.is_captured()
+        } else {
+            payment.status.is_open()
+        };
+        let command = Command::Payment(PaymentCommand::Report { payment: document.id, report });
+        Ok(is_new.then_some(NewReport { command, version: document.version }))
+    }
+
+    fn of_refund(
+        &self,
+        view: &ReadView,
+        refund_no: String,
+        amount: Money,
+        report: RefundReport,
+    ) -> Result<Option<NewReport>, CallbackFailure> {
+        let id = Refund::id_of(&refund_no).ok_or_else(unknown_number)?;
+        let document = view.document::<Refund>(id.into()).map_err(Problem::storage)?.ok_or_else(unknown_number)?;
+        let refund: Refund = document.read().map_err(Problem::storage)?;
+        let payout = refund.payout(&refund_no).ok_or_else(unknown_number)?;
+        let stored = StoredPayment::find(view, payout.payment_id.ok_or_else(unknown_number)?.uid())?;
+        if !stored.is_some_and(|stored| self.is_about(&stored.payment)) {
+            return Err(unknown_number());
+        }
+        check_amount(payout.amount, amount)?;
+        let is_new = refund.is_changed_by(&refund_no, &report);
+        let command = Command::Refund(RefundRequest::Report { refund_no, report });
+        Ok(is_new.then_some(NewReport { command, version: document.version }))
+    }
+
+    /// Returns false if a copy of the callback was faster. The status of the document makes a report
+    /// count once; the key only lets simultaneous copies share one transaction.
+    async fn record(
+        &self,
+        api: &ApiState,
+        NewReport { command, version }: NewReport,
+        deadline: Instant,
+    ) -> ApiResult<bool> {
+        let fingerprint = fingerprint(&command);
+        let hash = key_hash(Principal::Anyone, "POST", "callback", &format!("{fingerprint} {version}"));
+        let request = WriteRequest { key: KeyRef { hash, fingerprint }, trace: self.trace, command };
+        let written = api.shop.submit(request, deadline).await?;
+        match &written.answer {
+            Answer::Refused(rejection) => {
+                Err(Problem::rejected(rejection, written.index, written.trace, written.replayed))
+            }
+            _ => Ok(!written.replayed),
+        }
+    }
+}
+
+impl<E: Into<Box<Problem>>> From<E> for CallbackFailure {
+    fn from(error: E) -> Self {
+        let problem = error.into();
+        Self { label: if problem.code == Code::NotFound { "unknown_account" } else { "unavailable" }, problem }
+    }
+}
+
+fn refused(refusal: &CallbackRefusal) -> CallbackFailure {
+    let code = match refusal {
+        CallbackRefusal::Stale => Code::TimestampOutOfRange,
+        _ if refusal.is_unauthenticated() => Code::SignatureInvalid,
+        _ => Code::ValidationFailed,
+    };
+    CallbackFailure { label: refusal.label(), problem: Problem::new(code, refusal.to_string()) }
+}
+
+fn unknown_number() -> CallbackFailure {
+    let problem = Problem::new(Code::NotFound, "this account has no payment or refund with this number");
+    CallbackFailure { label: "unknown_number", problem }
+}
+
+fn check_amount(expected: Money, reported: Money) -> Result<(), CallbackFailure> {
+    if reported == expected {
+        return Ok(());
+    }
+    let label = if reported.currency == expected.currency { "wrong_amount" } else { "wrong_currency" };
+    let detail = format!("the amounts differ: expected {expected}, reported {reported}");
+    Err(CallbackFailure { label, problem: Problem::new(Code::ValidationFailed, detail) })
+}
