@@ -8,7 +8,7 @@
 //!
 //! - every event must be legal at its position, and the events of a request must be exactly what it
 //!   asked for, with the prices, holds and refunds of that moment. An event without a request must
-//!   be an expired order or a scheduled change;
+//!   be an expired order, a scheduled change or a report that the payment provider can have sent;
 //! - after every transaction, stock and money must add up, and no limit of a rule is exceeded;
 //! - every acknowledged write took effect exactly once, and is on every node at the end;
 //! - the response to a write must show the state after its own transaction, at its index, and the
@@ -19,7 +19,8 @@
 //! - a request that is sent after a response gets a higher index than that response;
 //! - refused and unapplied requests left nothing in the feed, and one with an unknown outcome took
 //!   effect at most once;
-//! - the state that the nodes return at the end equals the model.
+//! - the state that the nodes return at the end equals the model, and every payment that the provider
+//!   has collected is captured.
 //!
 //! The order of the log explains all responses and agrees with the clients' clock. So the shop is
 //! linearizable, and no search for such an order is needed.

@@ -1,7 +1,8 @@
 //! C6: one key has one effect and one result.
 //!
 //! All definite responses under a key belong to the same request and are equal, to the byte and the
-//! index. Another request under a used key has no effect. At most one request per key is in the
+//! index; of a cart, whose quote is always current, only the parsed fields are compared.
+//! Another request under a used key has no effect. At most one request per key is in the
 //! feed, with all its events together. A key is reported as used or in flight only if another
 //! request used it. A replayed result requires an earlier request that may have been applied.
 

@@ -3,7 +3,7 @@
 
 use agora_history::{FeedEvent, RunData};
 
-/// Trace id of events without a request: expired orders and scheduled changes.
+/// Trace id of events without a request: expired orders, scheduled changes and a provider's reports.
 pub(crate) const NO_REQUEST: &str = "00000000000000000000000000000000";
 
 /// Returns the feed that reaches the highest index. C9 compares it with the others, as far as they reach.

@@ -83,10 +83,10 @@ impl Window {
     }
 }
 
-/// The events of one request, one expired order or one scheduled change.
+/// The events of one request, or those of timers and providers that concern one object.
 pub(crate) struct Transaction<'a, 'b> {
     pub(crate) events: &'a [FeedEvent],
-    /// `None` for an expired order or a scheduled change.
+    /// `None` for timers and providers.
     pub(crate) cause: Option<&'b Operation<'a>>,
     pub(crate) place: Place,
     /// The states that its decision may have read, up to the one before it.

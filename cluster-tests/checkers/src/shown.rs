@@ -57,6 +57,9 @@ pub(crate) fn versions(call: &Call) -> impl Iterator<Item = (Object<'_>, u64)> {
             | Answer::Rule { .. }
             | Answer::Coupon(_)
             | Answer::Cart(_)
+            | Answer::MockOffered
+            | Answer::Payment(_)
+            | Answer::Refund(_)
             | Answer::Usage { .. } => {}
         }
     }

@@ -13,7 +13,7 @@ use agora_history::{
 mod shop;
 mod story;
 
-pub use shop::{Decision, Shop, hash_text, mix};
+pub use shop::{Decision, Effect, Shop, hash_text, mix};
 pub use story::{Span, Story};
 
 /// The parameters of a generated run.

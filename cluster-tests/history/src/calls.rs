@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     documents::{Category, CategoryPage, ScheduledStatus, Settings},
     feed::FeedPage,
+    payments::{Payment, Refund, RefundScope},
     selling::{Cart, Rule},
 };
 
@@ -213,6 +214,35 @@ pub enum Op {
         cart: String,
         expected_version: Option<u64>,
     },
+    /// Adds the mock provider to the payment methods of a new shop.
+    OfferMock,
+    /// Starts an attempt at the mock provider, or returns the open one with this scene.
+    StartPayment {
+        order: String,
+        scene: String,
+    },
+    ClosePayment {
+        payment: String,
+    },
+    /// Makes the shop query the provider now.
+    QueryPayment {
+        payment: String,
+    },
+    Refund {
+        order: String,
+        scope: RefundScope,
+        /// Whether shipped units return to the stock.
+        restock: bool,
+    },
+    RetryRefund {
+        refund: String,
+    },
+    ReadPayment {
+        payment: String,
+    },
+    ReadRefund {
+        refund: String,
+    },
     ReadUsage {
         promotion: String,
     },
@@ -266,6 +296,8 @@ impl Op {
                 | Op::OpenCart { .. }
                 | Op::ReadSettings
                 | Op::ReadUsage { .. }
+                | Op::ReadPayment { .. }
+                | Op::ReadRefund { .. }
         )
     }
 }
@@ -325,6 +357,9 @@ pub enum Answer {
     /// Code of the claimed coupon.
     Coupon(String),
     Cart(Cart),
+    MockOffered,
+    Payment(Payment),
+    Refund(Refund),
     /// Number of orders with a promotion, and the sum of their discounts.
     Usage {
         uses: i64,
@@ -380,7 +415,7 @@ pub struct OrderLine {
 pub struct Order {
     pub id: String,
     pub account: String,
-    /// `CREATED`, `PAID`, `SHIPPED`, `COMPLETED`, `CANCELLED`.
+    /// `CREATED`, `PAYING`, `PAID`, `SHIPPED`, `COMPLETED`, `REFUNDING`, `REFUNDED`, `CANCELLED`.
     pub status: String,
     pub total: i64,
     pub lines: Vec<OrderLine>,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     calls::{Account, NodeId, Order, Sku, Stock},
     documents::{Category, Settings},
+    payments::{Payment, Refund},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -45,4 +46,8 @@ pub struct NodeFinals {
     /// Missing in histories that are older than settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<Settings>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub payments: BTreeMap<String, Payment>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub refunds: BTreeMap<String, Refund>,
 }

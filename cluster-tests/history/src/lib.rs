@@ -18,6 +18,7 @@ mod documents;
 mod feed;
 mod finals;
 mod operations;
+mod payments;
 mod selling;
 
 pub use calls::{
@@ -29,4 +30,5 @@ pub use documents::{Category, CategoryPage, ScheduledStatus, Settings};
 pub use feed::{FeedEvent, FeedPage, StockMove};
 pub use finals::{Finals, NodeFinals};
 pub use operations::{Operation, Outcome, operations};
+pub use payments::{Payment, PaymentStatus, Refund, RefundScope, RefundStatus, Share};
 pub use selling::{Batch, Cart, Promotion, Rule};

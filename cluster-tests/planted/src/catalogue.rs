@@ -198,6 +198,10 @@ pub static CATALOGUE: &[Plant] = &[
         "an unpaid order that is cancelled keeps its uses and its part of the budget: buyers are refused within the limits",
     ),
     plant(
+        "callback-credited-twice",
+        "a callback is posted even if another report has captured its payment meanwhile: the ledger has money that no provider collected",
+    ),
+    plant(
         "key-forgotten",
         "the outcome stored under an idempotency key is not found, neither before deciding nor in apply: a repeated \
          request takes effect twice",

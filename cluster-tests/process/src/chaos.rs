@@ -144,13 +144,13 @@ impl Loads {
     }
 
     /// Returns whether the last release cannot create the cluster, because its feature level has no
-    /// promotions. N14 is then a rolling restart.
+    /// payments. N14 is then a rolling restart.
     fn need_newest_level(&self) -> bool {
         let loads = match self {
             Loads::Promise(promise) => &(promise.loads)(Size::Simulation),
             Loads::Mixed(loads) => loads,
         };
-        loads.iter().any(|load| load.kind == Kind::Selling)
+        loads.iter().any(|load| load.kind == Kind::Providers)
     }
 
     fn overrides(&self) -> Overrides {
@@ -550,6 +550,26 @@ mod tests {
         let Ok(Loads::Mixed(two)) = Loads::named("W1+w7") else { panic!("W1+w7 is no scenario") };
         assert_eq!(two.iter().map(|load| load.kind).collect::<Vec<_>>(), [Kind::Rush, Kind::Reads]);
         assert!(Loads::named("W99").is_err_and(|error| error.contains("never_oversell")));
+    }
+
+    /// A new scenario changes the scenario of every seed.
+    #[test]
+    fn the_first_batches_in_ci_have_payments_rules_and_two_releases() {
+        let seeds: Vec<&str> = include_str!("../../../.ci/run").split(" chaos --seed ").skip(1).collect();
+        assert!(!seeds.is_empty());
+        for rest in seeds {
+            let seed = rest.split_whitespace().next().unwrap().parse().unwrap();
+            let args = ChaosArgs {
+                seed,
+                other: Some(NodeProgram::agora("/last")),
+                ..ChaosArgs::new(NodeProgram::agora("/agora"))
+            };
+            let batches = [0, 1, 3].map(|number| Batch::new(&args, number, BATCH_MIN));
+            assert_eq!(
+                batches.each_ref().map(|batch| (batch.scenario.as_str(), batch.other().is_some())),
+                [("refunds_match_payments", false), ("replicas_are_equal", true), ("rules_are_in_force", true)]
+            );
+        }
     }
 
     fn fault(nemesis: &str, role: Role) -> Fault {

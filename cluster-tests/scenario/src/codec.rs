@@ -14,6 +14,7 @@
 //! `IDEMPOTENCY_IN_FLIGHT` and `IDEMPOTENCY_KEY_REUSED` are not done, because this attempt had no
 //! effect. The effect of an earlier attempt under the key is in the reply to that attempt.
 
+mod payments;
 mod selling;
 
 use agora_history::{
@@ -24,6 +25,8 @@ use bytes::Bytes;
 use http::Method;
 use serde_json::{Value, json};
 
+use self::payments::{number, refund_body};
+pub use self::payments::{read_payment, read_refund};
 use crate::{
     cluster::{HttpRequest, HttpResponse, SendError},
     recorder::{Answered, Intent},
@@ -121,6 +124,19 @@ fn shape(op: &Op) -> (Method, String, Option<Value>) {
         Op::CheckOut { cart, expected_version } => {
             post(format!("/carts/{cart}/checkout"), json!({"cart_version": expected_version}))
         }
+        Op::OfferMock => {
+            (Method::PATCH, "/config/checkout".to_owned(), Some(json!({"payment_methods": ["balance", "mock"]})))
+        }
+        // A request that waits for the provider returns a later state than that of its own entry.
+        Op::StartPayment { order, scene } => {
+            post("/payments?wait=0s".to_owned(), json!({"order_no": number(order), "provider": "mock", "scene": scene}))
+        }
+        Op::QueryPayment { payment } => post(format!("/payments/{}/query?wait=0s", number(payment)), json!({})),
+        Op::ClosePayment { payment } => post(format!("/payments/{}/close", number(payment)), json!({})),
+        Op::Refund { order, scope, restock } => post("/refunds".to_owned(), refund_body(order, *scope, *restock)),
+        Op::RetryRefund { refund } => post(format!("/refunds/{refund}/retry"), json!({})),
+        Op::ReadPayment { payment } => get(format!("/payments/{}", number(payment))),
+        Op::ReadRefund { refund } => get(format!("/refunds/{refund}")),
         Op::ReadUsage { promotion } => get(format!("/promotions/{promotion}/usage")),
         Op::ReadSku { sku } => get(format!("/skus/{sku}")),
         Op::ReadStock { sku } => get(format!("/skus/{sku}/stock")),
@@ -144,6 +160,7 @@ fn expected_version(op: &Op) -> Option<u64> {
         | Op::RemoveCategory { expected_version, .. }
         | Op::ChangeRule { expected_version, .. }
         | Op::ChangeSettings { expected_version, .. } => Some(*expected_version),
+        Op::OfferMock => Some(1),
         _ => None,
     }
 }
@@ -292,6 +309,11 @@ fn read_answer(op: &Op, body: &Value) -> Option<Answer> {
         Op::OpenCart { .. } | Op::SetCartLine { .. } | Op::SetCartCoupon { .. } => {
             Answer::Cart(selling::read_cart(body)?)
         }
+        Op::OfferMock => Answer::MockOffered,
+        Op::StartPayment { .. } | Op::QueryPayment { .. } | Op::ClosePayment { .. } | Op::ReadPayment { .. } => {
+            Answer::Payment(read_payment(body)?)
+        }
+        Op::Refund { .. } | Op::RetryRefund { .. } | Op::ReadRefund { .. } => Answer::Refund(read_refund(body)?),
         Op::ReadUsage { .. } => {
             Answer::Usage { uses: body["uses"].as_i64()?, spent: body["spent"]["amount"].as_i64()? }
         }

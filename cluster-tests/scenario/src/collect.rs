@@ -18,7 +18,7 @@ use std::{
     time::Duration,
 };
 
-use agora_history::{FeedEvent, NodeFinals, NodeId};
+use agora_history::{FeedEvent, NodeFinals, NodeId, Payment};
 use bytes::Bytes;
 use http::Method;
 use serde_json::Value;
@@ -231,6 +231,7 @@ fn is_alike(one: &NodeFinals, other: &NodeFinals) -> bool {
         && (one.debits, one.credits) == (other.debits, other.credits)
         && (&one.categories, &one.category_tree) == (&other.categories, &other.category_tree)
         && one.settings == other.settings
+        && (&one.payments, &one.refunds) == (&other.payments, &other.refunds)
 }
 
 /// Reads the state of all nodes at `index`: the orders under these keys, all rows, and the feeds of
@@ -394,6 +395,26 @@ impl Reader {
         Err(Apart::Contradiction(format!("node {}: {path}: more than {PAGES_MAX} pages", self.node)))
     }
 
+    /// Lists payments or refunds once none of them waits for a call to its provider.
+    async fn settled<T>(
+        &self,
+        path: &str,
+        read: impl Fn(&Value) -> Option<T>,
+        id: impl Fn(&T) -> &String,
+    ) -> Result<BTreeMap<String, T>, Apart> {
+        let rows = self.list(path, |row| Some((read(row)?, row["calls"].clone())), |(row, _)| id(row)).await?;
+        match rows.iter().find(|(_, (_, calls))| calls["next_at"].is_string()) {
+            Some((id, (_, calls))) => Err(Apart::NotYet(format!("node {}: {id} waits for a call: {calls}", self.node))),
+            None => Ok(rows.into_iter().map(|(id, (row, _))| (id, row)).collect()),
+        }
+    }
+
+    /// Returns the closed payments, or none if the node has moved on.
+    pub async fn closed_payments(&self) -> Vec<Payment> {
+        let closed = self.list("/payments?status_in=CLOSED", codec::read_payment, |payment| &payment.id).await;
+        closed.unwrap_or_default().into_values().collect()
+    }
+
     /// Reads everything except the feed.
     ///
     /// # Errors
@@ -401,6 +422,8 @@ impl Reader {
     pub async fn finals(&self, status: &Status) -> Result<NodeFinals, Apart> {
         let unread = |what: String| Apart::Contradiction(format!("node {}: {what}", self.node));
         let (digest_index, digest, chain_head) = status.checkpoint.clone().unwrap_or_default();
+        let payments = self.settled("/payments", codec::read_payment, |payment| &payment.id).await?;
+        let refunds = self.settled("/refunds", codec::read_refund, |refund| &refund.id).await?;
         let skus = self.list("/skus", codec::read_sku, |sku| &sku.id).await?;
         let mut stocks = BTreeMap::new();
         for sku in skus.keys() {
@@ -411,7 +434,7 @@ impl Reader {
         }
         let accounts = self.list("/accounts", codec::read_account, |account| &account.id).await?;
         let orders = self.list("/orders?sort=created_at", codec::read_order, |order| &order.id).await?;
-        for status in ["CREATED", "PAID", "SHIPPED", "COMPLETED", "CANCELLED"] {
+        for status in ["CREATED", "PAYING", "PAID", "SHIPPED", "COMPLETED", "REFUNDING", "REFUNDED", "CANCELLED"] {
             let listed = self.list(&format!("/orders?status={status}"), codec::read_order, |order| &order.id).await?;
             let is = orders.values().filter(|order| order.status == status).map(|order| &order.id);
             if !is.clone().eq(listed.keys()) {
@@ -430,6 +453,8 @@ impl Reader {
         let settings = codec::read_settings(&body);
         let settings = settings.ok_or_else(|| unread(format!("invalid settings: {body}")))?;
         Ok(NodeFinals {
+            payments,
+            refunds,
             index: self.index,
             digest_index,
             digest,

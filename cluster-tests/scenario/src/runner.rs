@@ -35,11 +35,11 @@ use crate::{
     admin::{Admin, Status},
     client::{Client, RetryLimits},
     cluster::{Act, Cluster, Link},
-    collect::{Apart, ApplyWatch, Checkpoints, Collected, collect, quiet},
+    collect::{Apart, ApplyWatch, Checkpoints, Collected, Reader, collect, quiet},
     recorder::Recorder,
     rng::Rng,
     schedule::{Context, Nemesis},
-    workloads::{self, Catalogue, Kind, Load, Offers, Shop, Stage},
+    workloads::{self, Catalogue, Kind, Load, Offers, Shop, Stage, Till},
 };
 
 /// Maximum duration of each phase.
@@ -305,6 +305,9 @@ impl Running<'_> {
         if self.plan.loads.iter().any(|load| load.kind == Kind::Selling) {
             shop.offers = Offers::open(&mut client, self.plan.seed).await?;
         }
+        if self.plan.loads.iter().any(|load| load.kind == Kind::Providers) {
+            shop.till = Till::open(&mut client, self.plan.seed).await?;
+        }
         Ok(shop)
     }
 
@@ -451,6 +454,17 @@ impl Running<'_> {
         collect(&self.cluster, statuses, index, &keys, self.plan.feeds_max).await
     }
 
+    /// The shop would find a late payment whose callback was lost only after five minutes, so the run
+    /// requests that query now. All other payments must be settled without help.
+    async fn query_late_payments(&self) {
+        let Some(status) = self.admin.statuses().await.pop() else { return };
+        let closed = Reader::new(self.cluster.clone(), status.node, status.applied).closed_payments().await;
+        let mut client = self.client(PROBE, self.plan.limits);
+        for payment in closed.into_iter().filter(Till::is_paid_late) {
+            client.write(Op::QueryPayment { payment: payment.id }).await;
+        }
+    }
+
     /// Waits until all nodes are at one index and collects their state. A contradiction fails at
     /// once.
     async fn end(&self, shop: &Shop, data: &mut RunData) -> Result<(), PhaseError> {
@@ -473,6 +487,7 @@ impl Running<'_> {
                 return Err(("quiet", format!("not within {:?}: {why}", self.plan.bounds.quiet)));
             }
             if touched.elapsed() > Duration::from_secs(5) {
+                within(self.plan.bounds.liveness, "quiet", self.query_late_payments()).await?;
                 // A node that was started after the last checkpoint needs another one, and so a
                 // write.
                 within(self.plan.bounds.liveness, "quiet", self.write_once(shop)).await?;

@@ -191,7 +191,13 @@ fn sound(data: &RunData) {
             }
             // Only C1 knows whether the document was already as requested.
             Reply::Yes {
-                answer: Answer::Category(_) | Answer::Settings(_) | Answer::Rule { .. } | Answer::Cart(_),
+                answer:
+                    Answer::Category(_)
+                    | Answer::Settings(_)
+                    | Answer::Rule { .. }
+                    | Answer::Cart(_)
+                    | Answer::Payment(_)
+                    | Answer::Refund(_),
                 ..
             } => false,
             Reply::Yes { .. } => true,
@@ -377,6 +383,22 @@ async fn buyers_reach_the_limits_of_changing_rules() {
             ("ReadUsage: yes", 20),
         ],
     );
+}
+
+#[tokio::test]
+async fn buyers_pay_at_a_provider_and_are_refunded() {
+    let data = calm(&[Load::new(Kind::Providers, 8, QUICK).at_most(1_500)]).await;
+    sound(&data);
+    expect(
+        &data,
+        &[
+            ("StartPayment: yes", 30),
+            ("Refund: yes", 1),
+            ("Refund: REFUND_EXCEEDS_CAPTURED", 1),
+            ("ReadPayment: yes", 1),
+        ],
+    );
+    assert!(data.finals.nodes[&1].payments.values().any(|payment| payment.surplus));
 }
 
 #[tokio::test]

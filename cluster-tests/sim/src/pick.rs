@@ -204,6 +204,7 @@ pub fn plan(seed: u64, scenario: Option<&str>, chaos: Duration, cluster: &SimClu
         (Kind::Reads, 2, 200),
         (Kind::Documents, 2, 400),
         (Kind::Selling, 3, 300),
+        (Kind::Providers, 3, 300),
     ];
     for (kind, clients, pace_ms) in loads {
         // Every seed has its own mixture.

@@ -55,17 +55,18 @@ pub(crate) fn replay<'a>(
     replay.world
 }
 
-/// Returns the end of a transaction, whose events are adjacent and have one trace id. An expired
-/// order or a scheduled change has none, but concerns one object.
+/// Returns the end of a transaction, whose events are adjacent and have one trace id. Those of timers
+/// and providers have none, but concern one object.
 fn transaction_end(feed: &[FeedEvent], from: usize) -> usize {
     let first = &feed[from];
     let same = |event: &FeedEvent| event.index == first.index && event.trace_id == first.trace_id;
-    let came_due = (first.trace_id == NO_REQUEST).then(|| due(first));
+    // The claim of a provider's transaction id precedes the event of its payment.
+    let object = |at: usize| feed[at..].iter().find(|event| event.aggregate != "claim").map(due);
     // The quotas and coupons that an expired order returns follow its own event.
-    let is_returned = |event: &FeedEvent| matches!(event.aggregate.as_str(), "quota" | "coupon");
+    let is_returned = |at: usize| matches!(feed[at].aggregate.as_str(), "quota" | "coupon");
     let continues =
-        |event: &&FeedEvent| same(event) && came_due.is_none_or(|object| due(event) == object || is_returned(event));
-    from + feed[from..].iter().take_while(continues).count()
+        |at: usize| same(&feed[at]) && (first.trace_id != NO_REQUEST || object(at) == object(from) || is_returned(at));
+    (from..feed.len()).find(|at| !continues(*at)).unwrap_or(feed.len())
 }
 
 struct Replay<'a, 'b> {

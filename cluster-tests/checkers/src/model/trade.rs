@@ -1,10 +1,13 @@
-//! SKUs, accounts and orders, which share stock and money, and the rules that price orders.
+//! SKUs, accounts and orders, which share stock and money, the rules that price orders, and their
+//! payments.
 
 mod answers;
 mod books;
 mod causes;
 mod events;
 mod facts;
+mod order;
+mod payments;
 mod refusals;
 mod selling;
 mod writes;
@@ -15,13 +18,13 @@ use agora_history::{Answer, NodeFinals, Op, Refusal};
 
 use self::{
     books::Books,
-    facts::{Line, Status},
+    order::{Order, Step},
 };
-use super::{Past, Place, Subject, Transaction, Verdict, Window, Write};
+use super::{Past, Place, Subject, Transaction, Verdict, Write};
 use crate::report::Report;
 
 /// Prefixes of the event types.
-const EVENTS: [&str; 9] = [
+const EVENTS: [&str; 11] = [
     "catalog.sku",
     "inventory.",
     "customer.account.",
@@ -29,6 +32,8 @@ const EVENTS: [&str; 9] = [
     "order.order.",
     "marketing.",
     "buyers.cart.",
+    "payment.",
+    "shop.checkout.",
     "shop.code.",
     "shop.quota.",
 ];
@@ -75,44 +80,6 @@ impl Wallet {
     }
 }
 
-/// A change of an order's status.
-#[derive(Clone, Copy, Debug)]
-struct Step {
-    status: Status,
-    place: Place,
-    index: u64,
-}
-
-#[derive(Clone, Debug)]
-struct Order<'a> {
-    account: &'a str,
-    lines: Vec<Line<'a>>,
-    total: i64,
-    held: bool,
-    expire_ms: i64,
-    /// Position of its first event in its entry. The orders of a batch are in the order of the
-    /// batch.
-    sub: u32,
-    steps: Vec<Step>,
-}
-
-impl Order<'_> {
-    /// Returns the number of steps up to `place`, or 0 before the order was placed.
-    fn version_at(&self, place: Place) -> usize {
-        self.steps.partition_point(|step| step.place <= place)
-    }
-
-    fn status(&self) -> Status {
-        self.steps.last().map_or(Status::Created, |step| step.status)
-    }
-
-    /// Returns every step that was the last one at some place of the window.
-    fn during(&self, window: Window) -> &[Step] {
-        let first = self.version_at(window.from).saturating_sub(1);
-        &self.steps[first..self.version_at(window.to).max(first)]
-    }
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Trade<'a> {
     skus: HashMap<&'a str, Sku<'a>>,
@@ -127,9 +94,24 @@ pub(super) struct Trade<'a> {
     posted: Past<i64>,
     books: Books<'a>,
     selling: selling::Selling<'a>,
+    payments: payments::Payments,
+    /// Log time of each transaction.
+    times_ms: Vec<(Place, i64)>,
     /// Time after which an unpaid order expires, equal for all orders of a run.
     ttl_ms: Option<u64>,
     shortages: writes::Shortages,
+}
+
+impl<'a> Trade<'a> {
+    /// Returns an order, and its id as the feed has it.
+    fn order(&self, id: &str) -> Result<(&'a str, &Order<'a>), String> {
+        let (id, order) = self.orders.get_key_value(id).ok_or("there is no such order")?;
+        Ok((id, order))
+    }
+
+    fn post(&mut self, amount: i64, place: Place) {
+        self.posted.set(place, self.posted.now().unwrap_or_default() + amount);
+    }
 }
 
 impl<'a> Subject<'a> for Trade<'a> {
@@ -176,6 +158,7 @@ impl<'a> Subject<'a> for Trade<'a> {
                 _ => Err(format!("{} was not placed under that key", order.id)),
             },
             (Op::ReadUsage { .. } | Op::OpenCart { .. }, _) => answers::selling(self, request, answer, place),
+            (Op::ReadPayment { .. } | Op::ReadRefund { .. }, _) => self.payments.shown(request, answer, place),
             (Op::ReadLedger, Answer::Ledger { debits, credits }) => answers::ledger(self, (*debits, *credits), place),
             _ => return None,
         })
@@ -192,7 +175,7 @@ impl<'a> Subject<'a> for Trade<'a> {
                 self.accounts.get(account.as_str()).is_some_and(|past| past.at(place).is_some())
             }
             Op::ReadKey { key } => self.keys.get(key.as_str()).is_some_and(|order| order_existed(order)),
-            _ => false,
+            _ => self.payments.named_by(request, place).is_some(),
         }
     }
 
@@ -216,10 +199,12 @@ impl<'a> Subject<'a> for Trade<'a> {
         if counts != there {
             wrong.push(format!("{counts:?} SKUs, stocks, accounts and orders are returned instead of {there:?}"));
         }
-        counts.iter().sum::<usize>() as u64
+        self.payments.at_the_end(returned, place, wrong);
+        (counts.iter().sum::<usize>() + returned.payments.len() + returned.refunds.len()) as u64
     }
 
     fn sum_up(&self, _end_ms: i64, report: &mut Report) {
         self.shortages.sum_up(report);
+        self.payments.sum_up(report);
     }
 }

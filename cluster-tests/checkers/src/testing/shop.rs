@@ -4,13 +4,16 @@
 use std::collections::BTreeMap;
 
 use agora_history::{
-    Account, Answer, Basket, Category, FeedEvent, Item, NodeFinals, Op, Order, OrderLine, Refusal, Settings, Shortage,
-    Sku, Stock, StockMove,
+    Account, Answer, Basket, Category, FeedEvent, Item, NodeFinals, Op, Order, OrderLine, Payment, Refund, Refusal,
+    Settings, Shortage, Sku, Stock, StockMove,
 };
 use serde_json::{Value, json};
 
 mod documents;
+mod payments;
 mod selling;
+
+pub use self::payments::Effect;
 
 /// Milliseconds since the epoch at which generated runs begin: 1 January 2026.
 const BEGIN_MS: i64 = 1_767_225_600_000;
@@ -52,6 +55,8 @@ pub struct Shop {
     categories: BTreeMap<String, Category>,
     settings: Settings,
     selling: selling::Selling,
+    payments: BTreeMap<String, Payment>,
+    refunds: BTreeMap<String, Refund>,
     /// Code and amount of the discount that new orders get.
     pub discount: Option<(String, i64)>,
     ids: u64,
@@ -116,6 +121,8 @@ impl Shop {
             categories: BTreeMap::new(),
             settings: Settings { name: "Shop".to_owned(), version: 1 },
             selling: selling::Selling::default(),
+            payments: BTreeMap::new(),
+            refunds: BTreeMap::new(),
             discount: None,
             ids: 0,
             ttl_ms,
@@ -167,6 +174,8 @@ impl Shop {
             categories: self.categories.clone(),
             category_tree: self.categories.keys().cloned().collect(),
             settings: Some(self.settings.clone()),
+            payments: self.payments.clone(),
+            refunds: self.refunds.clone(),
         }
     }
 

@@ -2,7 +2,8 @@
 
 use agora_history::{Answer, Call, Level, Op, Reply, RunData};
 
-use super::{Decision, Shop, unknown};
+use super::{Decision, Effect, Shop, unknown};
+use crate::feed::NO_REQUEST;
 
 /// Times of the request and the response, in milliseconds.
 pub type Span = (u64, u64);
@@ -91,6 +92,16 @@ impl Story {
         let answer = self.shop.read(&request).expect("an existing object");
         let index = self.shop.index();
         self.call(span, request, Reply::Yes { status: 200, answer }, Some(index))
+    }
+
+    /// Records a transaction with any effects on an order. The response to its request is lost.
+    pub fn dictate(&mut self, span: Span, request: Option<Op>, order: &str, effects: &[Effect]) {
+        self.shop.begin_entry(1, span.1 as i64);
+        let trace = match request {
+            Some(request) => self.call(span, request, unknown("lost"), None).trace.clone(),
+            None => NO_REQUEST.to_owned(),
+        };
+        self.shop.dictate(trace, order, effects);
     }
 
     /// Expires an order.

@@ -8,6 +8,7 @@ use super::*;
 
 mod clients;
 mod documents;
+mod payments;
 mod reads;
 mod selling;
 

@@ -15,6 +15,7 @@ mod one_key_one_effect;
 mod operators_at_work;
 mod overload_is_bounded;
 mod reads_are_current;
+mod refunds_match_payments;
 mod replicas_are_equal;
 mod rows_are_disposable;
 mod rules_are_in_force;
@@ -180,6 +181,7 @@ pub fn all() -> Vec<Scenario> {
         operators_at_work::SCENARIO,
         overload_is_bounded::SCENARIO,
         reads_are_current::SCENARIO,
+        refunds_match_payments::SCENARIO,
         replicas_are_equal::SCENARIO,
         rows_are_disposable::SCENARIO,
         rules_are_in_force::SCENARIO,

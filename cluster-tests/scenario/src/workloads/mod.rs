@@ -15,6 +15,7 @@
 //! | W9 [`Kind::Documents`] | a tree of categories with schedules, and settings, changed by all
 //! clients |
 //! | W10 [`Kind::Selling`] | orders and carts with coupons, while promotions and limits change |
+//! | W11 [`Kind::Providers`] | payments through the mock provider, and refunds |
 //! | [`Kind::Bulk`] | batches, to get many orders acknowledged quickly |
 //!
 //! Each client is a task with its own random stream. Clients share the orders that they know, so
@@ -26,6 +27,7 @@ mod documents;
 mod feed;
 mod operators;
 mod payments;
+mod providers;
 mod reads;
 mod receiving;
 mod rush;
@@ -45,6 +47,7 @@ use agora_history::{Answer, Basket, Item, Level, NodeId, Op, Order, Reply};
 use tokio::{sync::watch, task::JoinSet};
 
 pub use self::{
+    providers::Till,
     selling::Offers,
     shop::{Catalogue, Goods, Shop},
 };
@@ -68,11 +71,12 @@ pub enum Kind {
     Operators,
     Documents,
     Selling,
+    Providers,
     Bulk,
 }
 
 impl Kind {
-    pub const ALL: [Kind; 11] = [
+    pub const ALL: [Kind; 12] = [
         Kind::Rush,
         Kind::Baskets,
         Kind::Payments,
@@ -83,6 +87,7 @@ impl Kind {
         Kind::Operators,
         Kind::Documents,
         Kind::Selling,
+        Kind::Providers,
         Kind::Bulk,
     ];
 
@@ -99,6 +104,7 @@ impl Kind {
             Kind::Operators => "W8",
             Kind::Documents => "W9",
             Kind::Selling => "W10",
+            Kind::Providers => "W11",
             Kind::Bulk => "bulk",
         }
     }
@@ -180,6 +186,7 @@ fn run(kind: Kind, task: Task) -> BoxFuture<'static, ()> {
         Kind::Operators => Box::pin(operators::run(task)),
         Kind::Documents => Box::pin(documents::run(task)),
         Kind::Selling => Box::pin(selling::run(task)),
+        Kind::Providers => Box::pin(providers::run(task)),
         Kind::Bulk => Box::pin(bulk::run(task)),
     }
 }

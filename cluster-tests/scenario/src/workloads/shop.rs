@@ -7,7 +7,7 @@ use std::{
 
 use agora_history::{Answer, Item, Op, Order, Reply};
 
-use super::{documents::Categories, selling::Offers};
+use super::{documents::Categories, providers::Till, selling::Offers};
 use crate::{client::Client, rng::Rng};
 
 /// The size of the shop.
@@ -78,6 +78,8 @@ pub struct Shop {
     pub poor: Vec<String>,
     /// Empty unless the run has the workload W10.
     pub offers: Offers,
+    /// Empty unless the run has the workload W11.
+    pub till: Till,
     pub(super) categories: Categories,
     known: Mutex<Known>,
 }
@@ -217,6 +219,10 @@ impl Known {
 
 pub(super) async fn create(client: &mut Client, code: String) -> Result<Goods, String> {
     let price = i64::try_from(client.rng().between(100, 2_000)).unwrap_or(100);
+    create_at(client, code, price).await
+}
+
+pub(super) async fn create_at(client: &mut Client, code: String, price: i64) -> Result<Goods, String> {
     let reply = client.write(Op::CreateSku { code, price, sellable: true }).await;
     match reply {
         Reply::Yes { answer: Answer::Sku(sku), .. } => Ok(Goods { id: sku.id, code: sku.code, price }),

@@ -65,8 +65,13 @@ pub(super) fn unchanged_order(trade: &Trade<'_>, returned: &Order, place: Place)
         return Err(format!("lines {:?} were returned instead of {:?}", returned.lines, known.lines));
     }
     let returned_steps = returned.steps.iter().map(|(status, index)| (status.as_str(), *index));
-    if !returned_steps.eq(steps.iter().map(|step| (step.status.name(), step.index))) {
-        return Err(format!("steps {:?} were returned instead of {steps:?}", returned.steps));
+    // The history lists changes of the status, and refunds.
+    let mut listed = steps.to_vec();
+    listed.dedup_by(|step, before| {
+        step.status == before.status && known.refunded.iter().all(|(at, _)| *at != step.place)
+    });
+    if !returned_steps.eq(listed.iter().map(|step| (step.status.name(), step.index))) {
+        return Err(format!("steps {:?} were returned instead of {listed:?}", returned.steps));
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! A second account of stock and money, which shows that nothing is sold or spent twice.
 //!
-//! It knows deliveries, counts, manual payments and the steps of orders, and none of the events
+//! It knows deliveries, counts, manual payments and the state of orders, and none of the events
 //! that reserve, release or deduct units, or hold, capture or refund money. After every transaction
 //! both accounts must agree. So an error is found even if [`causes`](super::causes) expects the
 //! wrong events.
@@ -8,7 +8,7 @@
 use std::collections::HashMap;
 
 use super::{Order, Trade, facts::Status};
-use crate::model::Verdict;
+use crate::model::{Place, Verdict};
 
 /// A total and the part of it that open orders claim: units on hand and reserved, or balance and
 /// held money.
@@ -41,21 +41,31 @@ impl<'a> Books<'a> {
         self.accounts.push(account);
     }
 
-    /// Books the effect of an order's step on its SKUs and its buyer. A new order has no previous
-    /// status.
-    pub(super) fn step(&mut self, order: &Order<'a>, from: Option<Status>, to: Status) {
-        let held = if order.held { order.total } else { 0 };
-        let (of_each_unit, money) = match (from, to) {
-            (_, Status::Created) => ((0, 1), (0, held)),
-            (_, Status::Paid) => ((0, 0), (-order.total, -held)),
-            (_, Status::Shipped) => ((-1, -1), (0, 0)),
-            (_, Status::Completed) => return,
-            (Some(Status::Paid), Status::Cancelled) => ((0, -1), (order.total, 0)),
-            (_, Status::Cancelled) => ((0, -1), (0, -held)),
-        };
-        for line in &order.lines {
-            self.units(line.sku, (of_each_unit.0 * line.quantity, of_each_unit.1 * line.quantity));
+    /// Changes an order, and books the difference for its SKUs and its buyer.
+    pub(super) fn change<T>(&mut self, order: &mut Order<'a>, change: impl FnOnce(&mut Order<'a>) -> T) -> T {
+        self.order(order, -1);
+        let result = change(order);
+        self.order(order, 1);
+        result
+    }
+
+    /// Books all that an order has taken and claims in its present state, or reverses it if `sign` is -1.
+    pub(super) fn order(&mut self, order: &Order<'a>, sign: i64) {
+        let (status, shipped) = (order.status(), order.reached(Status::Shipped));
+        for (line, left) in order.lines.iter().zip(order.left(shipped.unwrap_or(Place::MAX))) {
+            let units = match shipped {
+                Some(_) => (-sign * left.quantity, 0),
+                None if status.is_undone() => (0, 0),
+                None => (0, sign * left.quantity),
+            };
+            self.units(line.sku, units);
         }
+        let kept = sign * (order.total - order.refunded.iter().map(|(_, share)| share.amount).sum::<i64>());
+        let money = match status.is_unpaid() {
+            true if order.held => (0, kept),
+            false if order.payment.is_none() && !status.is_undone() => (-kept, 0),
+            _ => (0, 0),
+        };
         self.money(order.account, money);
     }
 }

@@ -5,14 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use agora_history::{Basket, Op};
+use agora_history::{Basket, Op, PaymentStatus, RefundScope};
 
 use super::{
-    Trade,
+    Order, Trade,
     facts::{Fact, Line, Money, Status, Units},
     selling::Purchase,
 };
-use crate::model::Window;
+use crate::model::{Place, Window};
 
 /// Returns the quantities by SKU. A SKU that is named twice is summed.
 pub(super) fn summed(items: &[(String, u32)]) -> BTreeMap<&str, i64> {
@@ -87,6 +87,15 @@ pub(super) fn of_request<'a>(
             Ok([order_of(trade, &purchase, happened, before)?, vec![closed]].concat())
         }
         Op::PlaceBatch(baskets) => batch(trade, baskets, happened, before),
+        Op::OfferMock => Ok(vec![Fact::MockOffered]),
+        Op::StartPayment { order, .. } => trade.start_attempt(order, happened),
+        Op::ClosePayment { payment } => trade.end_attempt(payment, PaymentStatus::Closed),
+        Op::QueryPayment { payment } => trade.reschedule(payment),
+        Op::Refund { order, scope, restock } => trade.start_refund(order, *scope, *restock, happened),
+        Op::RetryRefund { refund } => trade.retry_refund(refund),
+        Op::Cancel { order } if is_cancelled_by_refund(trade.order(order)?.1) => {
+            trade.start_refund(order, RefundScope::Rest, false, happened)
+        }
         request => match moved(request) {
             Some((order, to)) => step(trade, order, to, false),
             None => Ok(vec![trade.selling.of_request(request, happened, before.to)?]),
@@ -94,10 +103,24 @@ pub(super) fn of_request<'a>(
     }
 }
 
-/// Returns the events that the expiry of an order causes.
-pub(super) fn of_timer<'a>(trade: &Trade<'a>, order: &'a str, time_ms: i64) -> Result<Vec<Fact<'a>>, String> {
+fn is_cancelled_by_refund(order: &Order<'_>) -> bool {
+    order.status() == Status::Paid && (order.payment.is_some() || !order.refunded.is_empty())
+}
+
+/// Returns the events of an order that its expiry and the reports of its provider cause.
+pub(super) fn without_request<'a>(
+    trade: &Trade<'a>,
+    order: &'a str,
+    happened: &[Fact<'a>],
+    time_ms: i64,
+) -> Result<Vec<Fact<'a>>, String> {
+    let expires = happened.iter().any(|fact| matches!(fact, Fact::Moved { expired: true, .. }));
+    trade.with_reports(if expires { of_timer(trade, order, time_ms)? } else { Vec::new() }, happened)
+}
+
+fn of_timer<'a>(trade: &Trade<'a>, order: &'a str, time_ms: i64) -> Result<Vec<Fact<'a>>, String> {
     let known = trade.orders.get(order).ok_or("there is no such order")?;
-    if known.status() != Status::Created {
+    if !known.status().is_unpaid() {
         return Err(format!("the order is {}, which does not expire", known.status().name()));
     }
     if time_ms < known.expire_ms {
@@ -182,13 +205,14 @@ fn step<'a>(trade: &Trade<'a>, order: &'a str, to: Status, expired: bool) -> Res
     }
     let mut facts = vec![Fact::Moved { order, to, expired }];
     facts.extend(trade.selling.of_step(order, from, to));
+    facts.extend(trade.close_attempts(known, None));
     let stock = match to {
         Status::Cancelled => Some(Units::Released),
         Status::Shipped => Some(Units::Deducted),
         _ => None,
     };
     if let Some(how) = stock {
-        facts.extend(known.lines.iter().map(|line| Fact::Stock { sku: line.sku, how, amount: line.quantity, order }));
+        facts.extend(known.stock_facts(order, how, &known.left(Place::MAX)));
     }
     let money = match (to, from, known.held) {
         (Status::Paid, _, true) => Some(Money::Captured),

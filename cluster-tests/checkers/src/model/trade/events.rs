@@ -19,6 +19,7 @@ impl<'a> Trade<'a> {
         let op = transaction.cause.map(|operation| operation.op);
         let mut find = |what: String, event: &FeedEvent| report.find(what, op.as_slice(), Some(event.index));
         let first = &transaction.events[0];
+        self.times_ms.push((transaction.place, transaction.time_ms));
         let (mut events, mut facts) = (Vec::new(), Vec::with_capacity(transaction.events.len()));
         for event in transaction.events.iter().filter(|event| !is_bookkeeping(event)) {
             match fact(event) {
@@ -44,9 +45,9 @@ impl<'a> Trade<'a> {
 
     /// Compares the events with those that the request had to cause in the previous state.
     fn is_caused(&self, transaction: &Transaction<'a, '_>, facts: &[Fact<'a>]) -> Verdict {
-        let expected = match (transaction.cause, order_of(&transaction.events[0])) {
+        let expected = match (transaction.cause, transaction.events.iter().find_map(order_of)) {
             (Some(operation), _) => causes::of_request(self, operation.request, facts, transaction.before),
-            (None, Some(order)) => causes::of_timer(self, order, transaction.time_ms),
+            (None, Some(order)) => causes::without_request(self, order, facts, transaction.time_ms),
             (None, None) => Err("no order is named".to_owned()),
         };
         let mut happened: Vec<&Fact<'a>> = facts.iter().collect();
@@ -61,7 +62,9 @@ impl<'a> Trade<'a> {
             }
             Err(why) => format!("{happened:?}, which was impossible: {why}"),
         };
-        let cause = transaction.cause.map_or_else(|| "the timer".to_owned(), |cause| format!("{:?}", cause.request));
+        let cause = transaction
+            .cause
+            .map_or_else(|| "the provider or the timer".to_owned(), |cause| format!("{:?}", cause.request));
         Err(format!("{cause} caused {wrong}"))
     }
 
@@ -115,8 +118,9 @@ impl<'a> Trade<'a> {
                 let within_limits = self.selling.count_order(order, account, &lines, &discounts, place);
                 let expire_ms = transaction.time_ms.saturating_add_unsigned(ttl_ms);
                 let steps = vec![Step { status: Status::Created, place, index: event.index }];
-                let placed = Order { account, lines, total, held, expire_ms, sub: event.sub, steps };
-                self.books.step(&placed, None, Status::Created);
+                let placed =
+                    Order { account, lines, total, held, expire_ms, sub: event.sub, steps, ..Order::default() };
+                self.books.order(&placed, 1);
                 self.placed.set(place, self.placed.now().unwrap_or_default() + 1);
                 if let Some((Op::Place(_), attempts)) = transaction.cause.map(|cause| (cause.request, &cause.attempts))
                 {
@@ -139,15 +143,20 @@ impl<'a> Trade<'a> {
                 self.selling.write_cart(cart, place);
                 Ok(())
             }
-            Fact::Moved { order, to, .. } => {
+            Fact::MockOffered => Ok(()),
+            Fact::Payment(payment) => self.write_payment(&payment, place),
+            Fact::Refund(refund) => self.write_refund(&refund, place),
+            Fact::Moved { order, to, expired } => {
                 let known = self.orders.get_mut(order).ok_or("no such order")?;
                 let from = known.status();
-                self.books.step(known, Some(from), to);
+                known.expired = known.expired.or(expired.then_some(place));
                 if (from, to) == (Status::Created, Status::Cancelled) {
                     self.selling.release(order, place);
                 }
-                known.steps.push(Step { status: to, place, index: event.index });
-                if !from.may_become(to) {
+                self.books.change(known, |known| known.steps.push(Step { status: to, place, index: event.index }));
+                // The other steps are judged with the payment or the refund that causes them.
+                let is_alone = !transaction.events.iter().any(|event| event.kind.starts_with("payment."));
+                if is_alone && !from.may_become(to) {
                     return Err(format!("from {} to {}", from.name(), to.name()));
                 }
                 version(event, known.steps.len() as u64)
@@ -183,7 +192,7 @@ impl<'a> Trade<'a> {
         let new = Wallet { balance: old.balance + balance, held: old.held + held, version: old.version + 1 };
         known.set(place, new);
         if balance != 0 {
-            self.posted.set(place, self.posted.now().unwrap_or_default() + balance.abs());
+            self.post(balance.abs(), place);
         }
         if new.held < 0 || new.held > new.balance {
             return Err(format!("it leaves balance {}, held {}", new.balance, new.held));

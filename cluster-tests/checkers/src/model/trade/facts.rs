@@ -1,8 +1,8 @@
-//! The events of SKUs, accounts, orders, rules, coupons and carts as types, read from their JSON.
+//! The events of SKUs, accounts, orders, rules, coupons, carts, payments and refunds as types.
 
 use std::collections::BTreeMap;
 
-use agora_history::FeedEvent;
+use agora_history::{FeedEvent, Payment, Refund};
 use serde_json::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -12,6 +12,9 @@ pub(super) enum Status {
     Shipped,
     Completed,
     Cancelled,
+    Paying,
+    Refunding,
+    Refunded,
 }
 
 impl Status {
@@ -23,22 +26,35 @@ impl Status {
             Status::Shipped => "SHIPPED",
             Status::Completed => "COMPLETED",
             Status::Cancelled => "CANCELLED",
+            Status::Paying => "PAYING",
+            Status::Refunding => "REFUNDING",
+            Status::Refunded => "REFUNDED",
         }
     }
 
     pub(super) fn of(name: &str) -> Option<Status> {
-        [Status::Created, Status::Paid, Status::Shipped, Status::Completed, Status::Cancelled]
+        use Status::{Cancelled, Completed, Created, Paid, Paying, Refunded, Refunding, Shipped};
+        [Created, Paying, Paid, Shipped, Completed, Refunding, Refunded, Cancelled]
             .into_iter()
             .find(|status| status.name() == name)
     }
 
-    /// Returns whether an order may change to that status in one step.
+    pub(super) fn is_unpaid(self) -> bool {
+        matches!(self, Status::Created | Status::Paying)
+    }
+
+    /// Returns whether the order was cancelled or refunded in full.
+    pub(super) fn is_undone(self) -> bool {
+        matches!(self, Status::Cancelled | Status::Refunding | Status::Refunded)
+    }
+
+    /// Returns whether a request may ask an order for that status.
     pub(super) fn may_become(self, to: Status) -> bool {
         match self {
-            Status::Created => matches!(to, Status::Paid | Status::Cancelled),
+            Status::Created | Status::Paying => matches!(to, Status::Paid | Status::Cancelled),
             Status::Paid => matches!(to, Status::Shipped | Status::Cancelled),
             Status::Shipped => to == Status::Completed,
-            Status::Completed | Status::Cancelled => false,
+            Status::Completed | Status::Cancelled | Status::Refunding | Status::Refunded => false,
         }
     }
 }
@@ -188,6 +204,16 @@ pub(super) enum Fact<'a> {
     },
     Coupon(Coupon<'a>),
     Cart(Cart<'a>),
+    MockOffered,
+    Payment(Payment),
+    Refund(Refund),
+}
+
+impl<'a> Fact<'a> {
+    /// Returns a step of an order that no timer caused.
+    pub(super) fn moved(order: &'a str, to: Status) -> Self {
+        Fact::Moved { order, to, expired: false }
+    }
 }
 
 /// Returns an id without its prefix.
@@ -258,10 +284,16 @@ pub(super) fn fact(event: &FeedEvent) -> Option<Fact<'_>> {
         "wallet.balance.paid" => ("account", wallet(Money::Paid)?),
         "wallet.balance.refunded" => ("account", wallet(Money::Refunded)?),
         "order.order.created" => ("order", placed(id, data)?),
-        "order.order.paid" => ("order", moved(Status::Paid)?),
+        "order.order.paying" => ("order", moved(Status::Paying)?),
+        "order.order.paid" | "order.order.late_paid" => ("order", moved(Status::Paid)?),
         "order.order.shipped" => ("order", moved(Status::Shipped)?),
         "order.order.completed" => ("order", moved(Status::Completed)?),
         "order.order.cancelled" => ("order", moved(Status::Cancelled)?),
+        "order.order.refunding" => ("order", moved(Status::Refunding)?),
+        "order.order.refunded" => ("order", moved(Status::Refunded)?),
+        "order.order.attempts_changed" | "order.order.partially_refunded" | "order.order.refunds_changed" => {
+            ("order", moved(Status::of(text(data, "status")?)?)?)
+        }
         _ => return document(event),
     };
     (aggregate == event.aggregate).then_some(fact)
@@ -283,6 +315,18 @@ fn document<'a>(event: &'a FeedEvent) -> Option<Fact<'a>> {
                 _ => return None,
             },
         }),
+        "checkout_settings" if data["payment_methods"].as_array()?.contains(&"mock".into()) => Fact::MockOffered,
+        "payment" => Fact::Payment(Payment {
+            id: id.to_owned(),
+            order: text(data, "order_id")?.to_owned(),
+            status: serde_json::from_value(data["status"].clone()).ok()?,
+            amount: data["amount_minor"].as_i64()?,
+            refunded: data["refunded_minor"].as_i64()?,
+            late: data["late"] == true,
+            surplus: data["surplus"] == true,
+            version,
+        }),
+        "refund" => Fact::Refund(Refund::read(id, text(data, "order_id")?, version, data)?),
         "cart" => Fact::Cart(Cart {
             id,
             account: text(data, "user_id")?,

@@ -64,6 +64,9 @@ pub(super) fn of_request(trade: &Trade<'_>, request: &Op, refusal: &Refusal, win
             };
             truth(window.any(is_refused), || format!("{refusal:?}"))
         }
+        (code, Op::StartPayment { .. } | Op::ClosePayment { .. } | Op::Refund { .. } | Op::RetryRefund { .. }) => {
+            truth(trade.refuses_payment(request, code, window), || "the request had another result".to_owned())
+        }
         (_, Op::PlaceBatch(_)) => Truth::Unknown,
         ("NOT_FOUND", _) => missing(trade, request, window)?,
         ("VERSION_MISMATCH", Op::ChangeSku { sku, expected_version, .. }) => {
@@ -87,7 +90,7 @@ pub(super) fn of_request(trade: &Trade<'_>, request: &Op, refusal: &Refusal, win
         ("INSUFFICIENT_BALANCE", Op::Pay { order }) => match trade.orders.get(order.as_str()) {
             Some(known) if !known.held => {
                 // A paid or cancelled order is refused for its status.
-                if known.during(window).iter().all(|step| step.status != Status::Created) {
+                if known.during(window).iter().all(|step| !step.status.is_unpaid()) {
                     return Some(Truth::False(format!("{order} was not unpaid")));
                 }
                 let total = known.total;

@@ -113,6 +113,8 @@ impl<'a> Trade<'a> {
             (request, Answer::Rule { .. } | Answer::Coupon(_) | Answer::Cart(_)) => {
                 answers::selling(self, request, answer, place)
             }
+            (Op::OfferMock, Answer::MockOffered) => Ok(()),
+            (request, Answer::Payment(_) | Answer::Refund(_)) => self.payments.shown(request, answer, place),
             (Op::Place(_) | Op::CheckOut { .. }, Answer::Order(order)) => {
                 self.is_new(order, place).and_then(|_| answers::order(self, order, place))
             }
@@ -148,20 +150,34 @@ impl<'a> Trade<'a> {
             (request @ Op::ChangeRule { .. }, _) | (request, Answer::Cart(_)) => {
                 somewhere(write.entry, |place| answers::selling(self, request, answer, place))
             }
+            (request, Answer::Payment(_) | Answer::Refund(_))
+                if write.window.any(|place| self.payments.is_as_requested(request, answer, place)) =>
+            {
+                somewhere(write.entry, |place| self.payments.shown(request, answer, place))
+            }
             (request, Answer::Order(order)) if order.no_change => {
                 let (requested, to) = moved(request)?;
                 let status = Status::of(&order.status)?;
-                // Only a plain order refuses a second payment after it was shipped.
-                let is_still_paid = to == Status::Paid
-                    && matches!(status, Status::Shipped | Status::Completed)
-                    && self.selling.applies_to(requested);
-                if requested != order.id || (status != to && !is_still_paid) {
+                if requested != order.id || !self.has_result(requested, status, to) {
                     return None;
                 }
                 somewhere(write.entry, |place| answers::unchanged_order(self, order, place))
             }
             _ => return None,
         })
+    }
+
+    /// Returns whether an order with a status already has the result of a request for another one.
+    fn has_result(&self, order: &str, status: Status, requested: Status) -> bool {
+        let Some(known) = self.orders.get(order) else { return false };
+        let is_plain = !self.selling.applies_to(order) && known.attempts.is_empty() && known.refunded.is_empty();
+        match (requested, status) {
+            // Only a plain order refuses a second payment from the wallet after it was shipped.
+            (Status::Paid, Status::Shipped | Status::Completed) => !is_plain && known.payment.is_none(),
+            (Status::Cancelled, Status::Refunding) => known.reached(Status::Shipped).is_none(),
+            (Status::Completed, Status::Refunding | Status::Refunded) => known.reached(requested).is_some(),
+            _ => requested == status,
+        }
     }
 
     /// Judges a batch item by item: the accepted ones must be the orders of the transaction, and
