@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::{
+    external::LaneStatus,
     leader::Leader,
     metrics::ShopCounters,
     node::ShopNode,
@@ -30,6 +31,9 @@ mod tests;
 const LEFT_MAX: Duration = Duration::from_secs(60);
 /// Time by which the leader's deadline for a forwarded write is earlier than the sender's.
 const FORWARD_MARGIN: Duration = Duration::from_millis(30);
+
+/// The request for the state of the lanes, from feature level 6. No encoded write is this short.
+const LANES_REQUEST: &[u8] = b"L";
 
 /// A write, as sent to the leader.
 #[derive(Debug, Serialize, Deserialize)]
@@ -146,6 +150,12 @@ pub(crate) async fn forward(
     }
 }
 
+/// Requests the state of the lanes from the leader. Returns `None` if it does not reply with one.
+pub(crate) async fn lanes_of(node: &ShopNode, leader: u64, deadline: Instant) -> Option<Vec<LaneStatus>> {
+    let reply = node.raft.call(leader, Bytes::from_static(LANES_REQUEST), deadline).await.ok()?;
+    codec::decode(&reply).ok()?
+}
+
 /// Answers writes forwarded by other nodes. Until it is opened, which happens when the shop is
 /// ready, it replies that there is no leader.
 #[derive(Default)]
@@ -163,6 +173,9 @@ impl PeerService for PeerDesk {
     fn handle(&self, _from: u64, request: Bytes) -> BoxFuture<'static, Bytes> {
         let leader = self.leader.get().and_then(Weak::upgrade);
         Box::pin(async move {
+            if request == LANES_REQUEST {
+                return Bytes::from(codec::encode(&leader.and_then(|leader| leader.node.lane_statuses().ok())));
+            }
             let reply = match (leader, codec::decode::<Forwarded>(&request)) {
                 (None, _) => ForwardReply::No(WriteError::NoLeader),
                 (_, Err(error)) => {

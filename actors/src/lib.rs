@@ -22,6 +22,7 @@
 //! | [`admission`], `node` | the limit on pending writes, and state shared by the modules below |
 //! | [`inflight`], `leader` | one write on the leader: idempotency, decision, journal |
 //! | `due_rows`, `due_queues`, [`timers`] | work that is due at a certain time |
+//! | [`external`] | calls to external services; `machine` and `node` use only its shared state |
 //! | `forward`, `submit` | one write on any node: forwarded to the leader, with retries |
 //! | `freshness` | how fresh the rows must be for a query |
 //! | [`shop`] | the façade |
@@ -40,8 +41,10 @@ pub mod admission;
 pub mod checkout;
 mod config;
 mod document_lists;
+mod document_watches;
 mod due_queues;
 mod due_rows;
+pub mod external;
 mod flows;
 mod forward;
 mod freshness;
@@ -55,6 +58,7 @@ mod leader;
 pub mod machine;
 pub mod metrics;
 mod node;
+mod payment_counts;
 mod quote;
 pub mod read;
 mod refusals;

@@ -11,8 +11,14 @@ use agora_raft::{Journal, RaftNode, World};
 use tokio::sync::watch;
 
 use crate::{
-    admission::Gates, config::ShopConfig, hosts::Hosts, machine::ShopMachine, metrics::ShopCounters,
-    request::WriteError, settings::SettingsInForce,
+    admission::Gates,
+    config::ShopConfig,
+    external::lane::{CallLanes, LaneStatus},
+    hosts::Hosts,
+    machine::ShopMachine,
+    metrics::ShopCounters,
+    request::WriteError,
+    settings::SettingsInForce,
 };
 
 /// Time that a request waits for a leader before it fails with *no quorum*. An election takes about
@@ -32,6 +38,7 @@ pub(crate) struct ShopNode {
     pub(crate) acknowledged: AtomicU64,
     pub(crate) stopping: watch::Sender<bool>,
     pub(crate) settings: Arc<SettingsInForce>,
+    pub(crate) lanes: Arc<CallLanes>,
 }
 
 impl ShopNode {
@@ -51,6 +58,10 @@ impl ShopNode {
     /// Returns the time after which an unpaid order expires, in milliseconds.
     pub(crate) fn order_ttl_ms(&self) -> u64 {
         self.settings.order_ttl_ms().unwrap_or(self.config.order_ttl_ms)
+    }
+
+    pub(crate) fn lane_statuses(&self) -> agora_storage::Result<Vec<LaneStatus>> {
+        self.lanes.statuses(self.raft.rows().as_ref(), self.journal().log_time_ms())
     }
 
     /// Counts a write that was rejected because of overload, and returns the error for it.

@@ -2,14 +2,19 @@
 
 use std::sync::{Arc, atomic::AtomicU64};
 
-use agora_domain::{Account, Claim, Document, Order, Quota, Rejection, Sku, purchase::Purchase, shop::GeneralSettings};
+use agora_domain::{
+    Account, Claim, Document, Order, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid, purchase::Purchase,
+    shop::GeneralSettings,
+};
 use agora_raft::{Boot, RaftConfig, RaftNode, StartError, World};
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
     admission::Gates,
     config::ShopConfig,
-    forward::PeerDesk,
+    document_watches::DocumentWatch,
+    external::{Connector, LaneConfig, LaneStatus, worker},
+    forward::{PeerDesk, lanes_of},
     freshness::FreshRows,
     hosts::{HostSet, Hosts},
     leader::{Leader, watch_reigns},
@@ -34,6 +39,7 @@ pub struct Shop {
 
 struct ShopParts {
     node: Arc<ShopNode>,
+    leader: Arc<Leader>,
     writes: Submitter,
     reads: FreshRows,
 }
@@ -63,6 +69,7 @@ impl Shop {
         ));
         let settings = Arc::new(SettingsInForce::default());
         let machine = ShopMachine::new(raft.node_id, Arc::clone(&hosts), Arc::clone(&counters), Arc::clone(&settings));
+        let lanes = Arc::clone(&machine.lanes);
         let desk = Arc::new(PeerDesk::default());
         let id = raft.node_id;
         let raft = RaftNode::start(world.clone(), raft, boot, machine, Arc::clone(&desk) as _).await?;
@@ -78,13 +85,14 @@ impl Shop {
             acknowledged: AtomicU64::new(0),
             stopping: watch::Sender::new(false),
             settings,
+            lanes,
         });
         let leader = Arc::new(Leader::new(Arc::clone(&node)));
         desk.open(&leader);
         tokio::spawn(watch_reigns(Arc::clone(&node)));
         tokio::spawn(timers::run(Arc::clone(&leader)));
-        let (writes, reads) = (Submitter::new(leader), FreshRows::new(Arc::clone(&node)));
-        Ok(Self { inner: Arc::new(ShopParts { node, writes, reads }) })
+        let (writes, reads) = (Submitter::new(Arc::clone(&leader)), FreshRows::new(Arc::clone(&node)));
+        Ok(Self { inner: Arc::new(ShopParts { node, leader, writes, reads }) })
     }
 
     /// Returns the Raft node: status, members, snapshots, counters, shutdown.
@@ -104,6 +112,45 @@ impl Shop {
     /// Watches the applied index, for long polls of the feed.
     pub fn feed_wake(&self) -> watch::Receiver<u64> {
         self.inner.node.raft.applied_watch()
+    }
+
+    /// Watches a document for changes that this node applies.
+    pub fn watch_document(&self, id: Uid) -> DocumentWatch<'_> {
+        self.inner.node.hosts.watches.watch(id)
+    }
+
+    /// Returns the time of this node's clock, in milliseconds since the Unix epoch.
+    pub fn wall_ms(&self) -> i64 {
+        self.inner.node.world.clock.wall_ms()
+    }
+
+    /// Starts the worker that calls an external service. It stops with the shop.
+    ///
+    /// # Panics
+    /// If the lane already has a worker.
+    pub fn start_lane(&self, config: LaneConfig, connector: impl Connector) {
+        let lane = self.inner.node.lanes.add(config);
+        tokio::spawn(worker::run(Arc::clone(&self.inner.leader), lane, Box::new(connector)));
+    }
+
+    /// Returns the state of the lanes on this node. They are idle unless it is the leader.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn local_lanes(&self) -> agora_storage::Result<Vec<LaneStatus>> {
+        self.inner.node.lane_statuses()
+    }
+
+    /// Returns the state of the lanes on the leader.
+    ///
+    /// # Errors
+    /// [`ReadError::NoLeader`] and [`ReadError::Storage`].
+    pub async fn lanes(&self, deadline: Instant) -> Result<Vec<LaneStatus>, ReadError> {
+        let (node, leader) = (&self.inner.node, self.leader().ok_or(ReadError::NoLeader)?);
+        if leader == node.id || node.journal().feature_level() < PAYMENTS_LEVEL {
+            return self.local_lanes().map_err(|error| ReadError::Storage(error.to_string()));
+        }
+        lanes_of(node, leader, deadline).await.ok_or(ReadError::NoLeader)
     }
 
     /// Returns the current values of all counters and gauges.

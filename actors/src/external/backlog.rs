@@ -1,0 +1,132 @@
+//! The calls of a lane that are due and not in flight.
+//!
+//! Every finished call leaves a removed index row, which a scan has to step over until the store
+//! compacts it. A busy lane has hundreds of thousands of them, before and after the present. So a
+//! scan begins where the last one ended and never looks into the future. Rows that remain behind
+//! this cursor are remembered.
+
+use std::{collections::BTreeSet, ops::Bound, time::Duration};
+
+use agora_apply::schema;
+use agora_domain::{Uid, document::Due};
+use agora_storage::{Error, Keyspace, Result, rows::RowView};
+
+use crate::due_rows::DueRow;
+
+/// Maximum number of rows that are remembered. Further ones are found by scanning again.
+const POSTPONED_MAX: usize = 4_096;
+/// Maximum number of rows that are scanned to count them.
+const COUNTED_MAX: usize = 10_000;
+
+#[derive(Clone)]
+pub(super) struct CallBacklog {
+    lane: u16,
+    /// The first row that has not been taken.
+    cursor: DueRow,
+    /// Rows behind the cursor, each after the monotonic time at which it is taken again.
+    postponed: BTreeSet<(Duration, DueRow)>,
+    /// The time of the next scan for rows that did not fit into `postponed`, and the first of them.
+    overflow: Option<(Duration, DueRow)>,
+}
+
+impl CallBacklog {
+    pub(super) fn new(lane: u16) -> Self {
+        Self { lane, cursor: (0, 0), postponed: BTreeSet::new(), overflow: None }
+    }
+
+    /// Makes the next scan find a row that was added with this due time.
+    pub(super) fn added(&mut self, at_ms: i64) {
+        self.cursor = self.cursor.min((at_ms, 0));
+    }
+
+    /// Makes [`Self::take`] return a row again, from the monotonic time `until`.
+    pub(super) fn postpone(&mut self, row: DueRow, until: Duration) {
+        if self.postponed.len() < POSTPONED_MAX {
+            self.postponed.insert((until, row));
+        } else {
+            let (_, first) = self.overflow.get_or_insert((until, row));
+            *first = row.min(*first);
+        }
+    }
+
+    /// Ends the pause of all remembered rows.
+    pub(super) fn resume(&mut self) {
+        self.postponed = self.postponed.iter().map(|(_, row)| (Duration::ZERO, *row)).collect();
+    }
+
+    /// Returns up to `limit` rows that are due. Postponed rows come last, so that calls that always
+    /// fail cannot keep others from probing the service. They may have been removed since.
+    pub(super) fn take(&mut self, view: &dyn RowView, limit: usize, now_ms: i64, now: Duration) -> Result<Vec<DueRow>> {
+        let mut rows = self.scan(view, limit, now_ms)?;
+        self.cursor = match rows.last() {
+            Some((at_ms, id)) if rows.len() == limit => (*at_ms, id.saturating_add(1)),
+            _ => self.overflow.take_if(|(until, _)| *until <= now).map_or((now_ms + 1, 0), |(_, first)| first),
+        };
+        while rows.len() < limit && self.postponed.first().is_some_and(|(until, _)| *until <= now) {
+            rows.extend(self.postponed.pop_first().map(|(_, row)| row));
+        }
+        Ok(rows)
+    }
+
+    /// Returns the approximate number of waiting calls, and the age of the oldest in milliseconds.
+    pub(super) fn measure(&self, view: &dyn RowView, now_ms: i64) -> Result<(usize, u64)> {
+        let mut rows = self.scan(view, COUNTED_MAX, now_ms)?;
+        rows.extend(self.postponed.iter().map(|(_, row)| row));
+        Ok((rows.len(), rows.iter().min().map_or(0, |(at_ms, _)| now_ms.abs_diff(*at_ms))))
+    }
+
+    fn scan(&self, view: &dyn RowView, limit: usize, now_ms: i64) -> Result<Vec<DueRow>> {
+        if self.cursor.0 > now_ms {
+            return Ok(Vec::new());
+        }
+        let key = |(at_ms, id)| schema::due(Due { lane: self.lane, at_ms }, Uid(id));
+        let (from, to) = (key(self.cursor), key((now_ms + 1, 0)));
+        view.scan(Keyspace::Index, Bound::Included(&*from), Bound::Excluded(&*to), false)
+            .take(limit)
+            .map(|row| schema::parse_timer(&row?.0).ok_or_else(|| Error::corrupt("a due row without a time")))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_storage::{Batch, MemRows, rows::Rows};
+
+    use super::*;
+
+    const LANE: u16 = 16;
+    const NOW: Duration = Duration::ZERO;
+    const LATER: Duration = Duration::from_secs(30);
+
+    fn view_of(due: &[DueRow]) -> Box<dyn RowView> {
+        let (rows, mut batch) = (MemRows::new(), Batch::new(1));
+        for &(at_ms, id) in due {
+            batch.insert(Keyspace::Index, &*schema::due(Due { lane: LANE, at_ms }, Uid(id)), []);
+        }
+        rows.commit(batch).unwrap();
+        rows.view().unwrap()
+    }
+
+    #[test]
+    fn no_range_is_scanned_twice_unless_a_row_was_added_to_it() {
+        let (mut backlog, view) = (CallBacklog::new(LANE), view_of(&[(10, 1), (10, 2), (20, 3), (21, 4)]));
+        assert_eq!(backlog.take(&*view, 1, 20, NOW).unwrap(), [(10, 1)]);
+        assert_eq!(backlog.measure(&*view, 20).unwrap(), (2, 10));
+        assert_eq!(backlog.take(&*view, 9, 20, NOW).unwrap(), [(10, 2), (20, 3)]);
+        assert_eq!(backlog.take(&*view, 9, 20, NOW).unwrap(), []);
+        backlog.added(15);
+        assert_eq!(backlog.take(&*view_of(&[(10, 1), (15, 5), (21, 4)]), 9, 30, NOW).unwrap(), [(15, 5), (21, 4)]);
+    }
+
+    #[test]
+    fn postponed_rows_return_after_their_pause_even_if_there_are_too_many_to_remember() {
+        let all: Vec<DueRow> = (0..POSTPONED_MAX as u128 + 10).map(|id| (10, id)).collect();
+        let (mut backlog, view) = (CallBacklog::new(LANE), view_of(&all));
+        for row in backlog.take(&*view, usize::MAX, 20, NOW).unwrap() {
+            backlog.postpone(row, LATER);
+        }
+        let mut take = |now| backlog.take(&*view, usize::MAX, 20, now).unwrap();
+        assert_eq!(take(NOW), []);
+        assert_eq!([take(LATER), take(LATER), take(LATER)].concat(), all);
+    }
+}

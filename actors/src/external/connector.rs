@@ -1,0 +1,37 @@
+//! What an external service has to define to get a lane.
+
+use std::time::Duration;
+
+use agora_domain::{Command, Document};
+use agora_raft::BoxFuture;
+
+#[derive(Clone, Copy, Debug)]
+pub struct LaneConfig {
+    /// The [`agora_domain::document::Due::lane`] of its documents.
+    pub number: u16,
+    /// Name of the service in logs, metrics and the API.
+    pub name: &'static str,
+    /// Maximum number of calls that are in flight or whose result is being committed.
+    pub calls_max: usize,
+    /// Time after which a call is abandoned and counts as an outage.
+    pub timeout: Duration,
+}
+
+/// A call without a result. It may have had an effect all the same.
+#[derive(Clone, Debug)]
+pub struct CallFailure {
+    /// Stored and logged, so it must not contain a secret.
+    pub message: String,
+    /// Whether other calls would probably fail too. Only these failures open the breaker.
+    pub is_outage: bool,
+}
+
+/// Turns due documents into calls, and their results into commands. The document may change during
+/// a call. Each command must move or remove its due time; otherwise the call is repeated later.
+pub trait Connector: Send + Sync + 'static {
+    /// Makes the call that a document is due for, and returns the command that records its result.
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>>;
+
+    /// Returns the command that records a failure, or `None` if it shall not count.
+    fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command>;
+}

@@ -1,0 +1,163 @@
+//! The worker of a lane: starts the calls that are due, and proposes their results.
+
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
+
+use agora_apply::{TransactionResult, schema};
+use agora_domain::{Command, Document, Uid, document::Due};
+use agora_storage::Result;
+use parking_lot::Mutex;
+use tokio::{task::JoinSet, time::timeout};
+
+use super::{
+    backlog::CallBacklog,
+    breaker::Breaker,
+    connector::{CallFailure, Connector},
+    lane::{CallLane, LaneState},
+};
+use crate::{due_rows::DueRow, leader::Leader, request::WriteError};
+
+/// Time after which a call is repeated that has left its document unchanged.
+const UNCHANGED_PAUSE: Duration = Duration::from_secs(30);
+/// Time after which a call is repeated whose result the shop could not accept at the moment.
+const BUSY_PAUSE: Duration = Duration::from_secs(1);
+/// Maximum time for deciding and committing a result.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum number of rows that are skipped until the node restarts.
+const ABANDONED_MAX: usize = 1_024;
+
+struct LaneWorker {
+    leader: Arc<Leader>,
+    lane: Arc<CallLane>,
+    connector: Box<dyn Connector>,
+    /// Rows whose result apply has refused. Each repetition would end another epoch.
+    abandoned: Mutex<BTreeSet<DueRow>>,
+}
+
+/// Works on a lane whenever this node is the leader, until the shop stops.
+pub(crate) async fn run(leader: Arc<Leader>, lane: Arc<CallLane>, connector: Box<dyn Connector>) {
+    let worker = Arc::new(LaneWorker { leader, lane, connector, abandoned: Mutex::default() });
+    let (node, lane) = (&worker.leader.node, &worker.lane);
+    let (mut stopping, mut reigns) = (node.stopping(), node.journal().reign_watch());
+    let tick = Duration::from_millis(node.config.timer_tick_ms.max(1));
+    // Calls outlive their epoch: a result is still true if this node also leads the next one.
+    let mut calls = JoinSet::new();
+    let mut reign = None;
+    loop {
+        let current = reigns.borrow_and_update().map(|reign| reign.number);
+        if reign != current {
+            reign = current;
+            let mut state = lane.state.lock();
+            state.backlog = reign.map(|_| CallBacklog::new(lane.config.number));
+            state.breaker = Breaker::default();
+        }
+        while calls.try_join_next().is_some() {}
+        if let Err(error) = worker.start_calls(&mut calls) {
+            tracing::warn!(lane = lane.config.name, %error, "cannot read the due calls; trying again at the next tick");
+        }
+        tokio::select! {
+            biased;
+            _ = stopping.wait_for(|stop| *stop) => return,
+            changed = reigns.changed() => if changed.is_err() { return },
+            () = lane.wake.notified(), if reign.is_some() => {}
+            Some(_) = calls.join_next() => {}
+            () = tokio::time::sleep(tick), if reign.is_some() => {}
+        }
+    }
+}
+
+impl LaneWorker {
+    fn start_calls(self: &Arc<Self>, calls: &mut JoinSet<()>) -> Result<()> {
+        let (node, mut state) = (&self.leader.node, self.lane.state.lock());
+        let LaneState { backlog: Some(backlog), breaker, in_flight, .. } = &mut *state else { return Ok(()) };
+        // Read before the view is opened, so that the view contains the rows that were reported.
+        backlog.added(self.lane.added_ms.swap(i64::MAX, Ordering::AcqRel));
+        let now = node.now();
+        let room = breaker.allowed(self.lane.config.calls_max, now).saturating_sub(in_flight.len());
+        if room == 0 {
+            return Ok(());
+        }
+        for row @ (_, id) in backlog.take(&*node.raft.rows().view()?, room, node.journal().log_time_ms(), now)? {
+            if in_flight.contains(&id) {
+                // The document has changed during a call, which must finish first.
+                backlog.postpone(row, now);
+            } else if !self.abandoned.lock().contains(&row) {
+                in_flight.insert(id);
+                calls.spawn(Arc::clone(self).process(row));
+            }
+        }
+        Ok(())
+    }
+
+    async fn process(self: Arc<Self>, row: DueRow) {
+        let pause = self.attempt(row).await.unwrap_or_else(|error| {
+            tracing::warn!(id = %Uid(row.1), %error, "cannot read a document that is due; trying again later");
+            Some(UNCHANGED_PAUSE)
+        });
+        let mut state = self.lane.state.lock();
+        state.in_flight.remove(&row.1);
+        if let (Some(backlog), Some(pause)) = (&mut state.backlog, pause) {
+            backlog.postpone(row, self.leader.node.now() + pause);
+        }
+    }
+
+    /// Makes a call and commits its result. Returns the pause before the next attempt, if the row is
+    /// still due.
+    async fn attempt(&self, row: DueRow) -> Result<Option<Duration>> {
+        let Some(document) = self.due_document(row)? else { return Ok(None) };
+        if let Some(command) = self.call(&document).await
+            && timeout(COMMIT_TIMEOUT, self.commit(row, &command)).await != Ok(true)
+        {
+            return Ok(Some(BUSY_PAUSE));
+        }
+        Ok(self.due_document(row)?.map(|_| UNCHANGED_PAUSE))
+    }
+
+    fn due_document(&self, (at_ms, id): DueRow) -> Result<Option<Document>> {
+        let document = schema::load::<Document>(self.leader.node.raft.rows().as_ref(), id)?;
+        Ok(document.filter(|document| document.due == Some(Due { lane: self.lane.config.number, at_ms })))
+    }
+
+    /// Returns the command that records the result of a call. A known outage causes no writes.
+    async fn call(&self, document: &Document) -> Option<Command> {
+        let (node, limit) = (&self.leader.node, self.lane.config.timeout);
+        let now_ms = node.journal().log_time_ms();
+        let result = timeout(limit, self.connector.run(document, now_ms)).await;
+        let result = result
+            .unwrap_or_else(|_| Err(CallFailure { message: format!("no response within {limit:?}"), is_outage: true }));
+        let is_known_outage = self.lane.count(result.as_ref().err(), node.now());
+        match result {
+            Ok(command) => Some(command),
+            Err(_) if is_known_outage => None,
+            Err(failure) => self.connector.failed(document, failure, now_ms),
+        }
+    }
+
+    /// Returns false if the shop is overloaded or the epoch has ended.
+    async fn commit(&self, row: DueRow, command: &Command) -> bool {
+        let (lane, id) = (self.lane.config.name, Uid(row.1));
+        let Some(reign) = self.leader.node.journal().reign() else { return false };
+        match self.leader.propose(reign.number, None, 0, command).await {
+            Ok(Some(pending)) => match pending.await.map(|placed| placed.outcome) {
+                Ok(TransactionResult::Applied(_)) => {}
+                Ok(TransactionResult::Impossible(reason)) => {
+                    tracing::error!(lane, %id, reason, "cannot apply the result of a call; not trying again until this node restarts");
+                    let mut abandoned = self.abandoned.lock();
+                    if abandoned.len() < ABANDONED_MAX {
+                        abandoned.insert(row);
+                    }
+                }
+                Ok(_) | Err(_) => return false,
+            },
+            Ok(None) => tracing::debug!(lane, %id, "the result of a call was refused"),
+            Err(WriteError::Internal(reason)) => {
+                tracing::error!(lane, %id, reason, "cannot record the result of a call; trying again later");
+            }
+            Err(_) => return false,
+        }
+        true
+    }
+}
