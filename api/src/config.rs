@@ -16,7 +16,8 @@ pub struct ApiConfig {
     pub shop_key: String,
     /// Bearer key for cluster administration and metrics.
     pub admin_key: String,
-    /// A secret that only the nodes of the cluster know. It makes the tokens of sessions.
+    /// A secret that only the nodes of the cluster know. It makes the tokens of sessions, and
+    /// encrypts the keys of payment providers.
     pub node_secret: String,
     /// The member of staff who can sign in while the shop has none.
     pub first_owner: Option<FirstOwner>,
@@ -46,8 +47,8 @@ pub struct ApiConfig {
     pub write_timeout_ms: u64,
     /// Maximum number of open connections; further ones are closed at once. Default: 12,000.
     pub connections_max: usize,
-    /// Maximum number of waiting long polls of the change feed; further ones return at once.
-    /// Default: 4,096.
+    /// Maximum number of waiting long polls of the change feed; further ones return at once. As
+    /// many requests again may wait for payments. Default: 4,096.
     pub polls_max: usize,
     /// Maximum time for requests in progress when the node stops, in milliseconds. Default: 10 s.
     pub drain_timeout_ms: u64,
@@ -58,6 +59,7 @@ pub struct ApiConfig {
     pub backups: BackupConfig,
     pub media: MediaConfig,
     pub limits: LimitsConfig,
+    pub payments: PaymentsConfig,
 }
 
 impl Default for ApiConfig {
@@ -85,8 +87,18 @@ impl Default for ApiConfig {
             backups: BackupConfig::default(),
             media: MediaConfig::default(),
             limits: LimitsConfig::default(),
+            payments: PaymentsConfig::default(),
         }
     }
+}
+
+/// The origins of the providers' APIs. They are empty by default, so that no test can reach a real
+/// provider.
+#[derive(Clone, Debug, Default)]
+pub struct PaymentsConfig {
+    pub wechat_url: String,
+    pub alipay_url: String,
+    pub stripe_url: String,
 }
 
 /// How a node gets and keeps pictures.

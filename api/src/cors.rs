@@ -59,6 +59,12 @@ pub fn is_origin(text: &str) -> bool {
     })
 }
 
+/// Whether a text is an origin that others cannot listen to: it uses HTTPS, or is this host.
+pub fn is_secure_origin(text: &str) -> bool {
+    let is_local = |uri: http::Uri| matches!(uri.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
+    is_origin(text) && text.parse().is_ok_and(|uri| text.starts_with("https://") || is_local(uri))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -8,8 +8,11 @@ use crate::{
     auth::Access,
     endpoint::{Call, Endpoint},
     health::{why_no_quorum, why_not_ready},
+    lanes, payments,
     problem::ApiResult,
     prometheus::MetricsPage,
+    providers,
+    reconciliations::backlog::Backlog,
     reply::Reply,
 };
 
@@ -30,6 +33,7 @@ async fn show(call: Call) -> ApiResult<Reply> {
     call.api.metrics.write(&mut page);
     call.api.limits.write(&mut page);
     write_shop(&call, &mut page);
+    write_payments(&call, &mut page);
     write_raft(&call, &mut page);
     write_stages(&call, &mut page);
     write_certificates(&call, &mut page);
@@ -63,6 +67,17 @@ fn write_shop(call: &Call, page: &mut MetricsPage) {
     }
     page.gauge("agora_writes_deciding", "Pending writes that this node decides.", shop.deciding);
     page.gauge("agora_entities_live", "Entities in memory.", shop.entities_live);
+}
+
+fn write_payments(call: &Call, page: &mut MetricsPage) {
+    payments::write_metrics(&call.api, page);
+    let Ok(view) = call.api.shop.read_local() else { return };
+    providers::write_metrics(&call.api, &view, page);
+    lanes::write_metrics(&call.api, &view, page);
+    if let Ok(Backlog { differences, overdue_days }) = Backlog::of(&view) {
+        page.gauge("agora_reconciliation_differences", "Open differences to the providers' records.", differences);
+        page.gauge("agora_reconciliation_overdue_days", "Days whose reconciliation is overdue.", overdue_days);
+    }
 }
 
 fn write_raft(call: &Call, page: &mut MetricsPage) {

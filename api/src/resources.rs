@@ -8,9 +8,10 @@ use crate::{
     config::ApiConfig,
     console, cors, customers, documents,
     endpoint::{self, Endpoint},
-    exports, files, health, imports, items, locations, media, metrics, money, openapi, order_status, orders,
-    postal_address, price_lists, prices, problem, product_list, product_search, products, quotes, reports, rules,
-    schema, search, sessions, settings, sign_in, simulator, skus, staff,
+    exports, files, health, imports, items, lanes, ledger, locations, media, metrics, money, openapi, order_status,
+    orders, payments, postal_address, price_lists, prices, problem, product_list, product_search, products, providers,
+    quotes, reconciliations, refunds, reports, rules, schema, search, sessions, settings, sign_in, simulator, skus,
+    staff,
     state::ApiState,
     stock, stock_levels, storefront, upgrade, wallets,
 };
@@ -28,6 +29,12 @@ const RESOURCES: &[Resource] = &[
     (wallets::endpoints, wallets::schemas),
     (orders::place::endpoints, orders::place::schemas),
     (orders::endpoints, orders::schemas),
+    (payments::endpoints, payments::schemas),
+    (refunds::endpoints, refunds::schemas),
+    (providers::endpoints, providers::schemas),
+    (lanes::endpoints, lanes::schemas),
+    (reconciliations::endpoints, reconciliations::schemas),
+    (ledger::endpoints, ledger::schemas),
     (reports::endpoints, reports::schemas),
     (search::endpoints, search::schemas),
     (product_search::endpoints, product_search::schemas),
@@ -100,7 +107,7 @@ pub fn router(state: ApiState) -> axum::Router {
 }
 
 impl ApiState {
-    /// Creates the state of the API for a shop.
+    /// Creates the state of the API for a shop, and starts its lanes.
     ///
     /// # Panics
     /// When a key is empty or both keys are the same: a node must not start without access control.
@@ -108,7 +115,9 @@ impl ApiState {
         let endpoints = endpoints().into_iter().map(|one| (one.method.to_string(), one.path));
         let pages = [console::ROUTE].into_iter().chain(storefront::routes()).chain(media::ROUTES);
         let pages = pages.map(|(method, path)| (method.to_owned(), path));
-        Self::with_endpoints(shop, config, endpoints.chain(pages).collect())
+        let state = Self::with_endpoints(shop, config, endpoints.chain(pages).collect());
+        lanes::start(&state);
+        state
     }
 }
 

@@ -16,8 +16,9 @@ use bytes::Bytes;
 use tokio::sync::watch;
 
 use crate::{
-    auth::Keys, body::BodyBudget, config::ApiConfig, cursor::CursorKey, http_metrics::HttpMetrics,
-    limits::RequestLimits, media::library::MediaLibrary, passwords::Passwords, tokens::TokenKeys,
+    auth::Keys, body::BodyBudget, callback_counts::CallbackCounts, config::ApiConfig, cursor::CursorKey,
+    http_metrics::HttpMetrics, limits::RequestLimits, media::library::MediaLibrary, passwords::Passwords,
+    providers::registry::ProviderRegistry, tokens::TokenKeys,
 };
 
 /// State shared by all handlers. Cheap to clone.
@@ -35,6 +36,8 @@ pub struct ApiParts {
     pub(crate) cursors: CursorKey,
     pub(crate) bodies: BodyBudget,
     pub(crate) media: MediaLibrary,
+    pub(crate) providers: ProviderRegistry,
+    pub(crate) callbacks: CallbackCounts,
     pub(crate) metrics: HttpMetrics,
     pub(crate) limits: RequestLimits,
     pub(crate) node: u64,
@@ -75,6 +78,8 @@ impl ApiState {
             cursors: CursorKey::new(&config.shop_key),
             bodies: BodyBudget::default(),
             media: MediaLibrary::new(Arc::clone(&config.media.store), config.media.program.clone()),
+            providers: ProviderRegistry::new(&config),
+            callbacks: CallbackCounts::default(),
             metrics: HttpMetrics::new(endpoints, config.polls_max),
             limits: RequestLimits::new(config.limits.clone()),
             node,

@@ -26,6 +26,7 @@ use crate::{
     endpoint::Call,
     money::MoneyView,
     problem::{ApiResult, Code, Problem, Success},
+    providers::registry::is_connected,
     quotes::{ShippingOptionView, shipping_options},
     reply::Reply,
     schema::{boolean, count, id, list, object, of, one_of, or_null, string, time},
@@ -133,6 +134,10 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let offered = rules.checkout.payment_methods.iter().copied().filter(|method| {
         bill.is_none_or(|bill| rules.checkout.check_method(*method, bill.grand_total(), Some(bill)).is_ok())
     });
+    let mut payment_methods = Vec::new();
+    for method in offered.filter(|method| !is_guest || *method != PaymentMethod::Balance) {
+        payment_methods.extend(is_connected(view, method)?.then_some(method));
+    }
     let body = CartView {
         id: id.into(),
         token: (is_guest && success == Success::Created).then(|| call.api.tokens.carts.token(id)),
@@ -143,7 +148,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         needs_address: needs_address(&rules),
         needs_shipping: needs_shipping(&rules),
         shipping_methods: deliveries(call, view, &priced)?,
-        payment_methods: offered.filter(|method| !is_guest || *method != PaymentMethod::Balance).collect(),
+        payment_methods,
         warnings: warnings(view, &rules, &priced, &cart.lines)?,
         status: cart.status,
         email: cart.email.map(|email| call.caller.shown_email(email)),

@@ -14,19 +14,25 @@ mod downloads;
 mod exports;
 mod feed;
 mod imports;
+mod lanes;
 mod limits;
 mod lists;
 mod media;
 mod order_steps;
 mod orders;
 mod own_account;
+mod payments;
 mod price_lists;
 mod problems;
 mod products;
+mod provider_accounts;
+mod provider_bench;
 mod purchases;
 mod queues;
 mod quotes;
 mod real_clients;
+mod reconciliations;
+mod refunds;
 mod rules;
 mod sign_in;
 mod sockets;
@@ -170,10 +176,13 @@ impl Bench {
     }
 
     pub async fn with(config: ApiConfig) -> Self {
+        Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await
+    }
+
+    pub async fn in_world(config: ApiConfig, world: World) -> Self {
         let raft = RaftConfig { node_id: 1, cluster: "test".to_owned(), ..RaftConfig::default() };
         let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
         let boot = Boot::Create { lineage: 7, members: vec![me] };
-        let world = World::real(Arc::new(MemDisk::new()));
         let shop = Shop::start(world, raft, boot, ShopConfig::default()).await.unwrap();
         let config = ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: ADMIN_KEY.to_owned(), ..config };
         let state = ApiState::new(shop, config);
@@ -228,6 +237,10 @@ impl Bench {
             let documented = &self.document["paths"][endpoint.path][method]["responses"];
             let is_general = matches!(got.status, 304 | 408 | 413 | 414);
             assert!(is_general || documented.get(got.status.to_string()).is_some(), "not documented: {what}");
+        }
+        // The response to a callback has the format of its provider.
+        if found.is_some_and(|endpoint| endpoint.operation.starts_with("receiveCallback")) {
+            return;
         }
         if got.status >= 400 {
             let problem = got.json();
@@ -328,6 +341,15 @@ impl Bench {
 
     pub async fn place(&self, account: &str, lines: &[(&str, u64)]) -> Got {
         self.write(post("/api/v2/orders", order(account, lines))).await
+    }
+
+    /// Returns debits minus credits of the ledger accounts that are not 0, without the wallets.
+    pub async fn books(&self) -> Value {
+        let balance = self.send(get("/api/v2/ledger/trial-balance")).await.expect(200);
+        let net =
+            |row: &Value| (text(&row["account"]), row["debit"].as_i64().unwrap() - row["credit"].as_i64().unwrap());
+        let accounts = balance["accounts"].as_array().unwrap().iter().map(net);
+        accounts.filter(|(name, net)| *net != 0 && !name.contains("wallet")).collect()
     }
 
     pub async fn stock(&self, sku: &str) -> (u64, u64, u64) {

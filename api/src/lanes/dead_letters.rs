@@ -1,0 +1,150 @@
+//! `/lanes/dead-letters`: documents whose call is not repeated until a person requests it.
+
+use std::collections::BTreeMap;
+
+use agora_actors::ReadView;
+use agora_domain::{
+    Command, OrderId, Uid,
+    calls::{CallAttempts, DEAD_LETTERS},
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{Payment, PaymentCommand, Refund, RefundRequest},
+};
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::{
+    auth::Access,
+    cursor::{Cursor, now_s},
+    endpoint::{Call, Endpoint},
+    headers::Reading,
+    page::{self, PageView},
+    problem::{ApiResult, Problem, Success},
+    reply::Reply,
+    schema::{count, object, one_of, string, time},
+    time::Time,
+};
+
+/// Maximum number of dead letters of one kind that are read for a page or a count.
+const READS_MAX: usize = 1_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/lanes/dead-letters", Access::Shop, "listDeadLetters", list)
+            .about("Lists the payments and refunds whose calls are no longer repeated, newest first.")
+            .reads(&["lane", "limit", "cursor"])
+            .gives("DeadLetterPage"),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/lanes/dead-letters/{dead_letter_id}/redeliver",
+            "redeliverDeadLetter",
+            redeliver,
+        )
+        .about("Repeats the call of a dead letter under the same number, so it cannot move money twice.")
+        .gives("Redelivery"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "DeadLetter": object([
+            ("id", string()),
+            ("kind", one_of(&[Payment::KIND.name, Refund::KIND.name])),
+            ("lane", string()),
+            ("order_no", string()),
+            ("failures", count()),
+            ("last_error", string()),
+            ("updated_at", time()),
+        ]),
+        "DeadLetterPage": page::schema("DeadLetter"),
+        "Redelivery": object([("id", string()), ("log_index", count())]),
+    })
+}
+
+#[derive(Serialize)]
+pub struct DeadLetterView {
+    id: String,
+    kind: &'static str,
+    pub lane: &'static str,
+    order_no: String,
+    failures: u32,
+    last_error: String,
+    updated_at: Time,
+}
+
+/// The lane, the order and the calls of a document.
+type LetterParts = (&'static str, OrderId, CallAttempts);
+
+/// Returns the newest dead letters of each kind that are older than `before`.
+pub fn newest(view: &ReadView, before: Option<Uid>) -> ApiResult<BTreeMap<Uid, DeadLetterView>> {
+    let mut letters =
+        of_kind(view, before, |payment: Payment| (payment.provider.as_str(), payment.order_id, payment.calls))?;
+    letters.extend(of_kind(view, before, |refund: Refund| {
+        (refund.next_call().map_or("", |(_, payout)| payout.provider.as_str()), refund.order_id, refund.calls)
+    })?);
+    Ok(letters)
+}
+
+fn of_kind<T: DocumentBody>(
+    view: &ReadView,
+    before: Option<Uid>,
+    parts: fn(T) -> LetterParts,
+) -> ApiResult<BTreeMap<Uid, DeadLetterView>> {
+    let mut letters = BTreeMap::new();
+    for id in view.document_ids::<T>(DEAD_LETTERS, before.map(Into::into), true).take(READS_MAX) {
+        let id = id.map_err(Problem::storage)?;
+        let Some(document) = view.document(id).map_err(Problem::storage)? else { continue };
+        let (lane, order, calls) = parts(document.read().map_err(Problem::storage)?);
+        let letter = DeadLetterView {
+            id: id.to_string(),
+            kind: T::KIND.name,
+            lane,
+            order_no: order.number(),
+            failures: calls.count,
+            last_error: calls.last_error.unwrap_or_default(),
+            updated_at: Time(document.updated_ms),
+        };
+        letters.insert(document.id, letter);
+    }
+    Ok(letters)
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let lane = query.read_given("lane", "the name of a lane", |text| {
+        PaymentMethod::ALL.into_iter().find(|method| method.lane().is_some() && method.as_str() == text)
+    })?;
+    let (limit, cursor) = (query.limit()?, call.cursor(&query, call.route())?);
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let mut letters = newest(&view, cursor.map(|cursor| Uid(cursor.after)))?;
+    let (mut data, mut last) = (Vec::new(), None);
+    // The page ends before the last one read of any kind, because unread ones may follow that.
+    for _ in 1..READS_MAX {
+        let Some((id, letter)) = letters.pop_last() else { break };
+        last = Some(id);
+        data.extend(lane.is_none_or(|lane| lane.as_str() == letter.lane).then_some(letter));
+        if data.len() == limit {
+            break;
+        }
+    }
+    let next = last.filter(|_| !letters.is_empty()).map(|last| Cursor { after: last.0, index: view.index() });
+    let next_cursor = next.map(|next| call.api.cursors.seal(call.route(), next, now_s()));
+    let body = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: view.index() };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+async fn redeliver(call: Call) -> ApiResult<Reply> {
+    let command = call.parsed("dead_letter_id", "dead_letter", |text| {
+        Ok(match DocumentId::<Refund>::parse_prefixed(text) {
+            Ok(refund) => Command::Refund(RefundRequest::Redeliver { refund: refund.uid() }),
+            Err(_) => Command::Payment(PaymentCommand::CallNow {
+                payment: DocumentId::<Payment>::parse_prefixed(text)?.uid(),
+            }),
+        })
+    })?;
+    let written = call.write(command).await?;
+    let body = json!({"id": call.param("dead_letter_id"), "log_index": written.index});
+    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+}

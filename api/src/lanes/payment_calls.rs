@@ -1,0 +1,137 @@
+//! Turns payments and refunds that are due into calls to their provider.
+
+use std::{fmt::Display, sync::Arc, time::Duration};
+
+use agora_actors::{
+    ReadView,
+    external::{CallFailure, Connector, LaneConfig},
+};
+use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment, ProviderRefund};
+use agora_domain::{
+    Command, Document,
+    calls::CallAttempts,
+    document::DocumentBody,
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{
+        Payment, PaymentCall, PaymentCommand, PaymentReport, PayoutCall, ProviderAccount, ProviderStatus, Refund,
+        RefundReport, RefundRequest,
+    },
+};
+use futures_util::future::BoxFuture;
+
+use super::mock_callbacks::MockCallbacks;
+use crate::state::ApiState;
+
+/// Maximum number of concurrent calls to a provider. At 300 ms per call, these are about the 100
+/// per second that providers allow a merchant.
+const CALLS_MAX: usize = 32;
+/// Maximum number of concurrent calls to the mock. They only wait for their commit.
+const MOCK_CALLS_MAX: usize = 512;
+/// Maximum time for a call, which can consist of several requests.
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Starts the lane of each payment provider.
+pub fn start(api: &ApiState) {
+    for method in PaymentMethod::ALL {
+        let Some(number) = method.lane() else { continue };
+        let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { CALLS_MAX };
+        let config = LaneConfig { number, name: method.as_str(), calls_max, timeout: CALL_TIMEOUT };
+        api.shop.start_lane(config, PaymentConnector { api: api.clone(), mock_callbacks: MockCallbacks::default() });
+    }
+}
+
+struct PaymentConnector {
+    api: ApiState,
+    mock_callbacks: MockCallbacks,
+}
+
+impl Connector for PaymentConnector {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+        if document.kind == Payment::KIND.number {
+            Box::pin(self.call_for_payment(document, now_ms))
+        } else {
+            Box::pin(self.call_for_refund(document, now_ms))
+        }
+    }
+
+    fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
+        let CallFailure { message: error, is_outage } = failure;
+        let counts = |calls: &CallAttempts| !is_outage || calls.counts_outage(now_ms);
+        if let Ok(payment) = document.read::<Payment>() {
+            let report = PaymentCommand::Report { payment: document.id, report: PaymentReport::CallFailed { error } };
+            return counts(&payment.calls).then_some(Command::Payment(report));
+        }
+        let refund: Refund = document.read().ok()?;
+        let (_, payout) = refund.next_call()?;
+        let report =
+            RefundRequest::Report { refund_no: payout.refund_no.clone(), report: RefundReport::CallFailed { error } };
+        counts(&refund.calls).then_some(Command::Refund(report))
+    }
+}
+
+impl PaymentConnector {
+    async fn call_for_payment(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
+        let payment: Payment = document.read().map_err(single_failure)?;
+        let (provider, request) = (self.provider(&payment)?, ProviderPayment::new(document.id, &payment));
+        let call = match payment.next_call() {
+            PaymentCall::Create => provider.create(&request, now_ms),
+            PaymentCall::Query => provider.query(&request, now_ms),
+            PaymentCall::Close => provider.close(&request, now_ms),
+        };
+        let report = call.await.map_err(|error| self.failure(&payment, &error))?;
+        if payment.provider == PaymentMethod::Mock && payment.next_call() == PaymentCall::Create {
+            self.mock_callbacks.schedule(&self.api, self.api.providers.mock.callbacks(&request), now_ms);
+        }
+        Ok(Command::Payment(PaymentCommand::Report { payment: document.id, report }))
+    }
+
+    async fn call_for_refund(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
+        let refund: Refund = document.read().map_err(single_failure)?;
+        let no_payment = || single_failure("the refund is due, but names no payment to refund");
+        let (next_call, payout) = refund.next_call().ok_or_else(no_payment)?;
+        let payment_id = payout.payment_id.ok_or_else(no_payment)?.uid();
+        let payment: Payment = self.view()?.content(payment_id).map_err(single_failure)?.ok_or_else(no_payment)?;
+        let provider = self.provider(&payment)?;
+        let request = ProviderRefund::new(ProviderPayment::new(payment_id, &payment), payout);
+        let call = match next_call {
+            PayoutCall::Create => provider.refund(&request, now_ms),
+            PayoutCall::Query => provider.query_refund(&request, now_ms),
+        };
+        let report = call.await.map_err(|error| self.failure(&payment, &error))?;
+        Ok(Command::Refund(RefundRequest::Report { refund_no: payout.refund_no.clone(), report }))
+    }
+
+    fn view(&self) -> Result<ReadView, CallFailure> {
+        self.api.shop.read_local().map_err(single_failure)
+    }
+
+    fn provider(&self, payment: &Payment) -> Result<Arc<dyn PaymentProvider>, CallFailure> {
+        let account = payment.provider_account_id.map(PrefixedId::uid);
+        let provider = self.api.providers.get(&self.view()?, payment.provider, account);
+        provider.map_err(|problem| CallFailure {
+            message: problem.detail.into_owned(),
+            is_outage: self.has_active_account(payment),
+        })
+    }
+
+    fn failure(&self, payment: &Payment, error: &ProviderError) -> CallFailure {
+        let is_outage = match error {
+            ProviderError::Unavailable(_) => true,
+            ProviderError::Keys(_) => self.has_active_account(payment),
+            ProviderError::Refused(_) => false,
+        };
+        CallFailure { message: error.to_string(), is_outage }
+    }
+
+    /// Bad keys of the active account are an outage, so all calls resume when they are corrected.
+    /// Those of a disabled account must not stop the lane.
+    fn has_active_account(&self, payment: &Payment) -> bool {
+        let account = || self.view().ok()?.content::<ProviderAccount>(payment.provider_account_id?.uid()).ok()?;
+        account().is_some_and(|account| account.status == ProviderStatus::Active)
+    }
+}
+
+fn single_failure(error: impl Display) -> CallFailure {
+    CallFailure { message: error.to_string(), is_outage: false }
+}

@@ -1,0 +1,91 @@
+//! `/lanes` and the metrics of lanes.
+
+use agora_actors::{ReadView, external::LaneStatus};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::dead_letters;
+use crate::{
+    auth::Access,
+    endpoint::{Call, Endpoint},
+    headers::Reading,
+    problem::{ApiResult, Success},
+    prometheus::MetricsPage,
+    reply::Reply,
+    schema::{count, list, object, one_of, or_null, string},
+    state::ApiState,
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/lanes", Access::Shop, "listLanes", show)
+            .about("Returns the state of the leader's calls to each external service.")
+            .gives("Lanes"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "Lane": object([
+            ("name", string()),
+            ("breaker", one_of(&["CLOSED", "HALF_OPEN", "OPEN"])),
+            ("in_flight", count()),
+            ("waiting", count()),
+            ("delay_ms", count()),
+            ("succeeded", count()),
+            ("failed", count()),
+            ("last_error", or_null(string())),
+            ("dead_letters", count()),
+        ]),
+        "Lanes": object([("data", list("Lane"))]),
+    })
+}
+
+#[derive(Serialize)]
+struct LaneView {
+    #[serde(flatten)]
+    status: LaneStatus,
+    dead_letters: u64,
+}
+
+fn with_dead_letters(view: &ReadView, lanes: Vec<LaneStatus>) -> ApiResult<Vec<LaneView>> {
+    let letters = dead_letters::newest(view, None)?;
+    let count = |lane: &str| letters.values().filter(|letter| letter.lane == lane).count() as u64;
+    Ok(lanes.into_iter().map(|status| LaneView { dead_letters: count(&status.name), status }).collect())
+}
+
+async fn show(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::Many).await?;
+    let lanes = call.api.shop.lanes(call.deadline).await?;
+    let body = json!({"data": with_dead_letters(&view, lanes)?});
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+/// Writes nothing if the rows cannot be read: the other metrics are needed most at that time.
+pub fn write_metrics(api: &ApiState, view: &ReadView, page: &mut MetricsPage) {
+    const CALLS: &str = "agora_lane_calls_total";
+    let Ok(Ok(lanes)) = api.shop.local_lanes().map(|lanes| with_dead_letters(view, lanes)) else { return };
+    let mut gauge = |name, help, value: fn(&LaneView) -> u64| {
+        page.head(name, "gauge", help);
+        for lane in &lanes {
+            page.sample(name, &format!("dep=\"{}\"", lane.status.name), value(lane));
+        }
+    };
+    gauge("agora_breaker_state", "Circuit breaker of a service: 0 closed, 1 half open, 2 open.", |lane| {
+        lane.status.breaker as u64
+    });
+    gauge("agora_lane_calls_in_flight", "Calls of this node that are in flight.", |lane| lane.status.in_flight);
+    gauge("agora_lane_calls_waiting", "Calls that are due; 0 unless this node is the leader.", |lane| {
+        lane.status.waiting
+    });
+    gauge("agora_lane_delay_seconds", "Time for which the oldest waiting call has been due.", |lane| {
+        lane.status.delay_ms / 1_000
+    });
+    gauge("agora_lane_dead_letters", "Calls that are no longer repeated.", |lane| lane.dead_letters);
+    page.head(CALLS, "counter", "Calls of this node to external services.");
+    for LaneView { status, .. } in &lanes {
+        for (result, calls) in [("succeeded", status.succeeded), ("failed", status.failed)] {
+            page.sample(CALLS, &format!("dep=\"{}\",result=\"{result}\"", status.name), calls);
+        }
+    }
+}
