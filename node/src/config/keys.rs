@@ -8,6 +8,8 @@ use agora_actors::hosts::HOSTS_MAX;
 use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
 use agora_storage::backup::BACKUPS_MAX;
 
+use agora_api::{ALIPAY_URL, STRIPE_URL, WECHAT_URL};
+
 /// The type and the bounds of a key's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
@@ -86,6 +88,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
         "Pictures. With the store s3, all nodes share a bucket; bucket, endpoint, region, prefix and key are the same \
          in all files.",
     ),
+    ("payments", "Addresses of the payment providers, the same in all files. Their keys are entered in the console."),
     ("log", "What the process writes to standard error."),
 ];
 
@@ -473,6 +476,9 @@ pub const KEYS: &[Key] = &[
         "Whether the shop may also download pictures from this host and from private networks. If so, everybody \
          who may upload pictures can make the node send requests to servers there.",
     ),
+    key("payments", "wechat_url", Rule::Text { default: WECHAT_URL }, "Address of WeChat Pay."),
+    key("payments", "alipay_url", Rule::Text { default: ALIPAY_URL }, "Address of Alipay or its sandbox."),
+    key("payments", "stripe_url", Rule::Text { default: STRIPE_URL }, "Address of Stripe."),
     key(
         "log",
         "format",

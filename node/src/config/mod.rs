@@ -9,6 +9,7 @@ pub mod keys;
 mod level;
 mod limits;
 mod media;
+mod payments;
 mod reader;
 mod shop;
 mod tls;
@@ -20,7 +21,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use agora_api::{FirstOwner, LimitsConfig};
+use agora_api::{FirstOwner, LimitsConfig, PaymentsConfig};
 use agora_domain::shop::GeneralSettings;
 pub use agora_load::address::{Address, BadAddress};
 pub use media::MediaSettings;
@@ -106,6 +107,7 @@ pub struct Config {
     pub storage: StorageSettings,
     pub backup: BackupSettings,
     pub media: MediaSettings,
+    pub payments: PaymentsConfig,
     pub log_format: LogFormat,
     /// A valid filter directive for the logging library.
     pub log_level: String,
@@ -336,6 +338,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let storage = storage(reader);
     let (backup_dir, backup_keep) = (reader.text("backup", "dir"), reader.size("backup", "keep"));
     let media = media::media(reader, env);
+    let payments = payments::payments(reader);
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
@@ -363,6 +366,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         storage: storage?,
         backup: BackupSettings { dir: backup_dir?, keep: backup_keep? },
         media: media?,
+        payments: payments?,
         log_format: log_format?,
         log_level: log_level?,
         has_secrets,
