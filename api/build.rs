@@ -36,6 +36,7 @@ const MODULES: &[&str] = &[
     "console/vendor/preact.js",
     "console/vendor/signals-core.js",
     "console/vendor/signals.js",
+    "console/vendor/uqr.js",
 ];
 
 fn main() -> io::Result<()> {

@@ -5,13 +5,15 @@
 #
 # It starts a cluster of its own and works on a copy of this folder. Needs Node 20 or later with npm, Chromium
 # with a Chinese font (Debian: chromium fonts-noto-cjk), and the npm registry. Exits with a non-zero code if
-# anything fails.
+# anything fails. The program agora-fake-providers must be next to the node: `cargo build --workspace` makes both.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
 agora=$(realpath "${AGORA_NODE:-$here/../../target/debug/agora}")
+fakes=$(dirname "$agora")/agora-fake-providers
 work=$(mktemp -d)
 cluster=
+providers=
 
 finish() {
     local code=$?
@@ -19,6 +21,7 @@ finish() {
         kill "$cluster" 2>/dev/null || true
         wait "$cluster" 2>/dev/null || true
     fi
+    [[ -z "$providers" ]] || kill "$providers" 2>/dev/null || true
     if ((code != 0)); then
         echo "the console has failed its tests; the end of the nodes' logs:" >&2
         tail -n 5 "$work"/cluster.log "$work"/cluster/*.log >&2 2>/dev/null || true
@@ -29,6 +32,7 @@ finish() {
 trap finish EXIT
 
 [[ -x "$agora" ]] || { echo "$agora is missing: build it, or set AGORA_NODE" >&2; exit 1; }
+[[ -x "$fakes" ]] || { echo "$fakes is missing: build it" >&2; exit 1; }
 command -v npm >/dev/null || { echo "npm is missing" >&2; exit 1; }
 
 # Six free ports in a row: three for clients, three for connections between nodes.
@@ -47,8 +51,25 @@ const free = port => new Promise(done => {
 })();
 PORT
 )
-"$agora" dev --json --http-port "$port" --data-dir "$work/cluster" >"$work/cluster.json" 2>"$work/cluster.log" &
-cluster=$!
+start_cluster() {
+    rm -f "$work/cluster.json"
+    "$agora" dev --json --http-port "$port" --data-dir "$work/cluster" >"$work/cluster.json" 2>"$work/cluster.log" &
+    cluster=$!
+}
+
+# Waits for the line that process $2 prints into file $1 when it is ready.
+await_line() {
+    for _ in $(seq 1200); do
+        [[ -s "$1" ]] && return
+        kill -0 "$2"
+        sleep 0.1
+    done
+    return 1
+}
+
+start_cluster
+"$fakes" >"$work/providers.json" &
+providers=$!
 
 echo "installing the tools"
 mkdir "$work/api"
@@ -58,13 +79,16 @@ cd "$work/api/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts
 npm run --silent check
 
-# The cluster prints one line when it is ready.
-for _ in $(seq 1200); do
-    [[ -s "$work/cluster.json" ]] && break
-    kill -0 "$cluster"
-    sleep 0.1
-done
+# The nodes restart with the addresses of the fake providers, so that no test can reach a real one.
+await_line "$work/providers.json" "$providers"
+await_line "$work/cluster.json" "$cluster"
+kill "$cluster"
+wait "$cluster"
+AGORA_PROVIDERS=$(<"$work/providers.json")
+node tests/use-providers.mjs "$work"/cluster/n?.toml <"$work/providers.json"
+start_cluster
+await_line "$work/cluster.json" "$cluster"
 read -r AGORA_EMAIL AGORA_PASSWORD < <(node -p 'const { owner } = JSON.parse(require("fs").readFileSync(0)); `${owner.email} ${owner.password}`' <"$work/cluster.json")
 AGORA_NODES=$(node -p 'JSON.stringify(JSON.parse(require("fs").readFileSync(0)).nodes)' <"$work/cluster.json")
-export AGORA="http://127.0.0.1:$port" AGORA_EMAIL AGORA_PASSWORD AGORA_NODES
+export AGORA="http://127.0.0.1:$port" AGORA_EMAIL AGORA_PASSWORD AGORA_NODES AGORA_PROVIDERS
 npm test

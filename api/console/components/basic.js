@@ -38,6 +38,7 @@ const glyphs = {
 /** @type {Record<string, [label: string, tone: string, glyph: keyof typeof glyphs]>} */
 const states = {
   CREATED: ['Awaiting payment', '', 'wait'],
+  PAYING: ['Paying', '', 'half'],
   DEPOSIT_PAID: ['Deposit paid', '', 'half'],
   AWAITING_BALANCE: ['Balance due', 'warn', 'half'],
   CONFIRMED: ['To ship, unpaid', 'info', 'wait'],
@@ -48,6 +49,7 @@ const states = {
   COMPLETED: ['Completed', 'good', 'full'],
   CLOSED: ['Closed', '', 'full'],
   REFUNDING: ['To refund', 'warn', 'alert'],
+  REFUNDED: ['Refunded', '', 'stop'],
   CANCELLED: ['Cancelled', '', 'stop'],
   ACTIVE: ['Active', 'good', 'full'],
   HIDDEN: ['Hidden', '', 'stop'],

@@ -30,6 +30,9 @@ export const labelOf = (options, value) => options.find(([one]) => one === value
 
 /** @returns {Record<string, { name: string, icon: string, help: string }>} */
 export const paymentMethods = () => ({
+  wechat: { name: t('WeChat Pay'), icon: 'qr-code', help: t('Buyers scan a QR code, or continue in WeChat. Only in CNY.') },
+  alipay: { name: t('Alipay'), icon: 'smartphone', help: t('Buyers pay on Alipay’s page or in its app. Only in CNY.') },
+  stripe: { name: 'Stripe', icon: 'credit-card', help: t('Buyers pay by card on Stripe’s page.') },
   balance: { name: t('Wallet'), icon: 'wallet', help: t('Paid from the customer’s balance in your shop.') },
   bank_transfer: {
     name: t('Bank transfer'),

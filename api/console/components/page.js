@@ -6,7 +6,7 @@ import { href } from '../lib/router.js';
 import { html, useEffect } from '../lib/ui.js';
 import { Copy, Icon, Index, Time } from './basic.js';
 import { Menu } from './overlay.js';
-import { Notices } from './state.js';
+import { Fault, Loading, Notices } from './state.js';
 
 /**
  * @param {{ title: any, name?: string, back?: [path: string, label: string], badge?: any, note?: any, actions?: any, call?: Call, width?: 'narrow', children: any }} props
@@ -49,6 +49,13 @@ export function Page({ title, name = title, back, badge, note, actions, call, wi
     </div>
   `;
 }
+
+/** The page of a resource that is loading, or cannot be loaded. @param {{ back: [path: string, label: string], error?: any }} props */
+export const UnloadedPage = ({ back, error }) => html`
+  <${Page} width="narrow" title=${back[1]} back=${back}>
+    <${Card}>${error ? html`<${Fault} error=${error} />` : html`<${Loading} rows=${9} />`}<//>
+  <//>
+`;
 
 /** Shows the page's API request as a curl command. @param {Call} props */
 export function ApiCall({ method = 'GET', path, query, body }) {

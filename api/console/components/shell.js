@@ -38,6 +38,15 @@ const map = [
     ],
   ],
   [
+    'Finance',
+    [
+      { path: '/payments', label: 'Payments', icon: 'credit-card', needs: 'payments:read', keys: 'g y' },
+      { path: '/refunds', label: 'Refunds', icon: 'undo-2', needs: 'payments:read', keys: 'g r' },
+      { path: '/reconciliations', label: 'Reconciliation', icon: 'clipboard-check', needs: 'payments:read' },
+      { path: '/ledger', label: 'Ledger', icon: 'landmark', needs: 'customers:read' },
+    ],
+  ],
+  [
     'Marketing',
     [
       { path: '/promotions', label: 'Promotions', icon: 'percent', needs: 'promotions:read', keys: 'g m' },
@@ -50,6 +59,7 @@ const map = [
     'System',
     [
       { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c' },
+      { path: '/lanes', label: 'Provider calls', icon: 'globe', needs: 'payments:read' },
       { path: '/changes', label: 'Change feed', icon: 'list-filter', needs: 'changes:read', keys: 'g f' },
       { path: '/staff', label: 'Staff', icon: 'key-round', needs: 'staff:read' },
       { path: '/settings', label: 'Settings', icon: 'settings', needs: 'settings:read' },

@@ -57,14 +57,21 @@ export function Fault({ error }) {
   `;
 }
 
+/** `detail` is a second line, such as a provider's own message. @param {{ tone?: string, text: string, detail?: string, children?: any }} props */
+export const Banner = ({ tone, text, detail, children }) => html`
+  <div class="banner" data-tone=${tone} role=${tone === 'bad' ? 'alert' : undefined}>
+    <${Icon} name=${tone === 'good' ? 'circle-check' : tone ? 'circle-alert' : 'info'} />
+    <p>
+      ${text}
+      ${detail && html`<small class="pre">${detail}</small>`}
+    </p>
+    ${children}
+  </div>
+`;
+
 /** The reason why an action failed, next to its button. @param {{ of?: any }} props */
 export const Reason = ({ of }) =>
-  of && html`
-    <div class="banner" data-tone="bad" role="alert">
-      <${Icon} name="circle-alert" />
-      <p>${of instanceof TypeError ? t('Can’t reach the server') : (of.words ?? of.message)}</p>
-    </div>
-  `;
+  of && html`<${Banner} tone="bad" text=${of instanceof TypeError ? t('Can’t reach the server') : (of.words ?? of.message)} />`;
 
 /** Placeholder for a line of text, so the layout does not shift when data arrives. @param {{ width?: number }} props */
 export const Ghost = ({ width = 60 }) => html`<span class="ghost" style=${{ width: `${width}%` }} />`;

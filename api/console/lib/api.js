@@ -114,10 +114,10 @@ session.subscribe(now => void (now || (pending = null)));
 /**
  * Sends a write. `version` becomes If-Match. If all attempts fail and the person repeats the write,
  * it keeps its key.
- * @param {string} method @param {string} path @param {any} [body] @param {{ version?: number }} [options]
+ * @param {string} method @param {string} path @param {any} [body] @param {{ version?: number, retries?: number }} [options]
  * @returns {Promise<any>}
  */
-export async function send(method, path, body, { version } = {}) {
+export async function send(method, path, body, { version, retries = RETRIES_MAX } = {}) {
   const write = JSON.stringify([method, path, body, version]);
   const sent = pending?.write === write ? pending : { write, key: uuid(), body };
   pending = null;
@@ -139,7 +139,7 @@ export async function send(method, path, body, { version } = {}) {
         continue;
       }
       if (!isTemporary(error)) throw error;
-      if (attempt >= RETRIES_MAX) {
+      if (attempt >= retries) {
         pending = sent;
         throw error;
       }
@@ -212,6 +212,15 @@ function join(key, start) {
 const changed = signal(0);
 /** Reloads the data on the page. Call it after a write, or if the change feed reports a change. */
 export const refresh = () => void (changed.value += 1);
+
+/** Reloads the data of a visible page at an interval. @param {number | false} ms */
+export function useRefreshEvery(ms) {
+  useEffect(() => {
+    // A refresh would abort reads that are slower than the interval.
+    const timer = ms ? setInterval(() => document.hidden || reads.size || refresh(), ms) : undefined;
+    return () => clearInterval(timer);
+  }, [ms]);
+}
 
 /**
  * Reads a resource and keeps it up to date. The previous response is returned until the next one

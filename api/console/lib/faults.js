@@ -9,7 +9,10 @@ import { t } from './i18n.js';
 
 /** @type {[message: RegExp, say: (found: string[], pointer: string) => string][]} */
 const messages = [
-  [/^must have 1 to \d+ characters, has 0$|^missing field|^is required|^must not be blank/, () => t('Fill this in')],
+  [
+    /^must have 1 to \d+ characters, has 0$|^missing field|^is required|^must not be blank|^must explain/,
+    () => t('Fill this in'),
+  ],
   [
     /^must have (\d+) to (\d+) characters, has (\d+)$/,
     ([, min, max, n]) =>
@@ -69,6 +72,31 @@ const messages = [
   [/^must be a promotion with needs_coupon/, () => t('Choose a promotion that needs a coupon')],
   [/^must not exceed total_max/, () => t('This would exceed the total number of coupons')],
   [/^must be 0 for a public batch/, () => t('A batch with printed codes can’t be public')],
+  [
+    /^must be the shop's HTTPS address/,
+    () => t('Enter an HTTPS address without a path, such as {example}', { example: 'https://shop.example' }),
+  ],
+  [/^must have at most \d+ bytes$/, () => t('This is too long for a key')],
+  [/^belongs to another account/, () => t('This belongs to another merchant account. Disable this one, then connect the other.')],
+  [/^expected digits only/, () => t('Use digits only')],
+  [
+    /^expected one word that begins with (.+)/,
+    ([, all]) => t('This has to begin with {prefixes}', { prefixes: all.replaceAll(' or ', ' / ') }),
+  ],
+  [/^expected (\d+) characters/, ([, n]) => t('Use exactly {n} characters', { n })],
+  [/^expected (?:the content of|certificates)/, () => t('Paste the whole certificate, in PEM format')],
+  [/^expected an RSA private key/, () => t('Paste an RSA private key of at least 2048 bits, without a password')],
+  [/^expected an RSA public key/, () => t('Paste an RSA public key of at least 2048 bits')],
+  [
+    /^does not belong to merchant_certificate/,
+    () => t('This key does not belong to the merchant certificate. Use both files from the same download.'),
+  ],
+  [
+    /^(?:is|contains) the (?:merchant's own|application's public)/,
+    () => t('This is your own key or certificate. Enter the provider’s.'),
+  ],
+  [/^is a \w+ key, but secret_key/, () => t('One key is for test mode, the other for live mode')],
+  [/^expired on ([\d-]+)/, ([, date]) => t('This certificate expired on {date}', { date })],
 ];
 
 /** Says a range in the unit in which the field is typed. @param {string} pointer @param {number} min @param {number} max */
@@ -106,6 +134,14 @@ export function rejection({ code, details = {} }) {
   if (code === 'DUPLICATE_EXTERNAL_ID' && taken) return t('“{code}” is already in use', { code: taken });
   if (code === 'INSUFFICIENT_BALANCE' && details.available)
     return t('The wallet has only {amount}', { amount: money(details.available) });
+  if (code === 'DUPLICATE_EXTERNAL_ID' && /^pva_/.test(details.existing_id))
+    return t('Disable the account that is in use at this provider first');
+  if (code === 'REFUND_EXCEEDS_CAPTURED' && 'left' in details)
+    return details.line_id
+      ? t('Only {n} unit is left to refund|Only {n} units are left to refund', { n: details.left })
+      : t('Only {amount} is left to refund', { amount: money(details.left) });
+  if (code === 'PRICE_CHANGED' && details.amount)
+    return t('The refund is now {amount}. Check it and try again.', { amount: money(details.amount) });
   if (code === 'PRICE_CHANGED')
     return details.grand_total
       ? t('The total is now {amount}. Check it and try again.', { amount: money(details.grand_total) })

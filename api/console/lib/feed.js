@@ -4,7 +4,7 @@
 // The console only learns that something has changed, and then reads the current state. So it may skip
 // events when a shop writes faster than a page can follow.
 
-import { get, heard } from './api.js';
+import { get, heard, refresh } from './api.js';
 import { session } from './session.js';
 import { useEffect } from './ui.js';
 
@@ -63,3 +63,7 @@ export function useFeed(types, run) {
     return () => void listeners.delete(mine);
   });
 }
+
+/** Reloads the page's data after events of a resource, or of the payments and refunds of an order. @param {string | undefined} id @param {string[]} types */
+export const useChangesOf = (id, types) =>
+  useFeed(types, changes => id && changes.some(one => one.aggregate_id === id || one.data?.order_id === id) && refresh());

@@ -6,6 +6,7 @@ import { useFeed } from '../lib/feed.js';
 import { money, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { ORDER_EVENTS } from '../lib/orders.js';
+import { PAYMENT_EVENTS, RECONCILIATION_EVENTS, REFUND_EVENTS, refundStatuses } from '../lib/payments.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { html, useState } from '../lib/ui.js';
 import { Copy, Icon, Index, OrderNo, Time } from '../components/basic.js';
@@ -44,6 +45,7 @@ const groups = () =>
       ],
     ],
     money: [t('Money'), types('wallet.balance', 'adjusted held released captured paid refunded')],
+    payments: [t('Payments'), [...PAYMENT_EVENTS, ...REFUND_EVENTS, ...RECONCILIATION_EVENTS]],
     customers: [t('Customers'), ['customer.account.created']],
     people: [
       t('Staff'),
@@ -83,6 +85,30 @@ const names = () =>
     'order.order.address_changed': t('Address changed'),
     'order.order.noted': t('Note added'),
     'order.order.tagged': t('Tags changed'),
+    'order.order.paying': t('Paying'),
+    'order.order.late_paid': t('Paid after it had expired'),
+    'order.order.attempts_changed': t('{what} changed', { what: t('Payment') }),
+    'order.order.partially_refunded': t('Partly refunded'),
+    'order.order.refunded': t('Refunded'),
+    'order.order.refunds_changed': t('{what} changed', { what: t('Refund') }),
+    'payment.attempt.opened': t('Awaiting payment'),
+    'payment.attempt.failed': t('Payment not completed'),
+    'payment.attempt.closed': t('Payment not completed'),
+    'payment.payment.confirmed': t('Payment received'),
+    'payment.payment.surplus': t('Surplus payment'),
+    'payment.payment.refunded': t('Payment refunded'),
+    'payment.reconciliation.closed': t('Day closed'),
+    ...Object.fromEntries(
+      Object.entries(refundStatuses()).map(([status, [label]]) => [
+        `payment.refund.${status.toLowerCase()}`,
+        `${t('Refund')} · ${label}`,
+      ]),
+    ),
+    ...edits('payment.attempt', t('Payment')),
+    ...edits('payment.refund', t('Refund')),
+    ...edits('payment.provider_account', t('Provider account')),
+    ...edits('payment.reconciliation', t('Reconciliation')),
+    ...edits('payment.difference', t('Difference')),
     'marketing.coupon.created': t('Coupon issued'),
     'marketing.coupon.locked': t('Coupon used in an order'),
     'marketing.coupon.unlocked': t('Coupon given back'),
@@ -162,6 +188,7 @@ const icons = /** @type {Record<string, string>} */ ({
   inventory: 'boxes',
   catalog: 'tag',
   wallet: 'wallet',
+  payment: 'credit-card',
   customer: 'users',
   buyers: 'users',
   marketing: 'percent',
@@ -174,6 +201,9 @@ const iconOf = type => icons[type.split('.')[0]] ?? 'file-text';
 const pageOf = ({ aggregate, aggregate_id: id }) =>
   /** @type {Record<string, string>} */ ({
     order: href(`/orders/${id.replace('ord_', '')}`),
+    payment: href(`/payments/${id.replace('pay_', '')}`),
+    refund: href(`/refunds/${id}`),
+    reconciliation: href(`/reconciliations/${id}`),
     sku: href(`/stock/${id}`),
     account: href(`/customers/${id}`),
     product: href(`/products/${id}`),

@@ -1,11 +1,11 @@
 // Cluster status. Each lane shows the latest log entries of one node; entries that the node has not
 // applied yet are empty cells.
 
-import { refresh, send, useResource } from '../lib/api.js';
+import { send, useRefreshEvery, useResource } from '../lib/api.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may } from '../lib/session.js';
-import { html, useEffect, useRef, useState } from '../lib/ui.js';
+import { html, useRef, useState } from '../lib/ui.js';
 import { Badge, Icon, Index, Time } from '../components/basic.js';
 import { Chart } from '../components/chart.js';
 import { useWrite } from '../components/edit.js';
@@ -23,10 +23,7 @@ export default function Cluster() {
   const { data, error } = useResource('/cluster/status');
   const speed = useSpeed(data?.commit_index);
   const [adding, setAdding] = useState(false);
-  useEffect(() => {
-    const timer = setInterval(() => document.hidden || refresh(), 2_000);
-    return () => clearInterval(timer);
-  }, []);
+  useRefreshEvery(2_000);
   if (error || !data)
     return html`
       <${Page} title=${t('Cluster')}>

@@ -2,15 +2,16 @@
 // say; nothing is written until the person starts the import. It then continues on the server, so the
 // page can be closed, and other people see it, too.
 
-import { get, Problem, refresh, send, sendFile, useList, useResource } from '../lib/api.js';
+import { get, Problem, refresh, send, sendFile, useList, useRefreshEvery, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { useFeed } from '../lib/feed.js';
 import { money, number } from '../lib/format.js';
 import { lang, t } from '../lib/i18n.js';
 import { go, href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useEffect, useState } from '../lib/ui.js';
+import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Money, Time } from '../components/basic.js';
+import { DropFile } from '../components/drop-file.js';
 import { Check, Select } from '../components/fields.js';
 import { Card, Figure, Meter, Page } from '../components/page.js';
 import { Empty, Fault, Loading, Reason } from '../components/state.js';
@@ -178,11 +179,7 @@ function Progress({ id }) {
   const [problem, setProblem] = useState(/** @type {any} */ (null));
   const one = /** @type {Import | undefined} */ (data);
   const open = isOpen(one);
-  useEffect(() => {
-    if (!open) return;
-    const timer = setInterval(() => document.hidden || refresh(), INTERVAL);
-    return () => clearInterval(timer);
-  }, [open]);
+  useRefreshEvery(open && INTERVAL);
   /** @param {() => Promise<void>} action */
   const attempt = async action => {
     setProblem(null);
@@ -289,35 +286,9 @@ const duration = ({ took_ms: ms }) =>
 
 /** @param {{ busy: boolean, problem: any, onPick: (file: File) => void }} props */
 function Pick({ busy, problem, onPick }) {
-  const [over, setOver] = useState(false);
   return html`
     <${Card}>
-      <label
-        class="drop-file"
-        data-over=${over || undefined}
-        aria-busy=${busy}
-        onDragOver=${(/** @type {Event} */ event) => {
-          event.preventDefault();
-          setOver(true);
-        }}
-        onDragLeave=${() => setOver(false)}
-        onDrop=${(/** @type {DragEvent} */ event) => {
-          event.preventDefault();
-          setOver(false);
-          const dropped = event.dataTransfer?.files[0];
-          if (dropped) onPick(dropped);
-        }}>
-        <${Icon} name=${busy ? 'loader-circle' : 'upload'} />
-        <b class="strong">${busy ? t('Reading the file …') : t('Choose a file, or drop it here')}</b>
-        <span class="small dim">${t('CSV, Excel or XML. Nothing is saved yet.')}</span>
-        <input
-          class="unseen"
-          type="file"
-          accept=".csv,.tsv,.txt,.xlsx,.xml"
-          disabled=${busy}
-          onChange=${(/** @type {any} */ event) => event.target.files[0] && onPick(event.target.files[0])}
-        />
-      </label>
+      <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.xml" hint=${t('CSV, Excel or XML. Nothing is saved yet.')} ...${{ busy, onPick }} />
       <${Reason} of=${problem && { words: problem.body?.detail ?? problem.words }} />
     <//>
   `;

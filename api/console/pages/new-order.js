@@ -4,6 +4,7 @@ import { get, isTemporary, send } from '../lib/api.js';
 import { rejection } from '../lib/faults.js';
 import { money, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { ONLINE } from '../lib/payments.js';
 import { addressText } from '../lib/regions.js';
 import { beforeLeaving, go } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -120,7 +121,7 @@ export default function NewOrder() {
             <${Optional}
               ...${field('payment_provider', t('Payment method'))}
               none=${t('Decide later')}
-              options=${providers.filter(one => one !== 'mock').map(one => [one, paymentMethods()[one].name])}
+              options=${providers.filter(one => !ONLINE.includes(one)).map(one => [one, paymentMethods()[one].name])}
               help=${
                 payment_provider === 'balance'
                   ? t('The amount is taken from the customer’s wallet right away.')

@@ -1,10 +1,11 @@
 // One order: what was bought, by whom, and where it goes.
 
-import { refresh, send, useResource } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
+import { send, useResource } from '../lib/api.js';
+import { useChangesOf } from '../lib/feed.js';
 import { money, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { ORDER_EVENTS } from '../lib/orders.js';
+import { isUnpaid, ORDER_EVENTS } from '../lib/orders.js';
+import { PAYMENT_EVENTS, REFUND_EVENTS } from '../lib/payments.js';
 import { addressText } from '../lib/regions.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -28,7 +29,7 @@ export default function OrderPage({ no }) {
   const { data: order, error } = useResource(`/orders/${no}`, { expand: 'customer' });
   const [editing, setEditing] = useState(false);
   const back = /** @type {[string, string]} */ (['/orders', t('Orders')]);
-  useFeed(ORDER_EVENTS, changes => changes.some(change => change.aggregate_id === order?.id) && refresh());
+  useChangesOf(order?.id, [...ORDER_EVENTS, ...PAYMENT_EVENTS, ...REFUND_EVENTS]);
   if (error)
     return html`
       <${Page} title=${no} back=${back}>
@@ -113,7 +114,7 @@ const Lines = ({ order, onEdit }) => html`
     title=${t('Items')}
     note=${t('{n} unit|{n} units', { n: order.lines.reduce((sum, line) => sum + line.quantity, 0) })}
     end=${
-      order.status === 'CREATED' &&
+      isUnpaid(order) &&
       may('orders:write') && html`
         <button type="button" class="btn" data-size="s" onClick=${onEdit}>
           <${Icon} name="pencil" size="s" />
@@ -153,6 +154,16 @@ const Lines = ({ order, onEdit }) => html`
                       .filter(Boolean)
                       .join(' · ')}
                   </span>
+                  ${!!line.refunded_quantity && html`
+                    <b class="tiny strong warn">
+                      ${order.allowed_transitions.includes('SHIPPED')
+                        ? t('{n} refunded: pack {left}', {
+                            n: line.refunded_quantity,
+                            left: line.quantity - line.refunded_quantity,
+                          })
+                        : t('{n} refunded', { n: line.refunded_quantity })}
+                    </b>
+                  `}
                 </span>
               </span>
             </td>

@@ -1,6 +1,6 @@
 import { refresh, send, useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
-import { IN_PRESALE, NOT_CANCELLED, TO_SHIP } from '../lib/orders.js';
+import { IN_PRESALE, isUnpaid, NOT_CANCELLED, TO_SHIP, UNPAID } from '../lib/orders.js';
 import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -13,7 +13,7 @@ import { toast } from '../components/toast.js';
 
 /** @typedef {import('../types').Order} Order */
 
-const STATES = [...NOT_CANCELLED.split(','), 'REFUNDING', 'CANCELLED'];
+const STATES = [...NOT_CANCELLED.split(','), 'REFUNDING', 'REFUNDED', 'CANCELLED'];
 
 export default function Orders() {
   const { data: tasks } = useResource('/reports/tasks');
@@ -44,7 +44,7 @@ export default function Orders() {
         views=${[
           { label: t('All'), query: {} },
           { label: t('To ship'), query: { status_in: TO_SHIP }, count: tasks?.to_ship },
-          { label: t('Unpaid'), query: { status_in: 'CREATED' }, count: tasks?.unpaid },
+          { label: t('Unpaid'), query: { status_in: UNPAID }, count: tasks?.unpaid },
           { label: t('Shipped'), query: { status_in: 'SHIPPED,DELIVERED' } },
           { label: t('Presale'), query: { status_in: IN_PRESALE } },
           { label: t('On hold'), query: { status_in: 'ON_HOLD' }, count: tasks?.on_hold },
@@ -79,7 +79,7 @@ const filters = ({ cursor, from, ...rest }) => rest;
 /** The filters of the page, for the export. */
 const exported = () => {
   const { sort, ...query } = filters(route.value.query);
-  return { ...query, details: '1' };
+  return { ...query, details: '1', refunds: '1' };
 };
 
 const columns = () => [
@@ -136,7 +136,7 @@ const columns = () => [
     label: t('Expires'),
     tight: true,
     cell: (/** @type {Order} */ order) =>
-      order.status === 'CREATED' ? html`
+      isUnpaid(order) ? html`
         <span class="dim">
           <${Time} at=${order.expire_time} />
         </span>

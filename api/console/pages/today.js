@@ -4,7 +4,7 @@ import { refresh, useResource } from '../lib/api.js';
 import { ago, money, now, number, time, today } from '../lib/format.js';
 import { useFeed } from '../lib/feed.js';
 import { t } from '../lib/i18n.js';
-import { AFTER_PAYMENT, NOT_CANCELLED, ORDER_EVENTS, TO_SHIP } from '../lib/orders.js';
+import { AFTER_PAYMENT, NOT_CANCELLED, ORDER_EVENTS, TO_SHIP, UNPAID } from '../lib/orders.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -205,8 +205,37 @@ function FirstSteps() {
   `;
 }
 
+/** Returns the tasks with refunds and statements, and the latest day that was reconciled, if all statements match. */
+function useMoneyTasks() {
+  const mayRead = may('payments:read');
+  /** @param {string} path @param {string} status_in @param {string} icon @param {(n: number) => string} label */
+  const useTask = (path, status_in, icon, label) => {
+    const { data: page } = useResource(mayRead && path, { status_in });
+    const count = page?.data.length || undefined;
+    return {
+      count,
+      label: label(count),
+      more: page?.has_more && t('and more'),
+      to: href(path, { status_in }),
+      icon,
+      isDone: page && !count,
+    };
+  };
+  const statements = useTask('/reconciliations', 'DIFFERENCES,AWAITING_FILE,FAILED', 'clipboard-check', n =>
+    t('statement to check|statements to check', { n }),
+  );
+  const matched = useResource(mayRead && '/reconciliations', { status_in: 'MATCHED,CLOSED', limit: 1 }).data?.data[0];
+  const tasks = [
+    useTask('/refunds', 'REQUESTED', 'shield-check', n => t('refund to approve|refunds to approve', { n })),
+    useTask('/refunds', 'FAILED', 'circle-alert', n => t('failed refund|failed refunds', { n })),
+    statements,
+  ];
+  return { tasks, matchedDay: statements.isDone && matched?.date };
+}
+
 /** @param {{ of: import('../types').Tasks }} props */
 function Tasks({ of }) {
+  const { tasks, matchedDay } = useMoneyTasks();
   const rows = [
     {
       count: of.to_ship,
@@ -218,7 +247,7 @@ function Tasks({ of }) {
     {
       count: of.unpaid,
       label: t('unpaid order|unpaid orders', { n: of.unpaid }),
-      to: href('/orders', { status_in: 'CREATED' }),
+      to: href('/orders', { status_in: UNPAID }),
       icon: 'clock',
     },
     {
@@ -239,6 +268,7 @@ function Tasks({ of }) {
       to: href('/orders', { status_in: 'REFUNDING' }),
       icon: 'undo-2',
     },
+    ...tasks,
   ].filter(row => row.count !== undefined);
   return html`
     <ul class="tasks">
@@ -253,6 +283,17 @@ function Tasks({ of }) {
           </a>
         </li>
       `)}
+      ${matchedDay && html`
+        <li>
+          <a href=${href('/reconciliations')}>
+            <${Icon} name="circle-check" />
+            <span class="cut">
+              ${t('Books match for {date}', { date: time(matchedDay, { month: 'short', day: 'numeric', timeZone: 'UTC' }) })}
+            </span>
+            <${Icon} name="chevron-right" size="s" />
+          </a>
+        </li>
+      `}
     </ul>
   `;
 }

@@ -4,75 +4,31 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { PHONE, assertAccessible, context, page, trouble, visit } from './browser.mjs';
-import { api, cny, home, run, signInApi } from './shop.mjs';
+import {
+  PASSWORD,
+  add,
+  beginToBuy,
+  button,
+  checkOut,
+  expectFailures,
+  fill,
+  fillAddress,
+  follow,
+  newEmail,
+  orderPath,
+  press,
+  product,
+  register,
+  see,
+  unique,
+} from './buyer.mjs';
+import { api, cny, home, signInApi } from './shop.mjs';
 
-const PASSWORD = 'a long enough password';
 const ANY_VERSION = { 'if-match': '*' };
-let count = 0;
-const unique = () => `S${run}-${++count}`.toUpperCase();
-const newEmail = () => `${unique()}@example.com`.toLowerCase();
 
 before(() => signInApi());
 
-/** Creates a product for ¥100. */
-async function product(on_hand = 50) {
-  const code = unique();
-  const { slug, variants } = await api('POST', '/products', {
-    title: `<i>Tea ${code}`,
-    status: 'ACTIVE',
-    variants: [{ code, price: cny(10_000), on_hand }],
-  });
-  return { path: `/p/${slug}`, sku: variants[0].sku_id };
-}
 const promote = ({ sku }, fields) => api('POST', '/promotions', { code: unique(), scope: { sku_ids: [sku] }, ...fields });
-
-const see = text => page.locator('main').getByText(text).first().waitFor();
-const button = name => page.getByRole('button', { name });
-const press = name => button(name).click();
-const follow = name => page.getByRole('link', { name, exact: true }).last().click();
-const fill = (label, text) => page.getByLabel(label, { exact: true }).fill(text);
-const orderPath = () => new URL(page.url()).pathname.replace('/o/', '/orders/');
-
-/** Accepts the failed requests that the browser has reported, if all of them match. */
-function expectFailures(pattern) {
-  assert.ok(trouble.length, 'no request has failed');
-  for (const message of trouble.splice(0)) assert.match(message, pattern);
-}
-
-async function add({ path }) {
-  await page.goto(home + path);
-  await press('Add to cart');
-  await see('Added to cart');
-}
-
-async function fillAddress() {
-  await fill('Name', 'Test buyer');
-  await fill('Phone', '138 0000 0000');
-  await page.getByLabel('Province or state').selectOption('CN-33');
-  await fill('City', 'Hangzhou');
-  await fill('Street address', '18 Example Road');
-}
-
-/** Fills in the checkout as a guest. */
-async function checkOut() {
-  await page.goto(`${home}/checkout`);
-  await fill('E-mail', newEmail());
-  await fillAddress();
-}
-
-async function beginToBuy(item) {
-  await visit({}, '');
-  await add(item);
-  await checkOut();
-}
-
-async function register(email = newEmail()) {
-  await press('New here?');
-  await fill('Name', 'Test buyer');
-  await fill('E-mail', email);
-  await fill('Password', PASSWORD);
-  await press('Create account');
-}
 
 test('a guest sees what is missing for a discount, orders, pays, and watches the order ship', async () => {
   const tea = await product();
@@ -232,6 +188,33 @@ test('adding again after an unknown outcome adds once, and a wallet pays after t
   await follow('Account');
   await see('¥300.00');
   expectFailures(/401|429/);
+});
+
+test('the items of a guest are kept if the cart of the account is full', async () => {
+  const [tea, email] = [await product(), newEmail()];
+  const { access_token } = await api('POST', '/auth/register', { email, password: PASSWORD, name: 'Test buyer' });
+  const asBuyer = { authorization: `Bearer ${access_token}` };
+  const { variants } = await api('POST', '/products', {
+    title: `Samples ${unique()}`,
+    status: 'ACTIVE',
+    options: ['Number'],
+    variants: Array.from({ length: 100 }, (_, n) => ({ code: unique(), options: [`${n}`], price: cny(100), on_hand: 50 })),
+  });
+  const { id } = await api('POST', '/carts', {}, asBuyer);
+  for (const { sku_id } of variants) await api('PUT', `/carts/${id}/lines/${sku_id}`, { quantity: 1 }, asBuyer);
+  await beginToBuy(tea);
+  await follow('Sign in');
+  await button('Sign in').waitFor();
+  await fill('E-mail', email);
+  await fill('Password', PASSWORD);
+  await press('Sign in');
+  await see('Your cart is too full');
+  await page.goto(`${home}/cart`);
+  await button('Remove').first().click();
+  await press('Add now');
+  await see('<i>Tea');
+  assert.equal(await button('Add now').count(), 0);
+  expectFailures(/409/);
 });
 
 test('a presale without stock is paid as deposit and balance', async () => {

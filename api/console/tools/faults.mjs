@@ -17,7 +17,10 @@ const { isKnown } = await import('../lib/faults.js');
 const FORMATTED = /format_args!\(\s*"((?:\\.|[^"\\])*)"/gs;
 /** The checks of rules also report plain texts. */
 const PLAIN = /"((?:must|is|requires|another) (?:\\.|[^"\\])*)"/gs;
+/** Faults of providers' keys. */
+const OF_KEYS = /"((?:is|contains|does not belong|expired on) [^"]*)"/g;
 const sources = [
+  ['../../../actors/connectors/src/', OF_KEYS],
   ['../../src/', FORMATTED],
   ['../../src/rules/', PLAIN],
   ['../../../actors/domain/src/pricing/rules/', PLAIN],
@@ -25,7 +28,15 @@ const sources = [
 /** Messages of requests that no page of the console sends, by the name of the file that has them. */
 const elsewhere = {
   'accounts.rs': [/^must be customer or house$/],
-  'bodies.rs': [/^must be one of/, /^must not be bank_transfer/],
+  'bodies.rs': [
+    /^must be one of/,
+    /^must not be (bank_transfer|wechat)/,
+    /^needs (no account|lines)/,
+    /^may only have the fields/,
+    /^must be (the number of an order|cash_on_delivery or)/,
+    /^must have exactly one of/,
+  ],
+  'body.rs': [/^must be (an IPv4|one of|an http or https URL)/],
   'checks.rs': [/^must have only ASCII/],
   'place.rs': [/^must have 1 to \d+ orders/],
   'product_bodies.rs': [/^must be a hash of 64/],

@@ -170,7 +170,12 @@ const unwrapInside = (source, node) => {
 
 const files = process.argv.slice(2).length
   ? process.argv.slice(2)
-  : ['app.js', 'boot.js', 'eslint.config.js', ...sourcesIn('lib', 'components', 'pages', 'style', 'tools', 'tests', '../storefront')];
+  : [
+      'app.js',
+      'boot.js',
+      'eslint.config.js',
+      ...sourcesIn('lib', 'components', 'pages', 'style', 'tools', 'tests', '../storefront'),
+    ];
 for (const file of files) {
   const path = new URL(file, root),
     source = readFileSync(path, 'utf8');

@@ -25,6 +25,7 @@ const modules = [
   ['@preact/signals-core', 'MIT', '@preact/signals-core/dist/signals-core.mjs', 'signals-core.js'],
   ['@preact/signals', 'MIT', '@preact/signals/dist/signals.mjs', 'signals.js'],
   ['htm', 'Apache-2.0', 'htm/dist/htm.mjs', 'htm.js'],
+  ['uqr', 'MIT', 'uqr/dist/index.mjs', 'uqr.js'],
 ];
 for (const [name, licence, source, target] of modules) {
   writeFileSync(new URL(target, to), banner(name, licence) + relative(read(source)));
@@ -32,7 +33,7 @@ for (const [name, licence, source, target] of modules) {
 
 copyFileSync(new URL('@fontsource-variable/figtree/files/figtree-latin-wght-normal.woff2', from), new URL('figtree.woff2', to));
 
-for (const name of ['preact', '@preact/signals', 'htm', 'lucide-static', '@fontsource-variable/figtree']) {
+for (const name of ['preact', '@preact/signals', 'htm', 'uqr', 'lucide-static', '@fontsource-variable/figtree']) {
   copyFileSync(new URL(`${name}/LICENSE`, from), new URL(`licences/${name.replace(/^@/, '').replace('/', '-')}.txt`, to));
 }
 
@@ -43,7 +44,7 @@ const icons = `archive arrow-down arrow-left arrow-right arrow-up ban boxes chec
   layout-dashboard list-filter loader-circle lock log-out menu minus monitor moon package package-open pencil percent plus
   refresh-cw rotate-ccw search server settings shield-check shopping-bag shopping-cart sliders-horizontal star store sun tag
   trash-2 triangle-alert truck undo-2 upload user user-plus users wallet warehouse wifi-off x
-  banknote gift house landmark pause play receipt-text ticket zap`.split(/\s+/);
+  banknote gift house landmark pause play qr-code receipt-text smartphone ticket zap`.split(/\s+/);
 const inner = name =>
   read(`lucide-static/icons/${name}.svg`)
     .replace(/<!--.*?-->|<svg[^>]*>|<\/svg>/gs, '')

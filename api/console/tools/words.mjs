@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import storefront from '../../storefront/buying/zh-CN.js';
 import first from '../lib/zh-CN/first.js';
 import pages from '../lib/zh-CN/pages.js';
+import payments from '../lib/zh-CN/payments.js';
 import selling from '../lib/zh-CN/selling.js';
 import { root, sourcesIn, withImports } from './sources.mjs';
 
@@ -31,7 +32,7 @@ function textsOf(files) {
 const used = textsOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
 // The pages of a first visit show no errors of fields.
 const early = textsOf(withImports('app.js', 'pages/login.js', 'pages/today.js').filter(file => file !== 'lib/faults.js'));
-const known = [first, pages, selling].flatMap(Object.keys);
+const known = [first, pages, payments, selling].flatMap(Object.keys);
 
 const faults = Object.entries({
   missing: [...used.keys()].filter(text => !known.includes(text)),

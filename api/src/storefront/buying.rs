@@ -7,7 +7,14 @@ use agora_actors::ShopRules;
 use agora_domain::pricing::RuleSet;
 use maud::{Markup, html};
 
-use super::{assets::module_address, layout::PageHead, rows::ShownVariant, tiles::is_scarce, visit::Visit};
+use super::{
+    assets::module_address,
+    layout::PageHead,
+    rows::{ShownVariant, StoreRows},
+    tiles::is_scarce,
+    visit::Visit,
+};
+use crate::problem::ApiResult;
 
 /// Maximum quantity that the page of a product offers.
 const QUANTITY_MAX: u64 = 999;
@@ -20,17 +27,20 @@ pub enum BuyingPage {
     Account,
 }
 
-pub fn page(visit: &Visit, which: BuyingPage, rules: &ShopRules) -> (PageHead, Markup) {
+pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(PageHead, Markup)> {
     let (module, title) = match which {
         BuyingPage::Cart => ("cart-page", visit.say("Cart", "购物车")),
         BuyingPage::Checkout => ("checkout", visit.say("Checkout", "结算")),
         BuyingPage::Order => ("order", visit.say("Your order", "您的订单")),
         BuyingPage::Account => ("account", visit.say("Your account", "我的账户")),
     };
+    let rules = &rows.offers.rules;
+    let is_order = which == BuyingPage::Order;
+    let methods = if is_order { Some(rows.instant_payment_methods()?.join(" ")) } else { None };
     let set = rules.pricing.set();
     let main = html! {
         div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
-            data-bank=[(which == BuyingPage::Order).then_some(&rules.checkout.bank_details)] {
+            data-methods=[methods] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }
         }
     };
@@ -40,7 +50,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rules: &ShopRules) -> (PageHead, M
         style_sheet: Some("buying.css"),
         ..PageHead::new("/", title)
     };
-    (head, main)
+    Ok((head, main))
 }
 
 pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules) -> Markup {

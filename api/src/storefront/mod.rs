@@ -194,7 +194,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         StorePage::Category => category(visit, &shop, rows, name, after)?,
         StorePage::Product => product(visit, &shop, rows, name)?,
         StorePage::Search => search(api, visit, &shop, rows, after)?,
-        StorePage::Buying(which) => page(buying::page(visit, which, &rows.offers.rules)),
+        StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
         StorePage::Robots | StorePage::Asset | StorePage::Nowhere => missing(visit, &shop, rows, name)?,
     };

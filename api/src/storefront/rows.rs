@@ -12,6 +12,7 @@ use agora_domain::{
     document::{DocumentId, state::TREE_LEVELS_MAX},
     id::PrefixedId,
     money::comparable_prices,
+    order::PaymentMethod,
     shop::GeneralSettings,
 };
 use tokio::time::Instant;
@@ -22,6 +23,7 @@ use super::{
 };
 use crate::{
     problem::{ApiResult, Problem},
+    providers::registry::is_connected,
     settings::settings_in,
     state::ApiState,
 };
@@ -137,6 +139,17 @@ impl StoreRows {
         let takes_orders =
             offers.rules.checkout.public_checkout && api.shop.cluster().journal().feature_level() >= SELLING_LEVEL;
         Ok(Self { rows, settings, offers, takes_orders })
+    }
+
+    /// Returns the names of the methods with which a buyer can pay on the page of an order.
+    pub fn instant_payment_methods(&self) -> ApiResult<Vec<&'static str>> {
+        let mut names = Vec::new();
+        for &method in &self.offers.rules.checkout.payment_methods {
+            if (method == PaymentMethod::Balance || method.lane().is_some()) && is_connected(&self.rows, method)? {
+                names.push(method.as_str());
+            }
+        }
+        Ok(names)
     }
 
     fn category(&self, id: CategoryId) -> ApiResult<Option<Category>> {

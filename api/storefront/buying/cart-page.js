@@ -6,6 +6,7 @@ import { money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { cart, loadCart, setQuantity } from './cart.js';
+import { LeftOver } from './left-over.js';
 import { EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { warningText } from './reasons.js';
 import { Nudge, Summary, isObstacle, warnings } from './summary.js';
@@ -17,6 +18,7 @@ function Cart() {
   const isOfLine = (/** @type {any} */ warning) => lines.some((/** @type {any} */ line) => line.sku_id === warning.sku_id);
   return html`
     <h1 class="big">${t('Cart')}</h1>
+    <${LeftOver} />
     <div class="pay">
       <ul class="lines">
         ${lines.map((/** @type {any} */ line) => html`

@@ -7,6 +7,8 @@ import { keepGuestOrder, memory } from './memory.js';
 
 /** `undefined` until it is loaded, `null` if the buyer has none. */
 export const cart = signal(/** @type {any} */ (undefined));
+/** Number of lines in a guest's cart that could not be merged. That cart is kept, and tried again with each load. */
+export const leftOver = signal(0);
 /** Opens the cart of a guest. @type {string | undefined} */
 let token;
 
@@ -33,18 +35,33 @@ async function read(of) {
   return found;
 }
 
+/** Returns the customer's cart with the guest's lines, and the number of lines that are left over. @param {any} own @param {any} open @param {string} cart_token */
+async function merge(own, open, cart_token) {
+  try {
+    return [await send('POST', `/carts/${own.id}/merge`, { cart_token }), 0];
+  } catch (/** @type {any} */ problem) {
+    ignore(404, 409)(problem);
+    return [own, problem.code === 'LIMIT_EXCEEDED' ? open.lines.length : 0];
+  }
+}
+
+export function discardLeftOver() {
+  memory.guestCart.clear();
+  leftOver.value = 0;
+}
+
 async function load() {
   await resume();
   const guest = memory.guestCart.get();
   const found = guest && (await read(guest));
   const open = found?.status === 'OPEN' ? found : null;
   token = customer.value ? undefined : open && guest.token;
-  if (customer.value) {
-    const own = await send('POST', '/carts', {});
-    const merged = open && (await send('POST', `/carts/${own.id}/merge`, { cart_token: guest.token }).catch(ignore(404, 409)));
-    show(merged ?? own);
-  } else show(open);
-  if (guest && !token) memory.guestCart.clear();
+  const own = customer.value && (await send('POST', '/carts', {}));
+  const [next, lines] = own && open ? await merge(own, open, guest.token) : [own ?? open, 0];
+  leftOver.value = lines;
+  show(next);
+  // The guest's cart is forgotten only when it is merged or no longer open.
+  if (guest && (!open || (own && next !== own))) memory.guestCart.clear();
 }
 
 /** Loads the cart. After a sign-in, the items that the buyer chose as a guest are added to it. */

@@ -1,7 +1,6 @@
 // `/checkout`: address, delivery and payment on one page. The order names the total on the button, and
 // the shop rejects it at any other.
 
-import { Icon } from '../../console/components/basic.js';
 import { Check, Text } from '../../console/components/fields.js';
 import { clock, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
@@ -11,7 +10,9 @@ import { AddressFields, addressIn } from './address.js';
 import { customer, get, send, sleep } from './api.js';
 import { Items, feeText } from './bill.js';
 import { cart, changeCart, checkOut, couponRejection, loadCart, recoverOrder } from './cart.js';
+import { Choices } from './choices.js';
 import { useForm } from './form.js';
+import { LeftOver } from './left-over.js';
 import { memory } from './memory.js';
 import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { paymentMethod } from './payment.js';
@@ -62,22 +63,6 @@ async function deliverTo(country, region) {
   const ids = cart.value.shipping_methods.map((/** @type {any} */ method) => method.shipping_method_id);
   if (ids.length && !ids.includes(cart.value.shipping_method_id)) await changeCart({ shipping_method_id: ids[0] });
 }
-
-/** @param {{ name: string, value: string, onInput: (id: string) => void, options: { id: string, icon: string, title: string, note?: string }[] }} props */
-const Choices = ({ name, value, onInput, options }) => html`
-  <div class="choices">
-    ${options.map(({ id, icon, title, note }) => html`
-      <label key=${id}>
-        <input type="radio" name=${name} checked=${id === value} onChange=${() => onInput(id)} />
-        <${Icon} name=${icon} />
-        <span>
-          <b>${title}</b>
-          <small>${note}</small>
-        </span>
-      </label>
-    `)}
-  </div>
-`;
 
 const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>`;
 
@@ -159,6 +144,7 @@ function Checkout({ saved, country, regions }) {
 
   return html`
     <h1 class="big">${t('Checkout')}</h1>
+    <${LeftOver} />
     <div class="pay">
       <form id="checkout" class="sections" inert=${admittedAt > 0} ...${form.submits(place)}>
         ${!customer.value && html`

@@ -6,10 +6,12 @@ import { t } from '../../console/lib/i18n.js';
 export function statusOf(order) {
   const packing = [t('Being packed'), 'info', t('Thank you. We’re packing your order.')];
   const arrived = [t('Delivered'), 'good', t('Your order has arrived.')];
+  const unpaid = [t('Awaiting payment'), 'warn', t('Your items are reserved.')];
   const isLate = order.history?.at(-1).cause === 'EXPIRED';
   /** @type {Record<string, string[]>} */
   const texts = {
-    CREATED: [t('Awaiting payment'), 'warn', t('Your items are reserved.')],
+    CREATED: unpaid,
+    PAYING: unpaid,
     DEPOSIT_PAID: [t('Deposit paid'), 'info', t('Thank you. Your deposit is paid.')],
     AWAITING_BALANCE: [t('Balance due'), 'warn', t('It’s time to pay the balance.')],
     CONFIRMED: packing,
@@ -19,7 +21,8 @@ export function statusOf(order) {
     DELIVERED: arrived,
     COMPLETED: arrived,
     CLOSED: order.payment_status === 'PAID' ? arrived : [t('Closed'), '', t('This order is closed.')],
-    REFUNDING: [t('Refund pending'), '', t('This order is cancelled.')],
+    REFUNDING: [t('Refund pending'), '', t('We’re refunding your order.')],
+    REFUNDED: [t('Refunded'), '', t('Your order has been refunded.')],
     CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
   };
   const [label, tone, heading] = texts[order.status] ?? [order.status_text, '', order.status_text];

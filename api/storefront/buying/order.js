@@ -2,7 +2,7 @@
 // is in the fragment of the address, which browsers send to nobody, so the page can be bookmarked.
 
 import { Icon } from '../../console/components/basic.js';
-import { clock, money, time } from '../../console/lib/format.js';
+import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { Address } from './address.js';
@@ -10,22 +10,30 @@ import { customer, get, ignore, resume, send } from './api.js';
 import { Items, Totals } from './bill.js';
 import { guestOrders, keepGuestOrder } from './memory.js';
 import { statusOf } from './order-status.js';
-import { Countdown, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
+import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
+import { Due } from './pay.js';
 import { paymentMethod } from './payment.js';
+import { Refunds } from './refunds.js';
 
 /** Intervals between reads. They grow while the order does not change. */
 const POLL_MS_MIN = 1_500;
 const POLL_MS_MAX = 15_000;
-/** Later deadlines are shown as a date. */
-const COUNTDOWN_MS_MAX = 3_600_000;
 
 const no = location.pathname.split('/')[2];
 const path = `/orders/${no}`;
 const token = guestOrders().find(one => one.no === no)?.token ?? /^#(ot_[\w.-]+)$/.exec(location.hash)?.[1];
 
+/** Reads the order with all its refunds. Its own list omits those of surplus payments. */
+async function read() {
+  const order = await get(path, token);
+  // Only orders that were refunded or went to a provider can have any.
+  const mayHaveRefunds = order.refunds || order.payments?.length || stepTo(order, 'PAYING');
+  return { ...order, refunds: mayHaveRefunds ? (await get(`/refunds?order_no=${no}&limit=200`, token)).data : [] };
+}
+
 async function load() {
   if (!token) await resume();
-  const order = (token || customer.value) && (await get(path, token).catch(ignore(400, 401, 403, 404)));
+  const order = (token || customer.value) && (await read().catch(ignore(400, 401, 403, 404)));
   if (order && token) {
     keepGuestOrder(no, token);
     history.replaceState(null, '', `#${token}`);
@@ -33,28 +41,29 @@ async function load() {
   return order;
 }
 
-/** Keeps an order current while the page is visible. @param {any} first */
+/** Keeps an order and its refunds current while the page is visible. @param {any} first */
 function useLiveOrder(first) {
   const [order, setOrder] = useState(first);
   const [isLive, setLive] = useState(true);
-  const update = (/** @type {any} */ next) =>
-    setOrder((/** @type {any} */ known) => (next.version > known.version ? next : known));
-  const isFinal = ['CANCELLED', 'CLOSED'].includes(order.status);
+  const reload = async () => {
+    const next = await read().catch(() => null);
+    setLive(!!next);
+    if (next) setOrder((/** @type {any} */ known) => (next.version >= known.version ? next : known));
+  };
   useEffect(() => {
-    let isWanted = !isFinal;
+    // No status is final: a late payment revives an expired order, or is refunded.
+    let isWanted = true;
     const poll = (/** @type {number} */ pause) =>
       setTimeout(async () => {
         if (!isWanted) return;
         if (document.hidden) return poll(POLL_MS_MIN);
-        const next = await get(path, token).catch(() => null);
-        setLive(!!next);
-        if (next) update(next);
+        await reload();
         poll(Math.min(POLL_MS_MAX, pause * 1.1));
       }, pause);
     poll(POLL_MS_MIN);
     return () => void (isWanted = false);
   }, [order.version]);
-  return { order, update, isLive, isFinal };
+  return { order, reload, isLive };
 }
 
 /** @param {any} order @param {string[]} statuses */
@@ -84,64 +93,6 @@ function Stages({ order }) {
   `;
 }
 
-/** @typedef {(step: string, body: object, question?: string) => object} Act returns the props of a button */
-
-/** @param {{ order: any, bank: string, act: Act }} props */
-function Payment({ order, bank, act }) {
-  const { status, deadlines = {}, payment_provider: provider = 'balance', amount_due: due = order.totals.grand_total } = order;
-  const amount = money(due);
-  const terms = order.deposit_refundable
-    ? t('If you don’t pay the balance in time, we refund your deposit.')
-    : t('If you cancel or don’t pay the balance in time, you lose your deposit.');
-  if (status === 'DEPOSIT_PAID') {
-    const { amount: balance, from, until } = order.payments[1];
-    return html`
-      <${Notice}
-        text=${`${t('Pay the balance of {amount} here between {from} and {until}.', { amount: money(balance), from: time(from), until: time(until) })} ${terms}`}
-      />
-    `;
-  }
-  if (provider === 'cash_on_delivery')
-    return order.amount_due && html`<${Notice} text=${t('Please pay {amount} on delivery.', { amount })} />`;
-  if (status !== 'CREATED' && status !== 'AWAITING_BALANCE') return null;
-  const until = Date.parse(status === 'CREATED' ? order.expire_time : deadlines.balance_until);
-  const kind = order.payments?.[status === 'CREATED' ? 0 : 1]?.kind;
-  const label =
-    kind === 'DEPOSIT'
-      ? t('Pay deposit of {amount}', { amount })
-      : kind
-        ? t('Pay balance of {amount}', { amount })
-        : t('Pay {amount}', { amount });
-  return html`
-    <section class="pay-now">
-      <div>
-        ${until - clock() < COUNTDOWN_MS_MAX ? html`
-          <b>${t('Pay within')}</b>
-          <${Countdown} until=${until} />
-        ` : html`
-          <b>${t('Pay by {time}', { time: time(until) })}</b>
-        `}
-        <p class="small dim">${kind ? terms : t('We’ll hold your items until then.')}</p>
-      </div>
-      ${provider === 'bank_transfer' ? html`
-        <div>
-          <b>${t('Transfer {amount}', { amount })}</b>
-          <p class="as-typed">${bank}</p>
-          <p>${t('Reference: {no}', { no: order.order_no })}</p>
-        </div>
-      ` : html`
-        <button
-          class="btn"
-          data-kind="main"
-          data-size="l"
-          ...${act('pay', { provider, kind, expected_total: order.totals.grand_total })}>
-          ${label}
-        </button>
-      `}
-    </section>
-  `;
-}
-
 /** Returns what happens to the money of a cancelled order. @param {any} order */
 function refundText({ refund_due, payment_status }) {
   if (refund_due) return t('We’ll pay {amount} back to you.', { amount: money(refund_due) });
@@ -149,18 +100,20 @@ function refundText({ refund_due, payment_status }) {
   return payment_status === 'REFUNDED' ? t('Your payment has been refunded.') : t('Nothing was charged.');
 }
 
-/** @param {{ first: any, bank: string }} props */
-function Order({ first, bank }) {
-  const { order, update, isLive, isFinal } = useLiveOrder(first);
+/** @param {{ first: any, bank: string, methods: string }} props */
+function Order({ first, bank, methods }) {
+  const { order, reload, isLive } = useLiveOrder(first);
   const { isBusy, problem, on } = useAction();
-  /** @type {Act} */
-  const act = (step, body, question) => ({
+  /** Returns the props of a button. @param {string} step @param {string} [question] */
+  const act = (step, question) => ({
     'aria-busy': isBusy,
     onClick: on(async () => {
-      if (!question || confirm(question)) update(await send('POST', `${path}/${step}`, body, token));
+      if (!question || confirm(question)) await send('POST', `${path}/${step}`, {}, token).then(reload);
     }),
   });
-  const isCancelled = ['CANCELLED', 'REFUNDING'].includes(order.status);
+  const isCancelled = ['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(order.status);
+  const isFinal = ['CANCELLED', 'CLOSED', 'REFUNDED'].includes(order.status);
+  const provider = order.receipts?.at(-1)?.provider ?? (!stepTo(order, 'PAYING') && order.payment_provider);
   const losesDeposit = order.payment_status === 'PARTIALLY_PAID' && !order.deposit_refundable;
   const question = losesDeposit ? t('Cancel this order? You will lose your deposit.') : t('Cancel this order?');
   const { carrier, tracking_no } = stepTo(order, 'SHIPPED')?.shipment ?? {};
@@ -173,12 +126,13 @@ function Order({ first, bank }) {
           ${statusOf(order).heading}
         </h1>
       </header>
-      ${isCancelled ? html`
-        <${Notice} text=${refundText(order)} />
-      ` : html`
+      ${isCancelled ? (
+        !order.refunds.length && html`<${Notice} text=${refundText(order)} />`
+      ) : html`
         <${Stages} order=${order} />
-        <${Payment} order=${order} bank=${bank} act=${act} />
+        <${Due} ...${{ order, token, bank, methods }} onChange=${reload} />
       `}
+      <${Refunds} of=${order.refunds} order=${order} />
       <${Failure} of=${problem} />
       <div class="halves-buyer">
         <section>
@@ -199,10 +153,10 @@ function Order({ first, bank }) {
               <${Address} of=${order.address} />
             </div>
           `}
-          ${order.payment_provider && html`
+          ${provider && html`
             <div>
               <h2>${t('Payment method')}</h2>
-              <p class="dim">${paymentMethod(order.payment_provider, order).title}</p>
+              <p class="dim">${paymentMethod(provider, order).title}</p>
             </div>
           `}
           ${order.note && html`
@@ -213,12 +167,12 @@ function Order({ first, bank }) {
           `}
           <div class="btn-row">
             ${order.allowed_transitions.includes('COMPLETED') && html`
-              <button class="btn" data-kind="main" ...${act('confirm-receipt', {})}>
+              <button class="btn" data-kind="main" ...${act('confirm-receipt')}>
                 ${t('I’ve received my order')}
               </button>
             `}
             ${!isCancelled && order.fulfilment_status === 'UNFULFILLED' && html`
-              <button class="btn" ...${act('cancel', {}, question)}>
+              <button class="btn" ...${act('cancel', question)}>
                 ${t('Cancel order')}
               </button>
             `}
@@ -256,6 +210,6 @@ const Missing = () => html`
   </div>
 `;
 
-export const start = starter(({ bank }) => html`
-  <${Loaded} load=${load}>${(/** @type {any} */ order) => (order ? html`<${Order} first=${order} bank=${bank} />` : html`<${Missing} />`)}<//>
+export const start = starter(props => html`
+  <${Loaded} load=${load}>${(/** @type {any} */ order) => (order ? html`<${Order} first=${order} ...${props} />` : html`<${Missing} />`)}<//>
 `);

@@ -20,7 +20,10 @@ export function paymentMethod(id, bill) {
     balance: ['wallet', t('Wallet'), t('balance {amount}', { amount: money(balance) })],
     cash_on_delivery: ['banknote', t('Cash on delivery'), t('pay when your parcel arrives')],
     bank_transfer: ['landmark', t('Bank transfer'), t('we ship when the money has arrived')],
-    mock: ['credit-card', t('Demo payment'), t('always succeeds, nothing is charged')],
+    wechat: ['qr-code', t('WeChat Pay'), t('confirm in WeChat')],
+    alipay: ['smartphone', t('Alipay'), t('continue to Alipay')],
+    stripe: ['credit-card', t('Card'), t('on a secure page of Stripe')],
+    mock: ['credit-card', t('Demo payment'), t('nothing is charged')],
   }[id] ?? ['credit-card', id, ''];
   return {
     id,

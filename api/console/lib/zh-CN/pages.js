@@ -96,7 +96,6 @@ export default {
   no: '否',
 
   // Orders
-  Refunded: '已退款',
   Unpaid: '未支付',
   'Not shipped': '未发货',
   Quantity: '数量',
@@ -142,8 +141,6 @@ export default {
   'Completes the order. Do this when the buyer has told you that everything arrived.':
     '订单将完成。请在买家告知已全部收到后操作。',
   'Cancel this order?': '取消此订单？',
-  'Its stock is released, and a payment goes back to the wallet. This cannot be undone.':
-    '库存会释放，已付款项退回余额。此操作无法撤销。',
   'One customer': '单个顾客',
   'One product': '单件商品',
   Expires: '到期',
@@ -474,7 +471,6 @@ export default {
   'No longer counted towards a limit': '额度已释放',
 
   // Staff and keys
-  Finance: '财务',
   Manager: '经理',
   'Password changed': '密码已修改',
   Owner: '店主',

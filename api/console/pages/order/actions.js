@@ -1,37 +1,33 @@
 // What staff can do with an order. The server lists the possible steps in `allowed_transitions`, but for
 // plain orders it omits holding, delivery and closing; those follow from the status.
 
-import { send, useResource } from '../../lib/api.js';
+import { useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
-import { TO_SHIP } from '../../lib/orders.js';
+import { isUnpaid, TO_SHIP } from '../../lib/orders.js';
+import { MANUAL } from '../../lib/payments.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
+import { ActionButtons, Button } from '../../components/actions.js';
 import { AddressFields } from '../../components/address.js';
 import { Icon } from '../../components/basic.js';
 import { paymentMethods } from '../../components/choices.js';
-import { FormDialog } from '../../components/dialog-form.js';
 import { Check, Select, Text } from '../../components/fields.js';
-import { Item, Menu } from '../../components/overlay.js';
 import { amountDue } from './payment.js';
+import { RefundDialog } from './refund.js';
 
 /** @typedef {import('../../types').Order} Order */
-/**
- * @typedef {{ path: string, when: unknown, needs?: string, icon: string, label: string, title?: string, note?: string, verb?: string,
- *   done?: string, main?: boolean, danger?: boolean, cancel?: string, initial?: object, form?: (field: import('../../components/form.js').Binder) => any }} Action
- *   The first possible action that is `main` gets the button; all others are in the menu.
- */
+/** @typedef {import('../../components/actions.js').Action} Action */
 
 /** @param {Order} order @returns {Action[]} */
 function payments(order) {
   const due = amountDue(order);
   const amount = due && money(due);
   // With both, a page that is out of date pays neither another amount nor the next part of a presale.
-  const expected = { expected_total: order.totals.grand_total, kind: order.payments?.[order.status === 'CREATED' ? 0 : 1]?.kind };
+  const expected = { expected_total: order.totals.grand_total, kind: order.payments?.[isUnpaid(order) ? 0 : 1]?.kind };
   const isDue = due && order.status !== 'DEPOSIT_PAID';
-  const manual = ['bank_transfer', 'cash_on_delivery'];
-  const provider = manual.find(one => one === order.payment_provider);
+  const provider = MANUAL.find(one => one === order.payment_provider);
   return [
     {
       path: 'confirm-payment',
@@ -43,16 +39,16 @@ function payments(order) {
       note: t('Do this only when the money has arrived. It cannot be undone.'),
       verb: t('Confirm {amount}', { amount }),
       done: t('Payment received'),
-      initial: { ...expected, provider: provider ?? manual[0] },
+      initial: { ...expected, provider: provider ?? MANUAL[0] },
       form: field => html`
-        <${Select} ...${field('provider', t('Payment method'))} options=${manual.map(one => [one, paymentMethods()[one].name])} />
+        <${Select} ...${field('provider', t('Payment method'))} options=${MANUAL.map(one => [one, paymentMethods()[one].name])} />
         <${Text} autofocus ...${field('reference', t('Reference'))} help=${t('Such as the number of the transfer or receipt.')} />
       `,
     },
     {
       path: 'pay',
-      when: isDue && ['CREATED', 'AWAITING_BALANCE'].includes(order.status),
-      main: !provider,
+      when: isDue && (isUnpaid(order) || order.status === 'AWAITING_BALANCE'),
+      main: (order.payment_provider ?? 'balance') === 'balance' && order.status !== 'PAYING',
       icon: 'wallet',
       label: t('Pay from wallet'),
       note: t('The amount is taken from the customer’s wallet right away.'),
@@ -62,7 +58,8 @@ function payments(order) {
     },
     {
       path: 'confirm-refund',
-      when: order.refund_due,
+      // Refunds that are listed are confirmed on their own pages.
+      when: order.refund_due && !order.refunds,
       needs: 'wallets:write',
       main: true,
       icon: 'undo-2',
@@ -79,7 +76,7 @@ function payments(order) {
 function actions(order) {
   const { status } = order;
   const can = (/** @type {Order['status']} */ next) => order.allowed_transitions.includes(next);
-  const isOpen = status !== 'REFUNDING' && (can('CANCELLED') || can('REFUNDING'));
+  const isOpen = status !== 'REFUNDING' && order.fulfilment_status === 'UNFULFILLED' && (can('CANCELLED') || can('REFUNDING'));
   const keepsDeposit = order.deposit_refundable === false && order.payment_status === 'PARTIALLY_PAID';
   return [
     {
@@ -166,9 +163,9 @@ function actions(order) {
       title: t('Cancel this order?'),
       cancel: t('Keep the order'),
       done: t('Cancelled'),
-      note: can('REFUNDING')
+      note: order.receipts?.some(one => MANUAL.includes(one.provider))
         ? t('Its stock is released. You have to pay back cash or a transfer yourself. This cannot be undone.')
-        : t('Its stock is released, and a payment goes back to the wallet. This cannot be undone.'),
+        : t('Its stock is released, and a payment goes back the way it came. This cannot be undone.'),
       initial: keepsDeposit ? { refund_deposit: true } : {},
       form: field => html`
         <${Text} autofocus ...${field('reason', t('Reason'))} />
@@ -185,39 +182,23 @@ function actions(order) {
 
 /** @param {{ order: Order }} props */
 export function Actions({ order }) {
-  const [asking, ask] = useState(/** @type {Action | null} */ (null));
   const [shipped, setShipped] = useState(false);
-  const possible = actions(order).filter(({ when, needs = 'orders:write' }) => when && may(needs));
-  const main = !shipped && possible.find(one => one.main);
-  const others = possible.filter(one => one !== main);
-  /** @param {object} values */
-  const write = async values => {
-    const given = Object.entries(values).filter(([, value]) => value !== '');
-    await send('POST', `/orders/${order.order_no}/${asking?.path}`, Object.fromEntries(given));
-    setShipped(asking?.path === 'ship');
-  };
+  const [refunding, setRefunding] = useState(false);
+  const isRefundable = order.payment_status === 'PAID' && !['REFUNDING', 'CANCELLED'].includes(order.status);
   return html`
+    ${isRefundable && may('refunds:write') && html`
+      <${Button} icon="undo-2" onClick=${() => setRefunding(true)}>
+        ${t('Refund')}
+      <//>
+    `}
     ${shipped && html`<${NextToShip} />`}
-    ${main && html`
-      <button type="button" class="btn" data-kind="main" onClick=${() => ask(main)}>
-        <${Icon} name=${main.icon} size="s" />
-        ${main.label}
-      </button>
-    `}
-    ${others.length > 0 && html`
-      <${Menu} shape="square" title=${t('More actions')} label=${html`<${Icon} name="ellipsis" />`}>
-        ${others.map(one => html`
-          <${Item} key=${one.path} icon=${one.icon} tone=${one.danger ? 'bad' : undefined} onClick=${() => ask(one)}>
-            ${one.label}
-          <//>
-        `)}
-      <//>
-    `}
-    ${asking && html`
-      <${FormDialog} title=${asking.label} verb=${asking.label} ...${asking} write=${write} onClose=${() => ask(null)}>
-        ${asking.form}
-      <//>
-    `}
+    <${ActionButtons}
+      of=${actions(order).map(one => ({ ...one, main: one.main && !shipped }))}
+      path=${`/orders/${order.order_no}`}
+      needs="orders:write"
+      onDone=${(/** @type {string} */ step) => setShipped(step === 'ship')}
+    />
+    ${refunding && html`<${RefundDialog} order=${order} onClose=${() => setRefunding(false)} />`}
   `;
 }
 

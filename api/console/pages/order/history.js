@@ -2,6 +2,7 @@
 
 import { send } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
+import { isUnpaid } from '../../lib/orders.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { Time } from '../../components/basic.js';
@@ -26,7 +27,7 @@ export function Progress({ order }) {
     COMPLETED: t('Completed'),
   };
   const last = Object.keys(labels).findLastIndex(status => step(order, status));
-  const next = ['CANCELLED', 'REFUNDING', 'CLOSED', 'ON_HOLD'].includes(order.status) ? -1 : last + 1;
+  const next = ['CANCELLED', 'REFUNDING', 'REFUNDED', 'CLOSED', 'ON_HOLD'].includes(order.status) ? -1 : last + 1;
   const steps = Object.entries(labels).map(([status, label], n) => {
     const when = step(order, status)?.time;
     return { label, state: n <= last ? 'done' : n === next ? 'now' : 'next', note: when && html`<${Time} at=${when} exact />` };
@@ -41,7 +42,7 @@ export function Progress({ order }) {
 /** @param {{ order: Order }} props */
 export function Deadlines({ order: { deadlines = {}, status, expire_time } }) {
   const rows = [
-    [t('Reserved until'), status === 'CREATED' && expire_time],
+    [t('Reserved until'), isUnpaid({ status }) && expire_time],
     [t('Balance due from'), deadlines.balance_from],
     [t('Balance due until'), deadlines.balance_until],
     [t('Completes on'), deadlines.confirm_at],
@@ -60,7 +61,8 @@ export function Deadlines({ order: { deadlines = {}, status, expire_time } }) {
 function described({ status, change, time, log_index, cause, note, shipment }, at, history) {
   const isRelease = history[at - 1]?.status === 'ON_HOLD' && ['PAID', 'CONFIRMED'].includes(status);
   const [what, icon, tone] = {
-    CREATED: [t('Order placed'), 'shopping-bag', 'info'],
+    CREATED: at ? [t('Payment not completed'), 'circle-x'] : [t('Order placed'), 'shopping-bag', 'info'],
+    PAYING: [t('Payment started'), 'credit-card'],
     CONFIRMED: [t('Confirmed for cash on delivery'), 'banknote', 'info'],
     DEPOSIT_PAID: [t('Deposit paid'), 'credit-card', 'good'],
     AWAITING_BALANCE: [t('Balance due'), 'clock'],
@@ -72,7 +74,9 @@ function described({ status, change, time, log_index, cause, note, shipment }, a
     COMPLETED: [t('Completed'), 'check', 'good'],
     CLOSED: [t('Closed'), 'archive'],
     REFUNDING: [t('To refund'), 'undo-2', 'warn'],
+    REFUNDED: [t('Refunded'), 'undo-2'],
     CANCELLED: [cause === 'EXPIRED' ? t('Expired without payment') : t('Cancelled'), 'circle-x'],
+    REFUND: [t('Partly refunded'), 'undo-2'],
     LINES: [t('Order edited'), 'pencil'],
     ADDRESS: [t('Address changed'), 'pencil'],
     PAYMENT: [t('Payment received'), 'credit-card', 'good'],

@@ -1,4 +1,5 @@
 import { t } from '../../lib/i18n.js';
+import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Check, Period, Text } from '../../components/fields.js';
@@ -20,9 +21,16 @@ const Form = ({ values, field, set }) => html`
         help=${t('Otherwise the shop only shows products, and orders come from staff and programs.')}
       />
     <//>
-    <${Card} title=${t('Payment methods')}>
+    <${Card}
+      title=${t('Payment methods')}
+      end=${
+        html`<a class="small" href=${href('/settings/payments')}>
+          ${t('Payment providers')}
+        </a>`
+      }>
       <${Choices}
         unseen
+        help=${t('Buyers see WeChat Pay, Alipay and Stripe only when you have connected an account.')}
         ...${field('payment_methods', t('Payment methods'))}
         options=${Object.entries(paymentMethods()).map(([method, { name, help }]) => [method, name, help])}
       />

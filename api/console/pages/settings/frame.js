@@ -16,6 +16,7 @@ export function SettingsPage({ path, children }) {
   const tabs = [
     ['/settings', t('General')],
     ['/settings/checkout', t('Checkout')],
+    ['/settings/payments', t('Payments')],
     ['/settings/shipping', t('Shipping')],
     ['/settings/tax', t('Tax')],
     ['/settings/trade', t('Pricing')],

@@ -1,0 +1,55 @@
+// Events and statuses of payments, refunds and reconciliations.
+
+import { t } from './i18n.js';
+
+/** @param {string} kind @param {string} names */
+const events = (kind, names) => names.split(' ').map(name => `payment.${kind}.${name}`);
+
+export const PAYMENT_EVENTS = [
+  ...events('attempt', 'created opened changed failed closed'),
+  ...events('payment', 'confirmed surplus refunded'),
+];
+export const REFUND_EVENTS = events('refund', 'requested rejected approved processing succeeded failed changed');
+export const RECONCILIATION_EVENTS = events('reconciliation', 'created changed closed');
+
+/** Methods that need an account at their provider. */
+export const PROVIDERS = ['wechat', 'alipay', 'stripe'];
+/** Methods for which the shop calls a provider. */
+export const ONLINE = [...PROVIDERS, 'mock'];
+/** Methods whose money staff receive and pay back themselves. */
+export const MANUAL = ['bank_transfer', 'cash_on_delivery'];
+
+/** @typedef {Record<string, [label: string, tone: string, glyph: string]>} Statuses */
+
+/** @returns {Statuses} */
+export const paymentStatuses = () => ({
+  CREATED: [t('Starting'), '', 'wait'],
+  PENDING: [t('Awaiting payment'), '', 'wait'],
+  CAPTURED: [t('Paid'), 'good', 'full'],
+  PARTIALLY_REFUNDED: [t('Partly refunded'), 'info', 'half'],
+  REFUNDED: [t('Refunded'), '', 'stop'],
+  FAILED: [t('Failed'), 'bad', 'alert'],
+  CLOSED: [t('Abandoned'), '', 'stop'],
+});
+
+/** Includes those of payouts. @returns {Statuses} */
+export const refundStatuses = () => ({
+  REQUESTED: [t('To approve'), 'warn', 'wait'],
+  REJECTED: [t('Rejected'), '', 'stop'],
+  APPROVED: [t('To pay out'), 'info', 'wait'],
+  PENDING: [t('To pay out'), 'info', 'wait'],
+  PROCESSING: [t('With the provider'), 'info', 'half'],
+  SUCCEEDED: [t('Refunded'), 'good', 'full'],
+  FAILED: [t('Failed'), 'bad', 'alert'],
+  ABNORMAL: [t('Held by the provider'), 'bad', 'alert'],
+});
+
+/** @returns {Statuses} */
+export const reconciliationStatuses = () => ({
+  RUNNING: [t('Comparing'), 'info', 'half'],
+  AWAITING_FILE: [t('Awaiting file'), 'warn', 'wait'],
+  FAILED: [t('Failed'), 'bad', 'alert'],
+  DIFFERENCES: [t('Differences'), 'bad', 'alert'],
+  MATCHED: [t('Books match'), 'good', 'half'],
+  CLOSED: [t('Day closed'), 'good', 'full'],
+});

@@ -1,0 +1,110 @@
+// Calls to providers: the state of each lane, and the dead letters, which are no longer retried.
+
+import { useRefreshEvery, useResource } from '../lib/api.js';
+import { number } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { may } from '../lib/session.js';
+import { html } from '../lib/ui.js';
+import { usePost } from '../components/actions.js';
+import { Time } from '../components/basic.js';
+import { Card, Page, Pairs } from '../components/page.js';
+import { methodName, orderLink, pageOfDocument, statusBadge } from '../components/payments.js';
+import { Empty, Fault, Loading } from '../components/state.js';
+import { DataTable } from '../components/table.js';
+
+/** Interval between reads, in ms. Lanes are in the leader's memory, so the feed does not report them. */
+const POLL_MS = 5_000;
+
+/** @returns {import('../lib/payments.js').Statuses} */
+const states = () => ({
+  UNUSED: [t('No calls'), '', 'wait'],
+  CLOSED: [t('Working'), 'good', 'full'],
+  FAILING: [t('Failing'), 'warn', 'alert'],
+  HALF_OPEN: [t('Trying again'), 'warn', 'half'],
+  OPEN: [t('Unreachable'), 'bad', 'alert'],
+});
+
+/** @param {import('../types').Lane} lane */
+function laneCard({ name, breaker, succeeded, failed, in_flight, waiting, delay_ms, last_error }) {
+  const state = breaker !== 'CLOSED' || succeeded ? breaker : failed ? 'FAILING' : 'UNUSED';
+  return html`
+    <${Card} key=${name} title=${methodName(name)} end=${statusBadge(states(), state)}>
+      <div class="stack" data-gap="s">
+        <${Pairs}
+          end
+          of=${[
+            [t('Calls in progress'), number(in_flight)],
+            [t('Calls waiting'), number(waiting)],
+            waiting > 0 && [t('Longest wait'), t('{n} s', { n: Math.round(delay_ms / 1_000) })],
+            [t('Succeeded'), number(succeeded)],
+            [t('Failed'), number(failed)],
+          ]}
+        />
+        ${last_error && html`<p class="tiny dim pre">${t('Latest error: {text}', { text: last_error })}</p>`}
+      </div>
+    <//>
+  `;
+}
+
+export default function Lanes() {
+  const { data, error } = useResource('/lanes');
+  const { busy, post, failure } = usePost();
+  useRefreshEvery(POLL_MS);
+  /** @param {{ id: string }} letter */
+  const redeliver = ({ id }) =>
+    may('payments:write') && html`
+      <button
+        type="button"
+        class="btn"
+        data-size="s"
+        disabled=${busy}
+        onClick=${() => post(`/lanes/dead-letters/${id}/redeliver`, t('Queued again'))}>
+        ${t('Send again')}
+      </button>
+    `;
+  /** @type {import('../components/table.js').Column[]} */
+  const columns = [
+    {
+      id: 'kind',
+      label: t('Type'),
+      tight: true,
+      phone: 'title',
+      cell: one => `${one.kind === 'refund' ? t('Refund') : t('Payment')} · ${methodName(one.lane)}`,
+    },
+    { id: 'order', label: t('Order'), tight: true, cell: one => orderLink(one.order_no) },
+    {
+      id: 'error',
+      label: t('Reason'),
+      cut: true,
+      width: '50%',
+      phone: 'sub',
+      cell: one => html`<span title=${one.last_error}>${one.last_error}</span>`,
+    },
+    { id: 'at', label: t('Updated'), tight: true, cell: one => html`<${Time} at=${one.updated_at} />` },
+    { id: 'send', label: t('Action'), end: true, tight: true, phone: 'end', cell: redeliver },
+  ];
+  return html`
+    <${Page}
+      title=${t('Provider calls')}
+      note=${t(
+        'While a provider is unreachable, its calls wait, and continue by themselves afterwards. Counts restart with each leader.',
+      )}
+      call=${{ path: '/lanes' }}>
+      ${data ? html`<div class="grid-2">${data.data.map(laneCard)}</div>` : html`<${Card}>${error ? html`<${Fault} error=${error} />` : html`<${Loading} />`}<//>`}
+      ${failure}
+      <${DataTable}
+        id="dead-letters"
+        label=${t('Stopped calls (dead letters)')}
+        path="/lanes/dead-letters"
+        count=${false}
+        columns=${columns}
+        link=${(/** @type {{ id: string }} */ one) => pageOfDocument(one.id)}
+        empty=${
+          html`<${Empty} icon="circle-check" title=${t('No stopped calls')}>
+            ${t('A call that keeps failing appears here, so that you can remove the cause and send it again.')}
+          <//>`
+        }
+      />
+    <//>
+  `;
+}

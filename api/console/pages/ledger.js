@@ -1,0 +1,112 @@
+// The trial balance, now or at the end of a day. Each account leads to its postings.
+
+import { useResource } from '../lib/api.js';
+import { today } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { href, route, setQuery } from '../lib/router.js';
+import { html } from '../lib/ui.js';
+import { Badge, Money } from '../components/basic.js';
+import { Text } from '../components/fields.js';
+import { AsOfNote, Card, Page } from '../components/page.js';
+import { Empty, Fault, Loading } from '../components/state.js';
+import { accountName } from './ledger/accounts.js';
+
+/** @typedef {import('../types').TrialBalance} TrialBalance */
+
+const PATH = '/ledger/trial-balance';
+
+export default function Ledger() {
+  const { as_of } = route.value.query;
+  const { data, error } = useResource(PATH, { as_of });
+  /** @type {TrialBalance | undefined} */
+  const books = data;
+  return html`
+    <${Page}
+      width="narrow"
+      title=${t('Ledger')}
+      note=${t('Every movement of money is posted as a debit and a credit of the same size.')}
+      call=${{ path: PATH, query: { as_of } }}
+      badge=${
+        books &&
+        (books.balanced ? html`
+          <${Badge} tone="good" glyph="full">
+            ${t('Balanced')}
+          <//>
+        ` : html`
+          <${Badge} tone="bad" glyph="alert">
+            ${t('Not balanced')}
+          <//>
+        `)
+      }
+      actions=${
+        html`
+          <${Text}
+            unseen
+            type="date"
+            label=${t('As of')}
+            max=${today()}
+            value=${as_of ?? today()}
+            onInput=${(/** @type {string} */ day) => day && setQuery({ as_of: day === today() ? undefined : day })}
+          />
+          <a class="btn" href=${href('/ledger/entries')}>
+            ${t('Postings')}
+          </a>
+        `
+      }>
+      ${!books && html`<${Card}>${error ? html`<${Fault} error=${error} />` : html`<${Loading} rows=${8} />`}<//>`}
+      ${books?.totals.length === 0 && html`
+        <${Card}>
+          <${Empty} icon="landmark" title=${t('No postings yet')} />
+        <//>
+      `}
+      ${books?.totals.map(total => html`
+        <${Balance} key=${total.currency} books=${books} total=${total} />
+      `)}
+    <//>
+  `;
+}
+
+/** @param {{ books: TrialBalance, total: TrialBalance['totals'][number] }} props */
+function Balance({ books, total }) {
+  const { currency } = total;
+  /** @param {any} name @param {{ debit: number, credit: number }} sums */
+  const cells = (name, { debit, credit }) => html`
+    <td class="wrap">${name}</td>
+    ${[debit, credit].map(amount => html`
+      <td class="end not-phone">
+        <${Money} of=${{ amount, currency }} quiet />
+      </td>
+    `)}
+    <td class="end strong">
+      <${Money} of=${{ amount: debit - credit, currency }} />
+    </td>
+  `;
+  return html`
+    <${Card}
+      title=${`${t('Trial balance')} · ${currency}`}
+      end=${html`<${AsOfNote} index=${books.as_of_index} />`}
+      foot=${t('Income and what the shop owes are credits, so their balances are negative.')}
+      flush>
+      <table class="table">
+        <thead>
+          <tr>
+            <th>${t('Ledger account')}</th>
+            <th class="end not-phone">${t('Debit')}</th>
+            <th class="end not-phone">${t('Credit')}</th>
+            <th class="end">${t('Balance')}</th>
+          </tr>
+        </thead>
+        <tbody>
+          ${books.accounts
+            .filter(one => one.currency === currency)
+            .map(one => html`
+              <tr key=${one.account}>
+                ${cells(html`<a href=${href('/ledger/entries', { account: one.account })}>${accountName(one.account)}</a>`, one)}
+              </tr>
+            `)}
+          <tr class="strong">${cells(t('Total'), total)}</tr>
+        </tbody>
+      </table>
+    <//>
+  `;
+}

@@ -1,0 +1,68 @@
+// The postings of the ledger, the newest first.
+
+import { money } from '../../lib/format.js';
+import { t } from '../../lib/i18n.js';
+import { route } from '../../lib/router.js';
+import { html } from '../../lib/ui.js';
+import { Index, Time } from '../../components/basic.js';
+import { Page } from '../../components/page.js';
+import { orderLink, pageOfDocument } from '../../components/payments.js';
+import { DataTable } from '../../components/table.js';
+import { accountName } from './accounts.js';
+
+/** @typedef {import('../../types').LedgerEntry} Entry */
+
+/** @param {Entry} entry */
+const legs = entry => html`
+  <div class="legs">
+    ${entry.legs
+      .toSorted((a, b) => b.debit - a.debit)
+      .map(({ account, currency, debit, credit }) => html`
+        <span class="faint">${debit ? t('Debit') : t('Credit')}</span>
+        <span class="cut">${accountName(account)}</span>
+        <span class="end">${money({ amount: debit || credit, currency })}</span>
+      `)}
+  </div>
+`;
+
+/** @param {Entry} entry */
+const documents = entry => html`
+  <span class="line" data-wrap>
+    ${entry.documents.map(id => html`
+      <a href=${pageOfDocument(id)}>${{ pay: t('Payment'), ref: t('Refund') }[id.slice(0, 3)] ?? t('Reconciliation')}</a>
+    `)}
+  </span>
+`;
+
+/** @returns {import('../../components/table.js').Column[]} */
+const columns = () => [
+  { id: 'at', label: t('Date'), tight: true, phone: 'title', cell: entry => html`<${Time} at=${entry.time} exact />` },
+  { id: 'order', label: t('Order'), tight: true, phone: 'end', cell: entry => orderLink(entry.order_no) },
+  { id: 'documents', label: t('Details'), cell: documents },
+  { id: 'legs', label: t('Postings'), width: '45%', phone: 'sub', cell: legs },
+  { id: 'index', label: t('Log entry'), end: true, cell: entry => html`<${Index} of=${entry.log_index} />` },
+];
+
+export default function Entries() {
+  const { account, order_no } = route.value.query;
+  const filters = [
+    account && { id: 'account', label: accountName(account), type: 'exact' },
+    order_no && { id: 'order_no', label: t('One order'), type: 'exact' },
+  ];
+  return html`
+    <${Page}
+      width="narrow"
+      title=${t('Postings')}
+      back=${['/ledger', t('Ledger')]}
+      call=${{ path: '/ledger/entries', query: { account, order_no } }}>
+      <${DataTable}
+        id="postings"
+        label=${t('All postings')}
+        path="/ledger/entries"
+        count=${false}
+        filters=${filters.filter(Boolean)}
+        columns=${columns()}
+      />
+    <//>
+  `;
+}

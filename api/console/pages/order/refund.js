@@ -1,0 +1,178 @@
+// The dialog that starts a refund. Its figures are the server's dry run, and the refund is made at the
+// amount on the button or not at all.
+
+import { isTemporary, send } from '../../lib/api.js';
+import { money } from '../../lib/format.js';
+import { t } from '../../lib/i18n.js';
+import { MANUAL } from '../../lib/payments.js';
+import { html } from '../../lib/ui.js';
+import { OrderNo, Thumb } from '../../components/basic.js';
+import { useQuote } from '../../components/bill.js';
+import { useWrite } from '../../components/edit.js';
+import { Amount, Check, Segments, Select, Stepper, Text } from '../../components/fields.js';
+import { useDraft } from '../../components/form.js';
+import { ActionDialog } from '../../components/overlay.js';
+import { Pairs } from '../../components/page.js';
+import { methodName, RefundFigures } from '../../components/payments.js';
+import { Loading, Reason } from '../../components/state.js';
+
+/** @typedef {import('../../types').Order} Order */
+/** @typedef {import('../../types').Refund} Refund */
+
+/** Lines of plain orders have no ids, and count from 1. @param {Order} order @param {number} id */
+export const lineOf = (order, id) => order.lines.find((line, at) => (line.line_id ?? at + 1) === id);
+
+/** @param {{ of: import('../../types').OrderLine, note: string, children: any }} props */
+export const RefundLine = ({ of: { name, picture }, note, children }) => html`
+  <div class="line refund-line" data-gap="l">
+    <${Thumb} of=${picture} name=${name} />
+    <span class="two-lines">
+      <b class="strong" title=${name}>
+        ${name}
+      </b>
+      <small class="faint">${note}</small>
+    </span>
+    <span class="end">${children}</span>
+  </div>
+`;
+
+/** @param {object | false} body @param {unknown} attempt @returns {{ quote?: Refund, error?: any, busy: boolean }} */
+const useDryRun = (body, attempt) => /** @type {any} */ (useQuote('/refunds?dry_run=true', body, attempt));
+
+/** Returns the part of the request that says what is refunded, or false while nothing is chosen. @param {any} values */
+function scopeOf({ by, units, shipping, amount, restock }) {
+  if (by === 'amount') return amount.amount > 0 && { amount };
+  const lines = Object.entries(units).flatMap(([id, quantity]) => (quantity ? [{ line_id: Number(id), quantity }] : []));
+  return lines.length ? { lines, shipping, restock } : shipping && { shipping };
+}
+
+/** @param {{ order: Order, onClose: () => void }} props */
+export function RefundDialog({ order, onClose }) {
+  const { order_no } = order;
+  const { busy, problem, run } = useWrite(onClose);
+  const amount = { currency: order.totals.grand_total.currency };
+  const draft = useDraft(
+    { by: 'items', units: {}, shipping: false, restock: false, amount, to: 'ORIGINAL', reason: '' },
+    problem,
+  );
+  const { values, field } = draft;
+  const scope = scopeOf(values);
+  const body = scope && { order_no, ...scope, to: values.to };
+  // After an unknown outcome the request has to stay the same, so that it keeps its idempotency key.
+  const rejection = problem && !isTemporary(problem) ? problem : null;
+  const { quote: rest, error } = useDryRun({ order_no, all: true }, rejection);
+  const preview = useDryRun(body, rejection);
+  const refund = preview.quote;
+  const needsApproval = refund?.status === 'REQUESTED';
+  const shown = refund && { amount: money(refund.amount) };
+  const write = () =>
+    send('POST', '/refunds', { ...body, reason: values.reason.trim() || undefined, expected_amount: refund?.amount });
+  return html`
+    <${ActionDialog}
+      size="l"
+      title=${t('Refund')}
+      note=${html`<${OrderNo} of=${order_no} />`}
+      verb=${!shown ? t('Refund') : needsApproval ? t('Request {amount}', shown) : t('Refund {amount}', shown)}
+      ready=${!!refund && !preview.busy}
+      problem=${problem ?? error}
+      ...${{ busy, onClose }}
+      onRun=${() => run(write, needsApproval ? t('Sent for approval') : t('Refund started'))}>
+      ${rest ? html`
+        <div class="split">
+          <div class="stack">
+            <${Scope} order=${order} rest=${rest} draft=${draft} />
+            ${rest.payouts.some(one => !['balance', 'mock'].includes(one.provider)) && html`
+              <${Select}
+                ...${field('to', t('Refund to'))}
+                options=${[
+                  ['ORIGINAL', t('The original payment')],
+                  ['WALLET', t('The customer’s wallet')],
+                ]}
+              />
+            `}
+            <${Text} ...${field('reason', t('Reason'))} help=${t('The buyer sees this.')} />
+          </div>
+          <section
+            class="stack outcome"
+            data-gap="s"
+            aria-label=${t('What will happen')}
+            aria-live="polite"
+            aria-busy=${preview.busy}>
+            <h3>${t('What will happen')}</h3>
+            ${refund && html`<${Outcome} of=${refund} order=${order} />`}
+            ${!body && html`
+              <p class="small dim">${t('Choose what to refund. Up to {amount} is left.', { amount: money(rest.amount) })}</p>
+            `}
+            <${Reason}
+              of=${
+                preview.error?.code === 'PAYMENT_METHOD_UNAVAILABLE'
+                  ? { words: t('Guests and test payments can’t be refunded to a wallet.') }
+                  : preview.error
+              }
+            />
+          </section>
+        </div>
+      ` : (
+        !error && html`<${Loading} rows=${7} />`
+      )}
+    <//>
+  `;
+}
+
+/** @param {{ order: Order, rest: Refund, draft: ReturnType<typeof useDraft> }} props `rest`: everything that is left to refund. */
+function Scope({ order, rest, draft: { values, field, set } }) {
+  const lines = rest.lines.filter(line => line.quantity);
+  const hasShipping = rest.shipping.amount.amount > 0;
+  const selectAll = () =>
+    set({ by: 'items', units: Object.fromEntries(lines.map(line => [line.line_id, line.quantity])), shipping: hasShipping });
+  return html`
+    <div class="line">
+      <${Segments}
+        ...${field('by', t('Refund'))}
+        options=${[
+          ['items', t('By item')],
+          ['amount', t('By amount')],
+        ]}
+      />
+      <button type="button" class="btn push" data-size="s" onClick=${selectAll}>
+        ${t('Select all')}
+      </button>
+    </div>
+    ${values.by === 'amount' ? html`
+      <${Amount} ...${field('amount', t('Amount'))} help=${t('The buyer keeps the items.')} />
+    ` : html`
+      ${lines.map(({ line_id: id, quantity, amount }) => html`
+        <${RefundLine}
+          key=${id}
+          of=${lineOf(order, id)}
+          note=${t('{amount} for {n} unit|{amount} for {n} units', { amount: money(amount), n: quantity })}>
+          <${Stepper} ...${field(`units/${id}`, lineOf(order, id)?.name ?? '')} value=${values.units[id] ?? 0} max=${quantity} />
+        <//>
+      `)}
+      ${hasShipping && html`
+        <${Check} ...${field('shipping', t('Refund shipping ({amount})', { amount: money(rest.shipping.amount) }))} />
+      `}
+      ${order.fulfilment_status !== 'UNFULFILLED' && html`<${Check} ...${field('restock', t('Put the items back in stock'))} />`}
+    `}
+  `;
+}
+
+/** @param {{ of: Refund, order: Order }} props */
+function Outcome({ of: refund, order }) {
+  const n = refund.lines.reduce((sum, line) => sum + line.quantity, 0);
+  const notes = [
+    n > 0 &&
+      order.fulfilment_status === 'UNFULFILLED' &&
+      t('{n} unit will not be shipped.|{n} units will not be shipped.', { n }),
+    refund.payouts.some(one => MANUAL.includes(one.provider)) && t('Pay it back, then confirm the refund.'),
+    refund.status === 'REQUESTED'
+      ? t('Nothing is paid until a second person approves this refund.')
+      : t('A refund cannot be undone.'),
+  ];
+  return html`
+    <${RefundFigures} of=${refund} />
+    <hr />
+    <${Pairs} end of=${refund.payouts.map(one => [methodName(one.provider), money(one.amount)])} />
+    <p class="small dim">${notes.filter(Boolean).join(' ')}</p>
+  `;
+}

@@ -1,0 +1,105 @@
+// One attempt to pay, with the numbers under which its provider knows it.
+
+import { useResource } from '../lib/api.js';
+import { useChangesOf } from '../lib/feed.js';
+import { money, time } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { ONLINE, PAYMENT_EVENTS, paymentStatuses } from '../lib/payments.js';
+import { may } from '../lib/session.js';
+import { html } from '../lib/ui.js';
+import { ActionButtons, Button, usePost } from '../components/actions.js';
+import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
+import { CallNotice, copyable, methodName, RecordCard, refundRow, statusBadge, useOfOrder } from '../components/payments.js';
+import { Banner } from '../components/state.js';
+
+/** @param {{ no: string }} props */
+export default function PaymentPage({ no }) {
+  const [path, back] = [`/payments/${no}`, ['/payments', t('Payments')]];
+  const { data, error } = useResource(path);
+  /** @type {import('../types').Refund[]} */
+  const ofOrder = useOfOrder('/refunds', data?.order_no) ?? [];
+  const { busy, post, failure } = usePost();
+  useChangesOf(data?.id, PAYMENT_EVENTS);
+  if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
+
+  /** @type {import('../types').PaymentAttempt} */
+  const payment = data;
+  const refunds = ofOrder.filter(one => one.payouts.some(payout => payout.payment_id === payment.id));
+  const isOpen = ['CREATED', 'PENDING'].includes(payment.status);
+  const close = {
+    path: 'close',
+    when: isOpen,
+    plain: true,
+    danger: true,
+    icon: 'circle-x',
+    label: t('Close payment'),
+    note: t('Its QR code or link stops working. The order stays open, and the buyer can start another payment.'),
+    done: t('Closed'),
+  };
+  const discard = {
+    path: 'close',
+    when: !isOpen && !payment.paid_at && payment.calls && !payment.calls.next_at,
+    plain: true,
+    icon: 'check',
+    label: t('Mark as resolved'),
+    note: t('Do this when you have settled the payment at the provider. It is then no longer listed as a stopped call.'),
+    done: t('Resolved'),
+  };
+  return html`
+    <${Page}
+      width="narrow"
+      back=${back}
+      call=${{ path }}
+      title=${t('Payment of {amount}', { amount: money(payment.amount) })}
+      badge=${statusBadge(paymentStatuses(), payment.status)}
+      note=${time(payment.created_at)}
+      actions=${
+        html`
+          ${!payment.paid_at && ONLINE.includes(payment.provider) && may('payments:write') && html`
+            <${Button} icon="refresh-cw" busy=${busy} onClick=${() => post(`${path}/query`, t('Status requested'))}>
+              ${t('Ask the provider')}
+            <//>
+          `}
+          <${ActionButtons} of=${[close, discard]} path=${path} needs="payments:write" />
+        `
+      }>
+      ${failure}
+      <${CallNotice} of=${payment} />
+      ${payment.surplus ? html`
+        <${Banner}
+          tone="warn"
+          text=${t('The order was already paid, changed or cancelled when this money arrived. It is refunded automatically.')}
+        />
+      ` : (
+        payment.late && html`
+          <${Banner}
+            text=${t('This money arrived after the order had expired. Its items were still available, so the order continues.')}
+          />
+        `
+      )}
+      <div class="beside">
+        <div class="stack">
+          <${Card} title=${t('Details')}>
+            <${Pairs}
+              of=${[
+                [t('Payment method'), methodName(payment.provider)],
+                [t('Payment number'), copyable(payment.pay_no)],
+                payment.transaction_id && [t('Provider’s number'), copyable(payment.transaction_id)],
+                payment.paid_at && [t('Paid'), time(payment.paid_at)],
+                isOpen && payment.expires_at && [t('Expires'), time(payment.expires_at)],
+                payment.failure_reason && [t('Reason'), payment.failure_reason],
+                payment.refunded.amount > 0 && [t('Refunded'), money(payment.refunded)],
+              ]}
+            />
+          <//>
+          ${refunds.length > 0 && html`
+            <${Card} title=${t('Refunds')} flush>
+              ${refunds.map(refundRow)}
+            <//>
+          `}
+        </div>
+        <${RecordCard} of=${payment} />
+      </div>
+    <//>
+  `;
+}

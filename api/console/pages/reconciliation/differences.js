@@ -1,0 +1,106 @@
+// The differences of a reconciliation, each with what to do about it.
+
+import { useList } from '../../lib/api.js';
+import { money } from '../../lib/format.js';
+import { t } from '../../lib/i18n.js';
+import { href } from '../../lib/router.js';
+import { html } from '../../lib/ui.js';
+import { ActionButtons } from '../../components/actions.js';
+import { Badge } from '../../components/basic.js';
+import { Text } from '../../components/fields.js';
+import { Card, Pairs } from '../../components/page.js';
+import { copyable, orderLink, Principal } from '../../components/payments.js';
+import { Fault } from '../../components/state.js';
+
+/** @typedef {import('../../types').Difference} Difference */
+
+const kinds = () => ({ PAYMENT: t('Payment'), REFUND: t('Refund'), REVERSAL: t('Reversal') });
+
+const classes = () => ({
+  MISSING_LOCAL: t('Missing in the shop'),
+  MISSING_REMOTE: t('Missing at the provider'),
+  AMOUNT: t('Amounts differ'),
+  STATUS: t('Statuses differ'),
+  DUPLICATE: t('Listed twice'),
+});
+
+const advice = () => ({
+  QUERY_PAYMENT: t(
+    'The provider has the money, but the shop has not booked it. Open the payment, ask the provider, then compare again.',
+  ),
+  CHECK_REFUND: t('The provider has paid this refund. Make sure that the buyer is not paid a second time.'),
+  FIND_ORIGIN: t('This was made outside the shop. Look up its number at the provider.'),
+  ASK_PROVIDER: t('The shop has booked this, but the statement lacks it. Put the order on hold and contact the provider.'),
+  SETTLE_AMOUNT: t('Refund or collect the difference at the provider.'),
+  REFUND_DUPLICATE: t('The buyer was charged twice. Refund one of the charges at the provider.'),
+  REVIEW_REVERSAL: t('The provider has reversed a transaction, such as after a dispute. Review the case there.'),
+  COMPARE_EARLIER_DAY: t('This may be in an earlier statement. Reconcile the days before, then compare again.'),
+});
+
+/** @param {{ of: import('../../types').Reconciliation }} props */
+export function Differences({ of: { id, unlisted_differences: n } }) {
+  const path = `/reconciliations/${id}/differences`;
+  const { data, error } = useList(path);
+  if (!error && !data?.data.length) return null;
+  return html`
+    <${Card} title=${t('Differences')} foot=${n > 0 && t('{n} more are not listed.', { n })} flush>
+      ${error ? html`
+        <${Fault} error=${error} />
+      ` : (
+        data.data.map((/** @type {Difference} */ one) => html`<${Row} key=${one.id} of=${one} path=${`${path}/${one.id}`} />`)
+      )}
+    <//>
+  `;
+}
+
+/** @param {{ of: Difference, path: string }} props */
+function Row({ of: one, path }) {
+  const { resolution, suggested_action: action } = one;
+  /** @type {import('../../components/actions.js').Action} */
+  const resolve = {
+    path: 'resolve',
+    when: true,
+    plain: true,
+    icon: 'check',
+    label: t('Mark as resolved'),
+    note: t('This records your explanation. It moves no money.'),
+    done: t('Resolved'),
+    required: ['note'],
+    form: field => html`<${Text} autofocus ...${field('note', t('Explanation'))} />`,
+  };
+  return html`
+    <div class="card-part stack" data-gap="s">
+      <div class="line" data-wrap>
+        <b class="strong">${`${kinds()[one.kind]} · ${classes()[one.class]}`}</b>
+        ${resolution && html`
+          <${Badge} tone="good" glyph="full">
+            ${t('Resolved')}
+          <//>
+        `}
+      </div>
+      ${!resolution && html`<p class="small dim">${advice()[action]}</p>`}
+      <${Pairs}
+        of=${[
+          [t('In the shop'), one.local ? money(one.local) : '–'],
+          [t('At the provider'), one.remote ? money(one.remote) : '–'],
+          one.order_no && [t('Order'), orderLink(one.order_no)],
+          one.number && [t('Shop’s number'), copyable(one.number)],
+          one.provider_ref && [t('Provider’s number'), copyable(one.provider_ref)],
+          one.line && [t('Line in the file'), one.line],
+          resolution && [t('Explanation'), resolution.note],
+          resolution && [t('Reviewed by'), html`<${Principal} id=${resolution.by} />`],
+        ]}
+      />
+      ${!resolution && html`
+        <div class="btn-row">
+          ${action === 'QUERY_PAYMENT' && html`
+            <a class="btn" href=${href(`/payments/${encodeURIComponent(one.number)}`)}>
+              ${t('Open the payment')}
+            </a>
+          `}
+          <${ActionButtons} of=${[resolve]} path=${path} needs="payments:write" />
+        </div>
+      `}
+    </div>
+  `;
+}

@@ -1,0 +1,187 @@
+// One refund: what it is for, who approves it, and how it is paid out.
+
+import { useResource } from '../lib/api.js';
+import { useChangesOf } from '../lib/feed.js';
+import { money, time } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { MANUAL, REFUND_EVENTS, refundStatuses } from '../lib/payments.js';
+import { may, session } from '../lib/session.js';
+import { html } from '../lib/ui.js';
+import { ActionButtons } from '../components/actions.js';
+import { paymentMethods } from '../components/choices.js';
+import { Select, Text } from '../components/fields.js';
+import { Card, Page, UnloadedPage } from '../components/page.js';
+import {
+  CallNotice,
+  methodName,
+  MoneyRow,
+  pageOfDocument,
+  Principal,
+  RecordCard,
+  RefundFigures,
+  refundReason,
+  statusBadge,
+} from '../components/payments.js';
+import { Banner } from '../components/state.js';
+import { lineOf, RefundLine } from './order/refund.js';
+
+/** @typedef {import('../types').Refund} Refund */
+
+/** @param {Refund} refund */
+const isMine = refund => refund.requested_by === session.value?.staff.id;
+
+/** Returns the first payout that waits for staff. @param {Refund} refund */
+const stuckPayout = ({ payouts }) =>
+  payouts.find(
+    ({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && MANUAL.includes(provider)),
+  );
+
+/** @param {Refund} refund @returns {import('../components/actions.js').Action[]} */
+function actions(refund) {
+  const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
+  const payout = stuckPayout(refund);
+  return [
+    {
+      path: 'reject',
+      when: can('reject'),
+      needs: 'refunds:approve',
+      plain: true,
+      danger: true,
+      icon: 'x',
+      label: t('Reject'),
+      note: t('No money is paid back, and the order stays as it is.'),
+      done: t('Rejected'),
+      form: field => html`<${Text} autofocus ...${field('reason', t('Reason'))} />`,
+    },
+    {
+      path: 'approve',
+      when: can('approve') && !isMine(refund),
+      needs: 'refunds:approve',
+      main: true,
+      icon: 'check',
+      label: t('Approve'),
+      note: t('The money is then paid back. This cannot be undone.'),
+      verb: t('Refund {amount}', { amount: money(refund.amount) }),
+      done: t('Approved'),
+    },
+    {
+      path: 'retry',
+      when: can('retry'),
+      main: true,
+      icon: 'refresh-cw',
+      label: t('Try again'),
+      note: t('First remove the cause at the provider, such as a balance that is too low.'),
+      done: t('Queued again'),
+    },
+    {
+      path: 'confirm',
+      when: can('confirm'),
+      needs: 'wallets:write',
+      main: true,
+      icon: 'banknote',
+      label: t('Record as paid back'),
+      note: t('Do this when you have paid the money back to the buyer.'),
+      verb: t('Confirm {amount}', { amount: money((payout ?? refund).amount) }),
+      done: t('Refunded'),
+      initial: { refund_no: payout?.refund_no, provider: MANUAL.find(one => one === payout?.provider) ?? MANUAL[0] },
+      form: field => html`
+        <${Select}
+          ...${field('provider', t('Payment method'))}
+          options=${[
+            ['bank_transfer', t('Bank transfer')],
+            ['cash_on_delivery', t('Cash')],
+          ]}
+        />
+        <${Text} autofocus ...${field('reference', t('Reference'))} help=${t('Such as the number of the transfer or receipt.')} />
+      `,
+    },
+  ];
+}
+
+/** Says what the refund is waiting for. @param {{ of: Refund }} props */
+function NextStep({ of: refund }) {
+  if (refund.status === 'REJECTED')
+    return html`<${Banner} text=${t('No money is paid back, and the order stays as it is.')} detail=${refund.rejection} />`;
+  if (refund.status === 'REQUESTED')
+    return html`
+      <${Banner}
+        tone="warn"
+        text=${
+          isMine(refund)
+            ? t('You requested this refund, so somebody else has to approve it.')
+            : t('Nothing is paid until a second person approves this refund.')
+        }
+      />
+    `;
+  const payout = stuckPayout(refund);
+  if (!payout) return null;
+  if (payout.status === 'PENDING') return html`<${Banner} tone="warn" text=${t('Pay it back, then confirm the refund.')} />`;
+  const text =
+    payout.status === 'FAILED'
+      ? t('The buyer has not received the money. Try again, or pay it back yourself and record that.')
+      : t('The provider could not credit the buyer. Settle this at the provider before you pay in another way.');
+  return html`<${Banner} tone="bad" text=${text} detail=${payout.failure} />`;
+}
+
+/** @param {{ id: string }} props */
+export default function RefundPage({ id }) {
+  const [path, back] = [`/refunds/${id}`, ['/refunds', t('Refunds')]];
+  const { data, error } = useResource(path);
+  const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
+  useChangesOf(id, REFUND_EVENTS);
+  if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
+
+  /** @type {Refund} */
+  const refund = data;
+  const person = (/** @type {string} */ label, /** @type {string | null} */ who) => who && [label, html`<${Principal} id=${who} />`];
+  return html`
+    <${Page}
+      width="narrow"
+      back=${back}
+      call=${{ path }}
+      title=${t('Refund of {amount}', { amount: money(refund.amount) })}
+      badge=${statusBadge(refundStatuses(), refund.status)}
+      note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
+      actions=${html`<${ActionButtons} of=${actions(refund)} path=${path} needs="refunds:write" />`}>
+      <${NextStep} of=${refund} />
+      <${CallNotice} of=${refund} />
+      <div class="beside">
+        <div class="stack">
+          <${Card} title=${t('Details')} note=${refund.restock && t('Put the items back in stock')}>
+            <div class="stack">
+              ${order &&
+                refund.lines.map(line => html`
+                  <${RefundLine}
+                    key=${line.line_id}
+                    of=${lineOf(order, line.line_id)}
+                    note=${line.quantity ? t('{n} unit|{n} units', { n: line.quantity }) : t('Part of the price')}>
+                    ${money(line.amount)}
+                  <//>
+                `)}
+              <${RefundFigures} of=${refund} />
+            </div>
+          <//>
+          ${refund.status !== 'REJECTED' && refund.payouts.length > 0 && html`
+            <${Card} title=${t('Refund to')} flush>
+              ${refund.payouts.map(one => html`
+                <${MoneyRow}
+                  key=${one.refund_no}
+                  icon=${paymentMethods()[one.provider].icon}
+                  name=${methodName(one.provider)}
+                  to=${one.payment_id && pageOfDocument(one.payment_id)}
+                  note=${[one.by_hand && t('Paid back by staff'), one.provider_ref ?? one.refund_no].filter(Boolean).join(' · ')}
+                  badge=${refund.status !== 'REQUESTED' && statusBadge(refundStatuses(), one.status)}
+                  amount=${one.amount}
+                />
+              `)}
+            <//>
+          `}
+        </div>
+        <${RecordCard}
+          of=${refund}
+          more=${[person(t('Requested by'), refund.requested_by), person(t('Reviewed by'), refund.reviewed_by)]}
+        />
+      </div>
+    <//>
+  `;
+}

@@ -1,0 +1,44 @@
+// All refunds. They are started on the page of their order.
+
+import { t } from '../lib/i18n.js';
+import { refundStatuses } from '../lib/payments.js';
+import { html } from '../lib/ui.js';
+import { Page } from '../components/page.js';
+import { methodFilter, methodName, moneyColumns, pageOfDocument, refundReason } from '../components/payments.js';
+import { Empty } from '../components/state.js';
+import { DataTable } from '../components/table.js';
+
+/** @typedef {import('../types').Refund} Refund */
+
+export default function Refunds() {
+  const methods = (/** @type {Refund} */ { payouts }) => [...new Set(payouts.map(one => methodName(one.provider)))].join(', ');
+  const columns = moneyColumns(refundStatuses(), [
+    { id: 'method', label: t('Refund to'), tight: true, phone: 'sub', cell: methods },
+    { id: 'reason', label: t('Reason'), cut: true, width: '45%', cell: refundReason },
+  ]);
+  return html`
+    <${Page} title=${t('Refunds')} call=${{ path: '/refunds' }}>
+      <${DataTable}
+        id="refunds"
+        label=${t('Refunds')}
+        path="/refunds"
+        count=${false}
+        feed=${['payment.refund.requested', 'payment.refund.succeeded', 'payment.refund.failed']}
+        link=${(/** @type {Refund} */ one) => pageOfDocument(one.id)}
+        views=${[
+          { label: t('All'), query: {} },
+          { label: t('To approve'), query: { status_in: 'REQUESTED' } },
+          { label: t('To pay out'), query: { status_in: 'APPROVED,PROCESSING' } },
+          { label: t('Failed'), query: { status_in: 'FAILED' } },
+        ]}
+        filters=${[methodFilter()]}
+        columns=${columns}
+        empty=${
+          html`<${Empty} icon="undo-2" title=${t('No refunds yet')}>
+            ${t('To pay money back, open a paid order and choose “Refund”.')}
+          <//>`
+        }
+      />
+    <//>
+  `;
+}

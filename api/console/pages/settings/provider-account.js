@@ -1,0 +1,149 @@
+// The dialog for the keys of an account at a provider. Secrets are only ever sent: the API never returns them.
+
+import { send } from '../../lib/api.js';
+import { t } from '../../lib/i18n.js';
+import { html, useRef } from '../../lib/ui.js';
+import { FormDialog } from '../../components/dialog-form.js';
+import { Check, Select, Text } from '../../components/fields.js';
+import { methodName } from '../../components/payments.js';
+
+/** @typedef {import('../../types').ProviderAccount} Account */
+/**
+ * @typedef {{ name: string, label: string, help?: string, pem?: boolean, secret?: boolean, removable?: boolean }} Key
+ *   `removable`: a secret that the account works without.
+ */
+
+/** Maximum number of bytes that are read of a key file. */
+const FILE_BYTES_MAX = 65_536;
+
+/** @returns {Record<string, Key[]>} */
+const keysByProvider = () => ({
+  wechat: [
+    { name: 'app_id', label: 'AppID' },
+    { name: 'merchant_id', label: t('Merchant ID') },
+    { name: 'merchant_certificate', label: t('Merchant certificate'), help: 'apiclient_cert.pem', pem: true },
+    { name: 'merchant_private_key', label: t('Merchant private key'), help: 'apiclient_key.pem', pem: true, secret: true },
+    { name: 'api_v3_key', label: t('APIv3 key'), secret: true },
+    { name: 'public_key_id', label: t('ID of WeChat Pay’s public key'), help: 'PUB_KEY_ID_…' },
+    { name: 'public_key', label: t('WeChat Pay’s public key'), help: 'pub_key.pem', pem: true },
+    {
+      name: 'platform_certificates',
+      label: t('Platform certificates'),
+      help: t('Only if your account still uses them.'),
+      pem: true,
+    },
+  ],
+  alipay: [
+    { name: 'app_id', label: 'AppID' },
+    { name: 'seller_id', label: t('Seller ID (PID)'), help: '2088…' },
+    { name: 'app_private_key', label: t('App private key'), help: 'RSA2', pem: true, secret: true },
+    { name: 'alipay_public_key', label: t('Alipay’s public key'), help: t('Not the public key of your app.'), pem: true },
+  ],
+  stripe: [
+    { name: 'publishable_key', label: t('Publishable key'), help: 'pk_…' },
+    { name: 'secret_key', label: t('Secret key'), help: 'sk_…', secret: true },
+    {
+      name: 'webhook_secret',
+      label: t('Webhook secret'),
+      help: t('Create an endpoint at Stripe first. You get its final address after saving.'),
+      secret: true,
+    },
+    {
+      name: 'previous_webhook_secret',
+      label: t('Previous webhook secret'),
+      help: t('Only while you replace the secret.'),
+      secret: true,
+      removable: true,
+    },
+  ],
+});
+
+/** @param {{ provider: string, old?: Account, onSaved: (account: Account) => void, onClose: () => void }} props */
+export function EditAccount({ provider, old, onSaved, onClose }) {
+  const { name = t('Main account'), public_url = location.origin, status = 'ACTIVE', ids = {} } = old ?? {};
+  /** @param {any} values */
+  const write = async values => {
+    // An empty secret stays as it is. Anything else that was emptied is removed.
+    const changed = Object.entries(values.keys).filter(([key, text]) => text !== (ids[key]?.trim() ?? ''));
+    const body = { ...values, keys: Object.fromEntries(changed.map(([key, text]) => [key, text || null])) };
+    onSaved(
+      await (old
+        ? send('PATCH', `/payment-providers/${old.id}`, body, { version: old.version })
+        : send('POST', '/payment-providers', { provider, ...body })),
+    );
+  };
+  return html`
+    <${FormDialog}
+      size="l"
+      title=${methodName(provider)}
+      note=${t('The keys are checked when you save. Secrets are stored encrypted and never shown again.')}
+      initial=${{ name, public_url, status, keys: ids }}
+      ...${{ write, onClose }}>
+      ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
+        <div class="grid-2" data-wide>
+          <${Text} ...${field('name', t('Name'))} help=${t('Only staff see this.')} />
+          <${Text}
+            type="url"
+            ...${field('public_url', t('Public address of the shop'))}
+            help=${t('The provider reports payments to this address.')}
+          />
+          ${keysByProvider()[provider].map(key => html`
+            <${KeyField}
+              key=${key.name}
+              of=${key}
+              isStored=${old?.keys_status !== 'UNREADABLE' && old?.secret_fields.includes(key.name)}
+              bound=${field(`keys/${key.name}`, key.label)}
+            />
+          `)}
+          ${old && html`
+            <${Select}
+              ...${field('status', t('Status'))}
+              options=${[
+                ['ACTIVE', t('In use')],
+                ['DISABLED', t('Disabled')],
+              ]}
+              help=${t('A disabled account takes no new payments, but still refunds.')}
+            />
+          `}
+        </div>
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ of: Key, isStored?: boolean, bound: import('../../components/form.js').Bound }} props */
+function KeyField({ of: { help, pem, secret, removable }, isStored, bound }) {
+  const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
+  /** @param {any} event */
+  const read = async ({ target }) => {
+    const [file] = target.files;
+    if (file) bound.onInput(await file.slice(0, FILE_BYTES_MAX).text());
+    target.value = '';
+  };
+  return html`
+    <div class="stack key-field" data-gap="s" data-secret=${secret}>
+      <${Text}
+        ...${bound}
+        help=${help}
+        lines=${pem && 3}
+        autocomplete="off"
+        autocapitalize="off"
+        spellcheck=${false}
+        placeholder=${isStored ? t('Stored. Leave empty to keep it.') : undefined}
+      />
+      ${pem && html`
+        <button type="button" onClick=${() => picker.current?.click()}>
+          ${t('Read from a file')}
+        </button>
+        <input ref=${picker} type="file" hidden onChange=${read} />
+      `}
+      ${removable && isStored && html`
+        <${Check}
+          label=${t('Remove')}
+          value=${bound.value === null}
+          onInput=${(/** @type {boolean} */ on) => bound.onInput(on ? null : '')}
+        />
+      `}
+    </div>
+  `;
+}

@@ -1,0 +1,79 @@
+// One attempt to pay at a provider: starting it, sending the buyer there, and waiting for its result. Only
+// the shop's API says whether it was paid, never the address with which the buyer returns.
+
+import { useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { get, send, sleep } from './api.js';
+import { link } from './page.js';
+
+/** Time for which the server holds a read. It is below the time limit of a request. */
+const WAIT = '10s';
+/** Pause after a read without news. */
+const PAUSE_MS = 1_000;
+
+/** @typedef {import('../../console/types').PaymentAttempt} Payment */
+
+/** @param {Payment | undefined} attempt */
+export const isOpen = attempt => attempt?.status === 'CREATED' || attempt?.status === 'PENDING';
+
+/** WeChat's own browser opens neither Alipay nor WeChat's page for phones. */
+export const isInWechat = /MicroMessenger/.test(navigator.userAgent);
+
+/** Returns how this device pays. A phone cannot scan its own screen. @param {string} provider */
+export function sceneOf(provider) {
+  const isPhone = /Mobi/.test(navigator.userAgent) && !isInWechat;
+  return { wechat: isPhone ? 'H5' : 'NATIVE', alipay: isPhone ? 'H5' : 'PAGE', stripe: 'PAGE' }[provider];
+}
+
+/** WeChat requires the shop's origin as the referrer, which pages otherwise keep to themselves. @param {string} href */
+const leaveFor = href => Object.assign(document.createElement('a'), { href, referrerPolicy: 'origin' }).click();
+
+/**
+ * Follows the latest attempt of an order, also one that began before this page was loaded.
+ * @param {any} order @param {string | undefined} token of a guest @param {() => unknown} onEnd
+ */
+export function useAttempt(order, token, onEnd) {
+  const [attempt, setAttempt] = useState(/** @type {Payment | undefined} */ (undefined));
+  // A buyer who comes back from the provider must not be sent there again.
+  const mayLeave = useRef(false);
+
+  /** Makes the shop ask the provider, because the buyer may be faster than the callback. @param {string} id */
+  const query = async id => {
+    const found = await send('POST', `/payments/${id}/query`, {}, token);
+    setAttempt(known => (!known || (known.id === id && found.version > known.version) ? found : known));
+  };
+
+  useEffect(() => {
+    const id = order.open_payment_ids?.at(-1);
+    // If this fails, the order still updates itself.
+    if (id) query(id).catch(() => {});
+  }, []);
+
+  useEffect(() => {
+    if (!attempt) return;
+    if (!isOpen(attempt)) return void onEnd();
+    if (attempt.action.url && mayLeave.current) {
+      mayLeave.current = false;
+      leaveFor(attempt.action.url);
+    }
+    let isWanted = true;
+    const path = `/payments/${attempt.pay_no}?wait=${WAIT}${attempt.status === 'CREATED' ? '&until=action' : ''}`;
+    (async () => {
+      while (isWanted) {
+        const next = await get(path, token).catch(() => attempt);
+        if (isWanted && next.version > attempt.version) return setAttempt(next);
+        await sleep(PAUSE_MS);
+      }
+    })();
+    return () => void (isWanted = false);
+  }, [attempt]);
+
+  /** @param {object} request */
+  const start = async request => {
+    // Without the token of a guest, which this browser remembers.
+    const return_url = location.origin + link(location.pathname);
+    const started = await send('POST', '/payments', { ...request, order_no: order.order_no, return_url }, token);
+    mayLeave.current = true;
+    setAttempt(started);
+  };
+  return { attempt, start, query };
+}

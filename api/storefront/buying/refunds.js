@@ -1,0 +1,45 @@
+// The refunds of an order, as its buyer sees them.
+
+import { Badge } from '../../console/components/basic.js';
+import { money, time } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { html } from '../../console/lib/ui.js';
+import { paymentMethod } from './payment.js';
+
+/** @typedef {import('../../console/types').Refund} Refund */
+
+/** @param {Refund} refund @param {import('../../console/types').Order} order */
+function subject({ cause, lines, reason }, order) {
+  if (cause === 'SURPLUS') return t('This payment arrived when it was no longer due.');
+  const nameOf = (/** @type {number} */ id) => order.lines.find((line, at) => (line.line_id ?? at + 1) === id)?.name;
+  const items = lines.filter(line => line.quantity).map(line => `${line.quantity} × ${nameOf(line.line_id)}`);
+  return [...items, reason].filter(Boolean).join(' · ');
+}
+
+/** A failed refund is shown as in progress: the shop still owes it. @param {{ of: Refund[], order: any }} props */
+export const Refunds = ({ of, order }) =>
+  of.length > 0 && html`
+    <section class="stack refunds" aria-label=${t('Refunds')} aria-live="polite">
+      <h2>${t('Refunds')}</h2>
+      <ul class="records">
+        ${of.map(refund => html`
+          <li key=${refund.id}>
+            <span class="two-lines">
+              <b>
+                ${[money(refund.amount), ...new Set(refund.payouts.map(one => paymentMethod(one.provider, order).title))].join(
+                  ' · ',
+                )}
+              </b>
+              <small class="dim">${subject(refund, order)}</small>
+            </span>
+            <small class="faint">${time(refund.created_at)}</small>
+            ${refund.status === 'SUCCEEDED' ? html`
+              <${Badge} tone="good">${t('Refunded')}<//>
+            ` : html`
+              <${Badge} tone="info">${t('Refund pending')}<//>
+            `}
+          </li>
+        `)}
+      </ul>
+    </section>
+  `;
