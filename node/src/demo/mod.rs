@@ -6,6 +6,7 @@
 
 mod goods;
 pub mod more;
+mod payments;
 mod rules;
 mod sales;
 
@@ -84,6 +85,7 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     let customers = sales::create_customers(client).await?;
     let clients = sales::clients(endpoints, shop_key)?;
     sales::sell(clients, &customers, &skus, ORDERS).await?;
+    payments::pay_and_refund(client, &customers, &skus).await?;
     // Created last, so that the orders above leave its units to visitors.
     rules::create_flash_sale(client, &skus).await?;
     let account = customers.into_iter().next().context("there are no customers")?;

@@ -1,0 +1,45 @@
+//! Orders of the demo shop that are paid through the mock provider, and their refunds.
+
+use agora_load::client::Client;
+use http::Method;
+use serde_json::{Value, json};
+
+use super::{CURRENCY, sales::take_steps};
+
+/// Number of orders, each of another SKU.
+const ORDERS: usize = 8;
+
+/// `skus` has codes and ids.
+pub async fn pay_and_refund(client: &Client, customers: &[String], skus: &[(String, String)]) -> anyhow::Result<()> {
+    for (at, (customer, (_, sku))) in customers.iter().zip(skus).take(ORDERS).enumerate() {
+        let key = format!("demo-online-{at}");
+        let order = json!({"user_id": customer, "items": [{"sku_id": sku, "quantity": 2}], "payment_provider": "mock"});
+        let placed = client.send(Method::POST, "/api/v2/orders", Some(&key), Some(&order)).await?;
+        // Some products are sold out on purpose.
+        if placed.status == 409 {
+            continue;
+        }
+        let placed = placed.success()?;
+        let order_no = &placed.body["order_no"];
+        let payment = json!({"order_no": order_no, "provider": "mock"});
+        let payment = client.post("/api/v2/payments", &format!("{key}-pay"), &payment).await?.id()?;
+        let Some(mut refund) = refund(at) else { continue };
+        let ended = client.get(&format!("/api/v2/payments/{payment}?wait=3s")).await?;
+        if ended.success()?.body["status"] == "CAPTURED" {
+            take_steps(client, &key, &placed.id()?, at, &["ship"]).await?;
+            refund["order_no"] = order_no.clone();
+            client.post("/api/v2/refunds", &format!("{key}-refund"), &refund).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the refund of an order, by its number.
+fn refund(at: usize) -> Option<Value> {
+    match at {
+        1 => Some(json!({"lines": [{"line_id": 1, "quantity": 1}], "reason": "One arrived damaged"})),
+        3 => Some(json!({"amount": {"amount": 1_000, "currency": CURRENCY}, "reason": "Late delivery"})),
+        5 => Some(json!({"all": true, "restock": true, "reason": "Returned unopened"})),
+        _ => None,
+    }
+}
