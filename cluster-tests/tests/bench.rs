@@ -52,6 +52,7 @@ async fn every_scenario_counts_its_operations() {
         ("orders --seconds 1 --warmup 0 --skus 20 --batch 10 --distribution zipf", "order", &["batch"]),
         ("orders --seconds 1 --warmup 0 --skus 20 --rate 100 --on leader", "order", &["order"]),
         ("pay --seconds 1 --warmup 0 --skus 20", "order", &["order", "payment"]),
+        ("payments --seconds 2 --warmup 0 --skus 20", "order", &["order", "payment", "capture"]),
         ("reads --seconds 1 --warmup 0 --skus 20 --placed 20 --on follower", "request", &["read an order"]),
         ("reads --seconds 1 --warmup 0 --skus 20 --what skus --consistency linearizable", "request", &["read a SKU"]),
         ("reads --seconds 1 --warmup 0 --skus 20 --placed 20 --what lists", "request", &["list orders", "list SKUs"]),

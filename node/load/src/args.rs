@@ -12,6 +12,8 @@ pub enum Scenario {
     Orders(OrdersArgs),
     /// Places orders and pays them.
     Pay(PayArgs),
+    /// Places orders and pays them through the mock provider.
+    Payments(PayArgs),
     /// Reads orders or SKUs.
     Reads(ReadsArgs),
     /// Reads and orders at a steady rate.
@@ -29,7 +31,7 @@ impl Scenario {
     pub fn load(&self) -> &Load {
         match self {
             Scenario::Orders(args) => &args.load,
-            Scenario::Pay(args) => &args.load,
+            Scenario::Pay(args) | Scenario::Payments(args) => &args.load,
             Scenario::Reads(args) => &args.load,
             Scenario::Mixed(args) => &args.load,
             Scenario::Flash(args) => &args.load,
@@ -189,7 +191,7 @@ pub struct OrdersArgs {
     pub load: Load,
 }
 
-/// `agora bench pay`.
+/// `agora bench pay` and `agora bench payments`.
 #[derive(Clone, Debug, Args)]
 pub struct PayArgs {
     /// What there is to order.

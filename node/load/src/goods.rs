@@ -63,7 +63,8 @@ pub struct Setup {
 pub async fn set_up(endpoints: &[HttpPort], shop_key: &str, setup: &Setup) -> anyhow::Result<Goods> {
     let run = &setup.run;
     let skus = (0..setup.skus).map(|number| {
-        let price = json!({"amount": 1_000 + number % 1_000, "currency": "CNY"});
+        // Whole yuan, because the last two digits of a total choose a failure of the mock provider.
+        let price = json!({"amount": 1_000 + number % 10 * 100, "currency": "CNY"});
         let body =
             json!({"sku_code": format!("{run}-{number:05}"), "name": format!("Benchmark {number}"), "price": price});
         Task { path: "/api/v2/skus".to_owned(), key: format!("{run}-sku-{number}"), body }

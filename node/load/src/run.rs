@@ -21,7 +21,7 @@ use crate::{
     scenario::{
         Prepared,
         flash::{self, Sale},
-        marketplace, mixed, orders, overload, pay, reads,
+        marketplace, mixed, orders, overload, pay, payments, reads,
     },
     table,
 };
@@ -59,6 +59,7 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
     let prepared = match command {
         Scenario::Orders(args) => orders::prepare(args, ground).await?,
         Scenario::Pay(args) => pay::prepare(args, ground).await?,
+        Scenario::Payments(args) => payments::prepare(args, ground).await?,
         Scenario::Reads(args) => reads::prepare(args, ground).await?,
         Scenario::Mixed(args) => mixed::prepare(args, ground).await?,
         Scenario::Flash(args) => {

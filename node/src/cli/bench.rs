@@ -27,6 +27,8 @@ pub enum MeasureCommand {
     Orders(Measure<OrdersArgs>),
     /// Place orders and pay each of them from the buyer's wallet
     Pay(Measure<PayArgs>),
+    /// Place orders, pay each through the mock provider, and wait until its callback has arrived
+    Payments(Measure<PayArgs>),
     /// Read orders or SKUs by id, or lists of them
     Reads(Measure<ReadsArgs>),
     /// Read and place orders at a steady rate, by default 10,000 requests per second with 90 %
@@ -49,6 +51,7 @@ impl MeasureCommand {
         match self {
             MeasureCommand::Orders(measure) => (Scenario::Orders(measure.scenario), measure.nodes),
             MeasureCommand::Pay(measure) => (Scenario::Pay(measure.scenario), measure.nodes),
+            MeasureCommand::Payments(measure) => (Scenario::Payments(measure.scenario), measure.nodes),
             MeasureCommand::Reads(measure) => (Scenario::Reads(measure.scenario), measure.nodes),
             MeasureCommand::Mixed(measure) => (Scenario::Mixed(measure.scenario), measure.nodes),
             MeasureCommand::Flash(measure) => (Scenario::Flash(measure.scenario), measure.nodes),

@@ -7,6 +7,7 @@ pub mod mixed;
 pub mod orders;
 pub mod overload;
 pub mod pay;
+pub mod payments;
 pub mod reads;
 
 use crate::engine::Script;
