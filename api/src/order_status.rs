@@ -25,6 +25,7 @@ impl Serialize for Transitions {
 pub fn status_text(status: OrderStatus, language: Language) -> &'static str {
     let (chinese, english) = match status {
         OrderStatus::Created => ("待支付", "awaiting payment"),
+        OrderStatus::Paying => ("支付中", "being paid"),
         OrderStatus::Confirmed => ("待发货（货到付款）", "to be shipped, cash on delivery"),
         OrderStatus::DepositPaid => ("已付定金", "deposit paid"),
         OrderStatus::AwaitingBalance => ("待付尾款", "awaiting balance"),
@@ -35,6 +36,7 @@ pub fn status_text(status: OrderStatus, language: Language) -> &'static str {
         OrderStatus::Completed => ("已完成", "completed"),
         OrderStatus::Closed => ("交易关闭", "closed"),
         OrderStatus::Refunding => ("退款中", "being refunded"),
+        OrderStatus::Refunded => ("已退款", "refunded"),
         OrderStatus::Cancelled => ("已取消", "cancelled"),
     };
     match language {
@@ -48,7 +50,8 @@ pub fn payment_and_refund_status(order: &Order) -> (&'static str, &'static str) 
     match order.status() {
         _ if order.received_minor().is_none() => ("UNPAID", "NONE"),
         OrderStatus::Refunding => (paid, "PENDING"),
-        OrderStatus::Cancelled if !order.is_deposit_forfeited() => ("REFUNDED", "FULL"),
+        OrderStatus::Cancelled | OrderStatus::Refunded if !order.is_deposit_forfeited() => ("REFUNDED", "FULL"),
+        _ if order.refunds().next().is_some() => (paid, "PARTIAL"),
         _ => (paid, "NONE"),
     }
 }
@@ -56,7 +59,7 @@ pub fn payment_and_refund_status(order: &Order) -> (&'static str, &'static str) 
 pub fn fulfilment_status(order: &Order) -> &'static str {
     if order.step_to(OrderStatus::Delivered).or(order.step_to(OrderStatus::Completed)).is_some() {
         "DELIVERED"
-    } else if order.status().is_shipped() {
+    } else if order.was_shipped() {
         "SHIPPED"
     } else {
         "UNFULFILLED"

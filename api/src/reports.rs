@@ -99,7 +99,7 @@ struct TasksView {
     /// Time at which the oldest of them got that status.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship_since: Option<Time>,
-    /// Orders with the status CREATED.
+    /// Orders with the status CREATED or PAYING.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
     /// Orders with the status ON_HOLD, if there are any.
@@ -123,7 +123,8 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         let count = |status| has_orders.then(|| tables.orders.count_of(status));
         let to_ship: Option<u64> = TO_SHIP.into_iter().map(count).sum();
         let rare = [OrderStatus::OnHold, OrderStatus::Refunding].map(|status| count(status).filter(|count| *count > 0));
-        (to_ship, count(OrderStatus::Created), rare, has_stock.then(|| tables.skus.low_count()))
+        let unpaid: Option<u64> = [OrderStatus::Created, OrderStatus::Paying].into_iter().map(count).sum();
+        (to_ship, unpaid, rare, has_stock.then(|| tables.skus.low_count()))
     };
     let ((to_ship, unpaid, [on_hold, to_refund], low_stock), as_of_index) = call.tables(rows.index(), read).await?;
     let mut since_ms = Vec::new();

@@ -70,7 +70,9 @@ impl Call {
         let filter = OrderFilter { account: Some(account), status: None };
         let (newest, _) = view.orders(filter, None, true, COUNTED_ORDERS).map_err(Problem::storage)?;
         let statuses = newest.items.iter().map(|order| order.status());
-        let unpaid = statuses.filter(|status| matches!(status, OrderStatus::Created | OrderStatus::Confirmed)).count();
+        let unpaid = statuses
+            .filter(|status| matches!(status, OrderStatus::Created | OrderStatus::Paying | OrderStatus::Confirmed))
+            .count();
         if unpaid < UNPAID_ORDERS_MAX {
             return Ok(());
         }

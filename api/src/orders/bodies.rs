@@ -116,6 +116,12 @@ impl Payment<'_> {
                 check.wrong(format_args!("/provider"), "INVALID", message);
                 None
             }
+            Some(PaymentMethod::Wechat | PaymentMethod::Alipay | PaymentMethod::Stripe) => {
+                let message =
+                    format_args!("must not be wechat, alipay or stripe: begin such a payment with POST /payments");
+                check.wrong(format_args!("/provider"), "INVALID", message);
+                None
+            }
             None => None,
         };
         check.done(command)

@@ -1,8 +1,10 @@
 //! The events of orders in the change feed.
 
 use agora_domain::{
-    OrderEvent, OrderStatus,
-    order::{Cause, Line, Part},
+    OrderEvent, OrderStatus, Uid,
+    document::DocumentId,
+    order::{Cause, Line, OrderRefund, Part},
+    payments::{Payment, Refund},
 };
 use serde_json::{Value, json};
 
@@ -16,6 +18,12 @@ const NOTED: &str = "order.order.noted";
 const TAGGED: &str = "order.order.tagged";
 /// A payment that does not change the status, such as cash after the delivery.
 const PAYMENT_RECEIVED: &str = "order.order.payment_received";
+const LATE_PAID: &str = "order.order.late_paid";
+/// An attempt to pay began or ended, and the order is still unpaid.
+const ATTEMPTS_CHANGED: &str = "order.order.attempts_changed";
+const PARTIALLY_REFUNDED: &str = "order.order.partially_refunded";
+/// A refund was requested, rejected or paid out, and the order keeps its status.
+const REFUNDS_CHANGED: &str = "order.order.refunds_changed";
 
 pub fn order_event_types() -> impl Iterator<Item = &'static str> {
     OrderStatus::ALL.map(type_of_status).into_iter().chain([
@@ -25,12 +33,17 @@ pub fn order_event_types() -> impl Iterator<Item = &'static str> {
         NOTED,
         TAGGED,
         PAYMENT_RECEIVED,
+        LATE_PAID,
+        ATTEMPTS_CHANGED,
+        PARTIALLY_REFUNDED,
+        REFUNDS_CHANGED,
     ])
 }
 
 fn type_of_status(status: OrderStatus) -> &'static str {
     match status {
         OrderStatus::Created => "order.order.created",
+        OrderStatus::Paying => "order.order.paying",
         OrderStatus::Confirmed => "order.order.confirmed",
         OrderStatus::DepositPaid => "order.order.deposit_paid",
         OrderStatus::AwaitingBalance => "order.order.balance_due",
@@ -41,6 +54,7 @@ fn type_of_status(status: OrderStatus) -> &'static str {
         OrderStatus::Completed => "order.order.completed",
         OrderStatus::Closed => "order.order.closed",
         OrderStatus::Refunding => "order.order.refunding",
+        OrderStatus::Refunded => "order.order.refunded",
         OrderStatus::Cancelled => "order.order.cancelled",
     }
 }
@@ -52,9 +66,14 @@ fn event_type(event: &OrderEvent) -> &'static str {
             Some(Part::Receipt(_)) => PAYMENT_RECEIVED,
             Some(Part::Address(_)) => ADDRESS_CHANGED,
             Some(Part::Tags(_)) => TAGGED,
+            Some(Part::PaymentMethod(_) | Part::AttemptOpened(_) | Part::AttemptEnded(_)) => ATTEMPTS_CHANGED,
+            Some(Part::Refund(_)) => PARTIALLY_REFUNDED,
+            Some(Part::RefundRequested(_) | Part::RefundRejected(_) | Part::PaidOut(_)) => REFUNDS_CHANGED,
             _ => NOTED,
         },
-        // Consumers must not see a second `paid` for the same order.
+        OrderEvent::Stepped { from: OrderStatus::Cancelled, .. } => LATE_PAID,
+        // Consumers must not see a second `created` or `paid` for the same order.
+        OrderEvent::Stepped { to: OrderStatus::Created, .. } => ATTEMPTS_CHANGED,
         OrderEvent::Stepped { from: OrderStatus::OnHold, to, .. } if !to.is_cancelled() => RELEASED,
         _ => type_of_status(event.status()),
     }
@@ -106,8 +125,16 @@ fn describe_lines(lines: &[Line]) -> Value {
     lines.iter().map(describe).collect()
 }
 
+fn describe_refund(refund: &OrderRefund) -> Value {
+    let units = refund.shares.lines.iter().filter(|line| line.quantity > 0);
+    let lines: Value = units.map(|line| json!({"line_id": line.line_id, "quantity": line.quantity})).collect();
+    json!({"id": DocumentId::<Refund>::from(refund.id), "amount_minor": refund.amount_minor(), "lines": lines})
+}
+
 /// Returns the field that a part adds to the data of its event.
 fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
+    let payment_id = |id: Uid| json!(DocumentId::<Payment>::from(id));
+    let refund_id = |id: Uid| json!(DocumentId::<Refund>::from(id));
     Some(match part {
         Part::ShippingDetails(details) => ("shipment", json!(ShipmentView::from(details))),
         Part::Bill(bill) if !bill.is_plain() => ("bill", json!(BillView::of(bill))),
@@ -117,6 +144,13 @@ fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
         Part::DepositForfeited => ("deposit_forfeited", json!(true)),
         Part::StaffNote(note) => ("staff_note", json!(note)),
         Part::Tags(tags) => ("tags", json!(tags)),
+        Part::AttemptOpened(attempt) => ("opened_payment_id", payment_id(attempt.payment)),
+        Part::AttemptEnded(payment) => ("ended_payment_id", payment_id(*payment)),
+        Part::ReceiptSource(source) => ("payment_id", payment_id(source.payment)),
+        Part::RefundRequested(refund) => ("requested_refund_id", refund_id(*refund)),
+        Part::RefundRejected(refund) => ("rejected_refund_id", refund_id(*refund)),
+        Part::Refund(refund) => ("refund", describe_refund(refund)),
+        Part::PaidOut(paid) => ("paid_out_refund_id", refund_id(paid.refund)),
         _ => return None,
     })
 }

@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// Query parameters of the export: those of the list that select and sort orders, and the format.
-pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<15>(&["format", "bom", "details"]);
+pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<16>(&["format", "bom", "details", "refunds"]);
 /// Maximum number of orders that are read at once.
 const PAGE: usize = 200;
 
@@ -59,10 +59,16 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("line1"),
     TableColumn::text("line2"),
     TableColumn::text("postal_code"),
+    TableColumn::number("refunded_quantity"),
+    TableColumn::number("line_refunded"),
+    TableColumn::number("line_refunded_tax"),
+    TableColumn::number("order_refunded"),
 ];
 
-/// Number of the last [`COLUMNS`] that only `details=1` adds, for accounting and shipping labels.
+/// Number of [`COLUMNS`] that `details=1` adds, for accounting and shipping labels.
 const DETAIL_COLUMNS: usize = 16;
+/// Number of [`COLUMNS`] that `refunds=1` adds after the details.
+const REFUND_COLUMNS: usize = 4;
 
 /// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
 fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
@@ -93,11 +99,24 @@ fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DE
     ]
 }
 
+/// Returns the cells of the [`REFUND_COLUMNS`].
+fn refunds(order: &Order, line_id: u32) -> [String; REFUND_COLUMNS] {
+    let money = |minor| Money::new(minor, order.total.currency).major().to_string();
+    let lines = || order.refunds().flat_map(|refund| &refund.shares.lines).filter(|line| line.line_id == line_id);
+    [
+        order.refunded_quantity(line_id).to_string(),
+        money(lines().map(|line| line.share.amount_minor).sum()),
+        money(lines().map(|line| line.share.tax_minor).sum()),
+        money(order.refunded_minor()),
+    ]
+}
+
 /// `GET /exports/orders`, and `GET /orders/export`, its older name.
 pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let format = table_format(&query)?;
-    let has_details = query.read_switch("details", "discounts, taxes and addresses")?;
+    let has_refunds = query.read_switch("refunds", "refunded units and amounts")?;
+    let has_details = query.read_switch("details", "discounts, taxes and addresses")? || has_refunds;
     let rows = call.view(Reading::Many).await?;
     let settings = settings_in(&rows, &call.api.shop)?;
     let zone = ShopZone::named(settings.time_zone.as_deref());
@@ -108,8 +127,8 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     }
     let caller = call.caller;
     download(&call, rows, "orders", format, move |rows, output| {
-        let columns = if has_details { COLUMNS } else { &COLUMNS[..COLUMNS.len() - DETAIL_COLUMNS] };
-        let mut file = TableWriter::begin(output, format, "Orders", columns)?;
+        let omitted = usize::from(!has_details) * DETAIL_COLUMNS + usize::from(!has_refunds) * REFUND_COLUMNS;
+        let mut file = TableWriter::begin(output, format, "Orders", &COLUMNS[..COLUMNS.len() - omitted])?;
         let mut after = None;
         loop {
             let OrderQuery { ids, .. } = query.clone().after(after, newest_first);
@@ -135,6 +154,9 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                     ];
                     if has_details {
                         cells.extend(details(caller, order, at, line));
+                    }
+                    if has_refunds {
+                        cells.extend(refunds(order, at as u32 + 1));
                     }
                     file.row(&cells)?;
                 }

@@ -51,7 +51,11 @@ impl Serialize for History<'_> {
                 time: Time(step.at_ms),
                 log_index: step.index,
                 cause: cause(step.cause),
-                change: if keeps_status { Some(self.0.parts_of(number).find_map(change)?) } else { None },
+                change: if keeps_status {
+                    Some(self.0.parts_of(number).find_map(change)?)
+                } else {
+                    self.0.parts_of(number).find(|part| matches!(part, Part::Replaced { .. })).and_then(change)
+                },
                 note: &step.note,
                 shipment: self.0.shipping(number).map(ShipmentView::from),
             })
@@ -59,12 +63,14 @@ impl Serialize for History<'_> {
     }
 }
 
-/// Returns what a step changes that keeps the status. Notes and tags of staff are left out.
+/// Returns what a step changes that keeps the status. Steps that move no money and change
+/// nothing for the buyer are left out.
 fn change(part: &Part) -> Option<&'static str> {
     match part {
         Part::Replaced { .. } => Some("LINES"),
         Part::Address(_) => Some("ADDRESS"),
         Part::Receipt(_) => Some("PAYMENT"),
+        Part::Refund(_) => Some("REFUND"),
         _ => None,
     }
 }

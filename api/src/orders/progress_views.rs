@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
-    Order, OrderStatus, SkuId,
+    Money, Order, OrderStatus, SkuId,
     address::Address,
+    document::DocumentId,
     order::{Part, PaymentMethod},
+    payments::{Payment, Refund},
 };
 use serde::Serialize;
 
@@ -18,7 +20,15 @@ pub struct OrderProgressView {
     pub(super) address: Option<Address>,
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    open_payment_ids: Vec<DocumentId<Payment>>,
     receipts: Vec<PaymentReceiptView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    refunds: Vec<OrderRefundView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refunded: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    requested_refund_id: Option<DocumentId<Refund>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     refund_due: Option<MoneyView>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -33,6 +43,19 @@ struct PaymentReceiptView {
     provider: PaymentMethod,
     amount: MoneyView,
     time: Time,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    payment_id: Option<DocumentId<Payment>>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    late: bool,
+}
+
+#[derive(Debug, Serialize)]
+struct OrderRefundView {
+    id: DocumentId<Refund>,
+    amount: MoneyView,
+    /// Whether all of the amount has reached the buyer.
+    paid_out: bool,
+    time: Time,
 }
 
 #[derive(Debug, Serialize)]
@@ -44,16 +67,32 @@ struct AwaitedUnitsView {
 impl From<&Order> for OrderProgressView {
     fn from(order: &Order) -> Self {
         let (status, holdings) = (order.status(), order.holdings());
-        let receipts = order.receipts().map(|(step, paid)| PaymentReceiptView {
+        let receipts = order.receipts().zip(0..).map(|((step, paid), position)| PaymentReceiptView {
             provider: paid.method,
             amount: paid.amount.into(),
             time: Time(step.at_ms),
+            payment_id: order.source_of(position).map(|source| source.payment.into()),
+            late: order.source_of(position).is_some_and(|source| source.late),
+        });
+        let money = |minor| MoneyView::from(Money::new(minor, order.total.currency));
+        let open_payouts = order.open_payouts();
+        let refunds = order.parts_with_steps().filter_map(|(step, part)| {
+            part.as_refund().map(|refund| OrderRefundView {
+                id: refund.id.into(),
+                amount: money(refund.amount_minor()),
+                paid_out: open_payouts.iter().all(|((id, _), _)| *id != refund.id),
+                time: Time(step.at_ms),
+            })
         });
         let awaited = holdings.awaited().filter(|_| !status.is_shipped() && !status.is_cancelled());
         Self {
             address: order.address().cloned(),
             amount_due: order.amount_due().map(MoneyView::from),
+            open_payment_ids: order.open_attempts().iter().map(|attempt| attempt.payment.into()).collect(),
             receipts: receipts.collect(),
+            refunds: refunds.collect(),
+            refunded: order.refunds().next().map(|_| money(order.refunded_minor())),
+            requested_refund_id: order.requested_refund().map(DocumentId::from),
             refund_due: order.manual_refund().filter(|_| status == OrderStatus::Refunding).map(MoneyView::from),
             deposit_refundable: order.presale().map(|_| order.is_deposit_refundable()),
             awaited_stock: awaited.map(|(sku, quantity)| AwaitedUnitsView { sku_id: Text(sku), quantity }).collect(),
@@ -64,7 +103,7 @@ impl From<&Order> for OrderProgressView {
 
 fn deadlines(order: &Order) -> Vec<(&'static str, i64)> {
     match (order.status(), order.presale(), order.due()) {
-        (OrderStatus::Created, ..) => vec![("pay_by", order.expire_ms)],
+        (OrderStatus::Created | OrderStatus::Paying, ..) => vec![("pay_by", order.expire_ms)],
         (OrderStatus::DepositPaid | OrderStatus::AwaitingBalance, Some(presale), _) => {
             vec![("balance_from", presale.balance_from_ms), ("balance_until", presale.balance_until_ms)]
         }

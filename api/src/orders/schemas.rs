@@ -11,7 +11,14 @@ use crate::{
 pub fn schemas() -> Value {
     let array = |items: Value| json!({"type": "array", "items": items});
     let deadlines = ["pay_by?", "balance_from?", "balance_until?", "confirm_at?", "close_at?"];
-    let receipt = object([("provider", of("PaymentMethod")), ("amount", of("Money")), ("time", time())]);
+    let receipt = object([
+        ("provider", of("PaymentMethod")),
+        ("amount", of("Money")),
+        ("time", time()),
+        ("payment_id?", id("pay_")),
+        ("late?", boolean()),
+    ]);
+    let refund = object([("id", id("ref_")), ("amount", of("Money")), ("paid_out", boolean()), ("time", time())]);
     let mut schemas = json!({
         "Order": object([
             ("id", id("ord_")),
@@ -23,7 +30,7 @@ pub fn schemas() -> Value {
             ("status_text", string()),
             ("payment_status", one_of(&["UNPAID", "PARTIALLY_PAID", "PAID", "REFUNDED"])),
             ("fulfilment_status", one_of(&["UNFULFILLED", "SHIPPED", "DELIVERED"])),
-            ("refund_status", one_of(&["NONE", "PENDING", "FULL"])),
+            ("refund_status", one_of(&["NONE", "PARTIAL", "PENDING", "FULL"])),
             ("allowed_transitions", list("OrderStatus")),
             ("payment_provider?", of("PaymentMethod")),
             ("expire_time", time()),
@@ -38,7 +45,11 @@ pub fn schemas() -> Value {
             ("note", string()),
             ("address?", of("Address")),
             ("amount_due?", of("Money")),
+            ("open_payment_ids?", array(id("pay_"))),
             ("receipts?", array(receipt)),
+            ("refunds?", array(refund)),
+            ("refunded?", of("Money")),
+            ("requested_refund_id?", id("ref_")),
             ("refund_due?", of("Money")),
             ("deposit_refundable?", boolean()),
             ("awaited_stock?", array(object([("sku_id", id("sku_")), ("quantity", count())]))),
@@ -57,6 +68,7 @@ pub fn schemas() -> Value {
             ("sku_code", string()),
             ("name", string()),
             ("quantity", count()),
+            ("refunded_quantity?", count()),
             ("unit_price", of("Money")),
             ("total", of("Money")),
             // As it was at the time of the order, like everything else of a line.
@@ -67,7 +79,7 @@ pub fn schemas() -> Value {
             ("time", time()),
             ("log_index", count()),
             ("cause", one_of(&["REQUEST", "EXPIRED"])),
-            ("change?", one_of(&["LINES", "ADDRESS", "PAYMENT"])),
+            ("change?", one_of(&["LINES", "ADDRESS", "PAYMENT", "REFUND"])),
             ("note?", string()),
             // Present if a carrier or a tracking number was given. `note` above then contains all
             // three in one text.

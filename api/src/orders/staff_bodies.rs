@@ -64,7 +64,7 @@ impl PaymentConfirmation<'_> {
             check.wrong(
                 format_args!("/provider"),
                 "INVALID",
-                format_args!("must be cash_on_delivery or bank_transfer; use /pay for other methods"),
+                format_args!("must be cash_on_delivery or bank_transfer; use /pay or /payments for other methods"),
             );
         }
         let expected_total = check.expected_total("", self.expected_total);

@@ -84,6 +84,8 @@ impl Serialize for Lines<'_> {
             unit_price: MoneyView,
             total: MoneyView,
             picture: Option<Text<PictureHash>>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            refunded_quantity: Option<u32>,
         }
         #[derive(Serialize)]
         struct Billed<'a> {
@@ -92,7 +94,10 @@ impl Serialize for Lines<'_> {
             sku_code: &'a str,
             name: &'a str,
             picture: Option<Text<PictureHash>>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            refunded_quantity: Option<u32>,
         }
+        let refunded = |at: usize| Some(self.0.refunded_quantity(at as u32 + 1)).filter(|units| *units > 0);
         if let Some(bill) = self.1 {
             return serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| {
                 Billed {
@@ -100,10 +105,11 @@ impl Serialize for Lines<'_> {
                     sku_code: &line.code,
                     name: &line.name,
                     picture: picture.map(Text),
+                    refunded_quantity: refunded(at),
                 }
             }));
         }
-        serializer.collect_seq(self.0.lines_with_pictures().map(|(line, picture)| View {
+        serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| View {
             sku_id: Text(line.sku),
             sku_code: &line.code,
             name: &line.name,
@@ -111,6 +117,7 @@ impl Serialize for Lines<'_> {
             unit_price: MoneyView::from(line.unit_price),
             total: MoneyView::from(line.total),
             picture: picture.map(Text),
+            refunded_quantity: refunded(at),
         }))
     }
 }

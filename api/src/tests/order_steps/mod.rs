@@ -1,5 +1,7 @@
 //! Orders after their placement: ways to pay, refunds, timers, and the work of staff.
 
+mod payments;
+
 use std::time::Duration;
 
 use agora_domain::{AccountId, Currency, id::PrefixedId, quota::QuotaKey};
@@ -16,7 +18,10 @@ struct Sale {
 
 impl Sale {
     async fn start() -> Self {
-        let bench = Bench::start().await;
+        Self::on(Bench::start().await).await
+    }
+
+    async fn on(bench: Bench) -> Self {
         let sale = Self { sku: bench.sku("A", 11_300, 10).await, buyer: bench.account(100_000).await, bench };
         sale.configure(json!({"payment_methods": ["balance", "cash_on_delivery", "bank_transfer", "mock"]}))
             .await
@@ -72,20 +77,6 @@ impl Sale {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         panic!("{order} did not become {status}");
-    }
-
-    /// Returns debits minus credits of the ledger accounts that are not 0, without the wallets.
-    async fn books(&self) -> Value {
-        let balance = self.read("ledger/trial-balance").await;
-        let net =
-            |row: &Value| (text(&row["account"]), row["debit"].as_i64().unwrap() - row["credit"].as_i64().unwrap());
-        balance["accounts"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(net)
-            .filter(|(name, net)| *net != 0 && !name.contains("wallet"))
-            .collect()
     }
 
     fn account(&self) -> AccountId {
@@ -156,7 +147,7 @@ async fn cash_on_delivery_is_shipped_unpaid_and_confirmed_by_staff_alone() {
     assert_eq!(statuses(&paid), "DELIVERED PAID DELIVERED NONE");
     assert!(paid["deadlines"]["confirm_at"].is_string() && paid["history"][4]["change"] == "PAYMENT", "{paid}");
     assert_eq!(sale.bench.write(confirm).await.expect(200)["no_change"], true);
-    assert_eq!(sale.books().await, json!({"cash": 11_300, "sales_revenue": -11_300}));
+    assert_eq!(sale.bench.books().await, json!({"cash": 11_300, "sales_revenue": -11_300}));
     assert_eq!(sale.bench.write(batch).await.expect(200), placed);
 }
 
@@ -170,7 +161,7 @@ async fn a_taxed_transfer_is_booked_and_owed_after_a_cancellation() {
     let confirm = |minor| json!({"provider": "bank_transfer", "expected_total": money(minor)});
     sale.step(&order, "confirm-payment", confirm(100)).await.problem(409, "PRICE_CHANGED");
     sale.step(&order, "confirm-payment", confirm(11_300)).await.expect(200);
-    assert_eq!(sale.books().await, json!({"bank": 11_300, "sales_revenue": -10_000, "tax_payable": -1_300}));
+    assert_eq!(sale.bench.books().await, json!({"bank": 11_300, "sales_revenue": -10_000, "tax_payable": -1_300}));
 
     let to = |country| json!({"address": {"country": country, "city": "Hangzhou"}});
     assert_eq!(sale.step(&order, "address", to("CN")).await.expect(200)["address"]["city"], "Hangzhou");
@@ -183,10 +174,10 @@ async fn a_taxed_transfer_is_booked_and_owed_after_a_cancellation() {
     assert!(file.contains("0.00,13.00,113.00,0.00,13.00,PAID,bank_transfer,,,CN,,Hangzhou"), "{file}");
 
     assert_eq!(statuses(&sale.take(&order, "cancel").await), "REFUNDING PAID UNFULFILLED PENDING");
-    assert_eq!(sale.books().await, json!({"bank": 11_300, "refunds_payable": -11_300}));
+    assert_eq!(sale.bench.books().await, json!({"bank": 11_300, "refunds_payable": -11_300}));
     assert_eq!(sale.read("reports/tasks").await["to_refund"], 1);
     assert_eq!(statuses(&sale.take(&order, "confirm-refund").await), "CANCELLED REFUNDED UNFULFILLED FULL");
-    assert_eq!((sale.books().await, sale.bench.stock(&sale.sku).await), (json!({}), (10, 2, 8)));
+    assert_eq!((sale.bench.books().await, sale.bench.stock(&sale.sku).await), (json!({}), (10, 2, 8)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -195,7 +186,7 @@ async fn a_mock_payment_needs_its_setting_and_is_never_refunded_to_the_wallet() 
     let held = sale.place(json!({"payment_provider": "balance"})).await;
     sale.pay(&held, "mock").await.expect(200);
     sale.take(&held, "cancel").await;
-    assert_eq!((sale.available_money(), sale.books().await), (100_000, json!({})));
+    assert_eq!((sale.available_money(), sale.bench.books().await), (100_000, json!({})));
     let late = sale.place(json!({"payment_provider": "mock"})).await;
     assert_eq!(
         sale.configure(json!({"payment_methods": null})).await.expect(200)["payment_methods"],
@@ -261,13 +252,13 @@ async fn a_presale_takes_its_deposit_once_and_only_staff_can_return_it() {
     sale.step(&orders[0], "pay", json!({"provider": "balance", "kind": "DEPOSIT"})).await.expect(200);
     let unnamed = sale.step(&orders[0], "confirm-payment", json!({"provider": "bank_transfer"})).await;
     unnamed.problem(409, "INVALID_TRANSITION");
-    assert_eq!(sale.books().await, json!({"customer_deposits": -3_000}));
+    assert_eq!(sale.bench.books().await, json!({"customer_deposits": -3_000}));
     assert_eq!(sale.pay(&orders[0], "balance").await.expect(200)["status"], "PAID");
     assert_eq!(statuses(&sale.take(&orders[1], "cancel").await), "CANCELLED PARTIALLY_PAID UNFULFILLED NONE");
     let refund = step(&orders[2], "cancel", json!({"refund_deposit": true}));
     sale.bench.write(sale.key_of_buyer().await(refund.clone())).await.expect(403);
     sale.bench.write(refund).await.expect(200);
-    assert_eq!(sale.books().await, json!({"sales_revenue": -10_300, "forfeited_deposits": -1_000}));
+    assert_eq!(sale.bench.books().await, json!({"sales_revenue": -10_300, "forfeited_deposits": -1_000}));
     sale.take(&orders[0], "cancel").await;
     assert_eq!(sale.available_money(), 99_000);
 }
