@@ -35,14 +35,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let order =
         query.read_given("order_no", "the number of an order", |text| OrderId::parse_number_or_id(text).ok())?;
-    let names = RefundStatus::ALL.map(RefundStatus::verb).join(", ").to_ascii_uppercase();
-    let statuses = query.read_list("status_in", &format!("a comma-separated list of {names}"), |text| {
-        RefundStatus::ALL.into_iter().find(|status| status.verb().eq_ignore_ascii_case(text))
-    })?;
-    let names = PaymentMethod::ALL.map(PaymentMethod::as_str).join(", ");
-    let provider = query.read_given("provider", &format!("one of {names}"), |text| {
-        PaymentMethod::ALL.into_iter().find(|method| method.as_str() == text)
-    })?;
+    let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
+    let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
     let key = match (order, statuses.as_slice()) {
         (Some(order), _) => Refund::of_order(order),
         (None, _) if call.caller.account.is_some() => {

@@ -48,8 +48,20 @@ impl RefundStatus {
     pub const ALL: [Self; 6] =
         [Self::Requested, Self::Rejected, Self::Approved, Self::Processing, Self::Succeeded, Self::Failed];
 
-    /// Returns the name in lower case, which is the last part of an event type.
-    pub fn verb(self) -> &'static str {
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Requested => "REQUESTED",
+            Self::Rejected => "REJECTED",
+            Self::Approved => "APPROVED",
+            Self::Processing => "PROCESSING",
+            Self::Succeeded => "SUCCEEDED",
+            Self::Failed => "FAILED",
+        }
+    }
+
+    /// Returns the last part of the type of the event that leads to this status.
+    pub(super) fn verb(self) -> &'static str {
         match self {
             Self::Requested => "requested",
             Self::Rejected => "rejected",

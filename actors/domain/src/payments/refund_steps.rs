@@ -158,7 +158,7 @@ impl Refund {
     }
 
     fn refusal(&self, advice: &str) -> CodedRefusal {
-        let detail = format!("the refund has the status {}: {advice}", self.status.verb().to_ascii_uppercase());
+        let detail = format!("the refund has the status {}: {advice}", self.status.as_str());
         CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"from": self.status}))
     }
 }

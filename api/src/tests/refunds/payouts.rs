@@ -4,6 +4,7 @@ use agora_fake_providers::{Brand, Outage, RefundMode};
 use futures_util::future::join_all;
 
 use super::{super::provider_bench::ProviderBench, *};
+use crate::time::Time;
 
 /// Starts a payment, and returns its number when the provider knows it.
 async fn open_payment(sold: &Sold<'_>, provider: &str) -> String {
@@ -59,7 +60,9 @@ async fn a_slow_refund_ends_by_its_callback_or_by_a_query() {
         let (sold, _) = paid(&shop, brand).await;
         shop.fake.set_refunds(RefundMode::Pend);
         for is_callback_lost in [false, true] {
-            let refund = reaches(&shop, &sold.previewed(units(1)).await, "PROCESSING").await;
+            let refund = shop.until(&path_of(&sold.previewed(units(1)).await), |refund| refund["version"] != 1).await;
+            // Alipay does not acknowledge a refund before it has paid it.
+            assert_eq!(refund["status"], if matches!(brand, Brand::Alipay) { "APPROVED" } else { "PROCESSING" });
             let callback = shop.fake.finish_refund(&text(&refund["payouts"][0]["refund_no"]), true);
             if let Some(callback) = callback.filter(|_| !is_callback_lost) {
                 let answers = join_all((0..5).map(|_| shop.deliver(&callback))).await;
@@ -121,4 +124,43 @@ async fn failed_refunds_of_the_mock_never_become_real_money() {
         reaches(&bench, &refund, "SUCCEEDED").await;
         assert_eq!(bench.books().await, json!({}));
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_presale_returns_its_balance_before_its_deposit() {
+    let bench = Bench::with_paused_clock().await;
+    bench.offer_all_methods().await;
+    let [from, until] = [10_000, 3_600_000].map(|ms| Time(bench.state.shop.wall_ms() + ms));
+    let presale = json!({
+        "code": "PRE", "type": "PRESALE", "deposit_minor": 295, "worth_minor": 295,
+        "balance_starts_at": from, "balance_ends_at": until,
+    });
+    bench.write(post("/api/v2/promotions", presale)).await.expect(201);
+    let sold = Sold::unpaid(&bench, 1_000, &[]).await;
+    for status in ["AWAITING_BALANCE", "PAID"] {
+        open_payment(&sold, "mock").await;
+        bench.until(&sold.path(), |order| order["status"] == status).await;
+    }
+    // The mock refuses the first refund of the balance, because that ends in 10.
+    let refund = sold.previewed(json!({"amount": money(1_500)})).await;
+    assert_eq!([0, 1].map(|at| refund["payouts"][at]["amount"].clone()), [money(1_410), money(90)]);
+    let half = bench.until(&path_of(&refund), |refund| refund["payouts"][1]["status"] == "SUCCEEDED").await;
+    assert_eq!(half["status"], "FAILED");
+    bench.write(action(&refund, "retry")).await.expect(200);
+    reaches(&bench, &refund, "SUCCEEDED").await;
+    assert_eq!(bench.books().await, json!({"provider_clearing:mock": 500, "sales_revenue": -500}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_surplus_that_the_provider_does_not_return_is_paid_by_hand() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    shop.fake.set_refunds(RefundMode::Refuse);
+    let sold = Sold::unpaid(&shop, 1_000, &[]).await;
+    shop.fake.pay(&open_payment(&sold, "stripe").await);
+    sold.step("cancel", json!({})).await.expect(200);
+    let failed = shop.until(&format!("{REFUNDS}?status_in=FAILED"), |page| page["data"][0]["cause"] == "SURPLUS").await;
+    for got in join_all((0..3).map(|_| shop.write(action(&failed["data"][0], "confirm")))).await {
+        got.expect(200);
+    }
+    assert_eq!(shop.books().await, json!({"provider_clearing:stripe": 2_000, "bank": -2_000}));
 }
