@@ -2,10 +2,12 @@
 
 use agora_actors::WriteRequest;
 use agora_domain::{
-    Command, KeyRef, Money,
+    Command, KeyRef, Money, OrderId,
     document::DocumentId,
     payments::{Payment, PaymentCommand, PaymentReport},
 };
+use agora_views::orders::OrderEntry;
+use futures_util::future::join_all;
 use tokio::time::Instant;
 
 use super::*;
@@ -173,6 +175,18 @@ async fn refunded_units_are_not_shipped_and_leave_the_reports() {
     assert_eq!((&shipped["lines"][0]["refunded_quantity"], &shipped["refunded"]), (&json!(3), &money(3_000)));
     let file = sale.bench.send(get("/api/v2/exports/orders?refunds=1")).await;
     assert!(String::from_utf8_lossy(&file.body).trim_end().ends_with(",3,30.00,0.00,30.00"));
+    let entry = OrderEntry::from(
+        &sale
+            .bench
+            .state
+            .shop
+            .read_local()
+            .unwrap()
+            .order(OrderId::parse_prefixed(&text(&order["id"])).unwrap())
+            .unwrap()
+            .unwrap(),
+    );
+    assert_eq!((entry.net_minor, entry.lines[0].quantity), (9_000, 9), "the figures after a restart");
     let customer = &sale.read("customers").await["data"][0];
     assert!(customer.to_string().contains(&money(9_000).to_string()), "{customer}");
 
@@ -215,4 +229,22 @@ async fn a_confirmed_transfer_completes_its_payment_and_is_paid_back_by_a_refund
         (sale.bench.books().await, &sale.again("payments", &payment).await["status"]),
         (json!({}), &json!("REFUNDED"))
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn simultaneous_refunds_cancellations_and_shipments_return_everything_once() {
+    let sale = Sale::start().await;
+    for round in 0..6 {
+        let order = sale.bench.place(&sale.buyer, &[(&sale.sku, 3)]).await.expect(201);
+        sale.begin_payment(&order, "balance").await;
+        let mut refund = units(1);
+        refund["order_no"] = order["order_no"].clone();
+        let mut requests = vec![post("/api/v2/refunds", refund); 4];
+        requests.extend(["cancel", "ship"].map(|name| step(&order, name, json!({}))));
+        requests.rotate_left(round);
+        join_all(requests.into_iter().map(|request| sale.bench.write(request))).await;
+        assert_eq!(sale.again("orders", &order).await["refunded"], money(33_900));
+        assert_eq!((sale.bench.stock(&sale.sku).await, sale.available_money()), ((10, 0, 10), 100_000));
+    }
+    assert_eq!(sale.bench.books().await, json!({}));
 }
