@@ -4,14 +4,7 @@
 //! No order is cancelled, so a limit that is reached stays reached. A rejection is therefore correct
 //! if the orders up to its log index have reached the limit that it names.
 
-use std::{
-    collections::BTreeSet,
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use agora_cluster_tests::{
     check::wait_equal_digests,
@@ -24,7 +17,8 @@ use http::Method;
 use serde_json::json;
 
 use crate::{
-    BINARY, PRICE, coupon_reason, create_buyers, create_promotion, index, order_with_coupon, settle_all, total,
+    BINARY, PRICE, coupon_reason, create_buyers, create_promotion, index, kill_after, order_with_coupon, settle_all,
+    total,
 };
 
 const BUYERS: usize = 5_000;
@@ -74,17 +68,11 @@ async fn create_rules(client: &Client, sku: &str) -> (String, String) {
     (coupon, sale)
 }
 
-/// Sends the orders, and kills the leader after `kill_after` responses.
-async fn wave(cluster: &Cluster, calls: &[Call], kill_after: usize) -> Vec<Answer> {
+/// Sends the orders, and kills the leader after some responses.
+async fn wave(cluster: &Cluster, calls: &[Call], responses: usize) -> Vec<Answer> {
     let (leader, client) = (cluster.wait_ready().await, cluster.client());
-    let answered = Arc::new(AtomicUsize::new(0));
-    let kill = async {
-        while answered.load(Ordering::Relaxed) < kill_after {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-        cluster.kill(leader);
-        println!("leader {leader} killed after {} of {} responses", answered.load(Ordering::Relaxed), calls.len());
-    };
+    let answered = Arc::default();
+    let kill = kill_after(cluster, leader, &answered, responses);
     let (answers, ()) = tokio::join!(settle_all(&client, calls.to_vec(), &answered), kill);
     cluster.start_node(leader);
     answers

@@ -1,23 +1,29 @@
-//! Promise: requests of buyers that race with each other, on different nodes, have the result of
-//! some order in which they could have run one after the other.
+//! Promise: requests of buyers and providers that race with each other, on different nodes, have
+//! the result of some order in which they could have run one after the other.
 //!
 //! The tests accept every winner of a race. The log indexes of the responses show who it was.
 
+mod callbacks;
 mod checkout;
 mod coupon_rush;
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering},
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
 };
 
 use agora_cluster_tests::{
     client::{Answer, Call, Client},
+    cluster::Cluster,
     load::PATIENCE,
     shop::{order_body, text},
 };
 use serde_json::{Value, json};
-use tokio::task::JoinSet;
+use tokio::{sync::Semaphore, task::JoinSet};
 
 const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
 /// Maximum number of requests in flight.
@@ -27,23 +33,38 @@ const PRICE: i64 = 1_000;
 /// Sends writes to all nodes at once, and returns their definite responses in the same order.
 /// `answered` counts the responses meanwhile.
 async fn settle_all(client: &Client, calls: Vec<Call>, answered: &Arc<AtomicUsize>) -> Vec<Answer> {
-    let (calls, next) = (Arc::new(calls), Arc::new(AtomicUsize::new(0)));
-    let mut connections = JoinSet::new();
-    for _ in 0..CONNECTIONS.min(calls.len()) {
-        let (client, calls, next, answered) = (client.clone(), calls.clone(), next.clone(), answered.clone());
-        connections.spawn(async move {
-            let mut answers = Vec::new();
-            loop {
-                let at = next.fetch_add(1, Ordering::Relaxed);
-                let Some(call) = calls.get(at) else { return answers };
-                answers.push((at, client.settle(at, call, PATIENCE).await.answer().clone()));
-                answered.fetch_add(1, Ordering::Relaxed);
-            }
+    let settle = |(at, call)| {
+        let client = client.clone();
+        async move { client.settle(at, &call, PATIENCE).await.answer().clone() }
+    };
+    run_all(calls.into_iter().enumerate().map(settle), answered).await
+}
+
+/// Runs [`CONNECTIONS`] jobs at a time, and returns their results in the same order.
+async fn run_all<T: Send + 'static>(
+    jobs: impl Iterator<Item = impl Future<Output = T> + Send + 'static>,
+    finished: &Arc<AtomicUsize>,
+) -> Vec<T> {
+    let (connections, mut tasks) = (Arc::new(Semaphore::new(CONNECTIONS)), JoinSet::new());
+    for (at, job) in jobs.enumerate() {
+        let (connection, finished) = (connections.clone().acquire_owned().await, finished.clone());
+        tasks.spawn(async move {
+            let result = job.await;
+            finished.fetch_add(1, Ordering::Relaxed);
+            drop(connection);
+            (at, result)
         });
     }
-    let mut answers = connections.join_all().await.concat();
-    answers.sort_by_key(|(at, _)| *at);
-    answers.into_iter().map(|(_, answer)| answer).collect()
+    BTreeMap::from_iter(tasks.join_all().await).into_values().collect()
+}
+
+/// Kills a node when `count` requests have been answered.
+async fn kill_after(cluster: &Cluster, node: u64, answered: &AtomicUsize, count: usize) {
+    while answered.load(Ordering::Relaxed) < count {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    cluster.kill(node);
+    println!("node {node} killed after {} responses", answered.load(Ordering::Relaxed));
 }
 
 async fn create_buyers(client: &Client, count: usize) -> Vec<String> {
