@@ -1,7 +1,7 @@
 //! Calls to Alipay and its callbacks. It recognises a repeated call by the shop's number.
 //!
-//! For pages and apps, the shop only signs a link. Alipay learns of the payment when the buyer opens
-//! that link, so until it expires, a payment that Alipay does not know can still be paid.
+//! For pages and apps, the shop only signs a link. Alipay learns of the payment when the buyer
+//! opens that link, so until it expires, a payment that Alipay does not know can still be paid.
 
 use std::collections::BTreeMap;
 
@@ -93,7 +93,7 @@ impl Alipay {
         found.payment_report(now_ms).filter(|_| is_requested).map(Some).ok_or_else(unexpected_response)
     }
 
-    /// Returns `None` unless the refund has succeeded. Alipay reports no other status.
+    /// Returns `None` if Alipay has no record of the refund.
     async fn find_refund(&self, refund: &ProviderRefund, now_ms: i64) -> Result<Option<RefundReport>, ProviderError> {
         let content = json!({
             "out_trade_no": refund.payment.pay_no,
@@ -105,7 +105,8 @@ impl Alipay {
             other => other?,
         };
         if found.text("refund_status") != Some("REFUND_SUCCESS") {
-            return Ok(None);
+            // A record without this status does not prove that no money has moved.
+            return if found.text("refund_amount").is_some() { Err(refund.unconfirmed()) } else { Ok(None) };
         }
         if found.text("out_request_no") != Some(&refund.refund_no)
             || found.amount("refund_amount") != Some(refund.amount)
