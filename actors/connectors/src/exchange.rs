@@ -10,7 +10,7 @@ use serde::Deserialize;
 use crate::{client::http_client, provider::ProviderError};
 
 pub const RESPONSE_BYTES_MAX: usize = 4 << 20;
-pub const DAY_FILE_BYTES_MAX: usize = 256 << 20;
+const DAY_FILE_BYTES_MAX: usize = 256 << 20;
 
 /// The result of an API call. The outer error leaves it unknown; the inner one is definite.
 pub type Exchanged<T> = Result<Result<T, Declined>, ProviderError>;

@@ -2,8 +2,8 @@
 //! the cluster.
 //!
 //! This crate stores nothing, reads no clock and never retries. Its callers pass the time, set
-//! deadlines and record the reports. Reading order: `provider` (the trait), `callback`, `mock`, then
-//! one folder per provider with its `keys`, `messages` and `calls`.
+//! deadlines and record the reports. Reading order: `provider` (the trait), `callback`, `mock`,
+//! then one folder per provider with its `keys`, `messages` and `calls`.
 
 mod accounts;
 mod alipay;

@@ -46,7 +46,7 @@ pub trait PaymentProvider: Send + Sync {
     /// Tests the keys with calls that change nothing.
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()>;
 
-    /// Returns when the account stops working unless it gets a new certificate.
+    /// Returns the time by which a certificate of the account must be replaced.
     fn keys_expire_ms(&self) -> Option<i64> {
         None
     }

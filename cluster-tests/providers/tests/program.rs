@@ -1,5 +1,5 @@
-//! The program describes its servers. This test also makes `cargo test` build the program, which the
-//! browser tests and the check of the SDKs need.
+//! The program describes its servers. This test also makes `cargo test` build the program, which
+//! the browser tests and the check of the SDKs need.
 
 use std::{
     io::{BufRead, BufReader},

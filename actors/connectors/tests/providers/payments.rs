@@ -68,6 +68,23 @@ async fn creation_is_unknown_during_an_outage_and_can_be_repeated() {
 }
 
 #[tokio::test]
+async fn abandoned_call_does_not_block_the_next() {
+    let setup = Setup::new(Brand::Stripe);
+    let payment = setup.payment();
+    setup.fake.set_outage(Some(Outage::Silence));
+    let received = async {
+        while setup.fake.requests() == 0 {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::select! {
+        result = setup.provider.create(&payment, NOW_MS) => panic!("{result:?}"),
+        () = received => setup.fake.set_outage(None),
+    }
+    setup.open(payment).await;
+}
+
+#[tokio::test]
 async fn response_with_a_wrong_signature_is_not_believed() {
     for setup in [Brand::Wechat, Brand::Alipay].map(Setup::new) {
         let payment = setup.paid().await;
