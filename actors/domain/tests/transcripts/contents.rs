@@ -7,6 +7,7 @@ use agora_domain::{
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     document::{DocumentBody, KINDS},
     media::MediaFile,
+    payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings},
     people::{ApiKey, Session, Staff},
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
@@ -114,6 +115,22 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<SkuPolicy>(&[
             r#"{"purchase_cap_per_user":2,"backorder_cap":10,"presale_quota":null,"bundle":[{"sku_id":"sku_01m7vzb9ad0000000100000006","quantity":3}]}"#,
+        ]),
+        check::<Payment>(&[
+            r#"{"order_id":"ord_01m7vzb9ad0000000100000006","customer_id":"acc_01m7vzb9ad0000000100000007","provider":"wechat","provider_account_id":"pva_01m7vzb9ad0000000100000005","scene":"NATIVE","payer":{"openid":"o1","client_ip":null},"return_url":"https://shop.example/","amount_minor":900,"currency":"CNY","instalment":"DEPOSIT","status":"PARTIALLY_REFUNDED","expires_at":"2026-11-10T16:00:00.000Z","action":{"qr":{"code_url":"weixin://wxpay/1"}},"provider_ref":"wx1","transaction_id":"42","paid_at":"2026-11-10T16:00:01.000Z","failure_reason":"declined","refunded_minor":100,"late":true,"surplus":true,"calls":{"count":1,"last_error":"busy","next_at":"2026-11-10T16:00:00.000Z"}}"#,
+        ]),
+        check::<Refund>(&[
+            r#"{"order_id":"ord_01m7vzb9ad0000000100000006","customer_id":"acc_01m7vzb9ad0000000100000007","cause":"REQUEST","status":"FAILED","amount":{"amount":900,"currency":"CNY"},"tax":{"amount":110,"currency":"CNY"},"lines":[{"line_id":1,"quantity":1,"amount":{"amount":1000,"currency":"CNY"},"tax":{"amount":100,"currency":"CNY"}}],"shipping":{"amount":{"amount":100,"currency":"CNY"},"tax":{"amount":10,"currency":"CNY"}},"withheld":{"amount":200,"currency":"CNY"},"left":{"amount":1000,"currency":"CNY"},"coupons_returned":["NEW50-7K3F9Q2M"],"reason":"Too small","restock":true,"to":"ORIGINAL","requested_by":"shop","reviewed_by":"key_01m7vzb9ad0000000100000005","rejection":null,"scope":{"Units":{"lines":[[1,1]],"shipping":true}},"payouts":[{"refund_no":"01m7vzb9ad0000000100000009P0R1","provider":"wechat","payment_id":"pay_01m7vzb9ad0000000100000008","amount":{"amount":900,"currency":"CNY"},"status":"ABNORMAL","provider_ref":"5001","succeeded_at":"2026-11-10T16:00:00.000Z","failure":"card closed","retries":1,"by_hand":false}],"calls":{"count":1,"last_error":"busy","next_at":"2026-11-10T16:00:00.000Z"}}"#,
+        ]),
+        check::<RefundSettings>(&[r#"{"approval_above_minor":50000}"#]),
+        check::<ProviderAccount>(&[
+            r#"{"provider":"stripe","name":"Cards","status":"ACTIVE","public_url":"https://shop.example","ids":{"publishable_key":"pk_test_1"},"encrypted_keys":"AAAA"}"#,
+        ]),
+        check::<Reconciliation>(&[
+            r#"{"provider":"wechat","provider_account_id":"pva_01m7vzb9ad0000000100000006","date":"2026-11-11","from":"2026-11-10T16:00:00.000Z","to":"2026-11-11T16:00:00.000Z","status":"CLOSED","result":{"source":"UPLOAD","compared_at":"2026-11-12T02:00:00.000Z","matched":1,"in_flight":0,"of_other_days":["a"],"deferred":["b"],"totals":[{"currency":"CNY","local":{"payments":1,"paid_minor":500,"refunds":0,"refunded_minor":0},"remote":{"payments":2,"paid_minor":900,"refunds":0,"refunded_minor":0},"fees_minor":5}]},"open_differences":0,"resolved_differences":1,"unlisted_differences":0,"failures":0,"last_error":null,"next_at":null,"closed":{"by":"shop","note":""}}"#,
+        ]),
+        check::<Difference>(&[
+            r#"{"reconciliation_id":"rec_01m7vzb9ad0000000100000006","status":"RESOLVED","resolution":{"by":"shop","note":"Till"},"class":"MISSING_LOCAL","kind":"PAYMENT","number":"T1","provider_ref":"42","order_no":null,"local":null,"remote":{"amount":400,"currency":"CNY"},"line":3,"suggested_action":"FIND_ORIGIN"}"#,
         ]),
         check::<MediaFile>(&[
             r#"{"hash":"af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262","name":"茶 🍵.jpg","media_type":"image/jpeg","bytes":48213,"width":1200,"height":900}"#,
