@@ -8,6 +8,7 @@ use agora_domain::{
 use futures_util::future::join_all;
 
 use super::*;
+use crate::tests::provider_bench::pass_minutes;
 
 async fn shop_with_ten_seconds_to_pay() -> Bench {
     let bench = mock_shop().await;
@@ -61,10 +62,11 @@ async fn the_query_after_five_minutes_finds_silent_payments_and_wrong_amounts() 
     let bench = mock_shop().await;
     let sales = join_all([1_006, 1_007, 1_008].map(|price| Sale::of(&bench, price))).await;
     let numbers = join_all(sales.iter().map(|sale| sale.start("mock"))).await;
-    sleep(Duration::from_secs(295)).await;
+    pass_minutes(4).await;
     assert_eq!(join_all(sales.iter().map(Sale::status)).await, ["PAYING"; 3]);
     assert_eq!((counted(&bench, "wrong_amount").await, counted(&bench, "wrong_currency").await), (1, 1));
-    sleep(Duration::from_secs(10)).await;
+    pass_minutes(1).await;
+    sleep(Duration::from_secs(1)).await;
     assert_eq!(join_all(sales.iter().map(Sale::status)).await, ["PAID", "PAYING", "PAYING"]);
     for pay_no in &numbers[1..] {
         let calls = &payment(&bench, pay_no).await["calls"];
