@@ -7,7 +7,7 @@ pub enum StatementError {
     NoFiles,
     #[error("the file is {found}: upload {needed}")]
     WrongFile { found: &'static str, needed: &'static str },
-    #[error("the file has transactions of {found}: upload the file of {expected} alone")]
+    #[error("the file has transactions of {found}, expected {expected}: upload that day's file")]
     WrongDay { found: String, expected: String },
     #[error("the file belongs to the merchant {found}: upload the file of {expected}")]
     WrongAccount { found: String, expected: String },

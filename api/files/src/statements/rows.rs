@@ -103,15 +103,21 @@ pub fn lines(text: &str) -> impl Iterator<Item = (u64, &str)> {
 /// Splits a line. WeChat Pay begins each value with a backtick, and neither it nor Alipay quotes the
 /// commas and quotation marks in a text.
 fn split(line: u64, text: &str, delimiter: u8) -> Record {
-    let plain = |separator: &str| text.split(separator).take(CELLS_MAX).map(str::to_owned).collect();
-    let separator = char::from(delimiter).to_string();
-    let cells: Vec<String> = if text.starts_with('`') && !text.contains("\"`") {
-        plain(&(separator + "`"))
-    } else {
-        let quoted = Delimited::new(text.as_bytes(), delimiter).next().and_then(Result::ok);
-        quoted.map_or_else(|| plain(&separator), |record| record.cells)
+    let separator = char::from(delimiter);
+    let may_have_quotes = !text.starts_with('`') || text.contains("\"`");
+    let quoted = may_have_quotes.then(|| Delimited::new(text.as_bytes(), delimiter).next());
+    let pieces: Vec<String> = match quoted.flatten() {
+        Some(Ok(record)) => record.cells,
+        _ => text.split(separator).take(CELLS_MAX).map(str::to_owned).collect(),
     };
-    let cells = cells.iter().map(|cell| trim_cell(cell).trim_start_matches('`').to_owned()).collect();
+    let has_backticks = pieces.first().is_some_and(|first| trim_cell(first).starts_with('`'));
+    let mut cells: Vec<String> = Vec::with_capacity(pieces.len());
+    for piece in pieces.iter().map(|piece| trim_cell(piece)).filter(|piece| !has_backticks || !piece.is_empty()) {
+        match (piece.strip_prefix('`'), cells.last_mut()) {
+            (None, Some(last)) if has_backticks => last.extend(std::iter::once(separator).chain(piece.chars())),
+            (value, _) => cells.push(value.unwrap_or(piece).to_owned()),
+        }
+    }
     Record { row: line, line, cells }
 }
 

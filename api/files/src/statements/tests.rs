@@ -77,7 +77,9 @@ fn files_are_read_packed_and_unpacked() {
     check(Wechat, gzip(WECHAT), CONTENT);
     check(Wechat, WECHAT.replace(",订单金额", ",总金额").replace("订单总金额", "总交易额"), CONTENT);
     check(Wechat, "<xml><return_msg>No Bill Exist</return_msg></xml>", "");
+    check(Wechat, WECHAT.replace(',', ", ").replace('\r', ","), CONTENT);
     check(Alipay, ALIPAY, CONTENT);
+    check(Alipay, GBK.encode(&format!("#---\n{ALIPAY}")).0, CONTENT);
     check(Alipay, zip(&["#支付宝业务汇总查询\n门店编号,商家实收（元）\n合计,76.00", ALIPAY]), CONTENT);
     check(Stripe, STRIPE, CONTENT);
     check(Stripe, STRIPE.replace(',', ";").replace('.', ","), CONTENT);

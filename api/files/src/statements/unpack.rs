@@ -52,10 +52,10 @@ fn gzip_member(bytes: &[u8]) -> Option<(&[u8], u32)> {
     Some((deflated, u32::from_le_bytes(*trailer.first_chunk()?)))
 }
 
-/// Decodes a file. Its first line decides, because providers cut the names of products within a
-/// character.
+/// Decodes a file. The first line beyond ASCII decides, because a later one may contain the name of
+/// a product that was cut within a character.
 pub fn text(file: &[u8]) -> Cow<'_, str> {
-    let first_line = file.trim_ascii_start().split(|byte| matches!(byte, b'\n' | b'\r')).next().unwrap_or_default();
+    let first_line = file.split(|byte| matches!(byte, b'\n' | b'\r')).find(|line| !line.is_ascii()).unwrap_or_default();
     let encoding = if str::from_utf8(first_line).is_ok() { UTF_8 } else { GB18030 };
     utf16_without_mark(file).unwrap_or(encoding).decode(file).0
 }
