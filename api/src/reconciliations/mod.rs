@@ -71,6 +71,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
             .reads(&["status", "limit", "cursor"])
             .gives("DifferencePage"),
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference)
+            .about("Returns a difference.")
+            .gives("Difference"),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve)
             .about("Accepts a difference, with a note that explains it. Moves no money.")
             .takes("DifferenceResolution")
@@ -130,6 +133,15 @@ async fn differences(call: Call) -> ApiResult<Reply> {
         Ok(is_selected.then(|| DocumentView::with(difference, document, document.index)))
     })
     .await
+}
+
+async fn read_difference(call: Call) -> ApiResult<Reply> {
+    let (list, id) = (Difference::of(call.param("reconciliation_id")), path_id::<Difference>(&call)?);
+    let view = call.view(Reading::One).await?;
+    let document = view.document(id).map_err(Problem::storage)?.filter(|document| document.keys.contains(&list));
+    let document = document.ok_or_else(|| Problem::not_found(Difference::KIND.name, id.to_string()))?;
+    let reply = Reply::json(Success::Ok, &DocumentView::<Difference>::new(&document, document.index)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
 }
 
 async fn resolve(mut call: Call) -> ApiResult<Reply> {

@@ -187,6 +187,7 @@ async fn differences_block_the_day_until_they_are_resolved_or_disappear() {
     let [ours, theirs] = &office.list(&format!("{path}/differences")).await[..] else { panic!() };
     assert!(ours["class"] == "MISSING_REMOTE" && ours["order_no"] == order_no, "{ours}");
     assert!(theirs["class"] == "MISSING_LOCAL" && theirs["line"] == 2, "{theirs}");
+    assert_eq!(shop.send(get(&format!("{path}/differences/{}", text(&ours["id"])))).await.expect(200), *ours);
 
     let resolve =
         |note| shop.write(post(&format!("{path}/differences/{}/resolve", text(&theirs["id"])), json!({"note": note})));
