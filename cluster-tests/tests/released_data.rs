@@ -1,4 +1,5 @@
-//! Promise: the data of an older release opens completely, and every resource reads as before.
+//! Promise: the data of an older release opens completely, and every resource reads as before. Its
+//! orders can be refunded once the upgrade is finished.
 //!
 //! `fixtures/released/` has a folder for each release, named after its commit, with two clusters of
 //! three nodes. `stopped` was shut down, `killed` was not. The `.tar.gz` contains their configurations
@@ -16,6 +17,7 @@ use agora_cluster_tests::{
     client::{API, Answer, Call, Client, Reply},
     cluster::{Killed, SETTLE_TIMEOUT},
     config::Overrides,
+    shop::{act, list, money, read},
 };
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -82,6 +84,19 @@ impl Released {
         }
     }
 
+    /// Repeats the request until the leader knows the release of every member.
+    async fn finish_upgrade(&self) {
+        let (finish, deadline) = (Call::post("/cluster/upgrade/finish", json!({})), Instant::now() + SETTLE_TIMEOUT);
+        for node in NODES.into_iter().cycle() {
+            let answer = self.client.ask(node, &finish).await;
+            if answer.status == 200 {
+                return;
+            }
+            assert!(Instant::now() < deadline, "the upgrade cannot be finished: {}", answer.text());
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
     fn log(&self, node: u64) -> String {
         fs::read_to_string(log_path(self.folder.path(), node)).unwrap_or_default()
     }
@@ -121,7 +136,7 @@ fn assert_unchanged(at: &str, recorded: &Value, now: &Value) {
     }
 }
 
-/// Opens a cluster, compares every resource on every node, and then cancels an order.
+/// Opens a cluster, compares every resource on every node, and then cancels and refunds orders.
 async fn reads_as_before(fixture: &Path) {
     let recorded = fs::read_to_string(fixture.with_extension("json")).expect("what the release answered");
     let recorded: Value = serde_json::from_str(&recorded).expect("JSON");
@@ -140,6 +155,47 @@ async fn reads_as_before(fixture: &Path) {
     let cancel = Call::post(&format!("/orders/{open}/cancel"), json!({}));
     let cancelled = cluster.client.must(0, &cancel, 200).await;
     assert_eq!((&cancelled["status"], &cancelled["version"]), (&json!("CANCELLED"), &json!(2)));
+    cluster.finish_upgrade().await;
+    refund_all_orders(&cluster.client).await;
+}
+
+/// Refunds every paid order, first one unit and then the rest. Afterwards the shop has earned nothing
+/// and owes nothing but the wallets.
+async fn refund_all_orders(client: &Client) {
+    let orders = list(client, 1, "/orders", "linearizable").await;
+    assert!(orders.iter().any(|order| order["payment_status"] == "PAID"), "no order is paid");
+    for order in orders {
+        let number = order["order_no"].as_str().expect("an order number");
+        if order["status"] == "REFUNDING" {
+            client.must(0, &act(number, "confirm-refund", json!({})), 200).await;
+        } else if order["payment_status"] == "PAID" {
+            let total = order["totals"]["grand_total"]["amount"].as_i64().expect("a total");
+            let unit = json!({"order_no": number, "lines": [{"line_id": 1, "quantity": 1}]});
+            let left = total - refund(client, unit).await;
+            if left != 0 {
+                assert_eq!(refund(client, json!({"order_no": number, "all": true})).await, left, "{order}");
+            }
+            client.must(0, &Call::post("/refunds", json!({"order_no": number, "amount": money(1)})), 409).await;
+        }
+    }
+    for node in NODES {
+        let ledger = read(client, node, &Call::get("/ledger/trial-balance").consistency("linearizable")).await;
+        let accounts = ledger["accounts"].as_array().expect("accounts").iter();
+        let open: Vec<_> = accounts.filter(|row| row["balance"] != 0).map(|row| &row["account"]).collect();
+        assert_eq!(open, ["customer_wallets", "wallet_funding"], "{ledger}");
+        assert_eq!(ledger["balanced"], true);
+    }
+}
+
+/// Makes a refund, confirms it if staff have to pay it, and returns its amount.
+async fn refund(client: &Client, request: Value) -> i64 {
+    let mut refund = client.must(0, &Call::post("/refunds", request), 201).await;
+    if matches!(refund["payouts"][0]["provider"].as_str(), Some("cash_on_delivery" | "bank_transfer")) {
+        let path = format!("/refunds/{}/confirm", refund["id"].as_str().expect("an id"));
+        refund = client.must(1, &Call::post(&path, json!({})), 200).await;
+    }
+    assert_eq!(refund["status"], "SUCCEEDED", "{refund}");
+    refund["amount"]["amount"].as_i64().expect("an amount")
 }
 
 /// A single test, because the nodes of all fixtures have the same addresses.

@@ -21,7 +21,7 @@ use agora_cluster_tests::{
     config::{ADMIN_KEY, Overrides},
     money::Books,
     settings::scaled,
-    shop::{act, create_account, fund, number, order, orders_of, stock, stocked_sku, text},
+    shop::{act, create_account, fund, number, order, orders_of, place, stock, stocked_sku, text},
 };
 use agora_process::released::{self, RELEASES, Release};
 use serde_json::{Value, json};
@@ -118,18 +118,29 @@ async fn repeat(client: &Client, answered: &[Answered]) {
     }
 }
 
-/// Returns requests that create something which no recorded release can read.
-fn new_requests(account: &str) -> [Call; 2] {
+/// Returns requests that create something which a release of this feature level cannot read.
+async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<Call> {
+    let sku = stocked_sku(client, "NEW", PRICE, 2).await.id;
+    let unpaid = text(&place(client, 0, account, &[(&sku, 1)]).await, "order_no");
+    let paid = text(&place(client, 0, account, &[(&sku, 1)]).await, "order_no");
+    client.must(0, &act(&paid, "pay", json!({"provider": "balance"})), 200).await;
     let promotion = json!({"code": "NEW", "type": "FIXED", "off_minor": 1, "needs_coupon": true});
-    [Call::post("/promotions", promotion), Call::post("/carts", json!({"user_id": account}))]
+    let by_level = [
+        (5, Call::post("/promotions", promotion)),
+        (5, Call::post("/carts", json!({"user_id": account}))),
+        (6, Call::post("/payments", json!({"order_no": unpaid, "provider": "balance"}))),
+        (6, Call::post("/refunds", json!({"order_no": paid, "all": true}))),
+        (6, Call::post("/api-keys", json!({"name": "Books", "permissions": ["payments:read"]}))),
+    ];
+    by_level.into_iter().filter(|(required, _)| *required > level).map(|(_, call)| call).collect()
 }
 
 /// Checks that a node of this release asks to finish the upgrade first, whichever release leads.
-async fn rejects_new_requests(client: &Client, node: u64, account: &str) {
+async fn rejects_new_requests(client: &Client, node: u64, calls: &[Call]) {
     let deadline = Instant::now() + SETTLE_TIMEOUT;
-    for call in new_requests(account) {
+    for call in calls {
         loop {
-            let answer = client.ask(node, &call).await;
+            let answer = client.ask(node, call).await;
             // A leader may be missing for a moment.
             assert!(answer.status >= 503 && Instant::now() < deadline, "{}", answer.text());
             if answer.code() == "UPGRADING" {
@@ -176,6 +187,9 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
     let sku = stocked_sku(&client, "UPGRADED", PRICE, UNITS).await.id;
     let account = create_account(&client, "customer").await;
     fund(&client, &account, FUNDS).await;
+    let other = create_account(&client, "other customer").await;
+    fund(&client, &other, FUNDS).await;
+    let new = new_requests(&client, level, &other).await;
     let mut orders = Vec::new();
 
     // Upgrade, return to the last release, and upgrade again. Each stage repeats requests of the
@@ -186,7 +200,7 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
         if stage == 0 {
             let follower = cluster.follower().await;
             replace(&cluster, &client, follower, binary).await;
-            rejects_new_requests(&client, follower, &account).await;
+            rejects_new_requests(&client, follower, &new).await;
             let (finished, printed) = upgrade(&cluster, &["--finish"]);
             let reason = format!("runs release {version}, which supports feature level {level}");
             assert!(!finished && printed.contains(&reason), "{printed}");
@@ -196,7 +210,7 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
         orders.extend(customers.leave().await);
     }
 
-    rejects_new_requests(&client, cluster.wait_ready().await, &account).await;
+    rejects_new_requests(&client, cluster.wait_ready().await, &new).await;
     let (_, printed) = upgrade(&cluster, &[]);
     assert!(
         printed.contains(&format!("feature level {level} is in force")) && printed.contains("every member is ready"),
@@ -207,8 +221,8 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
         let (finished, printed) = upgrade(&cluster, &["--finish"]);
         assert!(finished && printed.contains("there is no unfinished upgrade"), "{printed}");
     }
-    for call in new_requests(&account) {
-        client.must(0, &call, 201).await;
+    for call in &new {
+        client.must(0, call, 201).await;
     }
     customers.served(20).await;
 
