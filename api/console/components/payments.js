@@ -82,7 +82,7 @@ export const MoneyRow = ({ icon, name, to, note, badge, amount }) => html`
       <b class="strong">${to ? html`<a href=${to}>${name}</a>` : name}</b>
       <small class="faint">${note}</small>
     </span>
-    <span class="end line money-end">
+    <span class="end money-end">
       ${badge}
       <b class="strong">
         <${Money} of=${amount} />

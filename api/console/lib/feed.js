@@ -24,6 +24,9 @@ const sleep = ms => new Promise(done => setTimeout(done, ms));
 const visible = () =>
   document.hidden ? new Promise(done => document.addEventListener('visibilitychange', done, { once: true })) : undefined;
 
+/** The latest request. It is replaced when a page needs events that it does not select. */
+let request = { wanted: /** @type {string[]} */ ([]), stop: new AbortController() };
+
 /** Follows the feed until the page is closed. */
 export async function follow() {
   let after = 0;
@@ -36,8 +39,10 @@ export async function follow() {
     // Until the first response, it is not known where the feed ends, and it may be long.
     const from = after || heard.value.index;
     if (!wanted.length || !from || !session.value?.permissions.includes('changes:read')) continue;
+    after = from;
+    request = { wanted, stop: new AbortController() };
     try {
-      const { body } = await get('/changes', { after: from, lineage, types, limit: 1_000, wait: '20s' });
+      const { body } = await get('/changes', { after, lineage, types, limit: 1_000, wait: '20s' }, request.stop.signal);
       for (const one of listeners) {
         const mine = body.data.filter((/** @type {Change} */ change) => one.types.includes(change.type));
         if (mine.length) one.run(mine);
@@ -46,6 +51,7 @@ export async function follow() {
       lineage = body.lineage;
       wait = PAUSE;
     } catch (error) {
+      if (request.stop.signal.aborted) continue;
       // 410: this place in the feed no longer exists. The answer says where the feed ends.
       const { head_index: end = 0, lineage: now = '' } = /** @type {any} */ (error).body?.details ?? {};
       after = end;
@@ -60,6 +66,7 @@ export function useFeed(types, run) {
   useEffect(() => {
     const mine = { types, run };
     listeners.add(mine);
+    if (types.some(type => !request.wanted.includes(type))) request.stop.abort();
     return () => void listeners.delete(mine);
   });
 }

@@ -110,7 +110,10 @@ const columns = () => [
     label: t('Items'),
     cut: true,
     width: '37%',
-    cell: (/** @type {Order} */ { lines, tags = [] }) => html`
+    cell: (/** @type {Order} */ { lines, tags = [], refund_status }) => html`
+      ${refund_status === 'PARTIAL' && html`
+        <span class="tag">${t('Partly refunded')}</span>${' '}
+      `}
       ${tags.slice(0, 2).map(tag => html`
         <span class="tag">${tag}</span>${' '}
       `)}

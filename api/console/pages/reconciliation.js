@@ -115,7 +115,8 @@ function Verdict({ of: day }) {
 }
 
 /** @param {{ of: Result }} props */
-function Totals({ of: { totals } }) {
+function Totals({ of: { totals, in_flight, of_other_days, deferred } }) {
+  const hasOutliers = in_flight + of_other_days.length + deferred.length > 0;
   const rows = totals.flatMap(({ currency, local, remote, fees_minor }) => {
     /** @param {number} amount @param {number} n */
     const cell = (amount, n) => html`
@@ -131,7 +132,10 @@ function Totals({ of: { totals } }) {
     ];
   });
   return html`
-    <${Card} title=${t('Totals')} flush>
+    <${Card}
+      title=${t('Totals')}
+      foot=${hasOutliers && t('The totals may differ by transactions that are still in progress or belong to another day.')}
+      flush>
       ${rows.length ? html`
         <table class="table">
           <thead>
@@ -173,7 +177,7 @@ function Facts({ of: { from, to, result, closed, log_index } }) {
           result && [t('Compared on'), time(result.compared_at)],
           count(t('Matching transactions'), result?.matched),
           count(t('Still in progress'), result?.in_flight),
-          count(t('Booked on another day'), result?.of_other_days.length),
+          count(t('Not booked in this period'), result?.of_other_days.length),
           count(t('Expected on the next day'), result?.deferred.length),
           closed && [t('Closed by'), html`<${Principal} id=${closed.by} />`],
           [t('Log entry'), html`<${Index} of=${log_index} />`],

@@ -224,11 +224,17 @@ function useMoneyTasks() {
   const statements = useTask('/reconciliations', 'DIFFERENCES,AWAITING_FILE,FAILED', 'clipboard-check', n =>
     t('statement to check|statements to check', { n }),
   );
-  const matched = useResource(mayRead && '/reconciliations', { status_in: 'MATCHED,CLOSED', limit: 1 }).data?.data[0];
+  const matched = useResource(mayRead && '/reconciliations', { status_in: 'MATCHED,CLOSED', limit: 10 }).data?.data.find(
+    (/** @type {any} */ one) => one.date,
+  );
   const tasks = [
     useTask('/refunds', 'REQUESTED', 'shield-check', n => t('refund to approve|refunds to approve', { n })),
     useTask('/refunds', 'FAILED', 'circle-alert', n => t('failed refund|failed refunds', { n })),
     statements,
+    {
+      ...useTask('/lanes/dead-letters', '', 'globe', n => t('stopped provider call|stopped provider calls', { n })),
+      to: href('/lanes'),
+    },
   ];
   return { tasks, matchedDay: statements.isDone && matched?.date };
 }

@@ -26,13 +26,15 @@ before(() => signInApi());
 const confirm = name => dialog().getByRole('button', { name }).click();
 const badge = text => page.locator('.page-head .badge').getByText(text).waitFor();
 
-/** Places an order of one item, and returns its attempt to pay. */
-async function attempt(price, wait = '10s') {
+/** Orders one unit, and returns the order's number. */
+async function place({ sku }, payment_provider) {
   const { id: user_id } = await api('POST', '/accounts', { name: unique(), kind: 'customer' });
-  const { order_no } = await api('POST', '/orders', {
-    user_id,
-    items: [{ sku_id: (await product(50, price)).sku, quantity: 1 }],
-  });
+  return (await api('POST', '/orders', { user_id, payment_provider, items: [{ sku_id: sku, quantity: 1 }] })).order_no;
+}
+
+/** Returns the attempt to pay a new order. */
+async function attempt(price, wait = '10s') {
+  const order_no = await place(await product(50, price));
   const { pay_no } = await api('POST', '/payments', { order_no, provider: 'mock' });
   return api('GET', `/payments/${pay_no}?wait=${wait}`);
 }
@@ -147,6 +149,35 @@ test('a failed refund is tried again', async () => {
   await press('Try again');
   await confirm('Try again');
   await badge('Refunded');
+});
+
+test('a buyer who cancels a paid order watches the refund', async () => {
+  await beginToBuy(await product());
+  await press('Place order for ¥112.00');
+  await press('Pay ¥112.00');
+  await see('We’re packing your order');
+  page.once('dialog', question => question.accept());
+  await press('Cancel order');
+  await page.getByRole('region', { name: 'Refunds' }).getByText('Refunded').waitFor();
+});
+
+test('a shipped order that was paid by transfer is restocked and paid back by hand', async () => {
+  const tea = await product();
+  const path = `/orders/${await place(tea, 'bank_transfer')}`;
+  await api('POST', `${path}/confirm-payment`, { provider: 'bank_transfer' });
+  await api('POST', `${path}/ship`, {});
+  await work(path);
+  await press('Refund');
+  await press('Select all');
+  await page.getByLabel('Put the items back in stock').check();
+  await confirm('Refund ¥100.00');
+  await follow('Refund');
+  await press('Record as paid back');
+  await confirm('Confirm ¥100.00');
+  await badge('Refunded');
+  await open(path);
+  await badge('Refunded');
+  assert.equal((await api('GET', `/skus/${tea.sku}/stock`)).on_hand, 50);
 });
 
 test('a payment of the wrong amount becomes a dead letter and a difference', async () => {

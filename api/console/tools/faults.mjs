@@ -33,6 +33,7 @@ const elsewhere = {
     /^must not be (bank_transfer|wechat)/,
     /^needs (no account|lines)/,
     /^may only have the fields/,
+    /^must be (an object|text in quotes)$/,
     /^must be (the number of an order|cash_on_delivery or)/,
     /^must have exactly one of/,
   ],

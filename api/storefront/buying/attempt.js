@@ -75,5 +75,6 @@ export function useAttempt(order, token, onEnd) {
     mayLeave.current = true;
     setAttempt(started);
   };
-  return { attempt, start, query };
+  const stay = () => void (mayLeave.current = false);
+  return { attempt, start, query, stay };
 }

@@ -2,7 +2,7 @@
 
 import { clock, money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { send } from './api.js';
 import { isInWechat, isOpen, sceneOf, useAttempt } from './attempt.js';
 import { Choices } from './choices.js';
@@ -66,9 +66,11 @@ export function Due({ bank, ...props }) {
 
 /** @param {Props & { kind?: string, amount: string }} props */
 function PayNow({ order, token, methods, onChange, kind, amount }) {
-  const { attempt: latest, start, query } = useAttempt(order, token, onChange);
+  const { attempt: latest, start, query, stay } = useAttempt(order, token, onChange);
   const { isBusy, problem, on } = useAction();
   const [chosen, choose] = useState('');
+  // A slow provider must not take away a buyer who has chosen another method since.
+  useEffect(stay, [chosen]);
   // Guests have no wallet.
   const offered = methods.split(' ').filter(id => id && !(token && id === 'balance'));
   const provider = [chosen, latest?.provider, order.payment_provider ?? 'balance'].find(id => offered.includes(id)) ?? offered[0];
@@ -84,24 +86,32 @@ function PayNow({ order, token, methods, onChange, kind, amount }) {
     );
   const { title } = paymentMethod(provider, order);
   const { code_url: code, url } = attempt?.action ?? {};
+  const isPaid = !!latest?.paid_at && !latest.surplus;
+  const havePaid = attempt?.status === 'PENDING' && html`<${HavePaid} key=${attempt.id} check=${() => query(attempt.id)} />`;
   const label = { DEPOSIT: t('Pay deposit of {amount}', { amount }), BALANCE: t('Pay balance of {amount}', { amount }) }[
     kind ?? ''
   ];
   return html`
-    ${!code && html`
+    ${(!code || sceneOf(provider) !== 'NATIVE') && html`
       <button
         class="btn"
         data-kind="main"
         data-size="l"
         aria-busy=${isBusy}
-        disabled=${!!latest?.paid_at || (isOpen(attempt) && !url)}
+        disabled=${isPaid || (isOpen(attempt) && !url && !code)}
         onClick=${pay()}>
         ${label ?? t('Pay {amount}', { amount })}
       </button>
     `}
     <div class="stack ways">
-      ${code ? html`<${Scan} code=${code} name=${title} amount=${amount} />` : !isBusy && attempt && html`<${Progress} of=${attempt} />`}
-      ${attempt?.status === 'PENDING' && html`<${HavePaid} key=${attempt.id} check=${() => query(attempt.id)} />`}
+      ${code ? html`
+        <${Scan} code=${code} name=${title} amount=${amount}>
+          ${havePaid}
+        <//>
+      ` : (
+        !isBusy && attempt && html`<${Progress} of=${attempt} />`
+      )}
+      ${!code && havePaid}
       <${Failure} of=${problem} />
       ${isInWechat && ['wechat', 'alipay'].includes(provider) && html`
         <${Notice} text=${t('To pay on this phone, open this page in your browser from the ··· menu.')} />
@@ -137,14 +147,15 @@ function HavePaid({ check }) {
   `;
 }
 
-/** @param {{ code: string, name: string, amount: string }} props */
-const Scan = ({ code, name, amount }) => html`
+/** @param {{ code: string, name: string, amount: string, children: any }} props */
+const Scan = ({ code, name, amount, children }) => html`
   <div class="scan">
     <${QrCode} text=${code} label=${t('QR code for {name}', { name })} />
     <div class="stack" data-gap="s" role="status">
       <b>${amount}</b>
       <p>${t('Scan this code to pay with {name}.', { name })}</p>
       <span class="live">${t('Waiting for your payment')}</span>
+      ${children}
     </div>
   </div>
 `;

@@ -32,12 +32,14 @@ export const Refunds = ({ of, order }) =>
               </b>
               <small class="dim">${subject(refund, order)}</small>
             </span>
-            <small class="faint">${time(refund.created_at)}</small>
-            ${refund.status === 'SUCCEEDED' ? html`
-              <${Badge} tone="good">${t('Refunded')}<//>
-            ` : html`
-              <${Badge} tone="info">${t('Refund pending')}<//>
-            `}
+            <span class="line">
+              <small class="faint">${time(refund.created_at)}</small>
+              ${refund.status === 'SUCCEEDED' ? html`
+                <${Badge} tone="good">${t('Refunded')}<//>
+              ` : html`
+                <${Badge} tone="info">${t('Refund pending')}<//>
+              `}
+            </span>
           </li>
         `)}
       </ul>

@@ -193,8 +193,9 @@ export default {
   Ledger: '总账',
   'Provider calls': '渠道调用',
   'and more': '还有更多',
-  'statement to check|statements to check': '份账单待核对',
-  'refund to approve|refunds to approve': '笔退款待审批',
-  'failed refund|failed refunds': '笔退款失败',
+  'statement to check|statements to check': '待核对账单',
+  'refund to approve|refunds to approve': '待审批退款',
+  'failed refund|failed refunds': '失败的退款',
   'Books match for {date}': '{date}账目一致',
+  'stopped provider call|stopped provider calls': '已停止的渠道调用',
 };

@@ -27,9 +27,7 @@ export const RefundLine = ({ of: { name, picture }, note, children }) => html`
   <div class="line refund-line" data-gap="l">
     <${Thumb} of=${picture} name=${name} />
     <span class="two-lines">
-      <b class="strong" title=${name}>
-        ${name}
-      </b>
+      <b class="strong">${name}</b>
       <small class="faint">${note}</small>
     </span>
     <span class="end">${children}</span>
