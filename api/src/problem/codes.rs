@@ -365,6 +365,8 @@ impl Code {
                 | Self::StaleRead
                 | Self::Syncing
                 | Self::Upgrading
+                | Self::ProviderError
+                | Self::ProviderUnavailable
                 | Self::OutcomeUnknown
         )
     }
