@@ -244,14 +244,16 @@ impl Payment {
             }
             PaymentReport::Closed if self.status.is_open() => (self.ended(AttemptStatus::Closed), "closed"),
             PaymentReport::Failed { .. } | PaymentReport::Closed => self.with_calls(CallAttempts::default()),
+            // The query began before the closing, and must not postpone it.
+            PaymentReport::StillOpen if self.status == AttemptStatus::Closed => (self, "changed"),
             // A provider also reports this for an attempt that it has refused to create.
-            PaymentReport::StillOpen if self.calls.is_idle() || self.status == AttemptStatus::Failed => {
+            PaymentReport::StillOpen if self.status == AttemptStatus::Failed => {
                 self.with_calls(CallAttempts::default())
             }
-            PaymentReport::StillOpen if now_ms > self.expires_at.ms() + OVERDUE_MS_MAX => {
+            PaymentReport::NotClosed if now_ms > self.expires_at.ms() + OVERDUE_MS_MAX => {
                 self.with_calls(CallAttempts::dead("still open at the provider a day after its expiry"))
             }
-            PaymentReport::StillOpen => self.with_calls(later),
+            PaymentReport::StillOpen | PaymentReport::NotClosed => self.with_calls(later),
             PaymentReport::CallFailed { error } => {
                 let calls = self.calls.failed(&error, now_ms, id.uid());
                 self.with_calls(calls)

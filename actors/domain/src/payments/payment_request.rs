@@ -139,7 +139,7 @@ pub enum PaymentReport {
         /// The provider's id of the attempt, if later calls need it.
         provider_ref: Option<String>,
     },
-    /// The buyer has not paid and still can. After a request to close, that request is repeated.
+    /// The buyer has not paid and still can.
     StillOpen,
     Paid {
         transaction_id: String,
@@ -156,4 +156,6 @@ pub enum PaymentReport {
     CallFailed {
         error: String,
     },
+    /// A request to close has left the attempt open, so it is repeated later.
+    NotClosed,
 }

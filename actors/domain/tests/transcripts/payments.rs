@@ -45,6 +45,7 @@ fn no_sequence_of_actions_reopens_an_attempt_forgets_an_open_one_or_undoes_a_cap
         CLOSE,
         PaymentAction::CallNow { now_ms: 0 },
         report(PaymentReport::StillOpen, 0),
+        report(PaymentReport::NotClosed, 0),
         report(PaymentReport::Closed, 0),
         report(PaymentReport::Failed { reason: "declined".into() }, 0),
         report(PaymentReport::CallFailed { error: "busy".into() }, 0),
@@ -74,9 +75,14 @@ fn an_attempt_that_the_provider_creates_after_its_closing_is_closed_again() {
 
 #[test]
 fn an_attempt_that_stays_open_for_days_is_a_dead_letter_until_staff_close_it_again() {
-    let overdue = attempt_after([opened(), CLOSE, report(PaymentReport::StillOpen, 2 * 24 * 60 * 60 * 1_000)]);
+    let overdue = attempt_after([opened(), CLOSE, report(PaymentReport::NotClosed, 2 * 24 * 60 * 60 * 1_000)]);
     assert!(overdue.calls.is_dead());
     assert!(overdue.perform(CLOSE).unwrap().0.calls.is_idle());
+}
+
+#[test]
+fn the_late_result_of_a_query_does_not_postpone_the_closing() {
+    assert_eq!(attempt_after([opened(), CLOSE, report(PaymentReport::StillOpen, 1)]), attempt_after([opened(), CLOSE]));
 }
 
 #[test]
