@@ -10,6 +10,7 @@ use super::callbacks::{ReceivedCallback, receive_callback};
 use crate::{
     endpoint::{Call, Endpoint},
     problem::{ApiResult, Code, Problem},
+    providers::registry::active_account,
     reply::Reply,
 };
 
@@ -35,7 +36,7 @@ async fn for_account(call: Call) -> ApiResult<Reply> {
 
 async fn for_active_account(call: Call) -> ApiResult<Reply> {
     let provider = claimed_sender(&call.headers);
-    let account = call.api.providers.active(&call.api.shop.read_local()?, provider)?;
+    let account = active_account(&call.api.shop.read_local()?, provider)?.map(|account| account.id);
     respond(call, provider, account).await
 }
 
@@ -55,7 +56,8 @@ fn claimed_sender(headers: &HeaderMap) -> PaymentMethod {
 
 async fn respond(mut call: Call, provider: PaymentMethod, account: Option<Uid>) -> ApiResult<Reply> {
     let api = call.api.clone();
-    let body = call.file(CALLBACK_BYTES_MAX, Duration::from_millis(api.config.body_timeout_ms), &api.bodies).await?;
+    let body =
+        call.file(CALLBACK_BYTES_MAX, Duration::from_millis(api.config.body_timeout_ms), &api.callback_bodies).await?;
     let callback = ReceivedCallback {
         provider,
         account,

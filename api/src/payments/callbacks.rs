@@ -93,16 +93,23 @@ impl ReceivedCallback<'_> {
                     view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
                     stored = StoredPayment::find(&view, id)?;
                 }
-                self.of_payment(stored, report)?
+                self.of_payment(stored, report).inspect_err(|failure| self.warn(&pay_no, failure))?
             }
             ProviderNotice::Refund { refund_no, amount, report } => {
                 view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
-                self.of_refund(&view, refund_no, amount, report)?
+                self.of_refund(&view, refund_no.clone(), amount, report)
+                    .inspect_err(|failure| self.warn(&refund_no, failure))?
             }
         };
         drop(view);
         let Some(report) = report else { return Ok("repeated") };
         Ok(if self.record(api, report, deadline).await? { "accepted" } else { "repeated" })
+    }
+
+    /// Logs a genuine callback that is rejected, because money may have moved without a posting.
+    fn warn(&self, number: &str, failure: &CallbackFailure) {
+        let (provider, detail) = (self.provider.as_str(), &failure.problem.detail);
+        tracing::warn!(event = "callback_unmatched", provider, number, %detail, "a signed callback does not match the books; rejecting it");
     }
 
     /// Whether the payment was made through the account whose keys have verified the callback.

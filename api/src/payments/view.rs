@@ -27,6 +27,9 @@ use crate::{
     time::Time,
 };
 
+/// Replaces the provider's reason for a failure, which can describe the merchant's account.
+const REASON_FOR_BUYERS: &str = "the payment was declined: try again, or choose another payment method";
+
 pub fn schemas() -> Value {
     json!({
         "AttemptStatus": one_of(&AttemptStatus::ALL.map(AttemptStatus::as_str)),
@@ -90,6 +93,7 @@ impl StoredPayment {
 
     pub fn seen_by(self, caller: Caller) -> AttemptView {
         let Self { document, payment } = self;
+        let is_merchant = caller.account.is_none();
         let may_pay = caller.is_buyer() || caller.permissions.has(Permission::OrdersWrite);
         AttemptView {
             id: document.id.into(),
@@ -106,11 +110,13 @@ impl StoredPayment {
             action: payment.action.filter(|_| may_pay).map_or(PayerActionView::None, PayerActionView::from),
             transaction_id: payment.transaction_id,
             paid_at: payment.paid_at,
-            failure_reason: payment.failure_reason,
+            failure_reason: payment
+                .failure_reason
+                .map(|reason| if is_merchant { reason } else { REASON_FOR_BUYERS.to_owned() }),
             late: payment.late,
             surplus: payment.surplus,
             expires_at: (payment.provider != PaymentMethod::CashOnDelivery).then_some(payment.expires_at),
-            calls: Some(payment.calls).filter(|calls| !calls.is_idle() && caller.account.is_none()),
+            calls: Some(payment.calls).filter(|calls| !calls.is_idle() && is_merchant),
             version: document.version,
             log_index: document.index,
             created_at: Time(document.created_ms),
