@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     check::Check,
     problem::{ApiResult, FieldError, Problem},
+    providers::registry::active_account,
     settings::settings_in,
     state::ApiState,
     time::ShopZone,
@@ -116,7 +117,7 @@ impl NewReconciliation {
                 _ => Err(Problem::not_found(ProviderAccount::KIND.name, text)),
             };
         }
-        match view.document_by_code::<ProviderAccount>(provider.as_str()).map_err(Problem::storage)? {
+        match active_account(view, provider)? {
             None if provider != PaymentMethod::Mock => Err(invalid(
                 "/provider",
                 "the provider has no active account: connect one, or send provider_account_id",

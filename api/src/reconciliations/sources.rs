@@ -2,13 +2,15 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use agora_connectors::{DayFile, MockProvider, PaymentProvider, ProviderCall, ProviderPayment, ProviderRefund};
+use agora_connectors::{
+    DayFile, MockProvider, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund,
+};
 use agora_domain::{
     Command, Money, Uid,
     id::PrefixedId,
     payments::{
-        Comparison, Payment, PaymentCommand, PaymentReport, RefundReport, Statement, StatementRow, StatementSource,
-        TransferKind,
+        Comparison, Payment, PaymentCommand, PaymentReport, Reconciliation, RefundReport, Statement, StatementRow,
+        StatementSource, TransferKind,
     },
 };
 
@@ -38,11 +40,22 @@ pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
     let (date, source) = (date.parse().map_err(Problem::storage)?, StatementSource::Download);
     let comparison = match within(DOWNLOAD_TIMEOUT, provider.day_file(date, api.shop.wall_ms())).await? {
         DayFile::Content(file) => comparer.compare_file(file.into(), None, source).await,
-        DayFile::Empty => comparer.with_books(move |books| books.compare(Statement::default(), source)).await,
+        DayFile::Empty => comparer.with_books(compare_empty_day).await,
         DayFile::NotOffered => comparer.with_books(move |books| books.compare(mock_statement(books)?, source)).await,
         DayFile::NotReady => return Ok(None),
     };
     comparison.map(Some)
+}
+
+/// Providers report a file that is late like a day without transfers, so that report counts only if
+/// nothing contradicts it.
+fn compare_empty_day(books: &PeriodBooks<'_>) -> ApiResult<Comparison> {
+    let comparison = books.compare(Statement::default(), StatementSource::Download)?;
+    let earlier = books.content::<Reconciliation>(books.period.day_id(0))?.and_then(|day| day.result);
+    if comparison.mismatches.is_empty() && earlier.is_none_or(|result| result.totals.is_empty()) {
+        return Ok(comparison);
+    }
+    Err(Problem::new(Code::ProviderError, "the provider has no file, although the day has payments or refunds"))
 }
 
 /// Queries every attempt and every completed payout of a window. A payment that the shop has missed
@@ -51,8 +64,8 @@ async fn query_window(comparer: &Comparer, provider: &dyn PaymentProvider) -> Ap
     let (payments, payouts) = comparer.with_books(transfers_to_query).await?;
     let (api, mut statement) = (&comparer.api, Statement::default());
     for (id, payment) in payments {
-        let report =
-            within(QUERY_TIMEOUT, provider.query(&ProviderPayment::new(id, &payment), api.shop.wall_ms())).await?;
+        let report = query(provider.query(&ProviderPayment::new(id, &payment), api.shop.wall_ms())).await?;
+        let Some(report) = report else { continue };
         let PaymentReport::Paid { transaction_id, amount, paid_ms } = &report else { continue };
         statement.rows.push(payment_row(id, transaction_id.clone(), *amount, *paid_ms));
         if !payment.status.is_captured() {
@@ -60,9 +73,8 @@ async fn query_window(comparer: &Comparer, provider: &dyn PaymentProvider) -> Ap
         }
     }
     for booked in payouts {
-        let report =
-            within(QUERY_TIMEOUT, provider.query_refund(&provider_refund(&booked), api.shop.wall_ms())).await?;
-        if matches!(report, RefundReport::Succeeded { .. }) {
+        let report = query(provider.query_refund(&provider_refund(&booked), api.shop.wall_ms())).await?;
+        if matches!(report, Some(RefundReport::Succeeded { .. })) {
             statement.rows.push(payout_row(booked));
         }
     }
@@ -117,6 +129,17 @@ fn payout_row(BookedPayout { payout, .. }: BookedPayout) -> StatementRow {
         at_ms,
         line: None,
     }
+}
+
+/// Returns `None` if the provider refuses this one query. A booked transfer then is a difference.
+async fn query<T: Send>(call: ProviderCall<'_, T>) -> ApiResult<Option<T>> {
+    let unless_refused = async {
+        match call.await {
+            Err(ProviderError::Refused(_)) => Ok(None),
+            result => result.map(Some),
+        }
+    };
+    within(QUERY_TIMEOUT, Box::pin(unless_refused)).await
 }
 
 async fn within<T>(timeout: Duration, call: ProviderCall<'_, T>) -> ApiResult<T> {

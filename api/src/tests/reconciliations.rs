@@ -236,6 +236,18 @@ async fn a_refund_that_succeeds_days_after_its_row_is_no_difference() {
 }
 
 #[tokio::test]
+async fn a_second_charge_on_a_later_day_is_found_and_an_absent_file_does_not_erase_it() {
+    let office = Office::open(Brand::Stripe).await;
+    let (_, pay_no) = office.sell().await;
+    office.skip(3 * DAY_MS);
+    let (path, day) = office.compare("date", "yesterday").await;
+    office.upload(&path, stripe_file(&text(&day["date"]), &[&pay_no]).replace("txn,", "pi_second,")).await.expect(200);
+    assert!(office.compare("date", "yesterday").await.1["last_error"].is_string());
+    assert_eq!(office.list(&format!("{path}/differences")).await[0]["class"], "DUPLICATE");
+    assert_eq!(office.shop.books().await["provider_fee"], 100);
+}
+
+#[tokio::test]
 async fn a_window_captures_missed_payments_and_reports_wrong_amounts() {
     let office = Office::open(Brand::Wechat).await;
     office.refund_one_unit(&office.sell().await.0, "SUCCEEDED").await;

@@ -118,6 +118,17 @@ pub struct TransferTotals {
     pub refunded_minor: i64,
 }
 
+impl LocalBooks {
+    /// Whether a row is a second transaction of a payment that was booked on another day. Stripe's
+    /// ids are comparable only if they have the same prefix.
+    fn is_paid_again(&self, local: &LocalTransfer, row: &StatementRow) -> bool {
+        let [ours, theirs] = [&local.provider_ref, &row.provider_ref].map(|id| id.split_once('_').unwrap_or(("", id)));
+        let is_of_other_day =
+            matches!(local.progress, TransferProgress::Booked { at_ms } if !self.period_ms.contains(&at_ms));
+        row.kind == TransferKind::Payment && is_of_other_day && ours.0 == theirs.0 && ours.1 != theirs.1
+    }
+}
+
 impl TransferTotals {
     fn add(&mut self, kind: TransferKind, amount: Money) {
         let (count, sum) = match kind {
@@ -141,7 +152,9 @@ impl Comparison {
             comparison.totals(row.amount.currency).remote.add(row.kind, row.amount);
             let local = books.transfers.get(&row.number);
             match local.filter(|local| local.kind == row.kind) {
-                Some(local) if listed.insert(&row.number) => comparison.compare_row(row, local, books),
+                Some(local) if !books.is_paid_again(local, row) && listed.insert(&row.number) => {
+                    comparison.compare_row(row, local, books)
+                }
                 Some(local) => comparison.report_row(DifferenceClass::Duplicate, row, Some(local)),
                 None if row.kind == TransferKind::Reversal => {
                     comparison.report_row(DifferenceClass::MissingLocal, row, local);
