@@ -13,6 +13,10 @@ use crate::{
     pricing::{BillPresale, MissedBalance},
 };
 
+/// Maximum time after the deadline of a balance for which an order waits for the result of an open
+/// payment, in milliseconds. A late report must not cost a buyer who paid in time the deposit.
+const BALANCE_GRACE_MS: i64 = 24 * 60 * 60 * 1_000;
+
 impl Order {
     pub fn presale(&self) -> Option<&BillPresale> {
         self.bill()?.presale.as_ref()
@@ -68,7 +72,7 @@ impl Order {
         self.deposit().map(|_| next)
     }
 
-    /// Returns the time at which the order is cancelled if the next payment has not arrived.
+    /// Returns the deadline for the next payment. Cash on delivery has none.
     pub fn pay_until_ms(&self) -> Option<i64> {
         match self.status() {
             OrderStatus::AwaitingBalance => Some(self.presale()?.balance_until_ms),
@@ -160,6 +164,9 @@ impl Order {
         let after = |status, ms| self.step_to(status)?.at_ms.checked_add_unsigned(ms);
         let at_ms = match self.status() {
             OrderStatus::DepositPaid => self.presale()?.balance_from_ms,
+            OrderStatus::AwaitingBalance if self.open_attempts().iter().any(|open| open.method.lane().is_some()) => {
+                self.presale()?.balance_until_ms.saturating_add(BALANCE_GRACE_MS)
+            }
             OrderStatus::AwaitingBalance => self.presale()?.balance_until_ms,
             OrderStatus::Shipped | OrderStatus::Delivered => after(OrderStatus::Shipped, overtimes()?.confirm_ms)?,
             OrderStatus::Completed => after(OrderStatus::Completed, overtimes()?.finish_ms)?,

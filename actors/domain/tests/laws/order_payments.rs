@@ -151,6 +151,23 @@ fn a_second_deposit_is_no_balance_and_the_balance_is_refunded_first() {
 }
 
 #[test]
+fn a_deposit_is_not_forfeited_while_the_result_of_the_balance_is_unknown() {
+    for (result, second, status) in [
+        (Some(capture(1, Wechat, 120, Some(Instalment::Balance))), 60, OrderStatus::Paid),
+        (Some(OrderCommand::EndAttempt { payment: Uid(1) }), 60, OrderStatus::Cancelled),
+        (None, 100_000, OrderStatus::Cancelled),
+    ] {
+        let mut books = Books::new(Some((30, MissedBalance::Forfeit)), false);
+        books.process_due_at(5);
+        assert!(books.run(pay(Balance)) && books.run(open(1, Wechat)));
+        assert_eq!(books.process_due_at(12), OrderStatus::AwaitingBalance);
+        assert!(result.is_none_or(|result| books.run(result)));
+        assert_eq!(books.process_due_at(second), status);
+        assert_eq!(books.order.is_deposit_forfeited(), status == OrderStatus::Cancelled);
+    }
+}
+
+#[test]
 fn a_shipped_order_is_refunded_when_its_last_payout_arrives() {
     check(
         &mut Books::new(None, false),
