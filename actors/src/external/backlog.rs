@@ -17,6 +17,11 @@ use crate::due_rows::DueRow;
 const POSTPONED_MAX: usize = 4_096;
 /// Maximum number of rows that are scanned to count them.
 const COUNTED_MAX: usize = 10_000;
+/// A scan covers one of this many parts of the time between the cursor and the present. A new leader
+/// begins at time 0, and would otherwise block its thread with all removed rows at once.
+const SCAN_PARTS: i64 = 16;
+/// Minimum time that a scan covers, in milliseconds.
+const SCAN_MS_MIN: i64 = 10_000;
 
 #[derive(Clone)]
 pub(super) struct CallBacklog {
@@ -57,15 +62,22 @@ impl CallBacklog {
     /// Returns up to `limit` rows that are due. Postponed rows come last, so that calls that always
     /// fail cannot keep others from probing the service. They may have been removed since.
     pub(super) fn take(&mut self, view: &dyn RowView, limit: usize, now_ms: i64, now: Duration) -> Result<Vec<DueRow>> {
-        let mut rows = self.scan(view, limit, now_ms)?;
+        let to_ms = now_ms.min(self.cursor.0 + ((now_ms - self.cursor.0) / SCAN_PARTS).max(SCAN_MS_MIN));
+        let mut rows = self.scan(view, limit, to_ms)?;
         self.cursor = match rows.last() {
             Some((at_ms, id)) if rows.len() == limit => (*at_ms, id.saturating_add(1)),
+            _ if to_ms < now_ms => (to_ms + 1, 0),
             _ => self.overflow.take_if(|(until, _)| *until <= now).map_or((now_ms + 1, 0), |(_, first)| first),
         };
-        while rows.len() < limit && self.postponed.first().is_some_and(|(until, _)| *until <= now) {
+        while to_ms == now_ms && rows.len() < limit && self.postponed.first().is_some_and(|(until, _)| *until <= now) {
             rows.extend(self.postponed.pop_first().map(|(_, row)| row));
         }
         Ok(rows)
+    }
+
+    /// Whether a further scan may find rows that are due.
+    pub(super) fn is_behind(&self, now_ms: i64) -> bool {
+        self.cursor.0 <= now_ms
     }
 
     /// Returns the approximate number of waiting calls, and the age of the oldest in milliseconds.
@@ -75,12 +87,12 @@ impl CallBacklog {
         Ok((rows.len(), rows.iter().min().map_or(0, |(at_ms, _)| now_ms.abs_diff(*at_ms))))
     }
 
-    fn scan(&self, view: &dyn RowView, limit: usize, now_ms: i64) -> Result<Vec<DueRow>> {
-        if self.cursor.0 > now_ms {
+    fn scan(&self, view: &dyn RowView, limit: usize, to_ms: i64) -> Result<Vec<DueRow>> {
+        if !self.is_behind(to_ms) {
             return Ok(Vec::new());
         }
         let key = |(at_ms, id)| schema::due(Due { lane: self.lane, at_ms }, Uid(id));
-        let (from, to) = (key(self.cursor), key((now_ms + 1, 0)));
+        let (from, to) = (key(self.cursor), key((to_ms + 1, 0)));
         view.scan(Keyspace::Index, Bound::Included(&*from), Bound::Excluded(&*to), false)
             .take(limit)
             .map(|row| schema::parse_timer(&row?.0).ok_or_else(|| Error::corrupt("a due row without a time")))
@@ -116,6 +128,18 @@ mod tests {
         assert_eq!(backlog.take(&*view, 9, 20, NOW).unwrap(), []);
         backlog.added(15);
         assert_eq!(backlog.take(&*view_of(&[(10, 1), (15, 5), (21, 4)]), 9, 30, NOW).unwrap(), [(15, 5), (21, 4)]);
+    }
+
+    #[test]
+    fn a_new_leader_finds_rows_of_any_age_in_short_scans() {
+        let now_ms = 1_800_000_000_000;
+        let all = [now_ms, 3_600_000, 60_000, 0].map(|age_ms| (now_ms - age_ms, 1));
+        let (mut backlog, view, mut scans) = (CallBacklog::new(LANE), view_of(&all), Vec::new());
+        while backlog.is_behind(now_ms) {
+            scans.push(backlog.take(&*view, 9, now_ms, NOW).unwrap());
+        }
+        assert_eq!(scans.concat(), all);
+        assert!(scans.len() < 300 && scans.iter().all(|rows| rows.len() <= 1));
     }
 
     #[test]

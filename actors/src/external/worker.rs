@@ -58,6 +58,8 @@ pub(crate) async fn run(leader: Arc<Leader>, lane: Arc<CallLane>, connector: Box
         if let Err(error) = worker.start_calls(&mut calls) {
             tracing::warn!(lane = lane.config.name, %error, "cannot read the due calls; trying again at the next tick");
         }
+        // Lets other tasks run between consecutive scans.
+        tokio::task::yield_now().await;
         tokio::select! {
             biased;
             _ = stopping.wait_for(|stop| *stop) => return,
@@ -75,12 +77,12 @@ impl LaneWorker {
         let LaneState { backlog: Some(backlog), breaker, in_flight, .. } = &mut *state else { return Ok(()) };
         // Read before the view is opened, so that the view contains the rows that were reported.
         backlog.added(self.lane.added_ms.swap(i64::MAX, Ordering::AcqRel));
-        let now = node.now();
+        let (now, now_ms) = (node.now(), node.journal().log_time_ms());
         let room = breaker.allowed(self.lane.config.calls_max, now).saturating_sub(in_flight.len());
         if room == 0 {
             return Ok(());
         }
-        for row @ (_, id) in backlog.take(&*node.raft.rows().view()?, room, node.journal().log_time_ms(), now)? {
+        for row @ (_, id) in backlog.take(&*node.raft.rows().view()?, room, now_ms, now)? {
             if in_flight.contains(&id) {
                 // The document has changed during a call, which must finish first.
                 backlog.postpone(row, now);
@@ -88,6 +90,9 @@ impl LaneWorker {
                 in_flight.insert(id);
                 calls.spawn(Arc::clone(self).process(row));
             }
+        }
+        if backlog.is_behind(now_ms) {
+            self.lane.wake.notify_one();
         }
         Ok(())
     }
@@ -152,7 +157,7 @@ impl LaneWorker {
                 }
                 Ok(_) | Err(_) => return false,
             },
-            Ok(None) => tracing::debug!(lane, %id, "the result of a call was refused"),
+            Ok(None) => tracing::warn!(lane, %id, "the result of a call was refused; trying again if it stays due"),
             Err(WriteError::Internal(reason)) => {
                 tracing::error!(lane, %id, reason, "cannot record the result of a call; trying again later");
             }
