@@ -90,6 +90,15 @@ impl ProviderPayment {
         self.expires_ms.clamp(self.created_ms + TIME_TO_PAY_MS_MIN, self.created_ms + TIME_TO_PAY_MS_MAX)
     }
 
+    /// Refuses money that was refunded outside the shop before the shop learned of it. Capturing it
+    /// would ship an order that is not paid.
+    pub(crate) fn check_refund(&self, is_refunded: bool) -> Result<(), ProviderError> {
+        if is_refunded && self.transaction_id.is_none() {
+            return Err(ProviderError::Refused("paid and refunded at the provider before the shop booked it".into()));
+        }
+        Ok(())
+    }
+
     pub(crate) fn unsupported(&self) -> PaymentReport {
         let reason = format!("the provider cannot collect {} in scene {}", self.amount, self.scene.as_str());
         PaymentReport::Failed { reason }

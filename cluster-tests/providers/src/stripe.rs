@@ -111,6 +111,7 @@ fn route(records: &mut Records, request: &Request) -> Outcome {
             let mut found = intent(&trade);
             if trade.status == TradeStatus::Paid && expands("latest_charge") {
                 found["latest_charge"] = charge(&trade);
+                found["latest_charge"]["amount_refunded"] = json!(records.refunded_minor(&trade.pay_no));
             }
             Ok(found)
         }

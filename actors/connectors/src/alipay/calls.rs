@@ -84,13 +84,23 @@ impl Alipay {
         Ok(result)
     }
 
-    async fn find_payment(&self, pay_no: &str, now_ms: i64) -> Result<Option<PaymentReport>, ProviderError> {
+    async fn find_payment(
+        &self,
+        payment: &ProviderPayment,
+        now_ms: i64,
+    ) -> Result<Option<PaymentReport>, ProviderError> {
+        let Some(found) = self.find_trade(&payment.pay_no, now_ms).await? else { return Ok(None) };
+        payment.check_refund(found.is_refunded())?;
+        found.payment_report(now_ms).map(Some).ok_or_else(unexpected_response)
+    }
+
+    async fn find_trade(&self, pay_no: &str, now_ms: i64) -> Result<Option<AlipayFields>, ProviderError> {
         let found = match self.call("alipay.trade.query", &json!({"out_trade_no": pay_no}), now_ms).await? {
             Err(declined) if declined.code.ends_with(NO_TRADE) => return Ok(None),
             other => other?,
         };
         let is_requested = found.text("out_trade_no") == Some(pay_no);
-        found.payment_report(now_ms).filter(|_| is_requested).map(Some).ok_or_else(unexpected_response)
+        is_requested.then_some(Some(found)).ok_or_else(unexpected_response)
     }
 
     /// Returns `None` if Alipay has no record of the refund.
@@ -154,9 +164,7 @@ impl PaymentProvider for Alipay {
     }
 
     fn query<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
-        Box::pin(
-            async move { Ok(self.find_payment(&payment.pay_no, now_ms).await?.unwrap_or(PaymentReport::StillOpen)) },
-        )
+        Box::pin(async move { Ok(self.find_payment(payment, now_ms).await?.unwrap_or(PaymentReport::StillOpen)) })
     }
 
     fn close<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
@@ -227,7 +235,7 @@ impl PaymentProvider for Alipay {
     }
 
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()> {
-        Box::pin(async move { self.find_payment("KEYCHECK", now_ms).await.map(drop) })
+        Box::pin(async move { self.find_trade("KEYCHECK", now_ms).await.map(drop) })
     }
 }
 

@@ -55,6 +55,11 @@ impl AlipayFields {
         }
     }
 
+    /// The response to a query shows only a full refund.
+    pub fn is_refunded(&self) -> bool {
+        self.text("trade_status") == Some("TRADE_CLOSED") && self.time_ms("send_pay_date").is_some()
+    }
+
     pub fn payment_report(&self, now_ms: i64) -> Option<PaymentReport> {
         let paid_ms = self.time_ms("gmt_payment").or(self.time_ms("send_pay_date"));
         Some(match (self.text("trade_status")?, paid_ms) {

@@ -143,16 +143,23 @@ impl Stripe {
         Ok(PaymentReport::Opened { action: Some(action), provider_ref: Some(session.id) })
     }
 
-    async fn intent(&self, id: &str) -> Result<StripeIntent, ProviderError> {
-        self.get(&format!("{INTENTS}/{id}"), &[("expand[]", "latest_charge")]).await
+    async fn intent(&self, payment: &ProviderPayment, id: &str) -> Result<StripeIntent, ProviderError> {
+        let intent: StripeIntent = self.get(&format!("{INTENTS}/{id}"), &[("expand[]", "latest_charge")]).await?;
+        payment.check_refund(intent.is_refunded())?;
+        Ok(intent)
     }
 
-    async fn query_session(&self, id: &str, now_ms: i64) -> Result<PaymentReport, ProviderError> {
+    async fn query_session(
+        &self,
+        payment: &ProviderPayment,
+        id: &str,
+        now_ms: i64,
+    ) -> Result<PaymentReport, ProviderError> {
         let session: StripeSession = self.get(&format!("{SESSIONS}/{id}"), &[]).await?;
         let intent = match (session.status.as_str(), &session.payment_intent) {
             ("expired", _) => return Ok(PaymentReport::Closed),
             (_, None) => return Ok(PaymentReport::StillOpen),
-            (_, Some(id)) => self.intent(id).await?,
+            (_, Some(id)) => self.intent(payment, id).await?,
         };
         // A direct debit can fail days after the buyer has left the page.
         if session.status == "complete" && intent.status == "requires_payment_method" {
@@ -192,9 +199,11 @@ impl PaymentProvider for Stripe {
         Box::pin(async move {
             match (&payment.transaction_id, &payment.provider_ref) {
                 (None, None) => Ok(PaymentReport::StillOpen),
-                (None, Some(id)) if payment.scene == PaymentScene::Page => self.query_session(id, now_ms).await,
+                (None, Some(id)) if payment.scene == PaymentScene::Page => {
+                    self.query_session(payment, id, now_ms).await
+                }
                 (Some(id), _) | (None, Some(id)) => {
-                    self.intent(id).await?.report(now_ms).ok_or_else(unexpected_response)
+                    self.intent(payment, id).await?.report(now_ms).ok_or_else(unexpected_response)
                 }
             }
         })

@@ -39,6 +39,10 @@ pub struct StripeIntent {
 }
 
 impl StripeIntent {
+    pub fn is_refunded(&self) -> bool {
+        self.status == "succeeded" && self.latest_charge["amount_refunded"].as_i64().is_some_and(|amount| amount > 0)
+    }
+
     /// `at_ms` is the time of the event or call, for an intent without the time of its charge.
     pub fn report(&self, at_ms: i64) -> Option<PaymentReport> {
         Some(match self.status.as_str() {

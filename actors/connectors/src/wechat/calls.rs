@@ -94,12 +94,22 @@ impl Wechat {
         }
     }
 
-    async fn find_payment(&self, pay_no: &str, now_ms: i64) -> Result<Option<PaymentReport>, ProviderError> {
+    async fn find_payment(
+        &self,
+        payment: &ProviderPayment,
+        now_ms: i64,
+    ) -> Result<Option<PaymentReport>, ProviderError> {
+        let Some(found) = self.find_trade(&payment.pay_no, now_ms).await? else { return Ok(None) };
+        payment.check_refund(found.is_refunded())?;
+        found.report().map(Some).ok_or_else(unexpected_response)
+    }
+
+    async fn find_trade(&self, pay_no: &str, now_ms: i64) -> Result<Option<WechatTransaction>, ProviderError> {
         let path = format!("{PAYMENTS}/out-trade-no/{pay_no}?mchid={}", self.keys.merchant_id);
         let Some(response) = self.find(&path, now_ms).await? else { return Ok(None) };
         let found: WechatTransaction = response.json()?;
         let is_requested = found.out_trade_no == pay_no && found.mchid == self.keys.merchant_id;
-        found.report().filter(|_| is_requested).map(Some).ok_or_else(unexpected_response)
+        is_requested.then_some(Some(found)).ok_or_else(unexpected_response)
     }
 
     async fn find_refund(&self, refund: &ProviderRefund, now_ms: i64) -> Result<Option<RefundReport>, ProviderError> {
@@ -188,9 +198,7 @@ impl PaymentProvider for Wechat {
     }
 
     fn query<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
-        Box::pin(
-            async move { Ok(self.find_payment(&payment.pay_no, now_ms).await?.unwrap_or(PaymentReport::StillOpen)) },
-        )
+        Box::pin(async move { Ok(self.find_payment(payment, now_ms).await?.unwrap_or(PaymentReport::StillOpen)) })
     }
 
     fn close<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
@@ -198,7 +206,7 @@ impl PaymentProvider for Wechat {
             let path = format!("{PAYMENTS}/out-trade-no/{}/close", payment.pay_no);
             match self.call(&path, Some(json!({"mchid": self.keys.merchant_id})), now_ms).await? {
                 Ok(_) => Ok(PaymentReport::Closed),
-                Err(_) => Ok(self.find_payment(&payment.pay_no, now_ms).await?.unwrap_or(PaymentReport::Closed)),
+                Err(_) => Ok(self.find_payment(payment, now_ms).await?.unwrap_or(PaymentReport::Closed)),
             }
         })
     }
@@ -275,7 +283,7 @@ impl PaymentProvider for Wechat {
 
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()> {
         Box::pin(async move {
-            self.find_payment("KEYCHECK", now_ms).await?;
+            self.find_trade("KEYCHECK", now_ms).await?;
             // No other response is encrypted. Merchants without platform certificates get an error.
             let Ok(Ok(response)) = self.call("/v3/certificates", None, now_ms).await else { return Ok(()) };
             match WechatCiphertext::deserialize(&response.json::<Value>()?["data"][0]["encrypt_certificate"]) {

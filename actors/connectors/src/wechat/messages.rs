@@ -62,6 +62,10 @@ pub struct WechatTransaction {
 }
 
 impl WechatTransaction {
+    pub fn is_refunded(&self) -> bool {
+        self.trade_state == "REFUND"
+    }
+
     pub fn report(&self) -> Option<PaymentReport> {
         Some(match self.trade_state.as_str() {
             "SUCCESS" | "REFUND" => {

@@ -83,3 +83,14 @@ async fn refund_whose_money_is_stuck_at_the_provider_has_not_failed() {
         }
     }
 }
+
+#[tokio::test]
+async fn payment_that_was_refunded_before_the_shop_booked_it_is_not_reported_as_paid() {
+    for setup in Brand::ALL.map(Setup::new) {
+        let mut payment = setup.paid().await;
+        setup.provider.refund(&refund(&payment, "R1", 9_900), NOW_MS).await.unwrap();
+        payment.transaction_id = None;
+        assert!(matches!(setup.provider.query(&payment, NOW_MS).await, Err(ProviderError::Refused(_))));
+        assert!(matches!(setup.provider.close(&payment, NOW_MS).await, Err(ProviderError::Refused(_))));
+    }
+}
