@@ -35,6 +35,8 @@ pub struct ApiParts {
     pub(crate) passwords: Passwords,
     pub(crate) cursors: CursorKey,
     pub(crate) bodies: BodyBudget,
+    /// Callbacks need no key, so stalled ones must not take the budget of other writes.
+    pub(crate) callback_bodies: BodyBudget,
     pub(crate) media: MediaLibrary,
     pub(crate) providers: ProviderRegistry,
     pub(crate) callbacks: CallbackCounts,
@@ -77,6 +79,7 @@ impl ApiState {
             passwords: Passwords::default(),
             cursors: CursorKey::new(&config.shop_key),
             bodies: BodyBudget::default(),
+            callback_bodies: BodyBudget::default(),
             media: MediaLibrary::new(Arc::clone(&config.media.store), config.media.program.clone()),
             providers: ProviderRegistry::new(&config),
             callbacks: CallbackCounts::default(),

@@ -82,7 +82,10 @@ pub fn newest(view: &ReadView, before: Option<Uid>) -> ApiResult<BTreeMap<Uid, D
     let mut letters =
         of_kind(view, before, |payment: Payment| (payment.provider.as_str(), payment.order_id, payment.calls))?;
     letters.extend(of_kind(view, before, |refund: Refund| {
-        (refund.next_call().map_or("", |(_, payout)| payout.provider.as_str()), refund.order_id, refund.calls)
+        // A refund whose provider has contradicted itself is a dead letter without a next call.
+        let next = refund.next_call().map(|(_, payout)| payout);
+        let payout = next.or_else(|| refund.payouts.iter().find(|payout| payout.provider.lane().is_some()));
+        (payout.map_or("", |payout| payout.provider.as_str()), refund.order_id, refund.calls)
     })?);
     Ok(letters)
 }
@@ -113,9 +116,8 @@ fn of_kind<T: DocumentBody>(
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
-    let lane = query.read_given("lane", "the name of a lane", |text| {
-        PaymentMethod::ALL.into_iter().find(|method| method.lane().is_some() && method.as_str() == text)
-    })?;
+    let lanes: Vec<_> = PaymentMethod::ALL.into_iter().filter(|method| method.lane().is_some()).collect();
+    let lane = query.read_choice("lane", &lanes, PaymentMethod::as_str)?;
     let (limit, cursor) = (query.limit()?, call.cursor(&query, call.route())?);
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let mut letters = newest(&view, cursor.map(|cursor| Uid(cursor.after)))?;

@@ -79,7 +79,10 @@ impl PaymentConnector {
             PaymentCall::Query => provider.query(&request, now_ms),
             PaymentCall::Close => provider.close(&request, now_ms),
         };
-        let report = call.await.map_err(|error| self.failure(&payment, &error))?;
+        let report = match call.await.map_err(|error| self.failure(&payment, &error))? {
+            PaymentReport::StillOpen if payment.next_call() == PaymentCall::Close => PaymentReport::NotClosed,
+            report => report,
+        };
         if payment.provider == PaymentMethod::Mock && payment.next_call() == PaymentCall::Create {
             self.mock_callbacks.schedule(&self.api, self.api.providers.mock.callbacks(&request), now_ms);
         }

@@ -11,7 +11,6 @@ use agora_domain::{
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::registry::needs_account;
 use crate::{check::Check, cors::is_secure_origin, fields::present, problem::ApiResult, state::ApiState};
 
 /// Maximum length of a field of the keys, in bytes. It is enough for several certificates.
@@ -60,7 +59,7 @@ impl NewProviderAccount {
             ids: BTreeMap::new(),
             encrypted_keys: String::new(),
         };
-        if needs_account(self.provider) {
+        if self.provider.needs_account() {
             change_keys(&mut check, api, &mut account, self.keys);
         } else {
             let message = format_args!("needs no account: enable it in payment_methods of /config/checkout");

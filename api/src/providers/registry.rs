@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use agora_actors::ReadView;
-use agora_connectors::{MockProvider, PaymentProvider, ProviderUrls, connect, key_fields};
+use agora_connectors::{MockProvider, PaymentProvider, ProviderUrls, connect};
 use agora_domain::{
     Document, Uid,
     document::{DocumentBody, DocumentId},
@@ -66,14 +66,6 @@ impl ProviderRegistry {
         self.client(&document, &account)
     }
 
-    /// Returns the id of the account that takes a provider's new payments.
-    ///
-    /// # Errors
-    /// Storage errors.
-    pub fn active(&self, view: &ReadView, method: PaymentMethod) -> ApiResult<Option<Uid>> {
-        Ok(active_account(view, method)?.map(|document| document.id))
-    }
-
     pub(super) fn client(&self, document: &Document, account: &ProviderAccount) -> ApiResult<Arc<dyn PaymentProvider>> {
         if let Some(cached) = self.clients.lock().get(&document.id)
             && cached.account_version == document.version
@@ -110,14 +102,14 @@ impl ProviderRegistry {
 /// # Errors
 /// Storage errors.
 pub fn is_connected(view: &ReadView, method: PaymentMethod) -> ApiResult<bool> {
-    Ok(!needs_account(method) || active_account(view, method)?.is_some())
+    Ok(!method.needs_account() || active_account(view, method)?.is_some())
 }
 
-pub(super) fn needs_account(method: PaymentMethod) -> bool {
-    !key_fields(method).is_empty()
-}
-
-pub(super) fn active_account(view: &ReadView, method: PaymentMethod) -> ApiResult<Option<Document>> {
+/// Returns the account that takes a provider's new payments.
+///
+/// # Errors
+/// Storage errors.
+pub fn active_account(view: &ReadView, method: PaymentMethod) -> ApiResult<Option<Document>> {
     view.document_by_code::<ProviderAccount>(method.as_str()).map_err(Problem::storage)
 }
 

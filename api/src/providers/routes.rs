@@ -18,7 +18,7 @@ use tokio::time::timeout;
 
 use super::{
     bodies::{KEY_BYTES_MAX, NewProviderAccount, PUBLIC_URL_CHARS_MAX, ProviderAccountPatch},
-    registry::{active_account, callback_url, find_account, needs_account},
+    registry::{active_account, callback_url, find_account},
 };
 use crate::{
     auth::Access,
@@ -101,7 +101,7 @@ pub fn schemas() -> Value {
 }
 
 fn providers() -> impl Iterator<Item = PaymentMethod> {
-    PaymentMethod::ALL.into_iter().filter(|method| needs_account(*method))
+    PaymentMethod::ALL.into_iter().filter(|method| method.needs_account())
 }
 
 #[derive(Serialize)]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agora_domain::calls::FAILURES_MAX;
-use agora_fake_providers::{Brand, Callback, Outage};
+use agora_fake_providers::{Brand, Callback, Outage, RefundMode};
 use serde_json::{Value, json};
 use tokio::time::{self, Instant};
 
@@ -114,4 +114,18 @@ async fn a_call_that_keeps_failing_becomes_a_dead_letter_and_can_be_redelivered(
     until_status(&shop, &payment, "REFUNDED").await;
     assert_eq!(lane(&shop, "stripe").await["dead_letters"], 0);
     shop.write(post(&format!("{DEAD_LETTERS}/nothing/redeliver"), json!({}))).await.expect(404);
+}
+
+#[tokio::test]
+async fn a_refund_that_was_paid_by_hand_and_by_its_provider_counts_in_its_lane() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    let (payment, callback) = paid_silently(&shop, &shop.sku("TEA", 1_000, 1).await).await;
+    shop.deliver(&callback).await.expect(200);
+    shop.fake.set_refunds(RefundMode::Pend);
+    let path = format!("/api/v2/refunds/{}", refund_all(&shop, &payment).await);
+    let number = text(&shop.until(&path, |refund| refund["status"] == "PROCESSING").await["payouts"][0]["refund_no"]);
+    shop.deliver(&shop.fake.finish_refund(&number, false).unwrap()).await.expect(200);
+    shop.write(post(&format!("{path}/confirm"), json!({"provider": "bank_transfer"}))).await.expect(200);
+    shop.deliver(&shop.fake.finish_refund(&number, true).unwrap()).await.expect(200);
+    assert_eq!(lane(&shop, "stripe").await["dead_letters"], 1);
 }
