@@ -41,7 +41,7 @@ export const paymentMethods = () => ({
   },
   cash_on_delivery: { name: t('Cash on delivery'), icon: 'banknote', help: t('You ship first, and confirm the payment later.') },
   mock: {
-    name: t('Test payment'),
+    name: t('Demo payment'),
     icon: 'credit-card',
     help: t('Marks orders as paid although no money arrives. Turn it off before you open the shop.'),
   },

@@ -205,8 +205,11 @@ export function Period({ label, value, onInput, ...more }) {
   `;
 }
 
-/** @param {{ value: number, onInput: (value: number) => void, min?: number, max?: number, label: string }} props */
-export const Stepper = ({ value, onInput, min = 0, max = 999, label }) => html`
+/**
+ * `eager`: a valid number counts while it is typed, not only when the field is left.
+ * @param {{ value: number, onInput: (value: number) => void, min?: number, max?: number, label: string, eager?: boolean }} props
+ */
+export const Stepper = ({ value, onInput, min = 0, max = 999, label, eager }) => html`
   <span class="stepper" role="group" aria-label=${label}>
     <button type="button" aria-label=${t('Decrease')} disabled=${value <= min} onClick=${() => onInput(value - 1)}>
       <${Icon} name="minus" size="s" />
@@ -218,6 +221,7 @@ export const Stepper = ({ value, onInput, min = 0, max = 999, label }) => html`
       min=${min}
       max=${max}
       value=${value}
+      onInput=${(/** @type {any} */ { target }) => eager && target.value && target.validity.valid && onInput(Number(target.value))}
       onChange=${(/** @type {any} */ event) => onInput(Math.min(max, Math.max(min, Math.trunc(event.target.value) || min)))}
     />
     <button type="button" aria-label=${t('Increase')} disabled=${value >= max} onClick=${() => onInput(value + 1)}>

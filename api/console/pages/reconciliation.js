@@ -2,7 +2,7 @@
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
 import { useChangesOf } from '../lib/feed.js';
-import { money, number, time } from '../lib/format.js';
+import { clock, money, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { RECONCILIATION_EVENTS, reconciliationStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
@@ -22,6 +22,9 @@ import { Upload } from './reconciliation/upload.js';
 /** Interval at which a running comparison is read, in ms. */
 const POLL_MS = 1_000;
 
+/** @param {Reconciliation} day */
+const isToday = ({ date, to }) => !!date && Date.parse(to) > clock();
+
 /** @param {{ id: string }} props */
 export default function ReconciliationPage({ id }) {
   const [path, back] = [`/reconciliations/${id}`, ['/reconciliations', t('Reconciliation')]];
@@ -34,7 +37,7 @@ export default function ReconciliationPage({ id }) {
   /** @type {Reconciliation} */
   const day = data;
   const { provider, date, result, status } = day;
-  const mayCompare = !!date && status !== 'CLOSED' && may('payments:write');
+  const mayCompare = !!date && (status !== 'CLOSED' || isToday(day)) && may('payments:write');
   const compare = () =>
     post('/reconciliations', t('Comparison started'), {
       provider,
@@ -48,7 +51,9 @@ export default function ReconciliationPage({ id }) {
     main: true,
     icon: 'lock',
     label: t('Close the day'),
-    note: t('A closed day can’t be compared again.'),
+    note: isToday(day)
+      ? t('If more money moves today, the next comparison opens the day again.')
+      : t('A closed day can’t be compared again.'),
     done: t('Day closed'),
     required: day.unlisted_differences ? ['note'] : [],
     form: field => html`<${Text} autofocus ...${field('note', t('Note'))} />`,
@@ -59,6 +64,7 @@ export default function ReconciliationPage({ id }) {
       back=${back}
       call=${{ path }}
       title=${`${methodName(provider)} · ${coveredTime(day)}`}
+      note=${isToday(day) && t('The day is not over, so this result is provisional. It is compared again after midnight.')}
       badge=${statusBadge(reconciliationStatuses(), status)}
       actions=${
         html`

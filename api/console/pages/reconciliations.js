@@ -63,7 +63,7 @@ export default function Reconciliations() {
           { label: t('Books match'), query: { status_in: 'MATCHED' } },
           { label: t('Day closed'), query: { status_in: 'CLOSED' } },
         ]}
-        filters=${[methodFilter(ONLINE)]}
+        filters=${[{ ...methodFilter(ONLINE), label: t('Provider') }]}
         columns=${columns()}
         empty=${
           html`<${Empty} icon="clipboard-check" title=${t('Nothing compared yet')}>

@@ -57,7 +57,7 @@ test('a guest buys and pays, staff refund one of two items and close the day wit
 
   await work(orderPath());
   await press('Refund');
-  await dialog().getByRole('button', { name: 'Increase' }).last().click();
+  await dialog().getByRole('spinbutton').last().fill('1');
   await fill('Reason', '<b>Broken tin');
   await see(/Left to refund\s*¥120.00/);
   await confirm('Refund ¥90.00');
@@ -75,13 +75,14 @@ test('a guest buys and pays, staff refund one of two items and close the day wit
   await badge('Day closed');
   await follow('Ledger');
   await badge(/^Balanced/);
-  await follow('Clearing: Test payment');
-  await see(/Credit\s*Clearing: Test payment\s*¥90.00/);
+  await follow('Clearing: Demo payment');
+  await see(/Credit\s*Clearing: Demo payment\s*¥90.00/);
   await follow('Today');
   await see('Books match for');
 
   await page.goto(bookmark);
   await see('¥90.00 · Demo payment');
+  await see('1 refunded');
   await see('<b>Broken tin');
 });
 

@@ -19,6 +19,7 @@ export const Items = ({ bill }) => html`
             ${line.name}
           </b>
           <small class="faint">${`${line.quantity} × ${line.gift ? t('Gift') : money(line.unit_price)}`}</small>
+          ${line.refunded_quantity && html`<small class="strong warn">${t('{n} refunded', { n: line.refunded_quantity })}</small>`}
         </span>
         <span class="end nowrap">${money(line.total)}</span>
       </li>

@@ -43,5 +43,8 @@ export const Refunds = ({ of, order }) =>
           </li>
         `)}
       </ul>
+      ${order.totals.discount?.amount > 0 && html`
+        <p class="small faint">${t('Items are refunded at the price that you paid, after discounts.')}</p>
+      `}
     </section>
   `;

@@ -245,4 +245,6 @@ export default {
   Refunds: '退款',
   'I have paid': '我已付款',
   'No confirmation yet. This page shows it as soon as it arrives.': '暂未收到支付结果，收到后本页会自动更新。',
+  '{n} refunded': '已退 {n} 件',
+  'Items are refunded at the price that you paid, after discounts.': '商品按优惠后的实付金额退款。',
 };

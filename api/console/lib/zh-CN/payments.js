@@ -153,7 +153,7 @@ export default {
   'Presale deposits': '预收定金',
   'Customers’ wallets': '顾客钱包',
   'Forfeited deposits': '不退定金收入',
-  'Test payments without a provider': '模拟支付（未经渠道）',
+  'Demo payments without a provider': '模拟支付（未经渠道）',
   'Clearing: {name}': '待清算：{name}',
   'Refunds in progress': '在途退款',
   'Refunds for staff to pay': '应付线下退款',
@@ -285,10 +285,13 @@ export default {
   'Only {n} unit is left to refund|Only {n} units are left to refund': '最多还可退 {n} 件',
   'Only {amount} is left to refund': '最多还可退 {amount}',
   'The refund is now {amount}. Check it and try again.': '退款金额已变为 {amount}，请核对后重试。',
-  'Guests and test payments can’t be refunded to a wallet.': '游客订单和模拟支付不能退到钱包。',
+  'Guests and demo payments can’t be refunded to a wallet.': '游客订单和模拟支付不能退到钱包。',
   'Do this when you have settled the payment at the provider. It is then no longer listed as a stopped call.':
     '请在渠道后台处理完毕后再操作。此笔支付将从已停止的调用中移除。',
   'The totals may differ by transactions that are still in progress or belong to another day.':
     '处理中或在其他日期入账的交易会使双方合计不同。',
   'Not booked in this period': '未在本期入账',
+  'If more money moves today, the next comparison opens the day again.': '如果今天还有资金变动，下次对账时会重新打开。',
+  'The day is not over, so this result is provisional. It is compared again after midnight.':
+    '当日尚未结束，结果仅供参考，午夜后会重新对账。',
 };

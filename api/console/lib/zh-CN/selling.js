@@ -127,7 +127,7 @@ export default {
   'The order waits until you confirm that the money has arrived.': '您确认到账后，订单才能发货。',
   'Cash on delivery': '货到付款',
   'You ship first, and confirm the payment later.': '先发货，再确认收款。',
-  'Test payment': '模拟支付',
+  'Demo payment': '模拟支付',
   'Marks orders as paid although no money arrives. Turn it off before you open the shop.':
     '订单会标为已付款，但不会收到钱。正式营业前请关闭。',
   'Enter a number with up to {n} decimals': '请输入数字，最多 {n} 位小数',

@@ -12,7 +12,7 @@ export function accountName(account) {
     customer_deposits: t('Presale deposits'),
     customer_wallets: t('Customers’ wallets'),
     forfeited_deposits: t('Forfeited deposits'),
-    mock_payments: t('Test payments without a provider'),
+    mock_payments: t('Demo payments without a provider'),
     provider_clearing: t('Clearing: {name}', { name: methodName(provider) }),
     provider_fee: t('Provider fees'),
     refund_clearing: t('Refunds in progress'),

@@ -104,7 +104,7 @@ export function RefundDialog({ order, onClose }) {
             <${Reason}
               of=${
                 preview.error?.code === 'PAYMENT_METHOD_UNAVAILABLE'
-                  ? { words: t('Guests and test payments can’t be refunded to a wallet.') }
+                  ? { words: t('Guests and demo payments can’t be refunded to a wallet.') }
                   : preview.error
               }
             />
@@ -144,7 +144,12 @@ function Scope({ order, rest, draft: { values, field, set } }) {
           key=${id}
           of=${lineOf(order, id)}
           note=${t('{amount} for {n} unit|{amount} for {n} units', { amount: money(amount), n: quantity })}>
-          <${Stepper} ...${field(`units/${id}`, lineOf(order, id)?.name ?? '')} value=${values.units[id] ?? 0} max=${quantity} />
+          <${Stepper}
+            eager
+            ...${field(`units/${id}`, lineOf(order, id)?.name ?? '')}
+            value=${values.units[id] ?? 0}
+            max=${quantity}
+          />
         <//>
       `)}
       ${hasShipping && html`
