@@ -50,7 +50,7 @@ pub mod money_object {
 
     use crate::money::{Currency, Money};
 
-    #[derive(Deserialize)]
+    #[derive(Serialize, Deserialize)]
     struct MoneyObject {
         amount: i64,
         #[serde(with = "super::currency_text")]
@@ -62,7 +62,7 @@ pub mod money_object {
     }
 
     pub fn serialize<S: Serializer>(money: &Money, serializer: S) -> Result<S::Ok, S::Error> {
-        value(*money).serialize(serializer)
+        MoneyObject { amount: money.minor, currency: money.currency }.serialize(serializer)
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Money, D::Error> {
