@@ -89,7 +89,10 @@ pub(super) fn of_request<'a>(
         Op::PlaceBatch(baskets) => batch(trade, baskets, happened, before),
         Op::OfferMock => Ok(vec![Fact::MockOffered]),
         Op::StartPayment { order, .. } => trade.start_attempt(order, happened),
-        Op::ClosePayment { payment } => trade.end_attempt(payment, PaymentStatus::Closed),
+        Op::ClosePayment { payment } => {
+            // Closing an attempt that has ended discards its dead letter.
+            trade.end_attempt(payment, PaymentStatus::Closed).or_else(|_| trade.reschedule(payment))
+        }
         Op::QueryPayment { payment } => trade.reschedule(payment),
         Op::Refund { order, scope, restock } => trade.start_refund(order, *scope, *restock, happened),
         Op::RetryRefund { refund } => trade.retry_refund(refund),

@@ -174,6 +174,16 @@ fn a_payment_ends_as_the_provider_reports() {
 }
 
 #[test]
+fn the_shop_closes_an_attempt_by_itself_only_after_the_time_to_pay() {
+    let closed_at = |now_ms| {
+        Sale { now_ms, ..Sale::paying(DECLINED) }
+            .then(|sale| sale.report(&[Step("CREATED"), sale.becomes(FIRST, Closed)]))
+    };
+    passes(&closed_at(TTL_MS));
+    rejected(&closed_at(TTL_MS / 2), "has not reported Closed");
+}
+
+#[test]
 fn a_capture_and_the_step_of_its_order_are_one_transaction() {
     let paying = || Sale::paying(COLLECTED);
     rejected(&paying().then(|sale| sale.report(&[Step("PAID")])), "instead of []");

@@ -26,7 +26,7 @@ impl<'a> Trade<'a> {
         Ok(vec![Fact::moved(order, Status::Paying), Fact::Payment(payment)])
     }
 
-    /// Returns the event of a change that only schedules a call to the provider.
+    /// Returns the event of a change that concerns only the calls to the provider.
     pub(in crate::model::trade) fn reschedule(&self, payment: &str) -> Expected<'a> {
         match self.payments.next_payment(payment)? {
             payment if payment.status.is_captured() => Err("the payment is captured already".to_owned()),

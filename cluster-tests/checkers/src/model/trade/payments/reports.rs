@@ -36,13 +36,17 @@ impl<'a> Trade<'a> {
     }
 
     fn report_payment(&self, reported: &Payment, happened: &[Fact<'a>]) -> Expected<'a> {
-        use PaymentStatus::{Captured, Created, Failed, Pending};
+        use PaymentStatus::{Captured, Closed, Created, Failed, Pending};
         let before = self.payments.next_payment(&reported.id)?;
+        let expire_ms = self.order(&before.order)?.1.expire_ms;
+        let is_overdue = self.times_ms.last().is_some_and(|(_, now_ms)| *now_ms >= expire_ms);
         match (before.status, reported.status) {
             (from, to) if from == to || from.is_captured() => self.reschedule(&before.id),
             (_, Captured) => self.capture(reported, happened),
             (Created, Pending) => Ok(vec![Fact::Payment(Payment { status: Pending, ..before })]),
             (_, Failed) if mock::declines(&before) => self.end_attempt(&before.id, Failed),
+            // A query may find that the time to pay is over before the order's timer does.
+            (_, Closed) if is_overdue => self.end_attempt(&before.id, Closed),
             (_, to) => Err(format!("the provider has not reported {to:?}")),
         }
     }
