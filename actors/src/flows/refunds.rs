@@ -94,9 +94,9 @@ async fn add_effects(
     decided: &mut Decided,
 ) -> FlowResult<()> {
     let (after, _) = before.clone().perform(action.clone()).map_err(|refusal| refuse(checkout, refusal))?;
-    let paid =
+    let moved =
         before.payouts.iter().zip(&after.payouts).position(|(was, is)| is.has_succeeded() != was.has_succeeded());
-    match (action, before.for_order(id), paid) {
+    match (action, before.for_order(id), moved) {
         (RefundAction::Approve { coupons_returned, .. }, Some(requested), _) => {
             let (step, planned) = order_payments::refund(checkout, before.order_id, requested, None, decided).await?;
             let promised = before.payouts.iter().map(|payout| (payout.provider, payout.amount));
@@ -110,6 +110,11 @@ async fn add_effects(
         }
         (RefundAction::Confirm { payout, .. }, _, Some(at)) => {
             pay_out(checkout, id, before, at, before.payouts[at].manual_method(payout.method), decided).await?;
+        }
+        (_, _, Some(at)) if before.payouts[at].has_succeeded() => {
+            let bounced = &before.payouts[at];
+            let provider = LedgerAccount::ProviderClearing(bounced.provider);
+            decided.legs.extend(ledger::transfer(provider, LedgerAccount::RefundClearing, bounced.amount));
         }
         (_, _, Some(at)) => pay_out(checkout, id, before, at, before.payouts[at].provider, decided).await?,
         (_, _, None) => {}
@@ -127,13 +132,12 @@ async fn pay_out(
     decided: &mut Decided,
 ) -> FlowResult<()> {
     let payout = &refund.payouts[position];
-    match payout.payment_id {
-        Some(payment) if refund.cause == RefundCause::Surplus => {
-            let account = by.payout_account(refund.customer_id);
-            decided.legs.extend(ledger::transfer(LedgerAccount::RefundClearing, account, payout.amount));
-            let refunded = PaymentAction::Refunded { amount_minor: payout.amount.minor };
-            perform::<Payment>(checkout, payment.uid(), &refunded, decided).await
-        }
-        _ => order_payments::pay_out(checkout, refund.order_id, id, position as u32, by, decided).await.map(drop),
+    if refund.cause != RefundCause::Surplus && !payout.bounced {
+        return order_payments::pay_out(checkout, refund.order_id, id, position as u32, by, decided).await.map(drop);
     }
+    let account = by.payout_account(refund.customer_id);
+    decided.legs.extend(ledger::transfer(LedgerAccount::RefundClearing, account, payout.amount));
+    let Some(payment) = payout.payment_id.filter(|_| !payout.bounced) else { return Ok(()) };
+    let refunded = PaymentAction::Refunded { amount_minor: payout.amount.minor };
+    perform::<Payment>(checkout, payment.uid(), &refunded, decided).await
 }

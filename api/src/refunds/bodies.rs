@@ -17,7 +17,7 @@ use crate::{
     items::ITEMS_MAX,
     money::Amount,
     problem::ApiResult,
-    schema::{body, boolean, label, of, one_of, string, text},
+    schema::{body, boolean, label, of, string, text},
 };
 
 pub fn schemas() -> Value {
@@ -40,7 +40,7 @@ pub fn schemas() -> Value {
         "RefundRejection": body([("reason?", text(TEXT_CHARS_MAX))]),
         "PayoutConfirmation": body([
             ("refund_no?", label(CODE_CHARS_MAX)),
-            ("provider?", one_of(&["cash_on_delivery", "bank_transfer"])),
+            ("provider?", of("PaymentMethod")),
             ("reference?", text(TEXT_CHARS_MAX)),
         ]),
     })
@@ -154,13 +154,6 @@ impl PayoutConfirmation {
         let mut check = Check::default();
         let refund_no = self.refund_no.and_then(|text| check.label(format_args!("/refund_no"), &text, CODE_CHARS_MAX));
         let method = self.provider.and_then(|text| check.payment_method(format_args!("/provider"), &text));
-        if method.is_some_and(|method| !method.is_manual()) {
-            check.wrong(
-                format_args!("/provider"),
-                "INVALID",
-                format_args!("must be cash_on_delivery or bank_transfer"),
-            );
-        }
         let reference = check.text(format_args!("/reference"), self.reference);
         Ok(ManualPayout { refund_no, method, reference: check.done(reference)? })
     }

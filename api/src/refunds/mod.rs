@@ -60,7 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_take("Nothing")
             .gives("Refund"),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/confirm", "confirmPayout", confirm)
-            .about("Records that staff have paid a refund in cash or by bank transfer.")
+            .about("Records that staff have paid a refund outside the shop, such as in cash.")
             .may_take("PayoutConfirmation")
             .gives("Refund"),
     ];

@@ -61,6 +61,7 @@ pub fn schemas() -> Value {
             ("failure", maybe_text()),
             ("retries", count()),
             ("by_hand", boolean()),
+            ("bounced?", boolean()),
         ]),
     })
 }
@@ -80,8 +81,8 @@ impl RefundView {
             RefundStatus::Requested => &["approve", "reject"],
             RefundStatus::Rejected | RefundStatus::Succeeded => &[],
             RefundStatus::Failed => &["retry", "confirm"],
+            _ if refund.calls.is_dead() => &["retry", "confirm"],
             _ if refund.payouts.iter().any(Payout::awaits_staff) => &["confirm"],
-            _ if refund.calls.is_dead() => &["retry"],
             _ => &[],
         };
         let order_no = refund.order_id.number();

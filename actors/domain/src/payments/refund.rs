@@ -9,6 +9,8 @@
 //! The order decides how much can be refunded. `refund_creation` turns its decision into a
 //! document, and `refund_steps` has the transitions.
 
+use std::ops::Not;
+
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -146,6 +148,13 @@ pub struct Refund {
     pub payouts: Vec<Payout>,
     /// The attempts of [`Self::next_call`].
     pub calls: CallAttempts,
+    /// Numbers that the provider has reported as paid, but that do not count as paid. Repetitions of
+    /// these reports are ignored.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub void_successes: Vec<String>,
+    /// Whether it stays a dead letter until a person has checked that the buyer is paid only once.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub needs_check: bool,
 }
 
 impl Refund {

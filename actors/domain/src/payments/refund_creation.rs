@@ -128,6 +128,8 @@ impl Refund {
             scope: None,
             payouts: Vec::new(),
             calls: CallAttempts::default(),
+            void_successes: Vec::new(),
+            needs_check: false,
         }
     }
 }

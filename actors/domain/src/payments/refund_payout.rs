@@ -3,6 +3,8 @@
 //! Invariant: the provider can pay at most one number of a payout. A payout gets a new number only
 //! after the provider has definitely refused the previous one.
 
+use std::ops::Not;
+
 use serde::{Deserialize, Serialize};
 
 use super::payment::Payment;
@@ -57,6 +59,10 @@ pub struct Payout {
     pub retries: u32,
     /// Whether staff have paid it outside the system.
     pub by_hand: bool,
+    /// Whether the money has ever come back after a success. Order and payment count only the first
+    /// success, so further steps change only the ledger.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub bounced: bool,
 }
 
 /// The parts of [`Payout::refund_no`].
@@ -78,7 +84,7 @@ impl PayoutNumber {
     }
 
     /// Returns letters and digits only, which all providers accept.
-    pub fn text(self) -> String {
+    fn text(self) -> String {
         format!("{}P{}R{}", self.refund, self.position, self.retries)
     }
 }
@@ -102,6 +108,7 @@ impl Payout {
             failure: None,
             retries: 0,
             by_hand: false,
+            bounced: false,
         }
     }
 
@@ -129,7 +136,7 @@ impl Payout {
         matches!(self.status, PayoutStatus::Failed | PayoutStatus::Abnormal)
     }
 
-    /// Whether staff may pay it by hand. They may not while the result of a call is unknown.
+    /// Whether no call to a provider will complete it, so that staff have to act.
     pub fn awaits_staff(&self) -> bool {
         self.has_failed() || (self.provider.is_manual() && !self.has_succeeded())
     }

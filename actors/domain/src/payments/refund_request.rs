@@ -68,9 +68,9 @@ pub enum RefundDestination {
 /// A confirmation that staff have paid a buyer outside the system.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ManualPayout {
-    /// Required if several payouts wait for staff.
+    /// Required if several payouts wait for staff, and for a dead letter, whose result is unknown.
     pub refund_no: Option<String>,
-    /// Cash or bank transfer; `None` for the payout's own method, or a transfer if that has failed.
+    /// Cash, bank transfer, or the payout's provider. `None` means cash for cash, else a transfer.
     pub method: Option<PaymentMethod>,
     /// Free text, such as the number of a bank statement.
     pub reference: String,

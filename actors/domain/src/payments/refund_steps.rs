@@ -1,6 +1,6 @@
 //! The transitions of a refund.
 //!
-//! Invariants: a step completes a payout at most once, and no step reverses that. While a provider
+//! Invariants: a failure is final for its number, whichever report arrives first. While a provider
 //! has a payout to make, a call is scheduled or is a dead letter.
 
 use serde::{Deserialize, Serialize};
@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::{
     refund::{Refund, RefundStatus},
-    refund_payout::{Payout, PayoutNumber, PayoutStatus},
+    refund_payout::{Payout, PayoutStatus},
     refund_request::{ManualPayout, RefundReport},
 };
 use crate::{
@@ -22,9 +22,6 @@ const FIRST_QUERY_MS: i64 = 10_000;
 const QUERY_INTERVAL_MS_MAX: i64 = 60 * 60 * 1_000;
 /// Age at which a refund that the provider is still processing becomes a dead letter.
 const PROCESSING_DAYS_MAX: i64 = 30;
-
-const BOTH_RESULTS: &str = "has both succeeded and failed: check whether the buyer has the money";
-const PAID_AFTER_ALL: &str = "was paid after it had failed: check whether the buyer was paid twice";
 
 /// Only the flow of refunds may perform these actions, because it also moves the money.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -61,7 +58,8 @@ impl Refund {
     /// Whether a callback contains news, so that it has to be written.
     pub fn is_changed_by(&self, refund_no: &str, report: &RefundReport) -> bool {
         let mut after = self.clone();
-        after.record(refund_no, report, 0).is_ok() && after.payouts != self.payouts
+        after.record(refund_no, report, 0).is_ok()
+            && (after.payouts != self.payouts || after.void_successes != self.void_successes)
     }
 
     /// Starts the payouts. Those that need neither a provider nor staff are made by the order's step.
@@ -84,26 +82,32 @@ impl Refund {
         } else {
             RefundStatus::Approved
         };
-        self.calls = self.next_call().map(|_| CallAttempts::at(call_at_ms)).unwrap_or_default();
+        if !self.needs_check {
+            self.calls = self.next_call().map(|_| CallAttempts::at(call_at_ms)).unwrap_or_default();
+        }
     }
 
     fn record(&mut self, refund_no: &str, report: &RefundReport, now_ms: i64) -> Result<(), CodedRefusal> {
         use PayoutStatus::{Abnormal, Failed, Pending, Processing, Succeeded};
         let number = self.number(refund_no).ok_or_else(|| CodedRefusal::not_found("payout", refund_no))?;
-        let is_called = self.next_call().is_some_and(|(_, payout)| payout.refund_no == refund_no);
+        let is_called = !self.needs_check && self.next_call().is_some_and(|(_, payout)| payout.refund_no == refund_no);
         let payout = &mut self.payouts[number.position];
         let is_replaced = payout.refund_no != refund_no || payout.lane().is_none();
         match (report, payout.status) {
-            (RefundReport::Succeeded { .. }, _) if is_replaced => self.alert(number, PAID_AFTER_ALL),
+            (RefundReport::Succeeded { .. }, status) if is_replaced || status == Failed => {
+                self.require_check(refund_no)
+            }
             _ if is_replaced => {}
-            (RefundReport::Failed { .. }, Succeeded) => self.alert(number, BOTH_RESULTS),
-            (RefundReport::Succeeded { provider_ref, at_ms }, status @ (Pending | Processing | Failed | Abnormal)) => {
+            (RefundReport::Succeeded { provider_ref, at_ms }, Pending | Processing | Abnormal) => {
                 payout.succeed(provider_ref.as_deref(), *at_ms);
                 self.follow_payouts(now_ms);
-                // Either report may be the older one, so their order must not change the result.
-                if status == Failed {
-                    self.alert(number, BOTH_RESULTS);
-                }
+            }
+            // The buyer's bank has sent the money back, which Stripe reports days after the success.
+            (RefundReport::Failed { reason }, Succeeded) => {
+                payout.fail(Failed, reason);
+                (payout.bounced, payout.succeeded_at) = (true, None);
+                self.void_successes.push(refund_no.to_owned());
+                self.follow_payouts(now_ms);
             }
             (RefundReport::Failed { reason }, Pending | Processing | Abnormal) => {
                 payout.fail(Failed, reason);
@@ -130,28 +134,42 @@ impl Refund {
         Ok(())
     }
 
-    /// Makes a dead letter, once, because the provider contradicts a result that was acted on.
-    fn alert(&mut self, number: PayoutNumber, finding: &str) {
-        let text = format!("the provider reports that {} {finding}", number.text());
-        if self.payouts[number.position].failure.replace(text.clone()).as_ref() != Some(&text) {
-            self.calls = CallAttempts::dead(&text);
+    /// Stops all calls, because a number that was abandoned is reported as paid. Only a person can
+    /// tell whether that report is outdated.
+    fn require_check(&mut self, refund_no: &str) {
+        if self.void_successes.iter().all(|known| known != refund_no) {
+            self.void_successes.push(refund_no.to_owned());
+            let text = format!("the abandoned payout {refund_no} is reported as paid: check it at the provider");
+            (self.needs_check, self.calls) = (true, CallAttempts::dead(&text));
         }
+    }
+
+    /// Continues after a person has acted on the refund.
+    fn resume(&mut self, now_ms: i64) {
+        self.needs_check = false;
+        self.follow_payouts(now_ms);
     }
 
     fn confirm(&mut self, manual: &ManualPayout, now_ms: i64) -> Result<(), CodedRefusal> {
         let is_named = |payout: &Payout| manual.refund_no.as_ref().is_none_or(|number| *number == payout.refund_no);
-        let mut open = self.payouts.iter_mut().filter(|payout| is_named(payout) && payout.awaits_staff());
+        // A provider that never answers again must not keep the order open permanently.
+        let is_abandoned = self.calls.is_dead() && manual.refund_no.is_some();
+        let is_open = |payout: &Payout| payout.awaits_staff() || (is_abandoned && !payout.has_succeeded());
+        let mut open = self.payouts.iter_mut().filter(|payout| is_named(payout) && is_open(payout));
         match (open.next(), open.next()) {
+            (Some(payout), None) if manual.method.is_some_and(|by| !by.is_manual() && by != payout.provider) => {
+                Err(self.refusal("provider must be cash_on_delivery, bank_transfer or that of the payout"))
+            }
             (Some(payout), None) => {
                 (payout.by_hand, payout.provider_ref) = (true, None);
                 payout.succeed(Some(manual.reference.as_str()).filter(|text| !text.is_empty()), now_ms);
-                self.follow_payouts(now_ms);
+                self.resume(now_ms);
                 Ok(())
             }
             (Some(_), Some(_)) => Err(self.refusal("it has several payouts, so send the refund_no of one")),
             (None, _) => {
                 let is_repeated = self.payouts.iter().any(|payout| is_named(payout) && payout.by_hand);
-                let advice = "only its payouts by cash or bank transfer, and failed ones, can be confirmed";
+                let advice = "confirm only cash, transfers, failed payouts, or a dead letter with its refund_no";
                 if is_repeated { Ok(()) } else { Err(self.refusal(advice)) }
             }
         }
@@ -181,8 +199,8 @@ impl DocumentBody for Refund {
         level: PAYMENTS_LEVEL,
         additions: &[],
     };
-    /// The scope has the form of a command, which is not part of the API.
-    const SECRETS: &'static [&'static str] = &["scope"];
+    /// These fields are internal, and not part of the API.
+    const SECRETS: &'static [&'static str] = &["scope", "void_successes", "needs_check"];
     type Action = RefundAction;
 
     fn creation_verb(&self) -> &'static str {
@@ -210,12 +228,15 @@ impl DocumentBody for Refund {
             (_, RefundAction::Reject { .. }) => return Err(self.refusal("it is too late to reject it")),
             (_, RefundAction::Retry { now_ms }) if before == Failed || self.next_call().is_some() => {
                 self.payouts.iter_mut().try_for_each(Payout::retry)?;
-                self.follow_payouts(now_ms);
+                self.resume(now_ms);
             }
             (_, RefundAction::Retry { .. }) => return Err(self.refusal("no provider has anything to pay")),
             (_, RefundAction::Confirm { payout, now_ms }) => self.confirm(&payout, now_ms)?,
             (_, RefundAction::Report { refund_no, report, now_ms }) => self.record(&refund_no, &report, now_ms)?,
-            (_, RefundAction::Redeliver { now_ms }) => self.follow_payouts(now_ms),
+            (_, RefundAction::Redeliver { .. }) if self.needs_check && before != RefundStatus::Succeeded => {
+                return Err(self.refusal("the buyer may have the money, so check that, then confirm or retry it"));
+            }
+            (_, RefundAction::Redeliver { now_ms }) => self.resume(now_ms),
         }
         let verb = if self.status == before { "changed" } else { self.status.verb() };
         Ok((self, verb))

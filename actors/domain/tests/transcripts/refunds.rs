@@ -114,18 +114,32 @@ fn a_payout_that_waits_for_staff_does_not_delay_the_others() {
 }
 
 #[test]
-fn a_contradiction_of_the_provider_makes_one_dead_letter() {
+fn a_failure_is_final_whichever_report_arrives_first() {
     check(
         refund(&[Stripe]),
         "succeeded P0R0 => Succeeded
-         failed P0R0    => Succeeded; dead letter
-         redeliver      => Succeeded
-         failed P0R0    => no change",
+         failed P0R0    => Failed
+         succeeded P0R0 => no change
+         retry          => Approved; Create P0R1
+         failed P0R1    => Failed
+         succeeded P0R1 => Failed; dead letter
+         retry          => Approved; Create P0R2",
     );
+}
+
+#[test]
+fn a_payout_that_may_be_paid_twice_is_a_dead_letter_until_a_person_acts() {
     check(
-        refund(&[Stripe]),
-        "failed P0R0    => Failed
-         succeeded P0R0 => Succeeded; dead letter",
+        refund(&[Wechat]),
+        "failed P0R0     => Failed
+         retry           => Approved; Create P0R1
+         succeeded P0R0  => Approved; dead letter
+         redeliver       => INVALID_TRANSITION
+         processing P0R1 => Processing; dead letter
+         processing P0R1 => no change
+         succeeded P0R1  => Succeeded; dead letter
+         redeliver       => Succeeded
+         succeeded P0R0  => no change",
     );
     check(
         refund(&[Wechat]),
@@ -141,7 +155,12 @@ fn calls_queries_and_retries_are_bounded() {
     let after = |refund: Refund, words: &str, now_ms| refund.perform(action(words, now_ms)).unwrap().0;
     let unreachable = (0..FAILURES_MAX).fold(refund(&[Wechat]), |refund, _| after(refund, "timeout P0R0", 0));
     assert_eq!(describe(&unreachable), "Approved; dead letter");
-    check(unreachable, "redeliver => Approved; Create P0R0");
+    check(unreachable.clone(), "redeliver => Approved; Create P0R0");
+    check(
+        unreachable,
+        "confirm      => INVALID_TRANSITION
+         confirm P0R0 => Succeeded",
+    );
 
     let query = |refund: &Refund| Some(after(refund.clone(), "processing P0R0", refund.due()?.at_ms));
     let slow = std::iter::successors(Some(refund(&[Wechat])), query).take(1_000).last().unwrap();

@@ -103,7 +103,7 @@ async fn cash_is_owed_until_staff_confirm_how_they_paid_it() {
     assert_eq!(bench.books().await, json!({"cash": 2_000, "refund_clearing": -2_000}));
     let confirm =
         |provider| post(&format!("{}/confirm", path_of(&refund)), json!({"provider": provider, "reference": "B-7"}));
-    bench.write(confirm("balance")).await.expect(400);
+    bench.write(confirm("balance")).await.problem(409, "INVALID_TRANSITION");
     assert_eq!(bench.write(confirm("bank_transfer")).await.expect(200)["payouts"][0]["provider_ref"], "B-7");
     assert_eq!(bench.books().await, json!({"cash": 2_000, "bank": -2_000}));
 }
@@ -163,4 +163,21 @@ async fn a_surplus_that_the_provider_does_not_return_is_paid_by_hand() {
         got.expect(200);
     }
     assert_eq!(shop.books().await, json!({"provider_clearing:stripe": 2_000, "bank": -2_000}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_that_bounces_is_owed_again_and_can_be_paid_again() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    let (sold, pay_no) = paid(&shop, Brand::Stripe).await;
+    let refund = sold.previewed(units(2)).await;
+    for remedy in ["retry", "confirm"] {
+        let refund_no = text(&reaches(&shop, &refund, "SUCCEEDED").await["payouts"][0]["refund_no"]);
+        assert_eq!(shop.books().await, json!({}));
+        let failure = shop.fake.finish_refund(&refund_no, false).unwrap();
+        join_all((0..3).map(|_| shop.deliver(&failure))).await;
+        assert_eq!(shop.books().await, json!({"provider_clearing:stripe": 2_000, "refund_clearing": -2_000}));
+        assert_eq!(shop.write(action(&refund, remedy)).await.expect(200)["payouts"][0]["bounced"], true);
+    }
+    assert_eq!(shop.books().await, json!({"provider_clearing:stripe": 2_000, "bank": -2_000}));
+    assert_eq!(shop.fake.refunded_minor(&pay_no), 0);
 }
