@@ -1,10 +1,11 @@
 //! `GET /ledger/entries`: the postings of the whole ledger, of one account or of one order.
 
-use agora_actors::read::PlacedPosting;
+use agora_actors::{ReadView, read::PlacedPosting};
 use agora_domain::{
-    AccountId, Currency, OrderId,
+    AccountId, Currency, OrderId, Uid,
     document::DocumentRules,
     ledger::{LedgerAccount, Leg},
+    payments::{Payment, Refund},
 };
 use serde::Serialize;
 
@@ -97,9 +98,12 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         if has_more {
             break;
         }
-        let (place, posting) = posting.map_err(Problem::storage)?;
+        let (place, mut posting) = posting.map_err(Problem::storage)?;
         last = place;
         if account.as_ref().is_none_or(|name| posting.legs.iter().any(|leg| chart::describe(leg.account).0 == *name)) {
+            if let (None, Some((_, document))) = (posting.order, posting.documents.first()) {
+                posting.order = order_of(&view, *document)?;
+            }
             data.push(PostingView::from((place, posting)));
         }
     }
@@ -107,4 +111,12 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next, now_s()));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+/// Returns the order of a payment or a refund. Surplus money is posted without a step of its order.
+fn order_of(view: &ReadView, document: Uid) -> ApiResult<Option<OrderId>> {
+    match view.content::<Payment>(document).map_err(Problem::storage)? {
+        Some(payment) => Ok(Some(payment.order_id)),
+        None => Ok(view.content::<Refund>(document).map_err(Problem::storage)?.map(|refund| refund.order_id)),
+    }
 }

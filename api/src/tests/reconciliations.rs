@@ -303,6 +303,7 @@ async fn the_ledger_shows_its_postings_and_its_earlier_sums() {
     shop.deliver(&callback).await;
     let of_order = shop.until(&format!("{ENTRIES}?order_no={order_no}"), |page| page["data"][2].is_object()).await;
     assert_eq!(of_order["data"][2]["legs"][0]["account_id"], office.buyer);
+    assert_eq!(of_order["data"][0]["order_no"], order_no);
 
     let all = office.list(ENTRIES).await;
     assert_eq!((all.len(), json!(all[..3])), (5, of_order["data"].clone()));
