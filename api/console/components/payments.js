@@ -60,10 +60,35 @@ export const copyable = text => html`
 /** Returns the columns of a list of payments or refunds. @param {Statuses} statuses @param {import('./table.js').Column[]} own */
 export const moneyColumns = (statuses, own) =>
   /** @type {import('./table.js').Column[]} */ ([
-    { id: 'at', label: t('Date'), tight: true, phone: 'title', cell: row => html`<${Time} at=${row.created_at} exact />` },
+    {
+      id: 'at',
+      label: t('Date'),
+      tight: true,
+      phone: 'title',
+      cell: row => html`
+        <${Time} at=${row.created_at} exact />
+        <span class="only-phone">
+          ${' · '}
+          <${OrderNo} of=${row.order_no} short />
+        </span>
+      `,
+    },
     { id: 'order', label: t('Order'), tight: true, cell: row => orderLink(row.order_no) },
     ...own,
-    { id: 'status', label: t('Status'), tight: true, phone: 'state', cell: row => statusBadge(statuses, row.status) },
+    {
+      id: 'status',
+      label: t('Status'),
+      tight: true,
+      phone: 'state',
+      cell: row =>
+        row.calls?.last_error && !row.calls.next_at ? html`
+          <${Badge} tone="bad" glyph="alert">
+            ${t('Needs attention')}
+          <//>
+        ` : (
+          statusBadge(statuses, row.status)
+        ),
+    },
     {
       id: 'amount',
       label: t('Amount'),
@@ -135,6 +160,9 @@ export function RefundFigures({ of: { amount, shipping, tax, withheld, left, cou
 export function CallNotice({ of: { id, calls } }) {
   const { busy, post, failure } = usePost();
   if (!calls?.last_error) return null;
+  const advice = /^transaction .* has another amount/.test(calls.last_error)
+    ? t('The provider collected another amount. Refund it there, then close this payment.')
+    : '';
   if (calls.next_at)
     return html`
       <${Banner}
@@ -144,7 +172,10 @@ export function CallNotice({ of: { id, calls } }) {
       />
     `;
   return html`
-    <${Banner} tone="bad" text=${t('The shop has stopped calling the provider about this.')} detail=${calls.last_error}>
+    <${Banner}
+      tone="bad"
+      text=${`${t('The shop has stopped calling the provider about this.')} ${advice}`}
+      detail=${calls.last_error}>
       ${may('payments:write') && html`
         <button type="button" disabled=${busy} onClick=${() => post(`/lanes/dead-letters/${id}/redeliver`, t('Queued again'))}>
           ${t('Send again')}
@@ -168,7 +199,7 @@ export const RecordCard = ({ of, more = [] }) => html`
   <${Card}
     title=${t('Record')}
     end=${
-      may('customers:read') && html`
+      may('payments:read') && html`
         <a class="small" href=${href('/ledger/entries', { order_no: of.order_no })}>
           ${t('Postings')}
         </a>

@@ -78,7 +78,7 @@ export default function Lanes() {
       cut: true,
       width: '50%',
       phone: 'sub',
-      cell: one => html`<span title=${one.last_error}>${one.last_error}</span>`,
+      cell: one => html`<span class="pre">${one.last_error}</span>`,
     },
     { id: 'at', label: t('Updated'), tight: true, cell: one => html`<${Time} at=${one.updated_at} />` },
     { id: 'send', label: t('Action'), end: true, tight: true, phone: 'end', cell: redeliver },

@@ -80,6 +80,7 @@ export default function ReconciliationPage({ id }) {
       <${Verdict} of=${day} />
       <div class="beside">
         <div class="stack">
+          <${Differences} of=${day} />
           ${result ? html`
             <${Totals} of=${result} />
           ` : (
@@ -89,7 +90,6 @@ export default function ReconciliationPage({ id }) {
               <//>
             `
           )}
-          <${Differences} of=${day} />
           ${mayCompare && provider !== 'mock' && html`<${Upload} path=${path} provider=${provider} />`}
         </div>
         <${Facts} of=${day} />
@@ -101,10 +101,16 @@ export default function ReconciliationPage({ id }) {
 /** @param {{ of: Reconciliation }} props */
 function Verdict({ of: day }) {
   const n = day.open_differences + day.unlisted_differences;
+  const pending = day.result?.in_flight;
   const agreed =
     day.resolved_differences + n
       ? t('All differences have been reviewed.')
-      : t('No differences. The shop’s books match the provider’s.');
+      : pending
+        ? t(
+            'No differences so far. {n} transaction is still in progress.|No differences so far. {n} transactions are still in progress.',
+            { n: pending },
+          )
+        : t('No differences. The shop’s books match the provider’s.');
   const [tone, text, detail = day.last_error] = {
     RUNNING: [undefined, t('Comparing with the provider …')],
     AWAITING_FILE: ['warn', t('The statement could not be downloaded yet. Wait for it, or upload it below.')],

@@ -39,7 +39,8 @@ const stuckPayout = ({ payouts }) =>
 /** @param {Refund} refund @returns {import('../components/actions.js').Action[]} */
 function actions(refund) {
   const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
-  const payout = stuckPayout(refund);
+  // The payout of a dead letter has no result.
+  const payout = stuckPayout(refund) ?? refund.payouts.find(one => one.status !== 'SUCCEEDED');
   return [
     {
       path: 'reject',
@@ -80,7 +81,9 @@ function actions(refund) {
       main: true,
       icon: 'banknote',
       label: t('Record as paid back'),
-      note: t('Do this when you have paid the money back to the buyer.'),
+      note: stuckPayout(refund)
+        ? t('Do this when you have paid the money back to the buyer.')
+        : t('The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.'),
       verb: t('Confirm {amount}', { amount: money((payout ?? refund).amount) }),
       done: t('Refunded'),
       initial: { refund_no: payout?.refund_no, provider: MANUAL.find(one => one === payout?.provider) ?? MANUAL[0] },
@@ -179,7 +182,12 @@ export default function RefundPage({ id }) {
         </div>
         <${RecordCard}
           of=${refund}
-          more=${[person(t('Requested by'), refund.requested_by), person(t('Reviewed by'), refund.reviewed_by)]}
+          more=${[
+            order && [t('Order total'), money(order.totals.grand_total)],
+            order?.refunded && [t('Refunded so far'), money(order.refunded)],
+            person(t('Requested by'), refund.requested_by),
+            person(t('Reviewed by'), refund.reviewed_by),
+          ]}
         />
       </div>
     <//>

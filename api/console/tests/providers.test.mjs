@@ -13,7 +13,7 @@ const fakes = JSON.parse(process.env.AGORA_PROVIDERS ?? 'null');
 const offer = payment_methods => api('PATCH', '/config/checkout', { payment_methods }, { 'if-match': '*' });
 const fileOf = content => ({ name: 'file.txt', mimeType: 'text/plain', buffer: Buffer.from(content) });
 
-/** Orders as a guest, and starts to pay. Returns the order's path in the API. */
+/** Orders as a guest, switches to a method, and starts to pay. Returns the order's path in the API. */
 async function startToPay(method, options) {
   await beginToBuy(await product(), options);
   // Stands in for the provider's page.
@@ -21,6 +21,7 @@ async function startToPay(method, options) {
     url => url.origin !== home,
     route => route.fulfill({ contentType: 'text/html', body: `<main>From ${route.request().headers().referer}</main>` }),
   );
+  await page.getByLabel('Demo payment').check();
   await press('Place order for');
   await see('Pay within');
   const path = orderPath();
@@ -82,13 +83,15 @@ describe('providers', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
     expectFailures(/400/);
   });
 
-  test('a QR code survives a reload, and the page notices the payment', async () => {
-    const path = await startToPay('WeChat Pay', { bypassCSP: true, reducedMotion: 'reduce' });
+  test('a QR code appears at once and survives a reload, and the page notices the payment', async () => {
+    await beginToBuy(await product(), { bypassCSP: true, reducedMotion: 'reduce' });
+    await page.getByLabel('WeChat Pay').check();
+    await press('Place order for');
     await see('Scan this code');
     await page.reload();
     await page.getByRole('img', { name: 'QR code for WeChat Pay' }).waitFor();
     await assertAccessible('the QR code');
-    await payAtProvider(path);
+    await payAtProvider(orderPath());
     await see('We’re packing your order');
   });
 

@@ -67,17 +67,21 @@ export function Due({ bank, ...props }) {
 /** @param {Props & { kind?: string, amount: string }} props */
 function PayNow({ order, token, methods, onChange, kind, amount }) {
   const { attempt: latest, start, query, stay } = useAttempt(order, token, onChange);
-  const { isBusy, problem, on } = useAction();
+  const { isBusy, problem, run, on } = useAction();
   const [chosen, choose] = useState('');
   // A slow provider must not take away a buyer who has chosen another method since.
   useEffect(stay, [chosen]);
   // Guests have no wallet.
   const offered = methods.split(' ').filter(id => id && !(token && id === 'balance'));
   const provider = [chosen, latest?.provider, order.payment_provider ?? 'balance'].find(id => offered.includes(id)) ?? offered[0];
+  const request = { provider, kind, expected_total: order.totals.grand_total };
+  useEffect(() => {
+    // A QR code commits the buyer to nothing, so a new order shows it at once.
+    if (order.history.length === 1 && sceneOf(provider) === 'NATIVE') run(() => start({ ...request, scene: 'NATIVE' }));
+  }, []);
   if (!provider) return html`<${Notice} tone="warn" text=${t('No payment method is available for this order.')} />`;
 
   const attempt = latest?.provider === provider ? latest : undefined;
-  const request = { provider, kind, expected_total: order.totals.grand_total };
   const pay = (scene = sceneOf(provider)) =>
     on(() =>
       provider === 'balance'

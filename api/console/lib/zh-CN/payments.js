@@ -11,7 +11,7 @@ export default {
   'Held by the provider': '退款异常',
   Comparing: '对账中',
   'Awaiting file': '等待账单',
-  Differences: '对账差异',
+  Differences: '有差异',
   'Books match': '账目一致',
   'Day closed': '已日结',
   'WeChat Pay': '微信支付',
@@ -195,7 +195,8 @@ export default {
   'This was made outside the shop. Look up its number at the provider.': '此交易不是由本店系统发起的，请在渠道后台按单号查询。',
   'The shop has booked this, but the statement lacks it. Put the order on hold and contact the provider.':
     '店铺已入账，但账单中没有此交易。请挂起订单并联系支付渠道。',
-  'Refund or collect the difference at the provider.': '请在渠道后台退还或补收差额。',
+  'If the shop has not booked the payment, return all of it at the provider. Otherwise, settle the difference there.':
+    '如店铺未入账，请在渠道后台全额退回；否则请在渠道后台结清差额。',
   'The buyer was charged twice. Refund one of the charges at the provider.': '买家被重复扣款，请在渠道后台退还其中一笔。',
   'The provider has reversed a transaction, such as after a dispute. Review the case there.':
     '渠道撤销了一笔交易（如发生争议），请在渠道后台核实。',
@@ -294,4 +295,13 @@ export default {
   'If more money moves today, the next comparison opens the day again.': '如果今天还有资金变动，下次对账时会重新打开。',
   'The day is not over, so this result is provisional. It is compared again after midnight.':
     '当日尚未结束，结果仅供参考，午夜后会重新对账。',
+  'The provider collected another amount. Refund it there, then close this payment.':
+    '渠道实收金额不符。请在渠道后台退款，然后关闭此笔支付。',
+  'No differences so far. {n} transaction is still in progress.|No differences so far. {n} transactions are still in progress.':
+    '暂无差异，另有 {n} 笔交易仍在处理中。',
+  'The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.':
+    '渠道的处理结果未知。请先在渠道后台确认该笔退款未成功，以免重复退款。',
+  'Order total': '订单总额',
+  'Refunded so far': '订单累计已退',
+  'Differences found': '差异明细',
 };

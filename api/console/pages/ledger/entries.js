@@ -20,7 +20,7 @@ const legs = entry => html`
       .map(({ account, currency, debit, credit }) => html`
         <span class="faint">${debit ? t('Debit') : t('Credit')}</span>
         <span class="cut">${accountName(account)}</span>
-        <span class="end">${money({ amount: debit || credit, currency })}</span>
+        <span class=${debit ? 'end debit' : 'end'}>${money({ amount: debit || credit, currency })}</span>
       `)}
   </div>
 `;

@@ -31,7 +31,9 @@ const advice = () => ({
   CHECK_REFUND: t('The provider has paid this refund. Make sure that the buyer is not paid a second time.'),
   FIND_ORIGIN: t('This was made outside the shop. Look up its number at the provider.'),
   ASK_PROVIDER: t('The shop has booked this, but the statement lacks it. Put the order on hold and contact the provider.'),
-  SETTLE_AMOUNT: t('Refund or collect the difference at the provider.'),
+  SETTLE_AMOUNT: t(
+    'If the shop has not booked the payment, return all of it at the provider. Otherwise, settle the difference there.',
+  ),
   REFUND_DUPLICATE: t('The buyer was charged twice. Refund one of the charges at the provider.'),
   REVIEW_REVERSAL: t('The provider has reversed a transaction, such as after a dispute. Review the case there.'),
   COMPARE_EARLIER_DAY: t('This may be in an earlier statement. Reconcile the days before, then compare again.'),
@@ -43,7 +45,7 @@ export function Differences({ of: { id, unlisted_differences: n } }) {
   const { data, error } = useList(path);
   if (!error && !data?.data.length) return null;
   return html`
-    <${Card} title=${t('Differences')} foot=${n > 0 && t('{n} more are not listed.', { n })} flush>
+    <${Card} title=${t('Differences found')} foot=${n > 0 && t('{n} more are not listed.', { n })} flush>
       ${error ? html`
         <${Fault} error=${error} />
       ` : (
