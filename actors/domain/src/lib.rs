@@ -12,6 +12,7 @@
 pub mod account;
 pub mod address;
 pub mod buyers;
+pub mod calls;
 pub mod catalogue;
 pub mod claim;
 pub mod command;
@@ -27,6 +28,8 @@ mod lengths;
 pub mod media;
 pub mod money;
 pub mod order;
+mod payment_method;
+pub mod payments;
 pub mod people;
 pub mod pricing;
 pub mod purchase;

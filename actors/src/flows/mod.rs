@@ -12,13 +12,18 @@ mod document_grants;
 mod documents;
 mod holdings;
 mod old_slugs;
+mod order_effects;
+mod order_payments;
 mod order_steps;
 mod orders;
+mod payments;
 mod products;
 mod purchase;
 mod purchase_checks;
 mod queues;
 mod quotas;
+mod reconciliations;
+mod refunds;
 mod rule_checks;
 mod rule_locks;
 mod rules;
@@ -96,8 +101,11 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         Command::ExpireOrder { order } => {
             Box::pin(order_steps::move_order(checkout, *order, OrderCommand::Expire { now_ms: checkout.now_ms })).await
         }
+        Command::Reconciliation(request) => Box::pin(reconciliations::request(checkout, request)).await,
         Command::Buyer(request) => Box::pin(buyers::request(checkout, request)).await,
         Command::Coupon(request) => Box::pin(coupons::request(checkout, request)).await,
+        Command::Payment(command) => Box::pin(payments::request(checkout, command)).await,
+        Command::Refund(request) => Box::pin(refunds::request(checkout, request)).await,
         Command::Rule(request) => Box::pin(rules::request(checkout, request)).await,
         Command::Document(request) if request.kind == Product::KIND.number => {
             products::request(checkout, request).await

@@ -10,6 +10,7 @@ mod documents;
 mod money;
 mod names;
 mod orders;
+mod payments;
 mod quotas;
 mod refunds;
 mod stock;
