@@ -4,6 +4,7 @@
 
 #[path = "../../apply/tests/releases/files.rs"]
 mod files;
+mod payments;
 #[path = "../../apply/tests/releases/reader.rs"]
 mod reader;
 mod selling;
@@ -157,7 +158,7 @@ fn errors() -> Vec<WriteError> {
 
 fn requests() -> impl Iterator<Item = Forwarded> {
     let key = KeyRef { hash: 0xabc << 100, fingerprint: 0xdef << 100 };
-    commands().into_iter().chain(selling::commands()).map(move |command| Forwarded {
+    commands().into_iter().chain(selling::commands()).chain(payments::commands()).map(move |command| Forwarded {
         key,
         trace: 0xfeed,
         command,

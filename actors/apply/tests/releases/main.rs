@@ -16,6 +16,7 @@
 mod files;
 mod reader;
 mod record;
+mod record_payments;
 mod record_selling;
 
 use std::{
@@ -23,7 +24,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use agora_apply::{TransactionResult, schema};
+use agora_apply::{Posting, TransactionResult, schema};
 use agora_domain::{
     Account, Answer, Claim, Document, Entity, KeyRef, Kind, Order, Quota, Sku, Transaction,
     fact::{EntryFact, FactRow},
@@ -132,6 +133,8 @@ fn check_row((keyspace, row_key, value): &Row, variants: &mut Variants) {
         Keyspace::Entity if row_key[0] == Kind::Quota as u8 => check_entity::<Quota>(value, variants),
         Keyspace::Entity => check::<LedgerRow>(payload(value).1, variants),
         Keyspace::Index if value.is_empty() => {}
+        Keyspace::Index if row_key[0] == schema::POSTINGS => check::<Vec<Posting>>(payload(value).1, variants),
+        Keyspace::Index if row_key[0] == schema::period_sum(0, 0)[0] => check::<LedgerRow>(payload(value).1, variants),
         Keyspace::Index => check::<schema::Moves>(payload(value).1, variants),
         Keyspace::Feed if key::parse_feed(row_key).unwrap().1 == 0 => check::<EntryFact>(payload(value).1, variants),
         Keyspace::Feed => check::<Vec<FactRow>>(payload(value).1, variants),

@@ -1,5 +1,5 @@
-//! The part of the recorded history that needs feature level 5: orders with every part and status, and
-//! postings to every ledger account.
+//! The part of the recorded history that needs feature level 5: orders with all its parts and
+//! statuses, and postings to its ledger accounts.
 //!
 //! Neighbouring fields have different values, so that swapping two of them changes the bytes.
 
@@ -20,7 +20,7 @@ use agora_domain::{
 
 use crate::record::{ADA, CUP, Recorder, START_MS, TEA, cny, order, transaction};
 
-const TOTAL_MINOR: i64 = 1_200;
+pub const TOTAL_MINOR: i64 = 1_200;
 const DEPOSIT_MINOR: i64 = 200;
 
 fn lines() -> Arc<[Line]> {
@@ -52,7 +52,7 @@ fn promotions() -> Vec<AppliedPromotion> {
 }
 
 /// With `missed`, the bill is that of a presale.
-fn bill(rounding: Rounding, missed: Option<MissedBalance>) -> Part {
+pub fn bill(rounding: Rounding, missed: Option<MissedBalance>) -> Part {
     let (tax_calculation, thresholds) = match missed {
         None => (TaxCalculation::LineItemLevel, ThresholdMode::Parallel),
         Some(_) => (TaxCalculation::UnitPriceLevel, ThresholdMode::Sequential),
@@ -116,11 +116,11 @@ fn address() -> Part {
     }))
 }
 
-fn receipt(method: PaymentMethod, minor: i64) -> Part {
+pub fn receipt(method: PaymentMethod, minor: i64) -> Part {
     Part::Receipt(PaymentReceipt { method, amount: cny(minor) })
 }
 
-fn place(shop: &mut Recorder, number: u128, parts: Vec<Part>) -> OrderId {
+pub fn place(shop: &mut Recorder, number: u128, parts: Vec<Part>) -> OrderId {
     let (id, total, note) = (order(number), cny(TOTAL_MINOR), "ring twice".into());
     let placed = OrderEvent::PlacedWithParts {
         id,
@@ -137,7 +137,7 @@ fn place(shop: &mut Recorder, number: u128, parts: Vec<Part>) -> OrderId {
 }
 
 /// Commits one step with its postings.
-fn step(shop: &mut Recorder, id: OrderId, to: OrderStatus, parts: &[Part]) {
+pub fn step(shop: &mut Recorder, id: OrderId, to: OrderStatus, parts: &[Part]) {
     let before: Order = schema::load(&shop.rows, id.0.0).unwrap().unwrap();
     let event = OrderEvent::Stepped {
         from: before.status(),
