@@ -156,8 +156,8 @@ export function RefundFigures({ of: { amount, shipping, tax, withheld, left, cou
   `;
 }
 
-/** Reports failed calls to the provider. @param {{ of: import('../types').PaymentAttempt | Refund }} props */
-export function CallNotice({ of: { id, calls } }) {
+/** Reports failed calls to the provider. @param {{ of: import('../types').PaymentAttempt | Refund, canRedeliver?: boolean }} props */
+export function CallNotice({ of: { id, calls }, canRedeliver = true }) {
   const { busy, post, failure } = usePost();
   if (!calls?.last_error) return null;
   const advice = /^transaction .* has another amount/.test(calls.last_error)
@@ -176,7 +176,7 @@ export function CallNotice({ of: { id, calls } }) {
       tone="bad"
       text=${`${t('The shop has stopped calling the provider about this.')} ${advice}`}
       detail=${calls.last_error}>
-      ${may('payments:write') && html`
+      ${canRedeliver && may('payments:write') && html`
         <button type="button" disabled=${busy} onClick=${() => post(`/lanes/dead-letters/${id}/redeliver`, t('Queued again'))}>
           ${t('Send again')}
         </button>

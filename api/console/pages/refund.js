@@ -30,6 +30,8 @@ import { lineOf, RefundLine } from './order/refund.js';
 /** @param {Refund} refund */
 const isMine = refund => refund.requested_by === session.value?.staff.id;
 
+const checkAdvice = () => t('The provider reports a failed payout as paid. Check there first: the buyer may already have the money.');
+
 /** Returns the first payout that waits for staff. @param {Refund} refund */
 const stuckPayout = ({ payouts }) =>
   payouts.find(
@@ -41,6 +43,11 @@ function actions(refund) {
   const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
   // The payout of a dead letter has no result.
   const payout = stuckPayout(refund) ?? refund.payouts.find(one => one.status !== 'SUCCEEDED');
+  const ownProvider = payout && !MANUAL.includes(payout.provider) ? payout.provider : undefined;
+  const provider = (refund.needs_check ? ownProvider : undefined) ?? MANUAL.find(one => one === payout?.provider) ?? MANUAL[0];
+  const confirmAdvice = stuckPayout(refund)
+    ? t('Do this when you have paid the money back to the buyer.')
+    : t('The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.');
   return [
     {
       path: 'reject',
@@ -68,10 +75,10 @@ function actions(refund) {
     {
       path: 'retry',
       when: can('retry'),
-      main: true,
+      main: !refund.needs_check,
       icon: 'refresh-cw',
       label: t('Try again'),
-      note: t('First remove the cause at the provider, such as a balance that is too low.'),
+      note: refund.needs_check ? checkAdvice() : t('First remove the cause at the provider, such as a balance that is too low.'),
       done: t('Queued again'),
     },
     {
@@ -81,18 +88,17 @@ function actions(refund) {
       main: true,
       icon: 'banknote',
       label: t('Record as paid back'),
-      note: stuckPayout(refund)
-        ? t('Do this when you have paid the money back to the buyer.')
-        : t('The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.'),
+      note: refund.needs_check ? checkAdvice() : confirmAdvice,
       verb: t('Confirm {amount}', { amount: money((payout ?? refund).amount) }),
       done: t('Refunded'),
-      initial: { refund_no: payout?.refund_no, provider: MANUAL.find(one => one === payout?.provider) ?? MANUAL[0] },
+      initial: { refund_no: payout?.refund_no, provider },
       form: field => html`
         <${Select}
           ...${field('provider', t('Payment method'))}
           options=${[
             ['bank_transfer', t('Bank transfer')],
             ['cash_on_delivery', t('Cash')],
+            ...(ownProvider ? [[ownProvider, methodName(ownProvider)]] : []),
           ]}
         />
         <${Text} autofocus ...${field('reference', t('Reference'))} help=${t('Such as the number of the transfer or receipt.')} />
@@ -116,6 +122,7 @@ function NextStep({ of: refund }) {
         }
       />
     `;
+  if (refund.needs_check) return html`<${Banner} tone="bad" text=${checkAdvice()} />`;
   const payout = stuckPayout(refund);
   if (!payout) return null;
   if (payout.status === 'PENDING') return html`<${Banner} tone="warn" text=${t('Pay it back, then confirm the refund.')} />`;
@@ -147,7 +154,7 @@ export default function RefundPage({ id }) {
       note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
       actions=${html`<${ActionButtons} of=${actions(refund)} path=${path} needs="refunds:write" />`}>
       <${NextStep} of=${refund} />
-      <${CallNotice} of=${refund} />
+      <${CallNotice} of=${refund} canRedeliver=${!refund.needs_check || refund.status === 'SUCCEEDED'} />
       <div class="beside">
         <div class="stack">
           <${Card} title=${t('Details')} note=${refund.restock && t('Put the items back in stock')}>

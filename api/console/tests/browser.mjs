@@ -29,7 +29,7 @@ export async function visit(options = {}, path = '/console/') {
     one.on('console', message => message.type() === 'error' && trouble.push(message.text()));
     one.on('request', request => request.url().startsWith(home) || trouble.push(`asked another host: ${request.url()}`));
   });
-  context.setDefaultTimeout(6_000);
+  context.setDefaultTimeout(20_000); // The node is an unoptimised build.
   page = await context.newPage();
   if (path) await page.goto(home + path);
 }

@@ -19,9 +19,12 @@ import {
   see,
   unique,
 } from './buyer.mjs';
-import { api, home, signInApi } from './shop.mjs';
+import { api, avoidMidnight, home, signInApi } from './shop.mjs';
 
-before(() => signInApi());
+before(async () => {
+  await avoidMidnight();
+  await signInApi();
+});
 
 const confirm = name => dialog().getByRole('button', { name }).click();
 const badge = text => page.locator('.page-head .badge').getByText(text).waitFor();
@@ -70,6 +73,8 @@ test('a guest buys and pays, staff refund one of two items and close the day wit
   await dialog().getByLabel('Provider').selectOption('mock');
   await confirm('Compare');
   await see('No differences');
+  const { result } = await api('GET', new URL(page.url()).hash.slice(1));
+  assert.ok(result.matched >= 2, `matched ${result.matched}`);
   await press('Close the day');
   await confirm('Close the day');
   await badge('Day closed');

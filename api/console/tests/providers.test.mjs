@@ -6,7 +6,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, said, signIn, visit } from './browser.mjs';
 import { beginToBuy, expectFailures, fill, orderPath, press, product, see } from './buyer.mjs';
-import { api, home, signInApi } from './shop.mjs';
+import { api, avoidMidnight, home, signInApi } from './shop.mjs';
 
 /** The `url` and `keys` of each provider, as `agora-fake-providers` prints them. */
 const fakes = JSON.parse(process.env.AGORA_PROVIDERS ?? 'null');
@@ -43,6 +43,7 @@ async function payAtProvider(path) {
 describe('providers', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
   let methods;
   before(async () => {
+    await avoidMidnight();
     await signInApi();
     methods = (await api('GET', '/config/checkout')).payment_methods;
     for (const provider of ['alipay', 'stripe'])
@@ -118,6 +119,8 @@ describe('providers', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
     await page.locator('[type=file]').setInputFiles(await statement('alipay'));
     await see('Uploaded statement');
     await see('No differences');
+    const { result } = await api('GET', `/reconciliations/${id}`);
+    assert.ok(result.matched >= 1, `matched ${result.matched}`);
     expectFailures(/400/);
   });
 });

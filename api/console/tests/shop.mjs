@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export const home = (process.env.AGORA ?? 'http://127.0.0.1:8081').replace(/\/$/, '');
 export const email = process.env.AGORA_EMAIL ?? '';
@@ -28,6 +29,12 @@ export async function api(method, path, body, more = {}) {
 /** Makes `api` act as the owner of the shop. */
 export async function signInApi() {
   token = (await api('POST', '/auth/login', { email, password })).access_token;
+}
+
+/** Waits until after midnight in China if that is under three minutes away, so that payments fall on the reconciled day. */
+export async function avoidMidnight() {
+  const leftMs = new Date().setUTCHours(16, 0, 0, 0) - Date.now();
+  if (leftMs >= 0 && leftMs < 180_000) await sleep(leftMs + 1_000);
 }
 
 /** Creates products, customers and orders in all states. */

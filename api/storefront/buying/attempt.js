@@ -9,6 +9,8 @@ import { link } from './page.js';
 const WAIT = '10s';
 /** Pause after a read without news. */
 const PAUSE_MS = 1_000;
+/** Maximum pause. It doubles with each failed read in a row. */
+const PAUSE_MS_MAX = 15_000;
 
 /** @typedef {import('../../console/types').PaymentAttempt} Payment */
 
@@ -58,10 +60,17 @@ export function useAttempt(order, token, onEnd) {
     let isWanted = true;
     const path = `/payments/${attempt.pay_no}?wait=${WAIT}${attempt.status === 'CREATED' ? '&until=action' : ''}`;
     (async () => {
+      let pauseMs = PAUSE_MS;
       while (isWanted) {
-        const next = await get(path, token).catch(() => attempt);
-        if (isWanted && next.version > attempt.version) return setAttempt(next);
-        await sleep(PAUSE_MS);
+        try {
+          const next = await get(path, token);
+          if (isWanted && next.version > attempt.version) return setAttempt(next);
+          pauseMs = PAUSE_MS;
+        } catch (/** @type {any} */ problem) {
+          if (!problem.isTemporary) return;
+          pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+        }
+        await sleep(pauseMs);
       }
     })();
     return () => void (isWanted = false);

@@ -30,6 +30,8 @@ export default {
   'The call to the provider failed. Next attempt: {time}.': '调用支付渠道失败。下次重试：{time}。',
   'The shop has stopped calling the provider about this.': '系统已停止就此笔交易调用支付渠道。',
   'Queued again': '已重新排队',
+  'The provider reports a failed payout as paid. Check there first: the buyer may already have the money.':
+    '支付渠道报告一笔失败的退款已付出。请先到渠道核实：买家可能已经收到款项。',
   'Send again': '重新发送',
   'A program': 'API 调用方',
   Postings: '会计分录',
