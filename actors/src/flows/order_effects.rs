@@ -81,7 +81,8 @@ impl StepEffects<'_> {
         } else if after.was_shipped() && !before.was_shipped() {
             self.ship_stock().await?;
         }
-        let coupons_returned = if ends_sale { self.release_coupons().await? } else { Vec::new() };
+        let returns_coupons = Part::refund_in(event.parts()).map_or(ends_sale, |refund| before.returns_coupons(refund));
+        let coupons_returned = if returns_coupons { self.release_coupons().await? } else { Vec::new() };
         self.settle(Settlement::of_step(before, after)).await?;
         if has_used_coupons(after) && !has_used_coupons(before) && !event.is_revival() {
             self.change_coupons(before.holdings().coupons, CouponAction::Redeem).await?;

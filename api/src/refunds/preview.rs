@@ -41,7 +41,7 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
     let refused = |refusal: CodedRefusal| Box::new(Problem::from(&refusal));
     let planned = order.plan_refund(&request.for_order(Uid(0)), &rules.policies).map_err(refused)?;
     let mut refund = Refund::requested(request, &order, &planned, buyer.as_ref()).map_err(refused)?;
-    if order.is_ended_by(&planned) {
+    if order.returns_coupons(&planned) {
         refund.coupons_returned = view.returnable_coupons(&order).map_err(Problem::storage)?;
     }
     if !order.needs_approval(&planned, settings.unwrap_or_default().approval_above_minor) {

@@ -77,10 +77,19 @@ impl Order {
     /// Whether a refund that follows the recorded ones undoes the sale: it returns the last of the
     /// money or, if the order was free, the last of the units.
     pub fn is_ended_by(&self, refund: &OrderRefund) -> bool {
-        let units: u64 = refund.shares.lines.iter().map(|line| u64::from(line.quantity)).sum();
         !self.status().is_cancelled()
             && refund.amount_minor() == self.refundable_minor()
-            && (self.total.minor > 0 || units == self.units_left())
+            && (self.total.minor > 0 || self.has_last_units(refund))
+    }
+
+    /// Whether a refund that follows the recorded ones gives the coupons back. A buyer who keeps
+    /// shipped units has used them, even if these units cost nothing.
+    pub fn returns_coupons(&self, refund: &OrderRefund) -> bool {
+        self.is_ended_by(refund) && (!self.was_shipped() || self.has_last_units(refund))
+    }
+
+    fn has_last_units(&self, refund: &OrderRefund) -> bool {
+        refund.shares.lines.iter().map(|line| u64::from(line.quantity)).sum::<u64>() == self.units_left()
     }
 
     /// Whether a cancellation returns the money by a refund. Otherwise it reverses the receipts.

@@ -20,14 +20,30 @@ async fn listed(bench: &Bench, ask: Ask, field: &str) -> Value {
     bench.send(ask).await.expect(200)["data"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refunds_are_as_previewed_and_the_last_one_returns_the_coupon() {
-    let bench = Bench::start().await;
-    let promotion = json!({"code": "OFF", "type": "FIXED", "off_minor": 101, "needs_coupon": true});
+/// Places an order with a coupon that a full refund returns.
+async fn with_coupon(bench: &Bench, off_minor: i64) -> Sold<'_> {
+    let promotion = json!({"code": "OFF", "type": "FIXED", "off_minor": off_minor, "needs_coupon": true});
     let promotion = bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
     let batch = json!({"code": "OFF", "promotion_id": promotion["id"], "public": true, "return_on_refund": true});
     bench.write(post("/api/v2/coupons/batches", batch)).await.expect(201);
-    let sold = Sold::unpaid(&bench, 1_000, &["OFF"]).await;
+    Sold::unpaid(bench, 1_000, &["OFF"]).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_coupon_stays_used_if_the_buyer_keeps_what_it_has_paid_for() {
+    let bench = Bench::start().await;
+    let sold = with_coupon(&bench, 1_999).await;
+    sold.step("pay", json!({"provider": "balance"})).await.expect(200);
+    sold.step("ship", json!({})).await.expect(200);
+    let refund = sold.previewed(units(1)).await;
+    assert_eq!((&refund["left"], &refund["coupons_returned"]), (&money(0), &json!([])));
+    assert_eq!(listed(&bench, get("/api/v2/coupons"), "status").await, json!(["REDEEMED"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refunds_are_as_previewed_and_the_last_one_returns_the_coupon() {
+    let bench = Bench::start().await;
+    let sold = with_coupon(&bench, 101).await;
     sold.refund(units(1)).await.problem(409, "INVALID_TRANSITION");
     sold.step("pay", json!({"provider": "balance"})).await.expect(200);
 
