@@ -69,5 +69,5 @@ fn visible(call: &Call, mut refund: Refund) -> Option<Refund> {
     for payout in &mut refund.payouts {
         payout.failure = None;
     }
-    Some(Refund { requested_by: None, reviewed_by: None, calls: CallAttempts::default(), ..refund })
+    Some(Refund { requested_by: None, reviewed_by: None, needs_check: false, calls: CallAttempts::default(), ..refund })
 }

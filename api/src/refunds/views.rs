@@ -36,6 +36,7 @@ pub fn schemas() -> Value {
         ("rejection", maybe_text()),
         ("payouts", list("Payout")),
         ("calls", object([("count", count()), ("last_error?", string()), ("next_at?", time())])),
+        ("needs_check?", boolean()),
         ("allowed_actions?", json!({"type": "array", "items": one_of(&["approve", "reject", "retry", "confirm"])})),
     ]);
     let refund = documents::schema::<Refund>(content.clone());

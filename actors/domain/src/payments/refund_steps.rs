@@ -163,7 +163,9 @@ impl Refund {
             (Some(payout), None) => {
                 (payout.by_hand, payout.provider_ref) = (true, None);
                 payout.succeed(Some(manual.reference.as_str()).filter(|text| !text.is_empty()), now_ms);
-                self.resume(now_ms);
+                // Paying back cash or a transfer does not check the payout of a provider.
+                self.needs_check &= payout.provider.is_manual();
+                self.follow_payouts(now_ms);
                 Ok(())
             }
             (Some(_), Some(_)) => Err(self.refusal("it has several payouts, so send the refund_no of one")),
@@ -200,7 +202,7 @@ impl DocumentBody for Refund {
         additions: &[],
     };
     /// These fields are internal, and not part of the API.
-    const SECRETS: &'static [&'static str] = &["scope", "void_successes", "needs_check"];
+    const SECRETS: &'static [&'static str] = &["scope", "void_successes"];
     type Action = RefundAction;
 
     fn creation_verb(&self) -> &'static str {
