@@ -25,6 +25,8 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of queries for a window. They are sent one after the other, because they count
 /// against the same rate limit as the buyers' payments.
 const QUERIES_MAX: usize = 1_000;
+/// Time after the end of a day until which its file may still appear, in milliseconds.
+const FILE_DELAY_MS_MAX: i64 = 2 * 24 * 3_600_000;
 /// Time before a day in which the mock's statement searches for attempts, in milliseconds.
 const MOCK_LOOKBACK_MS: i64 = 3_600_000;
 
@@ -48,11 +50,12 @@ pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
 }
 
 /// Providers report a file that is late like a day without transfers, so that report counts only if
-/// nothing contradicts it.
+/// nothing contradicts it. After [`FILE_DELAY_MS_MAX`], the shop's transfers become differences.
 fn compare_empty_day(books: &PeriodBooks<'_>) -> ApiResult<Comparison> {
     let comparison = books.compare(Statement::default(), StatementSource::Download)?;
     let earlier = books.content::<Reconciliation>(books.period.day_id(0))?.and_then(|day| day.result);
-    if comparison.mismatches.is_empty() && earlier.is_none_or(|result| result.totals.is_empty()) {
+    let is_final = books.now.ms() > books.period.to.ms() + FILE_DELAY_MS_MAX;
+    if (is_final || comparison.mismatches.is_empty()) && earlier.is_none_or(|result| result.totals.is_empty()) {
         return Ok(comparison);
     }
     Err(Problem::new(Code::ProviderError, "the provider has no file, although the day has payments or refunds"))
