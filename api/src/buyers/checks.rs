@@ -6,7 +6,7 @@ use agora_domain::{
     address::Address,
     buyers::Customer,
     order::PaymentMethod,
-    pricing::{Coupon, RuleStatus},
+    pricing::{Coupon, RuleStatus, place_codes},
     purchase::{Destination, Purchase},
 };
 use serde_json::json;
@@ -183,6 +183,10 @@ impl Check {
     pub fn complete_address(&mut self, rules: &ShopRules, address: &Address) {
         if address.region.is_none() && has_regional_rules(rules, &address.country) {
             self.needed_for_delivery("/address/region");
+        }
+        // An address in `UK` cannot have the regions of `GB`.
+        if place_codes(&address.country, None).skip(1).any(|other| has_regional_rules(rules, other)) {
+            self.wrong(format_args!("/address/country"), "INVALID", format_args!("must be a country code such as CN"));
         }
         for (at, text) in [("/address/name", &address.name), ("/address/line1", &address.line1)] {
             if !text.chars().any(char::is_alphanumeric) {
