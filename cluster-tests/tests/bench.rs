@@ -52,7 +52,6 @@ async fn every_scenario_counts_its_operations() {
         ("orders --seconds 1 --warmup 0 --skus 20 --batch 10 --distribution zipf", "order", &["batch"]),
         ("orders --seconds 1 --warmup 0 --skus 20 --rate 100 --on leader", "order", &["order"]),
         ("pay --seconds 1 --warmup 0 --skus 20", "order", &["order", "payment"]),
-        ("payments --seconds 2 --warmup 0 --skus 20", "order", &["order", "payment", "capture"]),
         ("reads --seconds 1 --warmup 0 --skus 20 --placed 20 --on follower", "request", &["read an order"]),
         ("reads --seconds 1 --warmup 0 --skus 20 --what skus --consistency linearizable", "request", &["read a SKU"]),
         ("reads --seconds 1 --warmup 0 --skus 20 --placed 20 --what lists", "request", &["list orders", "list SKUs"]),
@@ -110,4 +109,11 @@ async fn a_flash_sale_sells_each_unit_once() {
     let leaders = figures["nodes"].as_array().expect("nodes").iter().filter(|node| node["leads"] == true).count();
     assert_eq!(leaders, 1, "{figures}");
     assert!(std::fs::read_to_string(&page).expect("a page").starts_with("<!doctype html>"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_benchmark_turns_on_the_mock_provider_in_its_own_cluster() {
+    let figures = bench("payments --seconds 3 --warmup 0 --skus 20", &[]).await;
+    assert_eq!(figures["operations"][2]["name"], "capture");
+    positive(&figures, "/orders_per_second");
 }

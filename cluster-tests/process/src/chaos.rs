@@ -649,8 +649,8 @@ mod tests {
         assert_eq!(creates(&args), [false, true]);
         args.nemeses = vec!["n14".into()];
         assert_eq!(creates(&args), [true, true]);
-        args.scenario = "rules_are_in_force".into();
-        assert_eq!(creates(&args), [false, false], "the last release does not support promotions");
+        args.scenario = "refunds_match_payments".into();
+        assert_eq!(creates(&args), [false, false], "the last release does not support payments");
     }
 
     #[test]
