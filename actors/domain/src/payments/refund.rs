@@ -202,9 +202,9 @@ impl Refund {
     }
 
     /// Returns the call to make when the refund is due. A payout that waits for staff or for a dispute
-    /// does not delay the next one.
+    /// does not delay the next one, and a retried one waits for that which may be in flight.
     pub fn next_call(&self) -> Option<(PayoutCall, &Payout)> {
         let calls = self.payouts.iter().filter_map(|payout| Some((payout.next_call()?, payout)));
-        calls.min_by_key(|(_, payout)| payout.deferred).filter(|_| self.status.is_granted())
+        calls.min_by_key(|(_, payout)| (payout.deferred, payout.retries)).filter(|_| self.status.is_granted())
     }
 }

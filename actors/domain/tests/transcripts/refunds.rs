@@ -175,6 +175,17 @@ fn a_payout_that_may_be_paid_twice_is_a_dead_letter_until_a_person_acts() {
 }
 
 #[test]
+fn a_retry_does_not_displace_a_payout_that_the_provider_may_have_received() {
+    check(
+        refund(&[Wechat, Stripe]),
+        "failed P0R0    => Failed; Create P1R0
+         timeout P1R0   => Failed; Create P1R0
+         retry          => Approved; Create P1R0
+         succeeded P1R0 => Approved; Create P0R1",
+    );
+}
+
+#[test]
 fn calls_queries_and_retries_are_bounded() {
     let after = |refund: Refund, words: &str, now_ms| refund.perform(action(words, now_ms)).unwrap().0;
     let unreachable = (0..FAILURES_MAX).fold(refund(&[Wechat]), |refund, _| after(refund, "timeout P0R0", 0));
