@@ -44,7 +44,7 @@ impl SentRequest {
     /// # Errors
     /// Those of [`Self::find`].
     pub fn of_content(call: &Call, rows: &ReadView, content: &[u8]) -> ApiResult<Self> {
-        Self::under(rows, KeyRef { hash: call.key_hash()?, fingerprint: Uid::hash_of(content).0 })
+        Self::under(rows, call.key_of_content(content)?)
     }
 
     fn under(rows: &ReadView, key: KeyRef) -> ApiResult<Self> {

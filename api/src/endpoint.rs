@@ -12,7 +12,7 @@ use std::{collections::BTreeMap, future::Future, net::IpAddr, sync::Arc, time::D
 
 use agora_actors::{Consistency, ReadView, WriteError, WriteRequest, Written, network_of};
 use agora_domain::{
-    AUDIT_LEVEL, Answer, Command, Document, KeyRef,
+    AUDIT_LEVEL, Answer, Command, Document, KeyRef, Uid,
     id::{BadId, PrefixedId},
     people::{Actor, Credential, Permission, Requester},
 };
@@ -427,6 +427,15 @@ impl Call {
     pub fn key(&self, command: &Command) -> ApiResult<KeyRef> {
         let key = headers::idempotency_key(&self.headers)?;
         Ok(key_ref(self.principal(), self.endpoint.method.as_str(), self.endpoint.path, key, command))
+    }
+
+    /// Returns the idempotency key of a request whose command depends on the time or on settings. The
+    /// fingerprint is that of the content which the client has sent.
+    ///
+    /// # Errors
+    /// 400 when the idempotency key is missing or invalid.
+    pub fn key_of_content(&self, content: &[u8]) -> ApiResult<KeyRef> {
+        Ok(KeyRef { hash: self.key_hash()?, fingerprint: Uid::hash_of(content).0 })
     }
 
     /// Whether an outcome is stored under the request's idempotency key. A retry gets it, even if the

@@ -58,12 +58,12 @@ export const reversalStatuses = () => ({
   WON: [t('Dispute won'), 'good', 'full'],
 });
 
-/** @returns {Statuses} */
-export const reconciliationStatuses = () => ({
+/** @param {import('../types').Reconciliation} reconciliation @returns {Statuses} */
+export const reconciliationStatuses = ({ provisional }) => ({
   RUNNING: [t('Comparing'), 'info', 'half'],
   AWAITING_FILE: [t('Awaiting file'), 'warn', 'wait'],
   FAILED: [t('Failed'), 'bad', 'alert'],
   DIFFERENCES: [t('Differences'), 'bad', 'alert'],
-  MATCHED: [t('Books match'), 'good', 'half'],
+  MATCHED: provisional ? [t('No differences so far'), 'info', 'half'] : [t('Books match'), 'good', 'half'],
   CLOSED: [t('Day closed'), 'good', 'full'],
 });

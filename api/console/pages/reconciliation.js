@@ -65,7 +65,7 @@ export default function ReconciliationPage({ id }) {
       call=${{ path }}
       title=${`${methodName(provider)} · ${coveredTime(day)}`}
       note=${isToday(day) && t('The day is not over, so this result is provisional. It is compared again after midnight.')}
-      badge=${statusBadge(reconciliationStatuses(), status)}
+      badge=${statusBadge(reconciliationStatuses(day), status)}
       actions=${
         html`
           ${mayCompare && html`
@@ -102,16 +102,20 @@ function Verdict({ of: day }) {
             'No differences so far. {n} transaction is still in progress.|No differences so far. {n} transactions are still in progress.',
             { n: pending },
           )
-        : t('No differences. The shop’s books match the provider’s.');
+        : day.provisional
+          ? t('No differences so far')
+          : t('No differences. The shop’s books match the provider’s.');
   const [tone, text, detail = day.last_error] = {
     RUNNING: [undefined, t('Comparing with the provider …')],
     AWAITING_FILE: ['warn', t('The statement could not be downloaded yet. Wait for it, or upload it below.')],
     FAILED: ['bad', t('The comparison failed. Compare again, or upload the statement.')],
     DIFFERENCES: ['bad', t('{n} difference needs your attention.|{n} differences need your attention.', { n })],
     MATCHED: [
-      'good',
+      day.provisional ? undefined : 'good',
       agreed,
-      day.date && !day.can_close && t('You can close the day when it is over and its statement has been compared.'),
+      day.date
+        ? !day.can_close && t('You can close the day when it is over and its statement has been compared.')
+        : day.provisional && t('Some refunds made in the provider’s dashboard appear only in tomorrow’s statement.'),
     ],
     CLOSED: ['good', agreed, day.closed?.note],
   }[day.status];

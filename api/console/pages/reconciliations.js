@@ -29,7 +29,7 @@ const sums =
 const columns = () => [
   { id: 'day', label: t('Date'), phone: 'title', cell: coveredTime },
   { id: 'provider', label: t('Provider'), phone: 'sub', cell: one => methodName(one.provider) },
-  { id: 'status', label: t('Status'), phone: 'state', cell: one => statusBadge(reconciliationStatuses(), one.status) },
+  { id: 'status', label: t('Status'), phone: 'state', cell: one => statusBadge(reconciliationStatuses(one), one.status) },
   { id: 'open', label: t('Open differences'), end: true, cell: one => (one.result ? number(one.open_differences) : '–') },
   { id: 'paid', label: t('Payments'), end: true, phone: 'end', cell: sums(one => one.remote.paid_minor) },
   { id: 'refunded', label: t('Refunds'), end: true, cell: sums(one => one.remote.refunded_minor) },

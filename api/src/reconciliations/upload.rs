@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use agora_domain::{
-    Command, KeyRef, Uid,
+    Command,
     payments::{Reconciliation, ReconciliationRequest, StatementSource},
 };
 use tokio::sync::Semaphore;
@@ -49,12 +49,6 @@ pub async fn upload(mut call: Call) -> ApiResult<Reply> {
     let command =
         Command::Reconciliation(ReconciliationRequest::Record { id: document.id, if_version: None, comparison });
     call.deadline = deadline(&call.api);
-    let key = key_of_content(&call, &command, content.as_bytes())?;
+    let key = call.key_of_content(content.as_bytes())?;
     show_written(&call.write_under(key, command).await?, Success::Ok)
-}
-
-/// Returns the idempotency key of a request whose command depends on the time. The fingerprint is
-/// that of the content which the client has sent.
-fn key_of_content(call: &Call, command: &Command, content: &[u8]) -> ApiResult<KeyRef> {
-    Ok(KeyRef { fingerprint: Uid::hash_of(content).0, ..call.key(command)? })
 }

@@ -40,6 +40,7 @@ pub struct ReconciliationView {
     #[serde(flatten)]
     document: DocumentView<Reconciliation>,
     can_close: bool,
+    provisional: bool,
 }
 
 impl ReconciliationView {
@@ -47,6 +48,7 @@ impl ReconciliationView {
         let body: Reconciliation = document.read().map_err(Problem::storage)?;
         Ok(Self {
             can_close: body.obstacle_to_closing().is_none(),
+            provisional: body.is_provisional(),
             document: DocumentView::with(body, document, log_index),
         })
     }
@@ -114,6 +116,7 @@ pub fn schemas() -> Value {
             ("next_at", or_null(time())),
             ("closed", or_null(of("SignOff"))),
             ("can_close", boolean()),
+            ("provisional", boolean()),
         ])),
         "ReconciliationPage": page::schema("Reconciliation"),
         "Difference": documents::schema::<Difference>(object([

@@ -161,6 +161,13 @@ impl Reconciliation {
         self.result.as_ref().is_some_and(|result| result.compared_at.ms() >= self.period.settled_ms())
     }
 
+    /// Whether the result can lack money that has moved: a day was compared before its end, or the
+    /// provider shows some refunds from its dashboard only in the day's file.
+    pub fn is_provisional(&self) -> bool {
+        let has_blind_queries = matches!(self.period.provider, PaymentMethod::Wechat | PaymentMethod::Alipay);
+        self.result.is_some() && if self.period.date.is_some() { !self.is_complete() } else { has_blind_queries }
+    }
+
     /// Schedules a comparison.
     ///
     /// # Errors

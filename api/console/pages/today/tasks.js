@@ -81,7 +81,7 @@ function useMoneyTasks({ refunds_to_approve: refunds, credits_to_approve: credit
     n => t('statement to check|statements to check', { n }),
   );
   const matched = useResource(mayRead && '/reconciliations', { status_in: 'MATCHED,CLOSED', limit: 10 }).data?.data.find(
-    (/** @type {any} */ one) => one.date,
+    (/** @type {any} */ one) => one.date && (one.status === 'CLOSED' || !one.provisional),
   );
   const tasks = [
     {

@@ -155,6 +155,19 @@ async fn a_window_books_a_refund_or_does_not_match() {
 }
 
 #[tokio::test]
+async fn a_window_is_provisional_if_its_queries_cannot_show_every_refund() {
+    for brand in Brand::ALL {
+        let shop = office(brand).await;
+        let sale = Sale::paid(&shop, brand).await;
+        shop.fake.refund_in_dashboard(&sale.pay_no, 2_000);
+        let (_, window) = compare(&shop, brand.name(), "window", "1h").await;
+        assert_eq!(window["provisional"], brand != Brand::Stripe, "{window}");
+        let is_booked = sale.state().await == "ON_HOLD 2000";
+        assert!(is_booked || window["provisional"] == true, "{window}");
+    }
+}
+
+#[tokio::test]
 async fn the_statement_of_the_mock_lists_its_reversals() {
     let shop = office(Brand::Stripe).await;
     let sale = Sale::begin(&shop, "mock").await;
