@@ -57,8 +57,8 @@ fn a_command_line_that_is_not_understood_ends_with_2() {
 
 #[test]
 fn placeholders_in_deploy_end_with_78_and_say_what_to_run() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/n1.toml");
-    fails(&["start", "--config", &file.to_string_lossy()], 78, "n1.toml: 4 problems");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/node.toml");
+    fails(&["start", "--config", &file.to_string_lossy()], 78, "node.toml: 4 problems");
     fails(&["start", "--config", &file.to_string_lossy()], 78, "run `agora init`");
     fails(&["start", "--config", "no-such-file.toml"], 78, "`agora init` writes configuration files");
 }

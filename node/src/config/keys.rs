@@ -1,7 +1,7 @@
 //! All keys of a configuration file in one table: meaning, unit, default and bounds.
 //!
 //! The reader takes defaults and bounds from the table and rejects every other key. The writer
-//! takes the comment of each key from it. A test compares the files in `deploy` with it. So every
+//! takes the comment of each key from it. A test compares the file in `deploy` with it. So every
 //! key has a comment, and the default in a comment is always the one in force.
 
 use agora_actors::hosts::HOSTS_MAX;

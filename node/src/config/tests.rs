@@ -326,9 +326,9 @@ fn an_object_store_needs_a_bucket_and_a_key_that_is_never_shown() {
     assert!(!format!("{config:?}").contains("from-outside"));
 }
 
-/// Returns the files in `deploy` with their expected text. `AGORA_UPDATE_DEPLOY=1` writes them.
-fn deploy_files() -> Vec<(std::path::PathBuf, String)> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
+/// Returns the example in `deploy` with its expected text. `AGORA_UPDATE_DEPLOY=1` writes it.
+fn deploy_file() -> (std::path::PathBuf, String) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/node.toml");
     let mut plan = Plan::new(3);
     plan.hosts = vec!["n1".to_owned(), "n2".to_owned(), "n3".to_owned()];
     plan.data_dir = Some("/var/lib/agora".to_owned());
@@ -343,39 +343,34 @@ fn deploy_files() -> Vec<(std::path::PathBuf, String)> {
         lineage: PLACEHOLDER.to_owned(),
     };
     let drafts = plan.drafts(&secrets).unwrap();
-    drafts.iter().map(|draft| (folder.join(format!("n{}.toml", draft.node_id)), draft.render())).collect()
+    (path, drafts[0].render())
 }
 
 #[test]
-fn files_in_deploy_have_every_key_its_comment_and_its_default() {
-    for (path, wanted) in deploy_files() {
-        if std::env::var("AGORA_UPDATE_DEPLOY").is_ok_and(|value| value == "1") {
-            std::fs::write(&path, &wanted).unwrap();
-        }
-        let found = std::fs::read_to_string(&path).unwrap();
-        assert!(
-            found == wanted,
-            "{} differs from the table of keys: AGORA_UPDATE_DEPLOY=1 writes it anew",
-            path.display()
-        );
-        let table: toml::Table = found.parse().unwrap();
-        for key in keys::KEYS.iter().filter(|key| key.section != "cluster.members") {
-            let value = table[key.section].as_table().and_then(|section| section.get(key.name));
-            let value = value.unwrap_or_else(|| panic!("{}: no {}.{}", path.display(), key.section, key.name));
-            match key.rule {
-                keys::Rule::Number { default, .. } => assert_eq!(value.as_integer(), i64::try_from(default).ok()),
-                keys::Rule::Choice { default, .. } | keys::Rule::Text { default } => {
-                    assert_eq!(value.as_str(), Some(default))
-                }
-                _ => {}
+fn the_file_in_deploy_has_every_key_its_comment_and_its_default() {
+    let (path, wanted) = deploy_file();
+    if std::env::var("AGORA_UPDATE_DEPLOY").is_ok_and(|value| value == "1") {
+        std::fs::write(&path, &wanted).unwrap();
+    }
+    let found = std::fs::read_to_string(&path).unwrap();
+    assert!(found == wanted, "{} differs from the table of keys: AGORA_UPDATE_DEPLOY=1 writes it anew", path.display());
+    let table: toml::Table = found.parse().unwrap();
+    for key in keys::KEYS.iter().filter(|key| key.section != "cluster.members") {
+        let value = table[key.section].as_table().and_then(|section| section.get(key.name));
+        let value = value.unwrap_or_else(|| panic!("{}: no {}.{}", path.display(), key.section, key.name));
+        match key.rule {
+            keys::Rule::Number { default, .. } => assert_eq!(value.as_integer(), i64::try_from(default).ok()),
+            keys::Rule::Choice { default, .. } | keys::Rule::Text { default } => {
+                assert_eq!(value.as_str(), Some(default))
             }
+            _ => {}
         }
     }
 }
 
 #[test]
 fn placeholders_are_refused_with_what_to_do() {
-    let (path, text) = deploy_files().remove(0);
+    let (path, text) = deploy_file();
     let error = Config::parse(&path, &text, &|_| None).unwrap_err();
     assert_eq!(
         error.problems(),
