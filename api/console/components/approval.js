@@ -1,6 +1,7 @@
 // Requests that a second person has to approve.
 
 import { t } from '../lib/i18n.js';
+import { MANUAL } from '../lib/payments.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { useSetting } from './choices.js';
@@ -11,6 +12,20 @@ export function useNeedsOther() {
   const mayApproveOwn = useSetting('/config/refunds')?.four_eyes && session.value?.staff.role === 'OWNER';
   return (/** @type {string | null | undefined} */ requester) => requester === session.value?.staff.id && !mayApproveOwn;
 }
+
+/**
+ * Returns whether the person has recorded cash or a transfer for an order, and somebody else has to confirm its refund.
+ * @param {import('../types').Order} [order]
+ */
+export function useIsOwnReceipt(order) {
+  const me = session.value?.staff;
+  const byHand = order?.receipts?.filter(one => MANUAL.includes(one.provider)) ?? [];
+  const isOwn = order?.history.some(step => step.actor === me?.id && byHand.some(one => one.time === step.time));
+  return !!useSetting('/config/refunds')?.four_eyes && me?.role !== 'OWNER' && !!isOwn;
+}
+
+export const ownReceiptAdvice = () =>
+  t('You recorded this payment, so an owner or somebody else in finance has to confirm that it was paid back.');
 
 export const RefundTabs = () =>
   may('customers:read') && html`

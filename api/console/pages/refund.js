@@ -9,7 +9,7 @@ import { MANUAL, REFUND_EVENTS, refundStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { useNeedsOther } from '../components/approval.js';
+import { ownReceiptAdvice, useIsOwnReceipt, useNeedsOther } from '../components/approval.js';
 import { statusBadge } from '../components/basic.js';
 import { paymentMethods } from '../components/choices.js';
 import { Select, Text } from '../components/fields.js';
@@ -44,8 +44,8 @@ const stuckPayout = ({ payouts }) =>
     ({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && MANUAL.includes(provider)),
   );
 
-/** @param {Refund} refund @returns {import('../components/actions.js').Action[]} */
-function actions(refund) {
+/** @param {Refund} refund @param {boolean} mayConfirm @returns {import('../components/actions.js').Action[]} */
+function actions(refund, mayConfirm) {
   const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
   // The payout of a dead letter has no result.
   const payout = stuckPayout(refund) ?? refund.payouts.find(one => one.status !== 'SUCCEEDED');
@@ -89,7 +89,7 @@ function actions(refund) {
     },
     {
       path: 'confirm',
-      when: can('confirm'),
+      when: can('confirm') && mayConfirm,
       needs: 'wallets:write',
       main: true,
       icon: 'banknote',
@@ -113,8 +113,8 @@ function actions(refund) {
   ];
 }
 
-/** Says what the refund is waiting for. @param {{ of: Refund }} props */
-function NextStep({ of: refund }) {
+/** Says what the refund is waiting for. @param {{ of: Refund, isOwnReceipt: boolean }} props */
+function NextStep({ of: refund, isOwnReceipt }) {
   const needsOther = useNeedsOther();
   if (refund.status === 'REJECTED')
     return html`<${Banner} text=${t('No money is paid back, and the order stays as it is.')} detail=${refund.rejection} />`;
@@ -150,6 +150,7 @@ function NextStep({ of: refund }) {
         />
       `
     );
+  if (isOwnReceipt) return html`<${Banner} tone="warn" text=${ownReceiptAdvice()} />`;
   if (payout.status === 'PENDING') return html`<${Banner} tone="warn" text=${t('Pay it back, then confirm the refund.')} />`;
   const text =
     payout.status === 'FAILED'
@@ -162,12 +163,17 @@ function NextStep({ of: refund }) {
 export default function RefundPage({ id }) {
   const [path, back] = [`/refunds/${id}`, ['/refunds', t('Refunds')]];
   const { data, error } = useResource(path);
-  const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
+  const { data: order, error: noOrder } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
+  const hasRecorded = useIsOwnReceipt(order);
   useChangesOf(id, REFUND_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {Refund} */
   const refund = data;
+  // A surplus is no receipt of the order.
+  const isByHand = refund.cause !== 'SURPLUS' && MANUAL.includes(stuckPayout(refund)?.provider ?? '');
+  const isOwnReceipt = isByHand && hasRecorded;
+  const awaitsOrder = isByHand && may('orders:read') && !order && !noOrder;
   const person = (/** @type {string} */ label, /** @type {string | null} */ who) => who && [label, html`<${Principal} id=${who} />`];
   return html`
     <${Page}
@@ -178,8 +184,8 @@ export default function RefundPage({ id }) {
       title=${t('Refund of {amount}', { amount: money(refund.amount) })}
       badge=${statusBadge(refundStatuses(), isDeferred(refund) ? 'DEFERRED' : refund.status)}
       note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
-      actions=${html`<${ActionButtons} of=${actions(refund)} path=${path} needs="refunds:write" />`}>
-      <${NextStep} of=${refund} />
+      actions=${html`<${ActionButtons} of=${actions(refund, !isOwnReceipt && !awaitsOrder)} path=${path} needs="refunds:write" />`}>
+      <${NextStep} of=${refund} isOwnReceipt=${isOwnReceipt} />
       <${CallNotice} of=${refund} canRedeliver=${!refund.needs_check || refund.status === 'SUCCEEDED'} />
       <div class="beside">
         <div class="stack">

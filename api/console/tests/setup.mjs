@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, said, signIn, trouble, visit } from './browser.mjs';
-import { fill, newEmail, press, see, unique } from './buyer.mjs';
+import { fill, newEmail, press, product, see, unique } from './buyer.mjs';
 import { api, cny, signInApi } from './shop.mjs';
 
 before(signInApi);
@@ -81,4 +81,29 @@ test('a credit by a bookkeeper waits for the owner', async () => {
   await confirm('Add ¥1,000,000.00');
   await said('Approved');
   assert.equal(await balance(id), 100_000_000);
+});
+
+test('a bookkeeper who has recorded a transfer reads who confirms its refund', async () => {
+  const bookkeeper = async () => {
+    const email = newEmail();
+    return { email, password: (await api('POST', '/staff', { email, name: 'Bookkeeper', role: 'FINANCE' })).password };
+  };
+  const [recorder, colleague] = [await bookkeeper(), await bookkeeper()];
+  const authorization = `Bearer ${(await api('POST', '/auth/login', recorder)).access_token}`;
+  const { id: user_id } = await api('POST', '/accounts', { name: unique(), kind: 'customer' });
+  const { order_no } = await api('POST', '/orders', { user_id, items: [{ sku_id: (await product()).sku, quantity: 1 }] });
+  await api('POST', `/orders/${order_no}/confirm-payment`, { provider: 'bank_transfer' }, { authorization });
+  const { id } = await api('POST', '/refunds', { order_no, amount: cny(1_000) });
+  const look = async ({ email, password }) => {
+    await visit({}, `/console/#/refunds/${id}`);
+    await signIn(email, password);
+  };
+  await look(recorder);
+  await see('an owner or somebody else in finance has to confirm');
+  assert.equal(await page.getByRole('button', { name: 'Record as paid back' }).count(), 0);
+
+  await look(colleague);
+  await press('Record as paid back');
+  await confirm('Confirm ¥10.00');
+  await said('Refunded');
 });

@@ -8,6 +8,8 @@ export default {
   'No credits to approve': '没有待审批的入账',
   'Credits to customers’ wallets appear here if they need a second person.': '需要另一人审批的顾客钱包入账会显示在这里。',
   'You opened this case, so somebody else has to approve it.': '此售后单由您创建，须由其他人审批。',
+  'You recorded this payment, so an owner or somebody else in finance has to confirm that it was paid back.':
+    '这笔收款由您登记，须由店主或其他财务人员确认退款。',
   'Approve credit': '批准入账',
   'Reject credit': '驳回入账',
   'Reason for the rejection': '驳回原因',

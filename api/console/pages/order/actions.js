@@ -12,6 +12,7 @@ import { html, useState } from '../../lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
 import { AddressFields } from '../../components/address.js';
 import { Icon } from '../../components/basic.js';
+import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Amount, Check, Select, Text } from '../../components/fields.js';
 import { NewCaseDialog } from './new-case.js';
@@ -218,6 +219,7 @@ function actions(order, onShipped) {
 export function Actions({ order }) {
   const [shipped, setShipped] = useState(false);
   const [refunding, setRefunding] = useState(false);
+  const isOwnReceipt = useIsOwnReceipt(order);
   const isDone = shipped && !isToShip(order);
   return html`
     ${isRefundable(order) && !hasOpenCase(order) && order.totals.grand_total.amount > 0 && may('refunds:write') && html`
@@ -227,7 +229,9 @@ export function Actions({ order }) {
     `}
     ${isDone && html`<${NextToShip} />`}
     <${ActionButtons}
-      of=${actions(order, () => setShipped(true)).map(one => ({ ...one, main: one.main && !isDone }))}
+      of=${actions(order, () => setShipped(true))
+        .filter(one => !(isOwnReceipt && one.path === 'confirm-refund'))
+        .map(one => ({ ...one, main: one.main && !isDone }))}
       path=${`/orders/${order.order_no}`}
       needs="orders:write"
       onDone=${() => setShipped(false)}

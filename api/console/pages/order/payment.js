@@ -4,6 +4,7 @@ import { t } from '../../lib/i18n.js';
 import { isUnpaid } from '../../lib/orders.js';
 import { paymentStatuses } from '../../lib/payments.js';
 import { html } from '../../lib/ui.js';
+import { ownReceiptAdvice, useIsOwnReceipt } from '../../components/approval.js';
 import { Badge, Time } from '../../components/basic.js';
 import { negative } from '../../components/bill.js';
 import { paymentMethods } from '../../components/choices.js';
@@ -24,6 +25,7 @@ export function Payment({ order }) {
   /** @type {import('../../types').PaymentAttempt[]} */
   const attempts = useOfOrder('/payments', order.order_no) ?? [];
   const refunds = useOfOrder('/refunds', order.order_no) ?? [];
+  const isOwnReceipt = useIsOwnReceipt(order);
   const refunded = order.refunded ?? (order.refund_status === 'FULL' && received);
   const deposit = order.status === 'CANCELLED' ? t('Deposit kept') : t('Deposit paid');
   const [label, tone, glyph] = {
@@ -62,7 +64,7 @@ export function Payment({ order }) {
         <${MoneyRow}
           icon="undo-2"
           name=${t('To refund')}
-          note=${t('Pay it back, then confirm the refund.')}
+          note=${isOwnReceipt ? ownReceiptAdvice() : t('Pay it back, then confirm the refund.')}
           amount=${order.refund_due}
         />
       `}
