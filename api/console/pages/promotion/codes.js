@@ -1,14 +1,15 @@
 // The codes of a promotion. A code that buyers enter is a public coupon batch, which is saved with it.
 
-import { getPages, send, useList } from '../../lib/api.js';
+import { getPages, isTemporary, send, useList } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { href, route } from '../../lib/router.js';
-import { html, useState } from '../../lib/ui.js';
+import { html, useRef, useState } from '../../lib/ui.js';
 import { Copy } from '../../components/basic.js';
 import { Text } from '../../components/fields.js';
 import { Code, Group } from '../../components/inputs.js';
 
 /** @typedef {import('../../components/rule.js').RuleForm} RuleForm */
+/** @typedef {{ body: object, created?: import('../../types').Promotion, isAbandoned?: boolean }} Attempt a save with a code */
 
 /** Returns a code for a promotion that buyers never enter. @param {string} name @param {number} random */
 function reference(name, random) {
@@ -16,30 +17,66 @@ function reference(name, random) {
   return `${words.join('-').slice(0, 24)}-${random.toString(36).toUpperCase()}`;
 }
 
-/** Returns the function that saves a new promotion. A repeated save sends the same code, so it cannot create a second one. */
+/**
+ * Returns the function that saves a new promotion, and returns the path of the page to show next. A repeated save sends the
+ * same code, so it cannot create a second one.
+ */
 export function useCreation() {
   const [[random]] = useState(() => crypto.getRandomValues(new Uint32Array(1)));
-  return (/** @type {object} */ promotion) => create(promotion, random);
+  const unfinished = useRef(/** @type {Attempt | null} */ (null));
+  return async (/** @type {any} */ promotion) => {
+    const { how } = route.value.query;
+    if (how === 'code')
+      return `/promotions/${await createWithCode({ ...promotion, name: promotion.name || undefined }, unfinished)}`;
+    const { id } = await send('POST', '/promotions', { ...promotion, code: reference(promotion.name, random) });
+    return how === 'coupons' ? `/coupons/batches/new?promotion_id=${id}&individual=1` : `/promotions/${id}`;
+  };
 }
 
-/** Creates a promotion, and returns the path of the page to show next. @param {any} promotion @param {number} random */
-async function create(promotion, random) {
-  const { how } = route.value.query;
-  const named = how === 'code' ? { name: promotion.name || undefined } : { code: reference(promotion.name, random) };
-  const { id, code, version } = await send('POST', '/promotions', { ...promotion, ...named });
-  if (how === 'coupons') return `/coupons/batches/new?promotion_id=${id}&individual=1`;
-  if (how === 'code') {
-    try {
-      // The promotion has the limits, because an order that ends unpaid always returns those.
-      const batch = { code, promotion_id: id, public: true, per_customer_max: null, return_on_refund: true };
-      await send('POST', '/coupons/batches', batch);
-    } catch (fault) {
-      // Otherwise it would keep its code from the next attempt.
-      await send('DELETE', `/promotions/${id}`, undefined, { version }).catch(() => {});
-      throw fault;
-    }
+/**
+ * Creates a promotion and its batch, and returns its id. If the previous attempt was interrupted, it is continued, or
+ * undone if the form has changed since.
+ * @param {object} body @param {{ current: Attempt | null }} unfinished
+ */
+async function createWithCode(body, unfinished) {
+  const last = unfinished.current;
+  if (last && (last.isAbandoned || JSON.stringify(last.body) !== JSON.stringify(body))) await undo(last);
+  const attempt = last && !last.isAbandoned ? last : { body };
+  unfinished.current = attempt;
+  try {
+    const { id, code } = await promotionOf(attempt);
+    // The promotion has the limits, because an order that ends unpaid always returns those.
+    await send('POST', '/coupons/batches', {
+      code,
+      promotion_id: id,
+      public: true,
+      per_customer_max: null,
+      return_on_refund: true,
+    });
+    unfinished.current = null;
+    return id;
+  } catch (fault) {
+    if (isTemporary(fault)) throw fault;
+    // Otherwise the promotion would keep its code from the next attempt, which also repeats an interrupted undo.
+    const forget = () => (unfinished.current = null);
+    await (attempt.created ? undo(attempt).then(forget, () => {}) : forget());
+    throw fault;
   }
-  return `/promotions/${id}`;
+}
+
+/** Returns the promotion of an attempt. If its response was lost, the request is repeated with its key. @param {Attempt} attempt */
+const promotionOf = async attempt => (attempt.created ??= await send('POST', '/promotions', attempt.body));
+
+/** Deletes what an attempt has created. Fails only if it is worth repeating. @param {Attempt} attempt */
+async function undo(attempt) {
+  attempt.isAbandoned = true;
+  try {
+    const { id, version } = await promotionOf(attempt);
+    await removeUnusedCodes(id);
+    await send('DELETE', `/promotions/${id}`, undefined, { version });
+  } catch (fault) {
+    if (isTemporary(fault)) throw fault;
+  }
 }
 
 /** Deletes the codes of a promotion if none was ever used, so that the promotion can be deleted. @param {string} id */
