@@ -115,3 +115,56 @@ test('a promotion that is saved again after all responses were lost exists once'
   assert.equal(data.filter(one => one.name === code('TRAYS')).length, 1);
   for (const report of trouble.splice(0)) assert.match(report, /ERR_FAILED/);
 });
+
+for (const [name, path, off] of [
+  ['CUP', '/coupons/batches', 10],
+  ['POT', '/coupons/batches', 20],
+  ['URN', '/promotions', 20],
+])
+  test(`a code works with ${off} % off when it is saved again after the responses of ${path} were lost`, async () => {
+    const sku = await begin('With a code', 'Percentage off', name);
+    await field('Discount code').fill(code(name));
+    await loseResponses(path, () => press('Save'), page.getByRole('region', { name: 'Unsaved changes' }).getByRole('alert'));
+    // The form begins with 10 %.
+    await field('Discount').fill(String(off));
+    await saved();
+    assert.equal(await total(sku, [code(name)]), 10_000 - 100 * off);
+    for (const report of trouble.splice(0)) assert.match(report, /ERR_FAILED/);
+  });
+
+test('a promotion is tried with a product in its currency', async () => {
+  const { id } = await api('POST', '/categories', { name: code('MIXED') });
+  const skus = [];
+  for (const [at, currency] of ['USD', 'CNY', 'USD'].entries()) {
+    const title = code(`${currency}${at}`);
+    const variants = [{ code: title, price: { amount: 10_000, currency }, on_hand: 5 }];
+    skus.push((await api('POST', '/products', { title, status: 'ACTIVE', category_ids: [id], variants })).variants[0].sku_id);
+  }
+  for (const [at, scope] of [{ category_ids: [id] }, { sku_ids: skus }].entries()) {
+    const rule = { code: code(`MIXED${at}`), type: 'FIXED', off_minor: 700 + at, status: 'PAUSED', scope };
+    await open(`/promotions/${(await api('POST', '/promotions', rule)).id}`);
+    const simulator = page.getByRole('region', { name: 'Try it' });
+    await simulator
+      .getByText(`¥${(93 - at / 100).toFixed(2)}`)
+      .first()
+      .waitFor();
+    await simulator.locator('.picked').getByText(code('CNY1')).first().waitFor();
+  }
+});
+
+test('two codes are no conflict if a buyer can use only one', async t => {
+  const limit = coupons_per_order_max => api('PATCH', '/config/checkout', { coupons_per_order_max }, { 'if-match': '*' });
+  t.after(() => limit(null));
+  const shared = { needs_coupon: true, priority: 77, scope: { sku_ids: [await product('BOWL')] } };
+  const [fixed, shipping] = [{ type: 'FIXED', off_minor: 100 }, { type: 'FREE_SHIPPING' }];
+  // These codes come first in the list. Free shipping does not count towards the limit.
+  for (const [at, rule] of [fixed, fixed, shipping, shipping].entries()) {
+    const { id } = await api('POST', '/promotions', { ...shared, ...rule, code: code(at) });
+    t.after(() => api('DELETE', `/promotions/${id}`, undefined, { 'if-match': '*' }));
+  }
+  await open('/promotions');
+  await page.getByText(`: ${code(0)} and ${code(1)}; ${code(2)} and ${code(3)}`).waitFor();
+  await limit(1);
+  await page.reload();
+  await page.getByText(`: ${code(2)} and ${code(3)}`).waitFor();
+});

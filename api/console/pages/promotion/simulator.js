@@ -11,14 +11,28 @@ import { useLevels, useShippingMethods } from '../../components/choices.js';
 import { tidy } from '../../components/edit.js';
 import { useDraft } from '../../components/form.js';
 import { Code, Moment, Optional } from '../../components/inputs.js';
-import { Quantities } from '../../components/skus.js';
+import { Quantities, useSkus } from '../../components/skus.js';
 import { Reason } from '../../components/state.js';
 
+/** Number of products among which one in the promotion's currency is sought. */
+const CANDIDATES_MAX = 50;
+
 /** Returns a cart with one product to which the promotion applies, if there is one. @param {any} promotion */
-function useSample({ scope, prices }) {
-  const named = prices?.[0]?.sku_id ?? scope?.sku_ids?.[0];
-  const { data } = useResource(!named && '/products', { status_in: 'ACTIVE', category_id: scope?.category_ids?.[0], limit: 1 });
-  const sku_id = named ?? data?.data[0]?.variants[0]?.sku_id;
+function useSample({ scope, prices, currency }) {
+  /** @type {string[]} */
+  const named = (prices?.map((/** @type {{ sku_id: string }} */ one) => one.sku_id) ?? scope?.sku_ids ?? []).slice(
+    0,
+    CANDIDATES_MAX,
+  );
+  const skus = useSkus(named);
+  const query = { status_in: 'ACTIVE', category_id: scope?.category_ids?.[0], limit: CANDIDATES_MAX };
+  /** @type {import('../../types').Product[]} */
+  const products = useResource(!named.length && '/products', query).data?.data ?? [];
+  // A named product in another currency may have a price from a price list. If not, the quote says so.
+  const sku_id =
+    named.find(id => skus[id]?.price.currency === currency) ??
+    named[0] ??
+    products.find(one => one.price?.currency === currency)?.variants[0]?.sku_id;
   return sku_id ? [{ sku_id, quantity: 1 }] : [];
 }
 
