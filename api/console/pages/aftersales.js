@@ -22,17 +22,26 @@ import { CASE_EVENTS, caseBadge } from './aftersales/words.js';
 const URGENT_MS = 6 * 3_600_000;
 /** Interval between reads for roles that cannot follow the change feed. */
 const REFRESH_MS = 10_000;
+const PAGE_ROWS = 50;
+const TO_SETTLE = { status_in: 'INSPECTED,REFUND_FAILED' };
 
-/** `count` names a field of GET /reports/tasks. @returns {{ id: string, label: string, query: object, count?: string }[]} */
+/** `count` names a field of `useCounts`. @returns {{ id: string, label: string, query: object, count?: string }[]} */
 const views = () => [
   { id: '', label: t('To review'), query: { status_in: 'REQUESTED' }, count: 'aftersales_to_review' },
   { id: 'flagged', label: t('Flagged'), query: { status_in: 'REQUESTED,INSPECTED', flagged: 1 } },
   { id: 'returning', label: t('Being returned'), query: { status_in: 'AWAITING_RETURN,IN_TRANSIT' } },
   { id: 'overdue', label: t('Not arrived'), query: { overdue: 1 }, count: 'aftersales_overdue' },
   { id: 'inspect', label: t('To inspect'), query: { status_in: 'RECEIVED' }, count: 'aftersales_to_inspect' },
-  { id: 'settle', label: t('To settle'), query: { status_in: 'INSPECTED,REFUND_FAILED' } },
+  { id: 'settle', label: t('To settle'), query: TO_SETTLE, count: 'to_settle' },
   { id: 'all', label: t('All'), query: { sort: '-created_at' } },
 ];
+
+/** Returns the counts of GET /reports/tasks, and the cases to settle, which it lacks. */
+function useCounts() {
+  const { data: tasks } = useResource('/reports/tasks');
+  const { data: page } = useResource('/aftersales', { sort: 'created_at', ...TO_SETTLE, limit: PAGE_ROWS });
+  return { ...tasks, to_settle: page?.has_more ? `${page.data.length}+` : page?.data.length };
+}
 
 /** @param {Case} one */
 const nameOf = one => one.customer_name ?? one.lines[0].name;
@@ -56,9 +65,9 @@ function useShownCase(cases, listKey) {
 export default function AfterSales() {
   const { order_no, cursor, case: chosen } = route.value.query;
   const view = views().find(({ id }) => id === route.value.query.view) ?? views()[0];
-  const query = { sort: 'created_at', ...view.query, order_no, cursor, limit: 50 };
+  const query = { sort: 'created_at', ...view.query, order_no, cursor, limit: PAGE_ROWS };
   const { data, error, old } = useResource('/aftersales', query);
-  const { data: tasks } = useResource('/reports/tasks');
+  const counts = useCounts();
   const isQueue = view.id !== 'all';
   /** @type {Case[] | undefined} */
   const cases = old ? undefined : data?.data.filter((/** @type {Case} */ entry) => !(isQueue && isDecided(entry)));
@@ -104,7 +113,7 @@ export default function AfterSales() {
           ${views().map(({ id, label, count = '' }) => html`
             <a href=${href('/aftersales', { view: id })} aria-current=${id === view.id && !order_no ? 'page' : undefined}>
               ${label}
-              ${tasks?.[count] > 0 && html`<span class="count">${tasks[count]}</span>`}
+              ${!!counts[count] && html`<span class="count">${counts[count]}</span>`}
             </a>
           `)}
           ${order_no && html`

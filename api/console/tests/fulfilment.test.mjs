@@ -134,6 +134,8 @@ test('an order arrives in two parcels, one item is returned, one exchanged, and 
   await confirm('Receive return');
   await step('Inspect');
   await confirm('Finish inspection');
+  const toSettle = (await api('GET', '/aftersales?status_in=INSPECTED,REFUND_FAILED')).data.length;
+  await page.getByRole('link', { name: new RegExp(`^To settle ?${toSettle}$`) }).waitFor();
   await step('Refund');
   await confirm('Refund');
   await caseIs('Refunded');
