@@ -46,6 +46,9 @@ export const refundStatuses = () => ({
   ABNORMAL: [t('Held by the provider'), 'bad', 'alert'],
 });
 
+/** Whether a refund waits for the result of a dispute. @param {{ status: string, payouts?: { deferred?: boolean }[] }} refund */
+export const isDeferred = ({ status, payouts }) => status === 'APPROVED' && !!payouts?.some(one => one.deferred);
+
 /** @returns {Statuses} */
 export const reversalStatuses = () => ({
   SUSPECTED: [t('Amount unknown'), 'bad', 'alert'],

@@ -5,7 +5,8 @@ import { useChangesOf } from '../lib/feed.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { lineOf } from '../lib/orders.js';
-import { MANUAL, REFUND_EVENTS, refundStatuses } from '../lib/payments.js';
+import { isDeferred, MANUAL, REFUND_EVENTS, refundStatuses } from '../lib/payments.js';
+import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
@@ -24,6 +25,7 @@ import {
   RecordCard,
   RefundFigures,
   refundReason,
+  useOfOrder,
 } from '../components/payments.js';
 import { Banner } from '../components/state.js';
 
@@ -35,8 +37,8 @@ const checkAdvice = () =>
 /** Returns what a payout has to send. @param {Refund['payouts'][number]} payout */
 const toSend = ({ amount, set_off_minor = 0 }) => ({ ...amount, amount: amount.amount - set_off_minor });
 
-/** @param {Refund} refund */
-const isDeferred = ({ status, payouts }) => status === 'APPROVED' && payouts.some(one => one.deferred);
+/** Returns what the provider had returned to the buyer before. @param {Refund} refund */
+const setOff = ({ amount, payouts }) => ({ ...amount, amount: payouts.reduce((sum, one) => sum + (one.set_off_minor ?? 0), 0) });
 
 /** Returns the first payout that waits for staff. @param {Refund} refund */
 const stuckPayout = ({ payouts }) =>
@@ -116,6 +118,8 @@ function actions(refund, mayConfirm) {
 /** Says what the refund is waiting for. @param {{ of: Refund, isOwnReceipt: boolean }} props */
 function NextStep({ of: refund, isOwnReceipt }) {
   const needsOther = useNeedsOther();
+  /** @type {import('../types').Reversal | undefined} */
+  const dispute = useOfOrder('/reversals', isDeferred(refund) ? refund.order_no : undefined)?.find(one => one.blocks_refunds);
   if (refund.status === 'REJECTED')
     return html`<${Banner} text=${t('No money is paid back, and the order stays as it is.')} detail=${refund.rejection} />`;
   if (refund.status === 'REQUESTED')
@@ -133,19 +137,17 @@ function NextStep({ of: refund, isOwnReceipt }) {
   const payout = stuckPayout(refund);
   if (!payout && isDeferred(refund))
     return html`
-      <${Banner}
-        tone="warn"
-        text=${t('The payment is disputed. This refund waits for the result, so that the buyer is paid once.')}
-      />
+      <${Banner} tone="warn" text=${t('The payment is disputed. This refund waits for the result, so that the buyer is paid once.')}>
+        ${dispute && html`<a href=${href(`/reversals/${dispute.id}`)}>${t('Details')}</a>`}
+      <//>
     `;
-  const setOff = refund.payouts.reduce((sum, one) => sum + (one.set_off_minor ?? 0), 0);
-  const returned = money({ ...refund.amount, amount: setOff });
+  const returned = setOff(refund);
   if (!payout)
     return (
-      setOff > 0 && html`
+      returned.amount > 0 && html`
         <${Banner}
           text=${t('The provider had already returned {amount} to the buyer, so this refund sends only the rest.', {
-            amount: returned,
+            amount: money(returned),
           })}
         />
       `
@@ -218,6 +220,9 @@ export default function RefundPage({ id }) {
                   amount=${toSend(one)}
                 />
               `)}
+              ${setOff(refund).amount > 0 && html`
+                <${MoneyRow} icon="undo-2" name=${t('Already returned by the provider')} amount=${setOff(refund)} />
+              `}
             <//>
           `}
         </div>

@@ -31,6 +31,12 @@ test('a dispute is a task, explains why its order is held, and is a task again w
   await dialog().getByRole('button', { name: 'Mark as reviewed' }).click();
   await said('Reviewed');
 
+  await api('POST', `/orders/${order_no}/cancel`, {});
+  await open('/refunds');
+  await page.getByRole('row').filter({ hasText: 'Waits for dispute' }).first().getByText('¥50.00').click();
+  await see('This refund waits for the result');
+  await follow('Details');
+
   await dispute('WON');
   await see('The money is back');
   await page.getByRole('button', { name: 'Mark as reviewed' }).waitFor();
