@@ -12,7 +12,7 @@ import { Dialog } from '../components/overlay.js';
 import { Page, Pairs } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
-import { differences, fieldName, valueText } from './audit/values.js';
+import { differences, fieldName, shortText, valueText } from './audit/values.js';
 import { iconOf, names, pageOf } from './changes/events.js';
 
 /** @typedef {import('../types').AuditRecord} AuditRecord */
@@ -116,8 +116,8 @@ function summary({ changes }) {
       ${shown.map(({ path, before, after, isNew }) => html`
         <span class="cut">
           <span class="faint">${fieldName(path)}</span>
-          ${isNew ? ' ' : ` ${valueText(before, path)} → `}
-          <b class="strong">${valueText(after, path)}</b>
+          ${isNew ? ' ' : ` ${shortText(before, path)} → `}
+          <b class="strong">${shortText(after, path)}</b>
         </span>
       `)}
     </span>

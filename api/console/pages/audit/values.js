@@ -64,6 +64,10 @@ const progressNames = () => ({
 /** Returns the fields that differ, the most telling first. @param {Change} change @returns {Difference[]} */
 export function differences({ aggregate, before, after }) {
   const telling = Object.keys(tellingFields());
+  const others = otherFields();
+  // Ids and fields without a label tell people least.
+  const lastRank = (/** @type {string} */ field) =>
+    telling.length + Number(!Object.hasOwn(others, field) || /_ids?$/.test(field));
   const { currency, amount } = /** @type {any} */ (after ?? before ?? {});
   /** @param {any} value @param {string[]} path */
   const typed = (value, path) => {
@@ -83,7 +87,7 @@ export function differences({ aggregate, before, after }) {
         path.length === 1 || path.join('.').match(/^(receipts\.\d+\.amount|totals\.grand_total)$/)
           ? telling.indexOf(path.at(-1) ?? '')
           : -1;
-      return { path, before: typed(before, path), after: typed(after, path), rank: at < 0 ? telling.length : at };
+      return { path, before: typed(before, path), after: typed(after, path), rank: at < 0 ? lastRank(path[0]) : at };
     });
   return rows.sort((a, b) => a.rank - b.rank);
 }
@@ -113,4 +117,25 @@ export function valueText(value, path) {
   return /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(text) && Date.parse(text)
     ? time(text, { dateStyle: 'medium', timeStyle: 'short' })
     : text;
+}
+
+/** Marks in a user agent with their names. The first that matches counts, because browsers also name their ancestors. */
+const BROWSERS = {
+  MicroMessenger: 'WeChat',
+  Edg: 'Edge',
+  OPR: 'Opera',
+  Firefox: 'Firefox',
+  FxiOS: 'Firefox',
+  Chrome: 'Chrome',
+  CriOS: 'Chrome',
+  Safari: 'Safari',
+};
+const SYSTEMS = { Android: 'Android', iPhone: 'iPhone', iPad: 'iPad', Windows: 'Windows', Macintosh: 'macOS', Linux: 'Linux' };
+
+/** Returns a value for one line of the list, where a user agent has no room. @param {unknown} value @param {string[]} path */
+export function shortText(value, path) {
+  const text = valueText(value, path);
+  if (path.join() !== 'client') return text;
+  const [browser, system] = [BROWSERS, SYSTEMS].map(names => Object.entries(names).find(([mark]) => text.includes(mark))?.[1]);
+  return browser && system ? `${browser} · ${system}` : text;
 }

@@ -106,7 +106,7 @@ export const names = () =>
     'order.order.postponed': t('Completion postponed'),
     'order.order.deposit_kept': t('Deposit kept'),
     'order.order.reallocated': t('Reserved at another location'),
-    'order.order.reversals_changed': t('{what} changed', { what: t('Dispute') }),
+    'order.order.reversals_changed': t('Dispute or refund at the provider'),
     'order.order.payment_in_transit': t('With the buyer’s bank'),
     'order.order.revival_ended': t('Order cancelled'),
     'fulfilment.shipment.created': t('Parcel shipped'),
