@@ -1,4 +1,5 @@
 import { useResource } from '../lib/api.js';
+import { money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { IN_PRESALE, isToShip, isUnpaid, NOT_CANCELLED, TO_SHIP, UNPAID } from '../lib/orders.js';
 import { href, route } from '../lib/router.js';
@@ -112,7 +113,10 @@ const columns = () => [
     label: t('Items'),
     cut: true,
     width: '37%',
-    cell: (/** @type {Order} */ { lines, tags = [], refund_status, replaces }) => html`
+    cell: (/** @type {Order} */ { lines, tags = [], refund_status, replaces, status, amount_due }) => html`
+      ${amount_due && ['SHIPPED', 'DELIVERED'].includes(status) && html`
+        <span class="tag">${t('{amount} to collect', { amount: money(amount_due) })}</span>${' '}
+      `}
       ${replaces && html`
         <span class="tag">${t('Replacement')}</span>${' '}
       `}

@@ -2,7 +2,7 @@
 
 export default {
   Disputes: '争议',
-  'dispute or outside refund|disputes or outside refunds': '笔争议或渠道退款',
+  'dispute or outside refund|disputes or outside refunds': '争议或渠道退款',
   'Not included: {n} test order for {amount}.|Not included: {n} test orders for {amount}.':
     '未计入：{n} 个测试订单，共 {amount}。',
   '{n} protection is off|{n} protections are off': '{n} 项保护措施未开启',
@@ -28,7 +28,7 @@ export default {
   '14 days for returns': '14 天退货期',
   'Daily limit for support': '客服每日审批额度',
   'Buyers’ photos are private': '买家照片不公开',
-  'credit to approve|credits to approve': '笔入账待审批',
+  'credit to approve|credits to approve': '待审批入账',
   'in a moment': '即将',
   'just now': '刚刚',
   '{n} min ago': '{n} 分钟前',
@@ -204,9 +204,9 @@ export default {
   'Price lists': '价目表',
   Marketing: '营销',
   'To ship, unpaid': '待发货（到付）',
-  'name to check|names to check': '个名称待核对',
-  'order on hold|orders on hold': '个订单已挂起',
-  'order to refund|orders to refund': '个订单待退款',
+  'name to check|names to check': '待核对名称',
+  'order on hold|orders on hold': '已挂起订单',
+  'order to refund|orders to refund': '待退款订单',
   Coupons: '优惠券',
   'Deposit paid': '已付定金',
   'Balance due': '待付尾款',

@@ -97,6 +97,7 @@ export default {
 
   // Orders
   Unpaid: '未支付',
+  '{amount} to collect': '待收 {amount}',
   'Cash to collect': '待收款',
   'Not shipped': '未发货',
   Quantity: '数量',
