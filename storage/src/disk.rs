@@ -33,8 +33,6 @@ use crate::{
     rows::{RowOptions, Rows},
 };
 
-/// Maximum number of snapshots in a data directory. Callers remove old ones.
-pub const SNAPSHOTS_MAX: usize = 1_000;
 /// Maximum length of a snapshot's name, in bytes.
 pub const SNAPSHOT_NAME_BYTES_MAX: usize = 200;
 

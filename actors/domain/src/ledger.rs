@@ -13,9 +13,6 @@ use crate::{
     payment_method::PaymentMethod,
 };
 
-/// Maximum number of legs in one transaction.
-pub const LEGS_MAX: usize = 1_024;
-
 /// An account of the general ledger. Stored in rows and in the log: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum LedgerAccount {

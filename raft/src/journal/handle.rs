@@ -132,12 +132,6 @@ impl<O: Send + 'static> Journal<O> {
         self.pulse.quorum_fresh()
     }
 
-    /// Returns the milliseconds since a majority last responded to this leader; `None` on other
-    /// nodes.
-    pub fn last_quorum_age_ms(&self) -> Option<u64> {
-        self.pulse.quorum_age_ms()
-    }
-
     /// Whether the voters' clocks agree, so that decisions may depend on time.
     pub fn clock_trusted(&self) -> bool {
         self.pulse.clock_trusted()
