@@ -175,7 +175,7 @@ impl FieldChanges {
 
 pub fn json_text(value: &impl Serialize) -> String {
     // All values come from JSON, so they have no map whose keys are not text.
-    serde_json::to_string(value).expect("a request is made of text, numbers and lists")
+    agora_domain::document::to_json(value).expect("a request is made of text, numbers and lists")
 }
 
 /// `POST …`: creates a document.

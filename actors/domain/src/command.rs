@@ -13,12 +13,12 @@ use crate::{
     aftersales::AftersaleRequest,
     buyers::BuyerRequest,
     coupon_request::CouponRequest,
-    document::{AUDIT_LEVEL, DocumentRequest, FULFILMENT_LEVEL, PAYMENTS_LEVEL, SELLING_LEVEL, kinds::required_level},
+    document::{AUDIT_LEVEL, DocumentRequest, kinds::required_level},
     fulfilment::ShipmentRequest,
     id::{AccountId, OrderId, SkuId},
     money::Money,
     order::{OrderAction, PaymentMethod, Provider, ShippingDetails},
-    payments::{PaymentCommand, PaymentReport, ReconciliationRequest, RefundRequest, ReversalRequest},
+    payments::{PaymentCommand, ReconciliationRequest, RefundRequest, ReversalRequest},
     purchase::{Purchase, PurchaseRequest},
     rule_request::RuleRequest,
     stock::{ReservationRequest, StockRequest, TransferCommand},
@@ -209,33 +209,22 @@ impl Command {
     /// Returns the feature level that a cluster must have to decide the command. Until then, the
     /// client has to wait for the end of the upgrade.
     pub fn required_level(&self) -> u32 {
-        let level_of =
-            |purchase: &Purchase| purchase.payment_method.map_or(SELLING_LEVEL, PaymentMethod::required_level);
         match self {
             Self::Document(request) => required_level(request),
-            Self::Purchase(PurchaseRequest::Place(purchase)) | Self::Buyer(BuyerRequest::CheckOut { purchase, .. }) => {
-                level_of(purchase)
-            }
-            Self::Purchase(PurchaseRequest::PlaceMany(purchases)) => {
-                purchases.iter().map(level_of).fold(SELLING_LEVEL, u32::max)
-            }
-            Self::OrderAction { action: OrderAction::Correct(_), .. } => AUDIT_LEVEL,
-            Self::Rule(RuleRequest::SetUp(_)) => AUDIT_LEVEL,
-            Self::Purchase(PurchaseRequest::PlaceReserved { .. }) => FULFILMENT_LEVEL,
-            Self::Rule(RuleRequest::ChangeTrade { trade, general }) => {
-                required_level(trade).max(required_level(general))
-            }
-            Self::Purchase(_) | Self::OrderAction { .. } | Self::Coupon(_) | Self::Rule(_) | Self::Buyer(_) => {
-                SELLING_LEVEL
-            }
-            Self::Reversal(_)
-            | Self::Payment(
-                PaymentCommand::StartWith(..) | PaymentCommand::Report { report: PaymentReport::Processing, .. },
-            )
-            | Self::Reconciliation(ReconciliationRequest::Book { .. }) => AUDIT_LEVEL,
-            Self::Payment(_) | Self::Refund(_) | Self::Reconciliation(_) => PAYMENTS_LEVEL,
-            Self::Reservation(_) | Self::Transfer(_) | Self::Stock(_) | Self::Aftersale(_) => FULFILMENT_LEVEL,
+            Self::Purchase(request) => request.required_level(),
+            Self::Coupon(request) => request.required_level(),
+            Self::Rule(request) => request.required_level(),
+            Self::OrderAction { action, .. } => action.required_level(),
+            Self::Buyer(request) => request.required_level(),
+            Self::Payment(command) => command.required_level(),
+            Self::Refund(request) => request.required_level(),
+            Self::Reconciliation(request) => request.required_level(),
+            Self::Stock(request) => request.required_level(),
+            Self::Reservation(request) => request.required_level(),
+            Self::Transfer(command) => command.required_level(),
             Self::Shipment(request) => request.required_level(),
+            Self::Aftersale(request) => request.required_level(),
+            Self::Reversal(request) => request.required_level(),
             Self::ListSku { .. } => AUDIT_LEVEL,
             // These can be decided at the first level, see [`Self::at_level`].
             Self::CreateSku { .. }
@@ -262,7 +251,36 @@ impl Command {
             Self::ShipOrderWith { order, details } if level() < SHIPPING_DETAILS_LEVEL => {
                 Cow::Owned(Self::ShipOrder { order: *order, note: details.text() })
             }
-            _ => Cow::Borrowed(self),
+            Self::CreateSku { .. }
+            | Self::ChangeSku { .. }
+            | Self::AdjustStock { .. }
+            | Self::ReceiveStock { .. }
+            | Self::CreateAccount { .. }
+            | Self::AdjustWallet { .. }
+            | Self::PlaceOrder(_)
+            | Self::PlaceOrders(_)
+            | Self::CancelOrder { .. }
+            | Self::PayOrder { .. }
+            | Self::ShipOrder { .. }
+            | Self::ConfirmReceipt { .. }
+            | Self::ExpireOrder { .. }
+            | Self::ShipOrderWith { .. }
+            | Self::Document(_)
+            | Self::Purchase(_)
+            | Self::Coupon(_)
+            | Self::Rule(_)
+            | Self::OrderAction { .. }
+            | Self::Buyer(_)
+            | Self::Payment(_)
+            | Self::Refund(_)
+            | Self::Reconciliation(_)
+            | Self::Stock(_)
+            | Self::Reservation(_)
+            | Self::Transfer(_)
+            | Self::Shipment(_)
+            | Self::Aftersale(_)
+            | Self::ListSku { .. }
+            | Self::Reversal(_) => Cow::Borrowed(self),
         }
     }
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    document::SELLING_LEVEL,
     id::{AccountId, Uid},
     pricing::Coupon,
 };
@@ -40,4 +41,12 @@ pub enum CouponRequest {
     },
     /// Revokes a coupon that is available.
     Revoke { coupon: Uid, reason: String },
+}
+
+impl CouponRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::CreateBatch { .. } | Self::Print { .. } | Self::Claim { .. } | Self::Revoke { .. } => SELLING_LEVEL,
+        }
+    }
 }

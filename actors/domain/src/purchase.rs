@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     address::Address,
+    document::{FULFILMENT_LEVEL, SELLING_LEVEL},
     id::{AccountId, OrderId, SkuId, Uid},
     money::{Currency, Money},
     order::PaymentMethod,
@@ -60,6 +61,10 @@ impl Purchase {
             |pass: &&QueuePass| Some(pass.account) == self.account && (pass.from_ms..pass.until_ms).contains(&now_ms);
         self.queue_passes.iter().filter(is_valid).map(|pass| pass.flash_sale).collect()
     }
+
+    pub(crate) fn required_level(&self) -> u32 {
+        self.payment_method.map_or(SELLING_LEVEL, PaymentMethod::required_level)
+    }
 }
 
 /// Returns the total quantity of each SKU, in the order in which the SKUs first appear.
@@ -104,4 +109,15 @@ pub enum PurchaseRequest {
         reservation: Uid,
         purchase: Box<Purchase>,
     },
+}
+
+impl PurchaseRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Place(purchase) => purchase.required_level(),
+            Self::PlaceMany(purchases) => purchases.iter().map(Purchase::required_level).fold(SELLING_LEVEL, u32::max),
+            Self::Edit(_) => SELLING_LEVEL,
+            Self::PlaceReserved { .. } => FULFILMENT_LEVEL,
+        }
+    }
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::DocumentRequest,
+    document::{AUDIT_LEVEL, DocumentRequest, SELLING_LEVEL, kinds::required_level},
     id::{AccountId, Uid},
     shop::ShopSetup,
 };
@@ -17,4 +17,14 @@ pub enum RuleRequest {
     JoinQueue { flash_sale: Uid, customer: AccountId },
     /// Sets up the shop, and turns all protections on.
     SetUp(ShopSetup),
+}
+
+impl RuleRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::ChangeTrade { trade, general } => required_level(trade).max(required_level(general)),
+            Self::JoinQueue { .. } => SELLING_LEVEL,
+            Self::SetUp(_) => AUDIT_LEVEL,
+        }
+    }
 }

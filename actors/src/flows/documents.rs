@@ -141,7 +141,7 @@ pub(super) fn written<T: DocumentBody>(decided: &Decided) -> FlowResult<Option<(
 }
 
 pub(super) fn json_of(value: &impl Serialize) -> FlowResult<String> {
-    serde_json::to_string(value).map_err(|error| failed(error.to_string()))
+    agora_domain::document::to_json(value).map_err(|error| failed(error.to_string()))
 }
 
 async fn change_document(

@@ -8,7 +8,7 @@ use agora_domain::{
     At, Change, Entity, Order, OrderCommand, OrderEvent, OrderId, SELLING_LEVEL, ShippingDetails,
     buyers::CustomerLevels,
     document::AUDIT_LEVEL,
-    order::{OrderRefusal, PaymentMethod, PaymentRequest, StaffOrderAction},
+    order::{OrderRefusal, PaymentMethod, PaymentRequest},
     payments::Refund,
     transaction::Outcome,
 };
@@ -64,12 +64,7 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
     {
         Box::pin(lock_if_expired(checkout, id, &mut decided)).await?;
     }
-    let cancellation = match &command {
-        OrderCommand::Cancel { reason } | OrderCommand::Staff(StaffOrderAction::CancelWithRefund { reason }) => {
-            Some(reason.clone())
-        }
-        _ => None,
-    };
+    let cancellation = command.cancellation_reason().map(str::to_owned);
     add_step(checkout, id, command, &mut decided).await?;
     if let Some(reason) = cancellation.filter(|_| decided.changes.is_empty())
         && checkout.journal.feature_level() >= AUDIT_LEVEL
@@ -96,7 +91,30 @@ pub(super) async fn add_step(
         OrderCommand::Capture { captured, .. } => (None, Some(captured.payment)),
         OrderCommand::Refund { request, .. } => (None, Some(request.id)),
         OrderCommand::Reverse { refund, .. } => (None, Some(*refund)),
-        _ => (None, None),
+        OrderCommand::Cancel { .. }
+        | OrderCommand::Expire { .. }
+        | OrderCommand::Ship { .. }
+        | OrderCommand::ConfirmReceipt
+        | OrderCommand::Edit { .. }
+        | OrderCommand::ChangeAddress { .. }
+        | OrderCommand::ProcessDue { .. }
+        | OrderCommand::Staff(_)
+        | OrderCommand::MarkReversal { .. }
+        | OrderCommand::AwaitTransit { .. }
+        | OrderCommand::AwaitTransfer { .. }
+        | OrderCommand::EndRevival { .. }
+        | OrderCommand::RejectRefund { .. }
+        | OrderCommand::PayOut(_)
+        | OrderCommand::Use
+        | OrderCommand::SendParcel(_)
+        | OrderCommand::DeliverParcel { .. }
+        | OrderCommand::SetCase(_)
+        | OrderCommand::CancelReplacement { .. }
+        | OrderCommand::Receive { .. }
+        | OrderCommand::Remove { .. }
+        | OrderCommand::CloseAndReduce { .. }
+        | OrderCommand::Postpone { .. }
+        | OrderCommand::WithRefundId(..) => (None, None),
     };
     let (before, events) = decide_step(checkout, id, command, decided).await?;
     let mut step = OrderStep { after: Arc::clone(&before), before, coupons_returned: Vec::new() };

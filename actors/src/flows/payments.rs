@@ -170,7 +170,13 @@ async fn record(checkout: &Checkout<'_>, id: Uid, report: &PaymentReport) -> Flo
         PaymentReport::StillOpen if payment.status.is_open() && checkout.now_ms > payment.expires_at.ms() => {
             return close(checkout, id).await;
         }
-        _ => {}
+        PaymentReport::Opened { .. }
+        | PaymentReport::StillOpen
+        | PaymentReport::Paid { .. }
+        | PaymentReport::Failed { .. }
+        | PaymentReport::Closed
+        | PaymentReport::NotClosed
+        | PaymentReport::Processing => {}
     }
     let action = PaymentAction::Report { id: id.into(), report: report.clone(), now_ms: checkout.now_ms };
     perform::<Payment>(checkout, id, &action, &mut decided).await?;

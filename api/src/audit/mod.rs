@@ -15,7 +15,7 @@ use agora_actors::{
 use agora_domain::{
     Uid,
     document::KINDS,
-    people::{Actor, Permission},
+    people::{Actor, AuditTopic, Permission},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ use crate::{
     page::{self, PageView},
     problem::{ApiResult, FieldError, Problem, Success},
     query::Query,
-    readers::AuditTopic,
+    readers::subjects_of,
     reply::Reply,
     schema::{boolean, count, hex, list, object, open_object, or_null, string, time},
     settings::settings_in,
@@ -121,7 +121,7 @@ fn filter(query: &Query<'_>) -> ApiResult<AuditFilter> {
         topics = AuditTopic::ALL.into();
     }
     let chosen = AuditTopic::ALL.into_iter().filter(|topic| topics.contains(topic));
-    Ok(AuditFilter { actor, subjects: chosen.flat_map(AuditTopic::subjects).collect(), object, first_index: 0 })
+    Ok(AuditFilter { actor, subjects: chosen.flat_map(subjects_of).collect(), object, first_index: 0 })
 }
 
 /// Returns the first and the last log index of the requested period.

@@ -204,7 +204,7 @@ fn new_list(
             return Ok(Err(Box::new(RowIssue::of("INVALID", message))));
         }
     };
-    let list: PriceList = serde_json::from_str(&content).map_err(Problem::storage)?;
+    let list = PriceList::parse(&content).map_err(Problem::storage)?;
     if list.ends_at.is_some_and(|end| end <= Timestamp::from_s(now_s())) {
         return Ok(Ok(None));
     }

@@ -11,6 +11,7 @@ use crate::{
     money::Money,
     order::{CaseHold, CaseUnits},
     payments::{Refund, RefundStatus},
+    people::{AuditTopic, Permission},
     sku::LocationId,
     time::Timestamp,
 };
@@ -252,6 +253,8 @@ impl DocumentBody for Aftersale {
             "closed",
             "changed",
         ],
+        read_permission: Permission::OrdersRead,
+        audit_topic: AuditTopic::Orders,
         level: FULFILMENT_LEVEL,
         additions: &[("compensated", AUDIT_LEVEL), ("waived", AUDIT_LEVEL)],
     };

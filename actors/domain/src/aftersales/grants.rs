@@ -24,7 +24,16 @@ impl Aftersale {
             CaseStep::Approve(_) if self.kind == CaseType::Exchange => Some(self.value()),
             CaseStep::Approve(_) if !self.kind.needs_goods() => Some(self.amount),
             CaseStep::Refund(_) if self.status.is_unsettled() => Some(self.amount),
-            _ => None,
+            CaseStep::Approve(_)
+            | CaseStep::Reject
+            | CaseStep::Appeal { .. }
+            | CaseStep::Cancel
+            | CaseStep::BuyerShip(_)
+            | CaseStep::Receive
+            | CaseStep::Inspect { .. }
+            | CaseStep::Refund(_)
+            | CaseStep::ShipReplacement { .. }
+            | CaseStep::Close => None,
         }
     }
 }

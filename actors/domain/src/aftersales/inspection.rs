@@ -63,7 +63,7 @@ impl Aftersale {
     /// Returns the case that an event writes, if that event is its inspection.
     pub fn inspected_by(event: &DocumentEvent) -> Option<Self> {
         let DocumentEvent::Written { kind, event_type, body, .. } = event else { return None };
-        (*kind == Self::KIND.number && event_type.ends_with(".inspected")).then(|| serde_json::from_str(body).ok())?
+        (*kind == Self::KIND.number && event_type.ends_with(".inspected")).then(|| Self::parse(body).ok())?
     }
 
     /// Whether the inspection has found lost or damaged units.

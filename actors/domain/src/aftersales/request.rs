@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::case::{CaseType, InspectedUnits, ReturnParcel};
 use crate::{
+    document::FULFILMENT_LEVEL,
     fulfilment::{CarrierCode, TrackingNo},
     id::{OrderId, SkuId, Uid},
     money::Money,
@@ -28,6 +29,15 @@ pub struct AftersaleRequest {
     /// Whether the sender may exceed [`super::AftersaleSettings::support_limit_minor`].
     pub is_manager: bool,
     pub command: CaseCommand,
+}
+
+impl AftersaleRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match &self.command {
+            CaseCommand::Open(_) => FULFILMENT_LEVEL,
+            CaseCommand::Step { step, .. } => step.required_level(),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -99,6 +109,21 @@ impl CaseStep {
             Self::Refund(_) => "refund",
             Self::ShipReplacement { .. } => "ship-replacement",
             Self::Close => "close",
+        }
+    }
+
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Approve(_)
+            | Self::Reject
+            | Self::Appeal { .. }
+            | Self::Cancel
+            | Self::BuyerShip(_)
+            | Self::Receive
+            | Self::Inspect { .. }
+            | Self::Refund(_)
+            | Self::ShipReplacement { .. }
+            | Self::Close => FULFILMENT_LEVEL,
         }
     }
 }

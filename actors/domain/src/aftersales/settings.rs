@@ -9,6 +9,7 @@ use crate::{
     money::Currency,
     order::Order,
     payments::ApprovalRules,
+    people::{AuditTopic, Permission},
     time::TimeSpan,
 };
 
@@ -103,6 +104,8 @@ impl DocumentBody for AftersaleSettings {
         id_prefix: "afc_",
         event_prefix: "shop.aftersales",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[
             ("auto_approve_shipped", AUDIT_LEVEL),

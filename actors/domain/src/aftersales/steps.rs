@@ -95,7 +95,17 @@ impl Aftersale {
         settings: &AftersaleSettings,
         orders: &[Arc<Order>],
     ) -> Result<(), CodedRefusal> {
-        let grants = matches!(step, CaseStep::Approve(_) | CaseStep::Refund(_)) && self.status.is_unsettled();
+        let grants = match step {
+            CaseStep::Approve(_) | CaseStep::Refund(_) => self.status.is_unsettled(),
+            CaseStep::Reject
+            | CaseStep::Appeal { .. }
+            | CaseStep::Cancel
+            | CaseStep::BuyerShip(_)
+            | CaseStep::Receive
+            | CaseStep::Inspect { .. }
+            | CaseStep::ShipReplacement { .. }
+            | CaseStep::Close => false,
+        };
         let [sum, limit] = [self.granted_minor(orders), settings.support_limit_minor]
             .map(|minor| Money::new(minor, self.amount.currency));
         if !grants || sum.minor <= limit.minor {

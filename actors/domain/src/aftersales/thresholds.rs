@@ -81,7 +81,13 @@ impl KeptGoods<'_> {
         // The free units are the cheapest ones, so a cheaper unit cannot stand in for any of them.
         let unit_min_minor = match applied.kind {
             PromotionType::BuyXGetY => i64::MAX,
-            _ => rule.and_then(|rule| rule.unit_min_minor).unwrap_or(0),
+            PromotionType::Presale
+            | PromotionType::MemberPrice
+            | PromotionType::Percent
+            | PromotionType::Fixed
+            | PromotionType::ThresholdOff
+            | PromotionType::Gift
+            | PromotionType::FreeShipping => rule.and_then(|rule| rule.unit_min_minor).unwrap_or(0),
         };
         let [sold, kept] = self.counted(&applied.line_ids, position, unit_min_minor);
         let has_threshold = matches!(applied.kind, PromotionType::ThresholdOff | PromotionType::BuyXGetY);

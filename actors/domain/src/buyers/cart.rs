@@ -14,6 +14,7 @@ use crate::{
     lengths::COUPONS_MAX,
     money::{Currency, Money},
     order::LINES_MAX,
+    people::{AuditTopic, Permission},
     pricing::ShippingMethod,
     time::Timestamp,
 };
@@ -207,6 +208,8 @@ impl DocumentBody for Cart {
         id_prefix: "crt_",
         event_prefix: "buyers.cart",
         event_verbs: &["created", "changed", "merged", "checked_out", "deleted"],
+        read_permission: Permission::CustomersRead,
+        audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
         additions: &[],
     };

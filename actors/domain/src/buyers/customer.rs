@@ -12,7 +12,7 @@ use crate::{
     address::Address,
     document::{CodedRefusal, DocumentBody, DocumentKind, RefusalCode, SELLING_LEVEL},
     id::{AccountId, as_text},
-    people::email_key,
+    people::{AuditTopic, Permission, email_key},
 };
 
 /// Maximum number of addresses in an address book.
@@ -178,6 +178,8 @@ impl DocumentBody for Customer {
         id_prefix: "cus_",
         event_prefix: "buyers.customer",
         event_verbs: &["created", "changed", "password_changed", "signed_out"],
+        read_permission: Permission::CustomersRead,
+        audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
         additions: &[],
     };

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, SELLING_LEVEL},
     money::Money,
+    people::{AuditTopic, Permission},
 };
 
 /// Maximum number of levels.
@@ -70,6 +71,8 @@ impl DocumentBody for CustomerLevels {
         id_prefix: "lvl_",
         event_prefix: "buyers.levels",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
     };

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{id::Uid, purchase::Purchase};
+use crate::{document::SELLING_LEVEL, id::Uid, purchase::Purchase};
 
 /// Sent between nodes: append only.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -19,4 +19,13 @@ pub enum BuyerRequest {
         version: u64,
         purchase: Box<Purchase>,
     },
+}
+
+impl BuyerRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
+            Self::CheckOut { purchase, .. } => purchase.required_level(),
+        }
+    }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, SELLING_LEVEL},
     id::{AccountId, Uid, as_text},
-    people::{Session, SessionAction, SessionDocument, SessionState},
+    people::{AuditTopic, Permission, Session, SessionAction, SessionDocument, SessionState},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +34,8 @@ impl DocumentBody for CustomerSession {
         id_prefix: "cse_",
         event_prefix: "buyers.session",
         event_verbs: Session::KIND.event_verbs,
+        read_permission: Permission::CustomersRead,
+        audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
         additions: &[],
     };

@@ -11,6 +11,7 @@ use crate::{
         ListKey,
     },
     id::{PrefixedId, Uid},
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -73,6 +74,8 @@ impl DocumentBody for Category {
         id_prefix: "cat_",
         event_prefix: "catalog.category",
         event_verbs: &["created", "changed", "moved", "deleted"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
         additions: &[],
     };

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
-    people::Staff,
+    people::{AuditTopic, Permission, Staff},
 };
 
 /// Feature level from which there are imports.
@@ -170,6 +170,8 @@ impl DocumentBody for Import {
         id_prefix: "imp_",
         event_prefix: "catalog.import",
         event_verbs: &["created", "progressed", "completed", "failed", "cancelled"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Catalog,
         level: IMPORTS_LEVEL,
         additions: &[],
     };

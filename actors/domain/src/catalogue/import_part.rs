@@ -9,6 +9,7 @@ use super::import::IMPORTS_LEVEL;
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, NoAction},
     id::Uid,
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -41,6 +42,8 @@ impl DocumentBody for ImportPart {
         id_prefix: "imt_",
         event_prefix: "catalog.import_part",
         event_verbs: &["created", "deleted"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Catalog,
         level: IMPORTS_LEVEL,
         additions: &[],
     };

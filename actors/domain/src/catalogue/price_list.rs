@@ -9,6 +9,7 @@ use crate::{
     id::{SkuId, as_text},
     json_text::currency_text,
     money::{Currency, Money},
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -74,6 +75,8 @@ impl DocumentBody for PriceList {
         id_prefix: "prl_",
         event_prefix: "catalog.price_list",
         event_verbs: &["created", "changed"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Prices,
         level: DOCUMENTS_LEVEL,
         additions: &[],
     };

@@ -15,6 +15,7 @@ use crate::{
         ListKey, SELLING_LEVEL,
     },
     id::{PrefixedId, SkuId, as_text},
+    people::{AuditTopic, Permission},
 };
 
 /// The realm of [`crate::Claim`]s that name the product of each SKU, by the id of the SKU.
@@ -170,6 +171,8 @@ impl DocumentBody for Product {
         id_prefix: "prd_",
         event_prefix: "catalog.product",
         event_verbs: &["created", "changed", "published", "archived"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
         additions: &[("tax_class", SELLING_LEVEL)],
     };

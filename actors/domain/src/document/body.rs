@@ -10,7 +10,10 @@ use super::{
     lists::{DocumentList, DocumentReference, ListKey},
     refusal::CodedRefusal,
 };
-use crate::id::Uid;
+use crate::{
+    id::Uid,
+    people::{AuditTopic, Permission},
+};
 
 /// Feature level from which there are documents, quotas, and claims that can be released.
 pub const DOCUMENTS_LEVEL: u32 = 3;
@@ -36,6 +39,11 @@ pub struct DocumentKind {
     pub event_prefix: &'static str,
     /// Last parts of the types of its events, such as `created`, or whole types with another prefix.
     pub event_verbs: &'static [&'static str],
+    /// The permission that a client needs to see its data in the change feed and the audit trail.
+    /// It must be that of the endpoints that read this kind.
+    pub read_permission: Permission,
+    /// The topic under which the audit trail lists its changes.
+    pub audit_topic: AuditTopic,
     /// Feature level of the cluster from which there are documents of this kind. Below it, a node of
     /// an older release may lead, which could not decide requests for them.
     pub level: u32,
@@ -75,6 +83,22 @@ pub fn hide_secrets(content: &mut Value, secrets: &[&str]) {
     }
 }
 
+/// Returns a content, an action or a patch as JSON. As with [`DocumentBody::parse`], the code for a
+/// content is compiled only in this crate.
+///
+/// # Errors
+/// The value has a map whose keys are not text.
+#[inline(never)]
+pub fn to_json<T: Serialize>(value: &T) -> serde_json::Result<String> {
+    serde_json::to_string(value)
+}
+
+/// Returns a content as a JSON value, or `null`. The way through text saves a second serializer
+/// for every kind.
+pub(super) fn value_of<T: DocumentBody>(content: Option<&T>) -> Value {
+    content.and_then(|content| serde_json::from_str(&to_json(content).ok()?).ok()).unwrap_or_default()
+}
+
 /// The action type of kinds without actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NoAction {}
@@ -95,6 +119,18 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     /// Operations other than creating, patching and removing, such as `move`; [`NoAction`] if there
     /// are none.
     type Action: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static;
+
+    /// Parses a content. Use this instead of `serde_json`, which would compile the parser again in
+    /// the calling crate.
+    ///
+    /// # Errors
+    /// The text is no content of this kind.
+    // Other crates link to an instance of a generic function that is never inlined, and `KINDS`
+    // makes one for every kind.
+    #[inline(never)]
+    fn parse(text: &str) -> serde_json::Result<Self> {
+        serde_json::from_str(text)
+    }
 
     /// Returns the content before the first change, if there is always exactly one document of this
     /// kind. Such a document is never created or removed.

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use serde::de::DeserializeOwned;
-use serde_json::{Map, Value, json};
+use serde_json::json;
 
 use super::{
-    body::{DocumentBody, hide_secrets},
+    body::{DocumentBody, hide_secrets, to_json, value_of},
     due::Due,
     id::DocumentId,
     lists::{LIST_KEYS_MAX, ListKey},
+    merge_patch::merge_patch,
     refusal::{CodedRefusal, RefusalCode},
     request::{DocumentOperation, DocumentRequest},
     state::{BODY_BYTES_MAX, Document, UnreadableBody, version_before},
@@ -33,6 +33,12 @@ impl From<CodedRefusal> for DocumentRefusal {
 
 impl From<UnreadableBody> for DocumentRefusal {
     fn from(error: UnreadableBody) -> Self {
+        Self::Broken(error.to_string())
+    }
+}
+
+impl From<serde_json::Error> for DocumentRefusal {
+    fn from(error: serde_json::Error) -> Self {
         Self::Broken(error.to_string())
     }
 }
@@ -70,17 +76,19 @@ pub fn decide<T: DocumentBody>(
     }
     let (next, verb) = match (&request.operation, previous.clone()) {
         (DocumentOperation::Create(body), None) => {
-            let body: T = parse(body)?;
+            let body = T::parse(body)?;
             return next_body(&body, body.creation_verb()).map(Some);
         }
         (DocumentOperation::Create(_), Some(_)) => return Err(broken::<T>(id, "created twice")),
         (DocumentOperation::Put(body), previous) => {
             let verb = if previous.is_some() { "changed" } else { "created" };
-            return next_body(&parse::<T>(body)?, verb).map(Some);
+            return next_body(&T::parse(body)?, verb).map(Some);
         }
         (_, None) => return Err(missing().into()),
-        (DocumentOperation::Patch(patch), Some(previous)) => (merge_patch(&previous, patch)?, "changed"),
-        (DocumentOperation::Perform(action), Some(previous)) => previous.perform(parse(action)?)?,
+        (DocumentOperation::Patch(patch), Some(previous)) => {
+            (T::parse(&merge_patch(&to_json(&previous)?, patch)?)?, "changed")
+        }
+        (DocumentOperation::Perform(action), Some(previous)) => previous.perform(serde_json::from_str(action)?)?,
         (DocumentOperation::Remove, Some(_)) if T::initial().is_some() => {
             return Err(broken::<T>(id, "cannot be removed"));
         }
@@ -117,6 +125,7 @@ fn check_version<T: DocumentBody>(
     request: &DocumentRequest,
 ) -> Result<(), DocumentRefusal> {
     let Some(expected) = request.if_version.filter(|expected| *expected != current_version) else { return Ok(()) };
+    let current = value_of(current);
     let mut details = json!({"expected_version": expected, "current_version": current_version, "current": current});
     hide_secrets(&mut details["current"], T::SECRETS);
     let detail = format!("expected version {expected}, current version {current_version}: read the resource again");
@@ -134,39 +143,10 @@ fn next_body<T: DocumentBody>(next: &T, verb: &str) -> Result<NextBody, Document
         )
         .into());
     }
-    let body = serde_json::to_string(next).map_err(|error| DocumentRefusal::Broken(error.to_string()))?;
+    let body = to_json(next)?;
     if body.len() > BODY_BYTES_MAX {
         return Err(CodedRefusal::limit(format!("the size of the {} in bytes", T::KIND.name), BODY_BYTES_MAX).into());
     }
     let content = Content { body: body.into(), keys, due: next.due() };
     Ok(NextBody { event_type: T::KIND.event_type(verb), content: Some(content) })
-}
-
-fn parse<T: DeserializeOwned>(text: &str) -> Result<T, DocumentRefusal> {
-    serde_json::from_str(text).map_err(|error| DocumentRefusal::Broken(error.to_string()))
-}
-
-/// Applies a JSON Merge Patch (RFC 7396): a value replaces that of its field, `null` removes it.
-fn merge_patch<T: DocumentBody>(previous: &T, patch: &str) -> Result<T, DocumentRefusal> {
-    fn merge(target: &mut Value, patch: Value) {
-        let Value::Object(fields) = patch else {
-            *target = patch;
-            return;
-        };
-        if !target.is_object() {
-            *target = Value::Object(Map::new());
-        }
-        let Value::Object(existing) = target else { return };
-        for (name, value) in fields {
-            if value.is_null() {
-                existing.remove(&name);
-            } else {
-                merge(existing.entry(name).or_insert(Value::Null), value);
-            }
-        }
-    }
-    let invalid = |error: serde_json::Error| DocumentRefusal::Broken(error.to_string());
-    let mut value = serde_json::to_value(previous).map_err(invalid)?;
-    merge(&mut value, parse(patch)?);
-    serde_json::from_value(value).map_err(invalid)
 }

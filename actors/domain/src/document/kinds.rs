@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL},
+    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL, value_of},
     decide::{self, DocumentRefusal, NextBody},
     lists::{DocumentList, DocumentReference},
     request::{DocumentOperation, DocumentRequest},
@@ -106,7 +106,7 @@ impl DocumentRules {
             decide: decide::decide::<T>,
             links: links::<T>,
             referrers: T::referrers,
-            initial: || serde_json::to_value(T::initial()).unwrap_or_default(),
+            initial: || value_of(T::initial().as_ref()),
         }
     }
 
@@ -169,7 +169,7 @@ fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
 }
 
 fn links<T: DocumentBody>(body: &str) -> Result<DocumentLinks, serde_json::Error> {
-    let body: T = serde_json::from_str(body)?;
+    let body = T::parse(body)?;
     Ok(DocumentLinks { references: body.references(), code: body.code().map(str::to_owned) })
 }
 

@@ -19,6 +19,7 @@ mod entity;
 mod id;
 pub mod kinds;
 mod lists;
+mod merge_patch;
 mod refusal;
 mod request;
 pub mod state;
@@ -26,7 +27,7 @@ pub mod state;
 pub use self::{
     body::{
         AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction, PAYMENTS_LEVEL,
-        SELLING_LEVEL, hide_secrets,
+        SELLING_LEVEL, hide_secrets, to_json,
     },
     decide::DocumentRefusal,
     due::Due,

@@ -64,7 +64,7 @@ impl Document {
 /// [`UnreadableBody`]
 pub fn parse_body<T: DocumentBody>(id: Uid, body: &str) -> Result<T, UnreadableBody> {
     let unreadable = |error: serde_json::Error| UnreadableBody { kind: T::KIND.name, id, reason: error.to_string() };
-    serde_json::from_str(body).map_err(unreadable)
+    T::parse(body).map_err(unreadable)
 }
 
 /// Returns the version that the next change must follow. The content that a document of

@@ -6,6 +6,7 @@ use super::carrier::CarrierCode;
 use crate::{
     document::{AUDIT_LEVEL, DocumentKind, FULFILMENT_LEVEL},
     external_account::{ExternalAccount, ExternalService},
+    people::{AuditTopic, Permission},
 };
 
 pub type CarrierAccount = ExternalAccount<CarrierService>;
@@ -56,6 +57,8 @@ impl ExternalService for CarrierService {
         id_prefix: "cra_",
         event_prefix: "fulfilment.carrier_account",
         event_verbs: &["created", "changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[("options", AUDIT_LEVEL)],
     };

@@ -13,6 +13,7 @@ use crate::{
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, RefusalCode},
     id::{AccountId, OrderId, PrefixedId, Uid, as_text},
     order::LineUnits,
+    people::{AuditTopic, Permission},
     sku::LocationId,
 };
 
@@ -79,6 +80,8 @@ impl DocumentBody for Shipment {
         id_prefix: "shp_",
         event_prefix: "fulfilment.shipment",
         event_verbs: &["created", "corrected", "tracked", "delivered"],
+        read_permission: Permission::OrdersRead,
+        audit_topic: AuditTopic::Orders,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };

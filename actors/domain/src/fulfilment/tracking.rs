@@ -101,9 +101,19 @@ pub enum CarrierResult {
 
 impl TrackingReport {
     pub fn required_level(&self) -> u32 {
-        let is_new =
-            matches!(self, Self::FromService { result: CarrierResult::Aborted(_) | CarrierResult::Missed(_), .. });
-        if is_new { AUDIT_LEVEL } else { FULFILMENT_LEVEL }
+        match self {
+            Self::Entered { .. } | Self::CallNow(_) => FULFILMENT_LEVEL,
+            Self::FromService { result, .. } => match result {
+                CarrierResult::Waybill { .. }
+                | CarrierResult::Subscribed
+                | CarrierResult::Queried(_)
+                | CarrierResult::Pushed(_)
+                | CarrierResult::CallFailed(_)
+                | CarrierResult::Refused(_)
+                | CarrierResult::Disconnected => FULFILMENT_LEVEL,
+                CarrierResult::Aborted(_) | CarrierResult::Missed(_) => AUDIT_LEVEL,
+            },
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use crate::{
     document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, NoAction},
     id::OrderId,
     json_text::optional_id,
+    people::{AuditTopic, Permission},
 };
 
 const BY_ORDER: u8 = 1;
@@ -72,6 +73,8 @@ impl DocumentBody for MediaFile {
         id_prefix: "fil_",
         event_prefix: "media.file",
         event_verbs: &["created"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
         additions: &[("order_id", FULFILMENT_LEVEL)],
     };

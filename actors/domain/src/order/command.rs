@@ -11,7 +11,12 @@ use super::{
     status::OrderStatus,
 };
 use crate::{
-    address::Address, buyers::CustomerLevels, document::CodedRefusal, id::Uid, money::Money, sku::LocationId,
+    address::Address,
+    buyers::CustomerLevels,
+    document::{AUDIT_LEVEL, CodedRefusal, SELLING_LEVEL},
+    id::Uid,
+    money::Money,
+    sku::LocationId,
     stock::SkuPolicies,
 };
 
@@ -31,6 +36,16 @@ pub enum OrderAction {
     Correct(OrderCorrection),
 }
 
+impl OrderAction {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Pay(_) | Self::PayOnDelivery { .. } | Self::ChangeAddress(_) | Self::ProcessDue => SELLING_LEVEL,
+            Self::Staff(action) => action.required_level(),
+            Self::Correct(correction) => correction.required_level(),
+        }
+    }
+}
+
 /// A request of staff that needs feature level 8. Append only.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum OrderCorrection {
@@ -39,6 +54,14 @@ pub enum OrderCorrection {
     Receive(Box<PaymentRequest>, Money),
     /// Replaces the address even if the order would have another shipping fee or tax there.
     ChangeAddressAtSamePrice(Box<Address>),
+}
+
+impl OrderCorrection {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Remove(_) | Self::Receive(..) | Self::ChangeAddressAtSamePrice(_) => AUDIT_LEVEL,
+        }
+    }
 }
 
 /// A request to charge no longer for a part of an order that is not paid in full.
@@ -71,6 +94,21 @@ pub enum StaffOrderAction {
     },
     Note(StaffNote),
     Tag(Vec<String>),
+}
+
+impl StaffOrderAction {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Hold(_)
+            | Self::Release
+            | Self::Deliver
+            | Self::Close
+            | Self::CancelWithRefund { .. }
+            | Self::ConfirmRefund { .. }
+            | Self::Note(_)
+            | Self::Tag(_) => SELLING_LEVEL,
+        }
+    }
 }
 
 /// A request together with the settings that its decision needs. `now_ms` is the current log time
@@ -199,6 +237,54 @@ pub enum OrderCommand {
     },
     /// Repeats a command that was refused with [`OrderRefusal::NeedsRefundId`].
     WithRefundId(Uid, Box<Self>),
+}
+
+impl OrderCommand {
+    /// Returns the reason, if the command is a buyer's or staff's request to cancel the order.
+    pub fn cancellation_reason(&self) -> Option<&str> {
+        match self {
+            Self::Cancel { reason } => Some(reason),
+            Self::Staff(action) => match action {
+                StaffOrderAction::CancelWithRefund { reason } => Some(reason),
+                StaffOrderAction::Hold(_)
+                | StaffOrderAction::Release
+                | StaffOrderAction::Deliver
+                | StaffOrderAction::Close
+                | StaffOrderAction::ConfirmRefund { .. }
+                | StaffOrderAction::Note(_)
+                | StaffOrderAction::Tag(_) => None,
+            },
+            Self::Pay { .. }
+            | Self::PayOnDelivery { .. }
+            | Self::Expire { .. }
+            | Self::Ship { .. }
+            | Self::ConfirmReceipt
+            | Self::Edit { .. }
+            | Self::ChangeAddress { .. }
+            | Self::ProcessDue { .. }
+            | Self::OpenAttempt { .. }
+            | Self::EndAttempt { .. }
+            | Self::Capture { .. }
+            | Self::Refund { .. }
+            | Self::Reverse { .. }
+            | Self::MarkReversal { .. }
+            | Self::AwaitTransit { .. }
+            | Self::AwaitTransfer { .. }
+            | Self::EndRevival { .. }
+            | Self::RejectRefund { .. }
+            | Self::PayOut(_)
+            | Self::Use
+            | Self::SendParcel(_)
+            | Self::DeliverParcel { .. }
+            | Self::SetCase(_)
+            | Self::CancelReplacement { .. }
+            | Self::Receive { .. }
+            | Self::Remove { .. }
+            | Self::CloseAndReduce { .. }
+            | Self::Postpone { .. }
+            | Self::WithRefundId(..) => None,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -6,6 +6,7 @@ use crate::{
     document::{AUDIT_LEVEL, DocumentKind, PAYMENTS_LEVEL},
     external_account::{ExternalAccount, ExternalService},
     order::PaymentMethod,
+    people::{AuditTopic, Permission},
 };
 
 pub type ProviderAccount = ExternalAccount<PaymentMethod>;
@@ -24,6 +25,8 @@ impl ExternalService for PaymentMethod {
         id_prefix: "pva_",
         event_prefix: "payment.provider_account",
         event_verbs: &["created", "changed"],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("options", AUDIT_LEVEL)],
     };

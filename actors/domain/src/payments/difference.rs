@@ -12,6 +12,7 @@ use crate::{
     id::Uid,
     json_text::optional_money,
     money::Money,
+    people::{AuditTopic, Permission},
 };
 
 /// Maximum number of differences that one reconciliation stores. Further ones are only counted.
@@ -126,6 +127,8 @@ impl DocumentBody for Difference {
         id_prefix: "dif_",
         event_prefix: "payment.difference",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("reversal_id", AUDIT_LEVEL)],
     };

@@ -26,6 +26,7 @@ use crate::{
     lengths::TEXT_CHARS_MAX,
     money::{Currency, Money},
     order::{Instalment, PaymentMethod, transit_deadline_ms},
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -379,6 +380,8 @@ impl DocumentBody for Payment {
         id_prefix: "pay_",
         event_prefix: "payment.attempt",
         event_verbs: &["created", "opened", "changed", "failed", "closed", CONFIRMED, SURPLUS, REFUNDED],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Orders,
         level: PAYMENTS_LEVEL,
         additions: &[
             ("in_transit", AUDIT_LEVEL),

@@ -7,6 +7,7 @@ use std::{collections::BTreeMap, fmt};
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    document::{AUDIT_LEVEL, PAYMENTS_LEVEL},
     id::{OrderId, Uid},
     money::Money,
     order::{Instalment, PaymentMethod},
@@ -30,6 +31,16 @@ pub enum PaymentCommand {
     },
     /// Used from feature level 8, and only if the choices are not the default.
     StartWith(Box<NewPayment>, AttemptChoices),
+}
+
+impl PaymentCommand {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Start(_) | Self::CallNow { .. } | Self::Close { .. } => PAYMENTS_LEVEL,
+            Self::Report { report, .. } => report.required_level(),
+            Self::StartWith(..) => AUDIT_LEVEL,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -170,4 +181,19 @@ pub enum PaymentReport {
     NotClosed,
     /// The buyer has paid in a way that takes days, such as a direct debit. Used from feature level 8.
     Processing,
+}
+
+impl PaymentReport {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Opened { .. }
+            | Self::StillOpen
+            | Self::Paid { .. }
+            | Self::Failed { .. }
+            | Self::Closed
+            | Self::CallFailed { .. }
+            | Self::NotClosed => PAYMENTS_LEVEL,
+            Self::Processing => AUDIT_LEVEL,
+        }
+    }
 }

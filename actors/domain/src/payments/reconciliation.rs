@@ -22,6 +22,7 @@ use crate::{
     ledger::{self, LedgerAccount, Leg},
     money::Money,
     order::PaymentMethod,
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -98,6 +99,15 @@ pub enum ReconciliationRequest {
         difference: Uid,
         resolution: SignOff,
     },
+}
+
+impl ReconciliationRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Start(_) | Self::Record { .. } | Self::Resolve { .. } => PAYMENTS_LEVEL,
+            Self::Book { .. } => AUDIT_LEVEL,
+        }
+    }
 }
 
 fn is_zero(count: &u64) -> bool {
@@ -280,6 +290,8 @@ impl DocumentBody for Reconciliation {
         id_prefix: "rec_",
         event_prefix: "payment.reconciliation",
         event_verbs: &["created", "changed", "closed"],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("unbooked_differences", AUDIT_LEVEL)],
     };

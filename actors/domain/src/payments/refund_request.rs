@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::AUDIT_LEVEL,
+    document::{AUDIT_LEVEL, PAYMENTS_LEVEL},
     id::{OrderId, Uid},
     money::Money,
     order::{PaymentMethod, RefundScope},
@@ -41,6 +41,20 @@ pub enum RefundRequest {
         refund_no: String,
         report: RefundReport,
     },
+}
+
+impl RefundRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Create(_)
+            | Self::Approve { .. }
+            | Self::Reject { .. }
+            | Self::Retry { .. }
+            | Self::Redeliver { .. }
+            | Self::Confirm { .. }
+            | Self::Report { .. } => PAYMENTS_LEVEL,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -118,7 +132,13 @@ impl RefundReport {
         match self {
             Self::Refused { reason } if level < AUDIT_LEVEL => Self::Failed { reason },
             Self::Unsettled { error } if level < AUDIT_LEVEL => Self::CallFailed { error },
-            report => report,
+            Self::Processing { .. }
+            | Self::Succeeded { .. }
+            | Self::Failed { .. }
+            | Self::Abnormal { .. }
+            | Self::CallFailed { .. }
+            | Self::Refused { .. }
+            | Self::Unsettled { .. } => self,
         }
     }
 }

@@ -6,6 +6,7 @@ use serde_json::json;
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, PAYMENTS_LEVEL, RefusalCode},
     order::{Order, OrderRefund, PaymentMethod},
+    people::{AuditTopic, Permission},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +49,8 @@ impl DocumentBody for RefundSettings {
         id_prefix: "rfs_",
         event_prefix: "shop.refunds",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[
             ("test_money_blocked", AUDIT_LEVEL),

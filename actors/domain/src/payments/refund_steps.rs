@@ -14,6 +14,7 @@ use super::{
 use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
     document::{CodedRefusal, DocumentBody, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, PAYMENTS_LEVEL, RefusalCode},
+    people::{AuditTopic, Permission},
 };
 
 /// Time from a provider's acceptance of a payout to the first query, in milliseconds.
@@ -267,6 +268,8 @@ impl DocumentBody for Refund {
         id_prefix: "ref_",
         event_prefix: "payment.refund",
         event_verbs: &["requested", "rejected", "approved", "processing", "succeeded", "failed", "changed"],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("aftersale_id", FULFILMENT_LEVEL), ("gifts_kept", crate::document::AUDIT_LEVEL)],
     };

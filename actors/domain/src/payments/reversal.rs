@@ -18,6 +18,7 @@ use crate::{
     json_text::{is_default, optional_money},
     money::Money,
     order::PaymentMethod,
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -167,6 +168,14 @@ pub enum ReversalRequest {
     },
 }
 
+impl ReversalRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Report { .. } | Self::Queried { .. } | Self::Review { .. } | Self::CheckPayout { .. } => AUDIT_LEVEL,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reversal {
@@ -241,6 +250,8 @@ impl DocumentBody for Reversal {
             "won",
             "changed",
         ],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
     };

@@ -8,6 +8,7 @@ use crate::{
     id::{AccountId, as_text},
     json_text::money_object,
     money::Money,
+    people::{AuditTopic, Permission},
 };
 
 const BY_STATUS: u8 = 1;
@@ -74,6 +75,8 @@ impl DocumentBody for WalletCredit {
         id_prefix: "wcr_",
         event_prefix: "wallet.credit",
         event_verbs: &["requested", "approved", "rejected"],
+        read_permission: Permission::CustomersRead,
+        audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
     };
@@ -92,7 +95,7 @@ impl DocumentBody for WalletCredit {
             (Requested, CreditReview::Reject { by, reason }) => {
                 (Self { status: Rejected, reviewed_by: Some(by), rejection: Some(reason), ..self }, "rejected")
             }
-            (status, _) => {
+            (status, CreditReview::Approve { .. } | CreditReview::Reject { .. }) => {
                 let detail = format!("the credit has the status {} already", status.as_str());
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"from": status})));
             }

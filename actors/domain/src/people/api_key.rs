@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{own_account, permission::Permission, staff::Staff};
+use super::{audit_topic::AuditTopic, own_account, permission::Permission, staff::Staff};
 use crate::{
     document::{
         AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, FULFILMENT_LEVEL, NoAction,
@@ -40,6 +40,8 @@ impl DocumentBody for ApiKey {
         id_prefix: "key_",
         event_prefix: "people.api_key",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::ApiKeysRead,
+        audit_topic: AuditTopic::Access,
         level: DOCUMENTS_LEVEL,
         additions: &[
             ("account_id", own_account::OWN_ACCOUNT_LEVEL),

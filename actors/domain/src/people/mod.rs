@@ -2,6 +2,7 @@
 
 mod actor;
 mod api_key;
+mod audit_topic;
 mod own_account;
 mod permission;
 mod role;
@@ -11,6 +12,7 @@ mod staff;
 pub use self::{
     actor::{Actor, BadActor, Credential, Origin, Requester},
     api_key::{ApiKey, PERMISSIONS_MAX},
+    audit_topic::AuditTopic,
     permission::{Permission, Permissions},
     role::Role,
     session::{

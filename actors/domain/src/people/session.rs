@@ -8,7 +8,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::staff::{Staff, StaffStatus};
+use super::{
+    audit_topic::AuditTopic,
+    permission::Permission,
+    staff::{Staff, StaffStatus},
+};
 use crate::{
     document::{
         CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, Due, ListKey,
@@ -160,6 +164,8 @@ impl DocumentBody for Session {
         id_prefix: "ses_",
         event_prefix: "people.session",
         event_verbs: &["created", "refreshed", "revoked", "deleted"],
+        read_permission: Permission::StaffRead,
+        audit_topic: AuditTopic::SignIns,
         level: DOCUMENTS_LEVEL,
         additions: &[],
     };

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{own_account, role::Role};
+use super::{audit_topic::AuditTopic, own_account, permission::Permission, role::Role};
 use crate::{
     document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind},
     id::AccountId,
@@ -58,6 +58,8 @@ impl DocumentBody for Staff {
         id_prefix: "stf_",
         event_prefix: "people.staff",
         event_verbs: &["created", "changed", "password_changed", "signed_out"],
+        read_permission: Permission::StaffRead,
+        audit_topic: AuditTopic::Access,
         level: DOCUMENTS_LEVEL,
         additions: &[("account_id", own_account::OWN_ACCOUNT_LEVEL)],
     };

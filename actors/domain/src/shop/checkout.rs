@@ -10,6 +10,7 @@ use crate::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL,
     },
     order::{Overtimes, PaymentMethod},
+    people::{AuditTopic, Permission},
     time::TimeSpan,
 };
 
@@ -125,6 +126,8 @@ impl DocumentBody for CheckoutSettings {
         id_prefix: "cko_",
         event_prefix: "shop.checkout",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Settings,
         level: SELLING_LEVEL,
         additions: &[
             ("payment_methods=wechat", PAYMENTS_LEVEL),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, NoAction, SELLING_LEVEL},
     id::{AccountId, Uid, as_text},
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -47,6 +48,8 @@ impl DocumentBody for QueuePlace {
         id_prefix: "que_",
         event_prefix: "marketing.queue_place",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::PromotionsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
     };

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     money::Currency,
+    people::{AuditTopic, Permission},
     time::{TimeSpan, Timestamp},
 };
 
@@ -84,6 +85,8 @@ impl DocumentBody for GeneralSettings {
         id_prefix: "set_",
         event_prefix: "shop.settings",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Settings,
         level: DOCUMENTS_LEVEL,
         additions: &[("set_up_at", AUDIT_LEVEL)],
     };

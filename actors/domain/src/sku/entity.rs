@@ -28,7 +28,10 @@ impl Entity for Sku {
     }
 
     fn commutes(command: &SkuCommand) -> bool {
-        !matches!(command, SkuCommand::Change { .. } | SkuCommand::Revise { .. } | SkuCommand::Count(_))
+        match command {
+            SkuCommand::Use | SkuCommand::Reserve { .. } | SkuCommand::Allocate(_) | SkuCommand::Move(_) => true,
+            SkuCommand::Change { .. } | SkuCommand::Revise { .. } | SkuCommand::Count(_) => false,
+        }
     }
 
     fn decide(state: Option<&Self>, command: &SkuCommand) -> Result<Vec<SkuEvent>, SkuRefusal> {

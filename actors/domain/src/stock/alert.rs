@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey},
     id::{SkuId, as_text},
+    people::{AuditTopic, Permission},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,6 +106,8 @@ impl DocumentBody for StockAlert {
             "acknowledged",
             "closed",
         ],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };

@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::document::{CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, NoAction};
+use crate::{
+    document::{CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, NoAction},
+    people::{AuditTopic, Permission},
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -27,6 +30,8 @@ impl DocumentBody for AlertSettings {
         id_prefix: "als_",
         event_prefix: "shop.stock_alerts",
         event_verbs: &["changed"],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };

@@ -8,6 +8,7 @@ use serde_json::json;
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, RefusalCode},
     id::{SkuId, as_text},
+    people::{AuditTopic, Permission},
     sku::LocationId,
 };
 
@@ -162,6 +163,8 @@ impl DocumentBody for StockCheck {
         id_prefix: "sck_",
         event_prefix: "inventory.check",
         event_verbs: &["created", "finished", "failed", "repair_requested", "repaired"],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };
@@ -185,7 +188,13 @@ impl DocumentBody for StockCheck {
                 let repair = self.repair.map(|repair| StockRepair { approved_by: Some(by), ..repair });
                 (Self { status: Repaired, repair, ..self }, "repaired")
             }
-            _ => return Err(self.refusal()),
+            (
+                _,
+                CheckAction::Finish(_)
+                | CheckAction::Fail
+                | CheckAction::RequestRepair { .. }
+                | CheckAction::ApproveRepair { .. },
+            ) => return Err(self.refusal()),
         })
     }
 

@@ -7,6 +7,7 @@ use crate::{
     address::Address,
     document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction},
     id::PrefixedId,
+    people::{AuditTopic, Permission},
     pricing::{canonical_place, place_codes},
     sku::LocationId,
 };
@@ -77,6 +78,8 @@ impl DocumentBody for Location {
         id_prefix: LocationId::PREFIX,
         event_prefix: "inventory.location",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Stock,
         level: DOCUMENTS_LEVEL,
         additions: &[("priority", FULFILMENT_LEVEL), ("place", FULFILMENT_LEVEL)],
     };

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
     id::{SkuId, as_text},
+    people::{AuditTopic, Permission},
 };
 
 /// Maximum number of different SKUs in a bundle.
@@ -59,6 +60,8 @@ impl DocumentBody for SkuPolicy {
         id_prefix: "pol_",
         event_prefix: "catalog.sku_policy",
         event_verbs: &["created", "changed"],
+        read_permission: Permission::CatalogRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
     };

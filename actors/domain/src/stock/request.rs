@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    document::FULFILMENT_LEVEL,
     id::SkuId,
     sku::{LocationId, MoveKind, StockCount},
 };
@@ -22,4 +23,12 @@ pub enum StockRequest {
         sku: SkuId,
         count: StockCount,
     },
+}
+
+impl StockRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Move { .. } | Self::Count { .. } => FULFILMENT_LEVEL,
+        }
+    }
 }

@@ -13,6 +13,7 @@ use crate::{
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, RefusalCode},
     id::{OrderId, SkuId, Uid, as_text},
     json_text::optional_id,
+    people::{AuditTopic, Permission},
     sku::{LocatedUnits, LocationId},
     time::Timestamp,
 };
@@ -82,6 +83,14 @@ pub enum ReservationRequest {
     Extend { reservation: Uid, ttl_s: u32 },
     Commit { reservation: Uid, by: String },
     Release { reservation: Uid, by: String },
+}
+
+impl ReservationRequest {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Create(_) | Self::Extend { .. } | Self::Commit { .. } | Self::Release { .. } => FULFILMENT_LEVEL,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -174,6 +183,8 @@ impl DocumentBody for Reservation {
         id_prefix: "rsv_",
         event_prefix: "inventory.reservation",
         event_verbs: &["held", "extended", "committed", "released", "expired"],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };

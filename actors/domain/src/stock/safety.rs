@@ -8,6 +8,7 @@ use serde_json::Number;
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey},
     id::{SkuId, Uid, as_text},
+    people::{AuditTopic, Permission},
     sku::LocationId,
 };
 
@@ -99,6 +100,8 @@ impl DocumentBody for SafetyPolicy {
         id_prefix: "saf_",
         event_prefix: "inventory.safety_policy",
         event_verbs: &["created", "changed", "calculated"],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };

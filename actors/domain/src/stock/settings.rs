@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::location::{Location, LocationPlace};
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, NoAction},
+    people::{AuditTopic, Permission},
     sku::LocationId,
 };
 
@@ -65,6 +66,8 @@ impl DocumentBody for StockSettings {
         id_prefix: "sts_",
         event_prefix: "shop.stock",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[("opening_stock_needs_permission", AUDIT_LEVEL)],
     };

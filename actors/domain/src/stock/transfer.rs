@@ -17,6 +17,7 @@ use super::transfer_request::{NewTransfer, TransferStep, TransferredUnits};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, RefusalCode},
     id::{SkuId, as_text},
+    people::{AuditTopic, Permission},
     sku::LocationId,
     time::Timestamp,
 };
@@ -199,6 +200,8 @@ impl DocumentBody for Transfer {
         id_prefix: "trf_",
         event_prefix: "inventory.transfer",
         event_verbs: &["created", "shipped", "partially_received", "received", "cancelled"],
+        read_permission: Permission::StockRead,
+        audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
     };

@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    document::FULFILMENT_LEVEL,
     id::{SkuId, Uid, as_text},
     sku::LocationId,
     time::Timestamp,
@@ -15,6 +16,17 @@ use crate::{
 pub enum TransferCommand {
     Create(Box<NewTransfer>),
     Step { transfer: Uid, if_version: Option<u64>, step: TransferStep, by: String },
+}
+
+impl TransferCommand {
+    pub(crate) fn required_level(&self) -> u32 {
+        match self {
+            Self::Create(_)
+            | Self::Step { step: TransferStep::Ship(_) | TransferStep::Receive(_) | TransferStep::Cancel, .. } => {
+                FULFILMENT_LEVEL
+            }
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

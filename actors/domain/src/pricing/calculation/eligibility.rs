@@ -91,7 +91,13 @@ impl<'a> Worksheet<'a> {
     pub fn counts_as_bought(&self, promotion: &Promotion, line: usize) -> bool {
         let is_covered = match promotion.kind {
             PromotionType::MemberPrice => promotion.member_price_minor(self.bill.lines[line].sku).is_some(),
-            _ => self.is_in_scope(promotion, &promotion.scope, line),
+            PromotionType::Presale
+            | PromotionType::Percent
+            | PromotionType::Fixed
+            | PromotionType::BuyXGetY
+            | PromotionType::ThresholdOff
+            | PromotionType::Gift
+            | PromotionType::FreeShipping => self.is_in_scope(promotion, &promotion.scope, line),
         };
         let unit_minor = || self.counted_for(promotion)[line] / self.units(&[line]).max(1);
         is_covered && promotion.unit_min_minor.is_none_or(|least| unit_minor() >= least)

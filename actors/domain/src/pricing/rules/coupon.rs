@@ -15,6 +15,7 @@ use crate::{
     },
     id::{AccountId, OrderId, PrefixedId, Uid, as_text},
     json_text::optional_id,
+    people::{AuditTopic, Permission},
     pricing::reason::RejectionReason,
     quota::QuotaKey,
     time::Timestamp,
@@ -201,6 +202,8 @@ impl DocumentBody for Coupon {
         id_prefix: "cpn_",
         event_prefix: "marketing.coupon",
         event_verbs: &["created", "locked", "unlocked", "redeemed", "returned", "revoked", "released"],
+        read_permission: Permission::PromotionsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("provisional", AUDIT_LEVEL), ("deferred", AUDIT_LEVEL)],
     };
@@ -241,7 +244,14 @@ impl DocumentBody for Coupon {
             (Redeemed, CouponAction::Return) => {
                 (Self { status: Available, order_no: None, provisional: false, deferred: false, ..self }, "returned")
             }
-            (status, action) => {
+            (
+                status,
+                action @ (CouponAction::Unlock
+                | CouponAction::Redeem
+                | CouponAction::Return
+                | CouponAction::Cancel
+                | CouponAction::Restore),
+            ) => {
                 let detail = format!("coupon {} is {} and does not allow {}", self.code, json!(status), json!(action));
                 let details = json!({"code": self.code, "status": status});
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details));

@@ -13,6 +13,7 @@ use crate::{
         SELLING_LEVEL,
     },
     id::{AccountId, PrefixedId, Uid},
+    people::{AuditTopic, Permission},
     pricing::reason::RejectionReason,
     quota::{QuotaKey, QuotaUse},
     time::{TimeSpan, Timestamp},
@@ -121,6 +122,8 @@ impl DocumentBody for CouponBatch {
         id_prefix: "cpb_",
         event_prefix: "marketing.coupon_batch",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::PromotionsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
     };

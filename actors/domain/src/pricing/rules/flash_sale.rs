@@ -12,6 +12,7 @@ use crate::{
     id::{SkuId, as_text},
     json_text::currency_text,
     money::Currency,
+    people::{AuditTopic, Permission},
     sku::ON_HAND_UNITS_MAX,
     time::Timestamp,
 };
@@ -89,6 +90,8 @@ impl DocumentBody for FlashSale {
         id_prefix: "fls_",
         event_prefix: "marketing.flash_sale",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::PromotionsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("released_on_cancel", AUDIT_LEVEL)],
     };

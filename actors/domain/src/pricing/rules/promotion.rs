@@ -14,6 +14,7 @@ use crate::{
     id::{SkuId, Uid, as_text},
     json_text::currency_text,
     money::Currency,
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -335,7 +336,13 @@ impl Promotion {
     pub(crate) fn covers(&self, sku: Option<SkuId>, categories: &[Uid]) -> bool {
         match self.kind {
             PromotionType::MemberPrice => sku.and_then(|sku| self.member_price_minor(sku)).is_some(),
-            _ => self.scopes().any(|(_, scope)| scope.covers(sku, categories)),
+            PromotionType::Presale
+            | PromotionType::Percent
+            | PromotionType::Fixed
+            | PromotionType::BuyXGetY
+            | PromotionType::ThresholdOff
+            | PromotionType::Gift
+            | PromotionType::FreeShipping => self.scopes().any(|(_, scope)| scope.covers(sku, categories)),
         }
     }
 
@@ -361,6 +368,8 @@ impl DocumentBody for Promotion {
         id_prefix: "pro_",
         event_prefix: "marketing.promotion",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::PromotionsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[
             ("missed=FORFEIT_ALWAYS", AUDIT_LEVEL),

@@ -18,6 +18,7 @@ use crate::{
     id::{PrefixedId, Uid},
     json_text::currency_text,
     money::Currency,
+    people::{AuditTopic, Permission},
 };
 
 /// Stands for all places that no other zone lists.
@@ -118,6 +119,8 @@ impl DocumentBody for ShippingTemplate {
         id_prefix: "stp_",
         event_prefix: "shop.shipping_template",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("tax_like_goods", AUDIT_LEVEL)],
     };
@@ -168,6 +171,8 @@ impl DocumentBody for ShippingMethod {
         id_prefix: "shm_",
         event_prefix: "shop.shipping_method",
         event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
     };

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, SELLING_LEVEL},
+    people::{AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -111,6 +112,8 @@ impl DocumentBody for TaxSettings {
         id_prefix: "tax_",
         event_prefix: "shop.tax_settings",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
     };

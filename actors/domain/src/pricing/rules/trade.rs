@@ -8,7 +8,10 @@ use super::{
     faults::{CheckedRule, RuleCheck, RuleFault},
     promotion::WHOLE_BPS,
 };
-use crate::document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, SELLING_LEVEL};
+use crate::{
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction, SELLING_LEVEL},
+    people::{AuditTopic, Permission},
+};
 
 /// Whether tax is rounded once per line, per unit or per rate. Stored in bills by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,6 +85,8 @@ impl DocumentBody for TradeSettings {
         id_prefix: "trd_",
         event_prefix: "shop.trade_settings",
         event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[
             ("tax_calculation=RATE_LEVEL", AUDIT_LEVEL),
