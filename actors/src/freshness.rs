@@ -88,6 +88,27 @@ impl FreshRows {
         self.open(staleness)
     }
 
+    /// Returns the result of [`Self::read`] if there is nothing to wait for.
+    pub(crate) fn read_at_once(
+        &self,
+        consistency: Consistency,
+        min_index: Option<u64>,
+    ) -> Option<Result<ReadView, ReadError>> {
+        let (needed, age_max) = match consistency {
+            Consistency::Local => (0, None),
+            Consistency::Bounded { max_staleness } => {
+                (self.node.acknowledged.load(Ordering::Relaxed), Some(max_staleness))
+            }
+            Consistency::Linearizable | Consistency::Leader => return None,
+        };
+        if self.node.raft.applied_index() < needed.max(min_index.unwrap_or(0)) {
+            return None;
+        }
+        let staleness = self.staleness();
+        let is_fresh = age_max.is_none_or(|max| staleness.is_some_and(|age| age <= max));
+        is_fresh.then(|| self.check_synced().and_then(|()| self.open(staleness)))
+    }
+
     /// See [`crate::Shop::read_local`].
     pub(crate) fn read_local(&self) -> Result<ReadView, ReadError> {
         self.check_synced()?;

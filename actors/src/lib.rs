@@ -23,7 +23,8 @@
 //! | [`inflight`], `leader` | one write on the leader: idempotency, decision, journal |
 //! | `due_rows`, `due_queues`, [`timers`] | work that is due at a certain time |
 //! | [`external`] | calls to external services; `machine` and `node` use only its shared state |
-//! | `stock_control` | the leader's workers for stock alerts, safety stock and stock checks |
+//! | `jobs` | background work, on the leader or on every node |
+//! | `stock_control` | the leader's jobs for stock alerts, safety stock and stock checks |
 //! | `forward`, `submit` | one write on any node: forwarded to the leader, with retries |
 //! | `freshness` | how fresh the rows must be for a query |
 //! | [`shop`] | the façade |
@@ -56,6 +57,7 @@ pub mod hosts;
 mod ids;
 pub mod inflight;
 mod items;
+mod jobs;
 mod leader;
 pub mod machine;
 pub mod metrics;
@@ -79,8 +81,9 @@ mod together;
 
 pub use self::network::network_of;
 pub use agora_domain as domain;
-pub use agora_raft::{Member, MembershipError, RaftConfig, StartError, World};
+pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError, World};
 pub use config::ShopConfig;
+pub use jobs::{Job, JobResult};
 pub use metrics::ShopMetrics;
 pub use quote::{Quote, QuoteOptions, Simulation};
 pub use read::{CaseError, FeedItem, Movement, OrderFilter, Page, ReadView, StoredEntity};

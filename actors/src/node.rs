@@ -7,8 +7,8 @@ use std::{
 };
 
 use agora_apply::TransactionResult;
-use agora_raft::{Journal, RaftNode, World};
-use tokio::sync::watch;
+use agora_raft::{Exec, Journal, RaftNode, World};
+use tokio::{sync::watch, task::JoinError};
 
 use crate::{
     admission::Gates,
@@ -55,6 +55,17 @@ impl ShopNode {
 
     pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
         self.stopping.subscribe()
+    }
+
+    /// See [`crate::Shop::run_blocking`].
+    pub(crate) async fn run_blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, JoinError> {
+        match self.world.exec {
+            Exec::Inline => Ok(work()),
+            Exec::Threads => tokio::task::spawn_blocking(work).await,
+        }
     }
 
     /// Returns the time after which an unpaid order expires, in milliseconds.

@@ -1,4 +1,7 @@
 //! The façade of the shop: one write path and one read path, on any node.
+//!
+//! An `async fn` or a generic function is compiled in each crate that uses it, with all others that
+//! it calls. So the methods here return boxed futures, or pass their work to one that does.
 
 use std::sync::{Arc, atomic::AtomicU64};
 
@@ -6,8 +9,8 @@ use agora_domain::{
     Account, Claim, Document, Order, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid, purchase::Purchase,
     shop::GeneralSettings,
 };
-use agora_raft::{Boot, RaftConfig, RaftNode, StartError, World};
-use tokio::{sync::watch, time::Instant};
+use agora_raft::{Boot, BoxFuture, RaftConfig, RaftNode, StartError, World};
+use tokio::{sync::watch, task::JoinError, time::Instant};
 
 use crate::{
     admission::Gates,
@@ -17,6 +20,7 @@ use crate::{
     forward::{PeerDesk, lanes_of},
     freshness::FreshRows,
     hosts::{HostSet, Hosts},
+    jobs::{self, Job, JobResult},
     leader::{Leader, watch_reigns},
     machine::ShopMachine,
     metrics::{ShopCounters, ShopMetrics, WriteStages},
@@ -50,7 +54,16 @@ impl Shop {
     ///
     /// # Errors
     /// If the directory cannot be used, the port is in use, or the settings are invalid.
-    pub async fn start(world: World, raft: RaftConfig, boot: Boot, config: ShopConfig) -> Result<Self, StartError> {
+    pub fn start(
+        world: World,
+        raft: RaftConfig,
+        boot: Boot,
+        config: ShopConfig,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(Self::assemble(world, raft, boot, config))
+    }
+
+    async fn assemble(world: World, raft: RaftConfig, boot: Boot, config: ShopConfig) -> Result<Self, StartError> {
         let counters = Arc::new(ShopCounters::default());
         let source = Arc::new(RowSource::default());
         let spawn = |error: ractor::SpawnErr| StartError::Other(format!("cannot start the actors: {error}"));
@@ -132,8 +145,46 @@ impl Shop {
     /// # Panics
     /// If the lane already has a worker.
     pub fn start_lane(&self, config: LaneConfig, connector: impl Connector) {
+        self.spawn_lane(config, Box::new(connector));
+    }
+
+    fn spawn_lane(&self, config: LaneConfig, connector: Box<dyn Connector>) {
         let lane = self.inner.node.lanes.add(config);
-        tokio::spawn(worker::run(Arc::clone(&self.inner.leader), lane, Box::new(connector)));
+        tokio::spawn(worker::run(Arc::clone(&self.inner.leader), lane, connector));
+    }
+
+    /// Starts work of the leader. `work` is called at the beginning of each epoch of this node, when
+    /// its rows contain all earlier writes. The future is dropped when the epoch ends or the shop
+    /// stops, so it must find its work in the rows, and its writes must be safe to repeat.
+    ///
+    /// If the future returns, `work` is called again after five seconds. An error is logged with
+    /// `name`.
+    pub fn start_job<F>(&self, name: &'static str, work: impl Fn(Job) -> F + Send + 'static)
+    where
+        F: Future<Output = JobResult> + Send + 'static,
+    {
+        jobs::start_on_leader(&self.inner.leader, name, Box::new(move |job| Box::pin(work(job))));
+    }
+
+    /// Starts work that every node does for itself, with or without a leader. It is restarted and
+    /// stopped like that of [`Self::start_job`], but epochs do not affect it.
+    pub fn start_node_job<F>(&self, name: &'static str, work: impl Fn() -> F + Send + 'static)
+    where
+        F: Future<Output = JobResult> + Send + 'static,
+    {
+        jobs::start_on_node(&self.inner.node, name, Box::new(move || Box::pin(work())));
+    }
+
+    /// Runs long work outside the threads of requests, or at once in the simulation, which has no
+    /// other threads. Work that has begun continues if the future is dropped.
+    ///
+    /// # Errors
+    /// The work has panicked, or the runtime is stopping.
+    pub async fn run_blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, JoinError> {
+        self.inner.node.run_blocking(work).await
     }
 
     /// Returns the state of the lanes on this node. They are idle unless it is the leader.
@@ -148,12 +199,14 @@ impl Shop {
     ///
     /// # Errors
     /// [`ReadError::NoLeader`] and [`ReadError::Storage`].
-    pub async fn lanes(&self, deadline: Instant) -> Result<Vec<LaneStatus>, ReadError> {
-        let (node, leader) = (&self.inner.node, self.leader().ok_or(ReadError::NoLeader)?);
-        if leader == node.id || node.journal().feature_level() < PAYMENTS_LEVEL {
-            return self.local_lanes().map_err(|error| ReadError::Storage(error.to_string()));
-        }
-        lanes_of(node, leader, deadline).await.ok_or(ReadError::NoLeader)
+    pub fn lanes(&self, deadline: Instant) -> BoxFuture<'_, Result<Vec<LaneStatus>, ReadError>> {
+        Box::pin(async move {
+            let (node, leader) = (&self.inner.node, self.leader().ok_or(ReadError::NoLeader)?);
+            if leader == node.id || node.journal().feature_level() < PAYMENTS_LEVEL {
+                return self.local_lanes().map_err(|error| ReadError::Storage(error.to_string()));
+            }
+            lanes_of(node, leader, deadline).await.ok_or(ReadError::NoLeader)
+        })
     }
 
     /// Returns the current values of all counters and gauges.
@@ -199,11 +252,20 @@ impl Shop {
         purchases: impl IntoIterator<Item = &'a Purchase>,
         options: &QuoteOptions,
     ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
+        self.quote_all(view, &mut purchases.into_iter(), options)
+    }
+
+    fn quote_all(
+        &self,
+        view: &ReadView,
+        purchases: &mut dyn Iterator<Item = &Purchase>,
+        options: &QuoteOptions,
+    ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
         Supply::of_view(view, &*self.rules()?, |supply| {
             let of_buyer = |purchase: &Purchase| {
                 supply.for_buyer(purchase.account, &purchase.items, |supply| quote(supply, purchase, options, None))
             };
-            let quotes = purchases.into_iter().map(|purchase| match of_buyer(purchase)? {
+            let quotes = purchases.map(|purchase| match of_buyer(purchase)? {
                 Ok(quote) => Ok(Ok(quote)),
                 Err(QuoteError::Rejected(rejection)) => Ok(Err(rejection)),
                 Err(QuoteError::Storage(error)) => Err(error),
@@ -218,10 +280,12 @@ impl Shop {
     }
 
     /// Transfers leadership, completes pending writes, makes the rows durable and stops the node.
-    pub async fn shutdown(&self) {
-        self.inner.node.stopping.send_replace(true);
-        self.inner.node.raft.shutdown().await;
-        self.inner.node.hosts.stop().await;
+    pub fn shutdown(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.inner.node.stopping.send_replace(true);
+            self.inner.node.raft.shutdown().await;
+            self.inner.node.hosts.stop().await;
+        })
     }
 
     /// Rejects a new write while too many are pending, before any work is done for it.
@@ -243,8 +307,8 @@ impl Shop {
     /// # Errors
     /// See [`WriteError`]. After every error except [`WriteError::Unknown`] and
     /// [`WriteError::KeyInFlight`], the write was not applied and never will be.
-    pub async fn submit(&self, request: WriteRequest, deadline: Instant) -> Result<Written, WriteError> {
-        self.inner.writes.submit(request, deadline).await
+    pub fn submit(&self, request: WriteRequest, deadline: Instant) -> BoxFuture<'_, Result<Written, WriteError>> {
+        Box::pin(self.inner.writes.submit(request, deadline))
     }
 
     /// Returns a consistent view of this node's rows that is as fresh as requested.
@@ -257,7 +321,19 @@ impl Shop {
         min_index: Option<u64>,
         deadline: Instant,
     ) -> Result<ReadView, ReadError> {
-        self.inner.reads.read(consistency, min_index, deadline).await
+        if let Some(view) = self.inner.reads.read_at_once(consistency, min_index) {
+            return view;
+        }
+        self.wait_and_read(consistency, min_index, deadline).await
+    }
+
+    fn wait_and_read(
+        &self,
+        consistency: Consistency,
+        min_index: Option<u64>,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<ReadView, ReadError>> {
+        Box::pin(self.inner.reads.read(consistency, min_index, deadline))
     }
 
     /// Returns a consistent view of this node's rows as they are now, without waiting.

@@ -9,9 +9,10 @@ use agora_storage::snapshot::{SnapshotHeader, SnapshotStats};
 use tokio::sync::oneshot;
 
 use crate::apply::Apply;
+use crate::core::Core;
 use crate::node::RaftNode;
 use crate::snapshot::{BackupWork, CHUNK_BYTES, Source, Template};
-use crate::world::Exec;
+use crate::world::{BoxFuture, Exec};
 
 /// The reason why a backup was not written, read or deleted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -60,7 +61,43 @@ impl<A: Apply> RaftNode<A> {
         target: Arc<dyn BackupTarget>,
         keep: usize,
     ) -> Result<(Backup, Vec<String>), BackupError> {
-        let core = self.core().clone();
+        create(self.core(), target, keep).await
+    }
+
+    /// Returns the backups of a target, the newest last.
+    ///
+    /// # Errors
+    /// See [`BackupError`].
+    pub async fn backups(&self, target: Arc<dyn BackupTarget>) -> Result<Vec<Backup>, BackupError> {
+        list(self.core(), target).await
+    }
+
+    /// Reads a whole backup and compares its rows with their digest.
+    ///
+    /// # Errors
+    /// See [`BackupError`].
+    pub async fn verify_backup(
+        &self,
+        target: Arc<dyn BackupTarget>,
+        name: String,
+    ) -> Result<(SnapshotHeader, SnapshotStats), BackupError> {
+        verify(self.core(), target, name).await
+    }
+
+    /// Deletes a backup.
+    ///
+    /// # Errors
+    /// See [`BackupError`].
+    pub async fn delete_backup(&self, target: Arc<dyn BackupTarget>, name: String) -> Result<(), BackupError> {
+        delete(self.core(), target, name).await
+    }
+}
+
+/// Boxed, and not generic like [`RaftNode`], so that only this crate compiles the work.
+type BackupFuture<'a, T> = BoxFuture<'a, Result<T, BackupError>>;
+
+fn create(core: &Core, target: Arc<dyn BackupTarget>, keep: usize) -> BackupFuture<'_, (Backup, Vec<String>)> {
+    Box::pin(async move {
         let slot = core.template.begin_backup(BackupWork::Writing).ok_or(BackupError::Busy("writing"))?;
         let (generation, rows) = core.apply.rows().current();
         core.syncer.sync(generation, rows).await.map_err(failed)?;
@@ -75,40 +112,30 @@ impl<A: Apply> RaftNode<A> {
         .await?;
         core.counters.snapshots_built.one();
         Ok(made)
-    }
+    })
+}
 
-    /// Returns the backups of a target, the newest last.
-    ///
-    /// # Errors
-    /// See [`BackupError`].
-    pub async fn backups(&self, target: Arc<dyn BackupTarget>) -> Result<Vec<Backup>, BackupError> {
-        run(self.core().world.exec, move || Ok(backup::list_backups(&*target)?)).await
-    }
+fn list(core: &Core, target: Arc<dyn BackupTarget>) -> BackupFuture<'_, Vec<Backup>> {
+    Box::pin(run(core.world.exec, move || Ok(backup::list_backups(&*target)?)))
+}
 
-    /// Reads a whole backup and compares its rows with their digest.
-    ///
-    /// # Errors
-    /// See [`BackupError`].
-    pub async fn verify_backup(
-        &self,
-        target: Arc<dyn BackupTarget>,
-        name: String,
-    ) -> Result<(SnapshotHeader, SnapshotStats), BackupError> {
-        let slot = self.core().template.begin_backup(BackupWork::Verifying).ok_or(BackupError::Busy("verifying"))?;
-        run(self.core().world.exec, move || {
+fn verify(
+    core: &Core,
+    target: Arc<dyn BackupTarget>,
+    name: String,
+) -> BackupFuture<'_, (SnapshotHeader, SnapshotStats)> {
+    Box::pin(async move {
+        let slot = core.template.begin_backup(BackupWork::Verifying).ok_or(BackupError::Busy("verifying"))?;
+        run(core.world.exec, move || {
             let _slot = slot;
             Ok(backup::verify_backup(&*target, &name)?)
         })
         .await
-    }
+    })
+}
 
-    /// Deletes a backup.
-    ///
-    /// # Errors
-    /// See [`BackupError`].
-    pub async fn delete_backup(&self, target: Arc<dyn BackupTarget>, name: String) -> Result<(), BackupError> {
-        run(self.core().world.exec, move || Ok(target.delete(&name)?)).await
-    }
+fn delete(core: &Core, target: Arc<dyn BackupTarget>, name: String) -> BackupFuture<'_, ()> {
+    Box::pin(run(core.world.exec, move || Ok(target.delete(&name)?)))
 }
 
 fn write(target: &dyn BackupTarget, source: &Source, keep: usize) -> Result<(Backup, Vec<String>), BackupError> {

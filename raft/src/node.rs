@@ -29,7 +29,7 @@ use crate::transport::Lane;
 use crate::transport::frame::Body;
 use crate::transport::link::LinkError;
 use crate::transport::wire::{Manage, kind};
-use crate::world::{Exec, World};
+use crate::world::{BoxFuture, Exec, World};
 
 /// A running node. Cheap to clone.
 pub struct RaftNode<A: Apply> {
@@ -179,7 +179,7 @@ impl<A: Apply> RaftNode<A> {
     /// # Errors
     /// See [`MembershipError`].
     pub async fn add_learner(&self, member: Member) -> Result<(), MembershipError> {
-        membership::change(self.core().clone(), Manage::AddLearner(member)).await
+        self.inner.change(Manage::AddLearner(member)).await
     }
 
     /// Makes a learner that has caught up a voter. Works on any node; safe to repeat.
@@ -187,7 +187,7 @@ impl<A: Apply> RaftNode<A> {
     /// # Errors
     /// See [`MembershipError`].
     pub async fn promote(&self, node: u64) -> Result<(), MembershipError> {
-        membership::change(self.core().clone(), Manage::Promote(node)).await
+        self.inner.change(Manage::Promote(node)).await
     }
 
     /// Corrects the addresses of a member on this node, durably, and sends them to the other nodes.
@@ -205,7 +205,7 @@ impl<A: Apply> RaftNode<A> {
         peer_addr: String,
         http_addr: Option<String>,
     ) -> Result<bool, MembershipError> {
-        address_sync::correct(self.core(), node, Right { peer_addr, http_addr }).await
+        self.inner.correct_address(node, Right { peer_addr, http_addr }).await
     }
 
     /// Removes a member permanently: its id can never be used again. Works on any node; safe to
@@ -214,7 +214,7 @@ impl<A: Apply> RaftNode<A> {
     /// # Errors
     /// See [`MembershipError`].
     pub async fn remove(&self, node: u64) -> Result<(), MembershipError> {
-        membership::change(self.core().clone(), Manage::Remove(node)).await
+        self.inner.change(Manage::Remove(node)).await
     }
 
     /// Transfers leadership to a voter; without `to`, to the one with the longest log. Works on any
@@ -223,7 +223,7 @@ impl<A: Apply> RaftNode<A> {
     /// # Errors
     /// See [`MembershipError`].
     pub async fn transfer_leader(&self, to: Option<u64>) -> Result<(), MembershipError> {
-        membership::change(self.core().clone(), Manage::TransferLeader(to)).await
+        self.inner.change(Manage::TransferLeader(to)).await
     }
 
     /// Raises the feature level to the newest one, which every member must support. Afterwards, the
@@ -233,7 +233,7 @@ impl<A: Apply> RaftNode<A> {
     /// See [`MembershipError`]; [`MembershipError::UpgradeBlocked`] names the members that are not
     /// ready.
     pub async fn finish_upgrade(&self) -> Result<(), MembershipError> {
-        membership::finish_anywhere(self.core().clone()).await
+        self.inner.finish_upgrade().await
     }
 
     /// Sends a request to another node's [`PeerService`] and waits for its response.
@@ -255,40 +255,13 @@ impl<A: Apply> RaftNode<A> {
     /// Stops the node properly: transfers leadership, completes pending transactions and syncs the
     /// rows. Safe to repeat.
     pub async fn shutdown(&self) {
-        let core = self.core().clone();
-        let running = self.inner.running.lock().take();
-        let Some(running) = running else { return };
-        core.pulse.set_stopping();
-        if core.pulse.leading().is_some() && core.pulse.observed.read().members.nodes.len() > 1 {
-            // If the transfer fails, the other nodes elect a leader after this one has stopped.
-            let _ = hand_over(&core, None, "the node is stopping").await;
-        }
-        core.journal.set_draining(true);
-        core.journal.stop();
-        if core.raft.shutdown().await.is_err() {
-            tracing::warn!("the consensus engine stopped with an error");
-        }
-        let (generation, rows) = core.apply.rows().current();
-        if let Err(error) = core.syncer.sync_blocking(generation, rows).await {
-            tracing::warn!(%error, "rows not synced; the next start applies the missing entries from the log");
-        }
-        stop(&core, running).await;
+        self.inner.shutdown().await;
     }
 
     /// Stops the node at once, like a crash: without a transfer of leadership and without syncing
     /// the rows. For tests of crashes.
     pub async fn kill(&self) {
-        let running = self.inner.running.lock().take();
-        if let Some(running) = running {
-            let core = self.core().clone();
-            core.pulse.set_stopping();
-            core.journal.stop();
-            if matches!(running.stop, StopSignal::Tasks(_)) {
-                // The engine's tasks share the caller's runtime and would continue without this.
-                let _ = core.raft.shutdown().await;
-            }
-            stop(&core, running).await;
-        }
+        self.inner.kill().await;
     }
 
     /// Resolves with the reason when the process must exit with a failure.
@@ -307,6 +280,60 @@ impl<A: Apply> RaftNode<A> {
 
     pub(crate) fn core(&self) -> &Arc<Core> {
         &self.inner.core
+    }
+}
+
+/// These futures are boxed, and not generic like [`RaftNode`], so that only this crate compiles them.
+impl NodeHandles {
+    fn change(&self, change: Manage) -> BoxFuture<'_, Result<(), MembershipError>> {
+        Box::pin(membership::change(self.core.clone(), change))
+    }
+
+    fn correct_address(&self, node: u64, right: Right) -> BoxFuture<'_, Result<bool, MembershipError>> {
+        Box::pin(address_sync::correct(&self.core, node, right))
+    }
+
+    fn finish_upgrade(&self) -> BoxFuture<'_, Result<(), MembershipError>> {
+        Box::pin(membership::finish_anywhere(self.core.clone()))
+    }
+
+    fn shutdown(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let core = self.core.clone();
+            let running = self.running.lock().take();
+            let Some(running) = running else { return };
+            core.pulse.set_stopping();
+            if core.pulse.leading().is_some() && core.pulse.observed.read().members.nodes.len() > 1 {
+                // If the transfer fails, the other nodes elect a leader after this one has stopped.
+                let _ = hand_over(&core, None, "the node is stopping").await;
+            }
+            core.journal.set_draining(true);
+            core.journal.stop();
+            if core.raft.shutdown().await.is_err() {
+                tracing::warn!("the consensus engine stopped with an error");
+            }
+            let (generation, rows) = core.apply.rows().current();
+            if let Err(error) = core.syncer.sync_blocking(generation, rows).await {
+                tracing::warn!(%error, "rows not synced; the next start applies the missing entries from the log");
+            }
+            stop(&core, running).await;
+        })
+    }
+
+    fn kill(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let running = self.running.lock().take();
+            if let Some(running) = running {
+                let core = self.core.clone();
+                core.pulse.set_stopping();
+                core.journal.stop();
+                if matches!(running.stop, StopSignal::Tasks(_)) {
+                    // The engine's tasks share the caller's runtime and would continue without this.
+                    let _ = core.raft.shutdown().await;
+                }
+                stop(&core, running).await;
+            }
+        })
     }
 }
 

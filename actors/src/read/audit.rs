@@ -170,13 +170,19 @@ impl ReadView {
     /// # Errors
     /// Storage errors, and a content that cannot be parsed.
     pub fn content_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
+        let content = self.body_as_of(T::KIND.number, id, index)?.map(|body| parse_body(id, &body));
+        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+    }
+
+    fn body_as_of(&self, kind: u16, id: Uid, index: u64) -> Result<Option<Arc<str>>> {
         let list = AuditList::Object(id);
         let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
         let next = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).next();
-        let Some((_, before)) = next.transpose()? else { return self.content(id) };
+        let Some((_, before)) = next.transpose()? else {
+            return Ok(self.document_of_kind(kind, id)?.map(|document| document.body));
+        };
         let Before::WrittenAt(written) = schema::decode(&before)? else { return Ok(None) };
-        let content = self.content_at(id, written, u64::MAX, &mut 0)?.map(|body| parse_body(id, &body));
-        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+        self.content_at(id, written, u64::MAX, &mut 0)
     }
 
     /// Returns the actor of each step of an order; `None` for those before feature level 8.

@@ -1,9 +1,12 @@
 //! Queries for documents.
+//!
+//! Generic methods are compiled for each kind in each crate that calls them, so they leave reading
+//! and decoding rows to methods that are not generic.
 
 use agora_domain::{
     Claim, Document, Kind, SkuId, Uid,
     catalogue::{Category, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
-    document::{DocumentBody, DocumentId, DocumentList, ListKey},
+    document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
     id::PrefixedId,
     people::Credential,
 };
@@ -22,8 +25,12 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn document<T: DocumentBody>(&self, id: DocumentId<T>) -> Result<Option<Document>> {
-        let document: Option<Document> = self.entity(Kind::Document, id.uid().0)?;
-        Ok(document.filter(|document| document.kind == T::KIND.number))
+        self.document_of_kind(T::KIND.number, id.uid())
+    }
+
+    pub(super) fn document_of_kind(&self, kind: u16, id: Uid) -> Result<Option<Document>> {
+        let document: Option<Document> = self.entity(Kind::Document, id.0)?;
+        Ok(document.filter(|document| document.kind == kind))
     }
 
     /// Returns the content of a document, or `None` if there is none of this kind with this id.
@@ -73,8 +80,12 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn document_by_code<T: DocumentBody>(&self, code: &str) -> Result<Option<Document>> {
-        let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(&T::KIND.code_realm(), code).0.0)?;
-        claim.map_or(Ok(None), |claim| self.document::<T>(claim.owner.into()))
+        self.document_with_code(&T::KIND, code)
+    }
+
+    fn document_with_code(&self, kind: &DocumentKind, code: &str) -> Result<Option<Document>> {
+        let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(&kind.code_realm(), code).0.0)?;
+        claim.map_or(Ok(None), |claim| self.document_of_kind(kind.number, claim.owner))
     }
 
     /// Returns the id of the product that once had a slug.
@@ -131,15 +142,18 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn documents<T: DocumentBody>(&self, key: ListKey, after: Option<Uid>, limit: usize) -> Result<Page<Document>> {
+        self.page_of_list(DocumentList { kind: T::KIND.number, key }, after, limit)
+    }
+
+    fn page_of_list(&self, list: DocumentList, after: Option<Uid>, limit: usize) -> Result<Page<Document>> {
         let limit = limit.clamp(1, PAGE_MAX);
-        let list = DocumentList { kind: T::KIND.number, key };
         let mut items = Vec::new();
         for id in documents_in(self.view.as_ref(), list, after) {
             if items.len() == limit {
                 return Ok(Page { items, more: true });
             }
             let id = id?;
-            let document = self.document::<T>(id.into())?;
+            let document = self.document_of_kind(list.kind, id)?;
             items.push(document.ok_or_else(|| Error::corrupt(format!("an index names {id}, which has no row")))?);
         }
         Ok(Page { items, more: false })

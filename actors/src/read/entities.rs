@@ -25,6 +25,10 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn visit_entities(&self, mut visit: impl FnMut(StoredEntity)) -> Result<()> {
+        self.visit_all(&mut visit)
+    }
+
+    fn visit_all(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {
         self.visit(|sku| visit(StoredEntity::Sku(sku)))?;
         self.visit(|account| visit(StoredEntity::Account(account)))?;
         self.visit(|document| visit(StoredEntity::Document(document)))?;
@@ -52,6 +56,16 @@ impl ReadView {
         newest_first: bool,
         limit: usize,
         mut matches: impl FnMut(&Order) -> bool,
+    ) -> Result<(Page<Order>, Option<OrderId>)> {
+        self.scan_orders(ids, newest_first, limit, &mut matches)
+    }
+
+    fn scan_orders(
+        &self,
+        ids: Range<u128>,
+        newest_first: bool,
+        limit: usize,
+        matches: &mut dyn FnMut(&Order) -> bool,
     ) -> Result<(Page<Order>, Option<OrderId>)> {
         let limit = limit.clamp(1, PAGE_MAX);
         let (from, to) = (schema::entity(Kind::Order, ids.start), schema::entity(Kind::Order, ids.end));

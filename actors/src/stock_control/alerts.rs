@@ -38,7 +38,7 @@ struct WatchedSku {
 }
 
 pub(super) async fn run(worker: StockWorker) -> WorkResult {
-    let signals = &worker.leader.node.stock;
+    let signals = &worker.job.leader.node.stock;
     signals.queue.lock().needs_sweep |= signals.alerts_are_on();
     let mut watched = BTreeMap::new();
     // The SKU after which the sweep continues.

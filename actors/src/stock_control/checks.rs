@@ -18,7 +18,7 @@ const EVENTS_MAX: usize = 2_000;
 pub(super) async fn run(worker: StockWorker) -> WorkResult {
     loop {
         while finish_running(&worker).await? {}
-        worker.leader.node.stock.checks.notified().await;
+        worker.job.leader.node.stock.checks.notified().await;
     }
 }
 

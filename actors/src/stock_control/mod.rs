@@ -10,13 +10,13 @@ mod worker;
 
 use std::sync::Arc;
 
-use self::worker::in_each_reign;
+use self::worker::start_worker;
 use crate::leader::Leader;
 
 /// Starts the workers. They stop with the shop.
 pub(crate) fn start(leader: &Arc<Leader>) {
-    tokio::spawn(in_each_reign(Arc::clone(leader), "stock alerts", alerts::run));
-    tokio::spawn(in_each_reign(Arc::clone(leader), "new safety stock", safety::calculate_new));
-    tokio::spawn(in_each_reign(Arc::clone(leader), "hourly safety stock", safety::recalculate));
-    tokio::spawn(in_each_reign(Arc::clone(leader), "stock checks", checks::run));
+    start_worker(leader, "stock alerts", alerts::run);
+    start_worker(leader, "new safety stock", safety::calculate_new);
+    start_worker(leader, "hourly safety stock", safety::recalculate);
+    start_worker(leader, "stock checks", checks::run);
 }

@@ -17,7 +17,7 @@ const MOVEMENTS_MAX: usize = 200_000;
 pub(super) async fn calculate_new(worker: StockWorker) -> WorkResult {
     loop {
         calculate_all(&worker, SafetyPolicy::UNCALCULATED).await?;
-        worker.leader.node.stock.policies.notified().await;
+        worker.job.leader.node.stock.policies.notified().await;
     }
 }
 
@@ -50,7 +50,7 @@ async fn daily_sales(
     sku: SkuId,
     window_days: usize,
 ) -> WorkResult<BTreeMap<LocationId, Vec<u64>>> {
-    let (view, now_ms) = (worker.view()?, worker.leader.node.journal().log_time_ms());
+    let (view, now_ms) = (worker.view()?, worker.job.log_time_ms());
     let days_ago = |time_ms: i64| ((now_ms - time_ms).max(0) / DAY_MS) as usize;
     let days = (days_ago(sku.0.time_ms()) + 1).max(DAYS_MIN).min(window_days);
     let (mut sales, mut before, mut day) = (BTreeMap::<LocationId, Vec<u64>>::new(), None, 0);

@@ -5,18 +5,20 @@ use std::{sync::Arc, time::Duration};
 use agora_apply::TransactionResult;
 use agora_domain::{
     Command, Document,
-    document::{DocumentBody, DocumentOperation, DocumentRequest, state::UnreadableBody},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, state::UnreadableBody, to_json},
     people::{Actor, Requester},
 };
-use agora_raft::Exec;
 use tokio::time::sleep;
 
-use crate::{leader::Leader, read::ReadView, request::WriteError};
+use crate::{
+    jobs::{self, Job},
+    leader::Leader,
+    read::ReadView,
+    request::WriteError,
+};
 
 /// Time after which a write is repeated that the journal has not accepted.
 const BUSY_PAUSE: Duration = Duration::from_millis(100);
-/// Time after which a worker begins again after an error.
-const ERROR_PAUSE: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum StockWorkError {
@@ -35,39 +37,26 @@ pub(super) enum StockWorkError {
 pub(super) type WorkResult<T = ()> = Result<T, StockWorkError>;
 
 pub(super) struct StockWorker {
-    pub(super) leader: Arc<Leader>,
-    reign: u64,
+    pub(super) job: Job,
 }
 
-/// Runs `work` while this node is the leader, and cancels it at the end of each epoch.
-pub(super) async fn in_each_reign<F: Future<Output = WorkResult>>(
-    leader: Arc<Leader>,
-    name: &'static str,
-    work: fn(StockWorker) -> F,
-) {
-    let (mut stopping, mut reigns) = (leader.node.stopping(), leader.node.journal().reign_watch());
-    loop {
-        let current = reigns.borrow_and_update().map(|reign| reign.number);
-        let attempt = async {
-            let Some(reign) = current else { return std::future::pending().await };
-            match work(StockWorker { leader: Arc::clone(&leader), reign }).await {
-                Ok(()) | Err(StockWorkError::Interrupted) => {}
-                Err(error) => tracing::warn!(work = name, %error, "background work failed; beginning again"),
-            }
-            sleep(ERROR_PAUSE).await;
-        };
-        tokio::select! {
-            biased;
-            _ = stopping.wait_for(|stop| *stop) => return,
-            next = reigns.wait_for(|now| now.map(|now| now.number) != current) => if next.is_err() { return },
-            () = attempt => {}
+/// Starts `work` as a job of the leader.
+pub(super) fn start_worker<F>(leader: &Arc<Leader>, name: &'static str, work: fn(StockWorker) -> F)
+where
+    F: Future<Output = WorkResult> + Send + 'static,
+{
+    let run = move |job| async move {
+        match work(StockWorker { job }).await {
+            Ok(()) | Err(StockWorkError::Interrupted) => Ok(()),
+            Err(error) => Err(error.to_string()),
         }
-    }
+    };
+    jobs::start_on_leader(leader, name, Box::new(move |job| Box::pin(run(job))));
 }
 
 impl StockWorker {
     pub(super) fn view(&self) -> WorkResult<Arc<ReadView>> {
-        Ok(Arc::new(ReadView::of(self.leader.node.raft.rows().as_ref())?))
+        Ok(Arc::new(ReadView::of(self.job.leader.node.raft.rows().as_ref())?))
     }
 
     /// Reads one page of a long scan outside the threads of requests, and then rests as long as that
@@ -77,26 +66,21 @@ impl StockWorker {
         view: &Arc<ReadView>,
         page: impl FnOnce(&ReadView) -> agora_storage::Result<T> + Send + 'static,
     ) -> WorkResult<T> {
-        let (node, view) = (&self.leader.node, Arc::clone(view));
+        let (node, view) = (&self.job.leader.node, Arc::clone(view));
         let began = node.now();
-        let page = match node.world.exec {
-            Exec::Inline => page(&view),
-            Exec::Threads => {
-                tokio::task::spawn_blocking(move || page(&view)).await.map_err(|_| StockWorkError::Interrupted)?
-            }
-        };
+        let page = node.run_blocking(move || page(&view)).await.map_err(|_| StockWorkError::Interrupted)?;
         sleep(node.now().saturating_sub(began)).await;
         Ok(page?)
     }
 
     pub(super) async fn create<T: DocumentBody>(&self, body: &T) -> WorkResult {
-        let operation = DocumentOperation::Create(serde_json::to_string(body)?);
+        let operation = DocumentOperation::Create(to_json(body)?);
         self.write(DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation }).await
     }
 
     /// Performs an action, unless the document has changed since it was read.
     pub(super) async fn perform<T: DocumentBody>(&self, document: &Document, action: &T::Action) -> WorkResult {
-        let operation = DocumentOperation::Perform(serde_json::to_string(action)?);
+        let operation = DocumentOperation::Perform(to_json(action)?);
         let (id, if_version) = (Some(document.id), Some(document.version));
         self.write(DocumentRequest { kind: T::KIND.number, id, if_version, operation }).await
     }
@@ -106,7 +90,9 @@ impl StockWorker {
     async fn write(&self, request: DocumentRequest) -> WorkResult {
         let command = Command::Document(request);
         let pending = loop {
-            match Box::pin(self.leader.propose(self.reign, None, 0, &Requester::of(Actor::Timer), &command)).await {
+            match Box::pin(self.job.leader.propose(self.job.reign, None, 0, &Requester::of(Actor::Timer), &command))
+                .await
+            {
                 Ok(Some(pending)) => break pending,
                 Ok(None) => return Ok(()),
                 Err(WriteError::Internal(reason)) => return Err(StockWorkError::Write(reason)),

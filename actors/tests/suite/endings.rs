@@ -27,7 +27,7 @@ fn soon() -> Instant {
     Instant::now() + Duration::from_secs(30)
 }
 
-async fn shop() -> Shop {
+pub async fn shop() -> Shop {
     let raft = RaftConfig { node_id: 1, cluster: "test".to_owned(), ..RaftConfig::default() };
     let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: String::new() };
     let boot = Boot::Create { lineage: 7, members: vec![me] };

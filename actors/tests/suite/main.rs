@@ -5,5 +5,6 @@ mod checkout;
 mod documents;
 mod endings;
 mod hosts;
+mod jobs;
 mod products;
 mod shop;

@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use agora_actors::{ReadView, Shop};
+use agora_actors::{BoxFuture, ReadView, Shop};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 
@@ -36,6 +36,9 @@ const ERROR_PAUSE: Duration = Duration::from_secs(1);
 /// A view, and the thread that keeps it up to date.
 pub struct Follower<V: FeedView> {
     shared: Arc<FollowerShared<V>>,
+    /// [`FollowerShared::use_now`]. As a pointer, it is compiled with the thread's code only in the
+    /// crate that creates the follower.
+    use_now: fn(&Arc<FollowerShared<V>>, bool),
 }
 
 struct FollowerShared<V> {
@@ -65,6 +68,7 @@ impl<V: FeedView> Follower<V> {
         let index = watch::Sender::new(0);
         Self {
             shared: Arc::new(FollowerShared { shop, state: RwLock::new(None), index, activity: Mutex::new(activity) }),
+            use_now: FollowerShared::use_now,
         }
     }
 
@@ -74,10 +78,9 @@ impl<V: FeedView> Follower<V> {
         let mut reached = self.shared.index.subscribe();
         let wanted = index.max(1);
         let is_behind = *reached.borrow_and_update() < wanted;
-        self.shared.use_now(is_behind);
+        (self.use_now)(&self.shared, is_behind);
         if is_behind {
-            // A timeout is no error: the caller decides what to do with an older view.
-            let _ = tokio::time::timeout(patience, reached.wait_for(|at| *at >= wanted)).await;
+            wait_for_index(&mut reached, wanted, patience).await;
         }
         *reached.borrow()
     }
@@ -86,6 +89,13 @@ impl<V: FeedView> Follower<V> {
     pub fn read<R>(&self, read: impl FnOnce(&V, u64) -> R) -> Option<R> {
         self.shared.state.read().as_ref().map(|followed| read(&followed.view, followed.index))
     }
+}
+
+fn wait_for_index(reached: &mut watch::Receiver<u64>, wanted: u64, patience: Duration) -> BoxFuture<'_, ()> {
+    Box::pin(async move {
+        // A timeout is no error: the caller decides what to do with an older view.
+        let _ = tokio::time::timeout(patience, reached.wait_for(|at| *at >= wanted)).await;
+    })
 }
 
 impl<V: FeedView> FollowerShared<V> {
