@@ -36,6 +36,7 @@ mod queues;
 mod quotes;
 mod real_clients;
 mod reconciliations;
+mod record;
 mod refunds;
 mod reservations;
 mod reversals;
