@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
+    account_kind::account_kind,
     account_search::AccountSelection,
     auth::Access,
     body::parse,
@@ -125,14 +126,6 @@ pub fn read_kind(query: &Query<'_>) -> ApiResult<Option<AccountKind>> {
     query.read_given("kind", "customer or house", |text| {
         [AccountKind::Customer, AccountKind::House].into_iter().find(|kind| account_kind(*kind) == text)
     })
-}
-
-/// The name of an account kind in requests and responses.
-pub fn account_kind(kind: AccountKind) -> &'static str {
-    match kind {
-        AccountKind::Customer => "customer",
-        AccountKind::House => "house",
-    }
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {

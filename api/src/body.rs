@@ -207,16 +207,6 @@ fn pointer(path: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::orders::place::NewOrder;
-
-    #[track_caller]
-    fn check(body: &[u8], code: Code, at: &str, error: &str) {
-        let problem = parse::<NewOrder>(body).map(|_| ()).unwrap_err();
-        let body = String::from_utf8_lossy(body);
-        assert_eq!(problem.code, code, "{body}: {}", problem.detail);
-        assert_eq!(problem.errors[0].pointer, at, "{body}: {}", problem.detail);
-        assert_eq!(problem.errors[0].code, error, "{body}: {}", problem.detail);
-    }
 
     #[test]
     fn a_body_in_another_encoding_is_recognised() {
@@ -239,40 +229,5 @@ mod tests {
             let text = plain(Bytes::from_static(bytes.as_bytes())).map_err(|problem| problem.code);
             assert_eq!(text, Ok(Bytes::from_static(expected.as_bytes())), "{bytes:?}");
         }
-    }
-
-    #[test]
-    fn a_body_that_does_not_fit_is_told_where() {
-        let malformed = Code::MalformedJson;
-        for body in [&b""[..], b"{", b"nonsense", b"{\"user_id\":\"a\",}", b"{\"user_id\":\"\xff\"}", b"{} {}", b"[1"] {
-            let problem = parse::<NewOrder>(body).map(|_| ()).unwrap_err();
-            assert!(matches!(problem.code, Code::MalformedJson | Code::ValidationFailed), "{problem:?}");
-        }
-        check(b"{", malformed, "", "MALFORMED_JSON");
-        check(b"{\"user_id\":\"\xff\"}", malformed, "", "MALFORMED_JSON");
-        let deep = [b"{\"items\":".to_vec(), b"[".repeat(100_000)].concat();
-        assert!(parse::<NewOrder>(&deep).is_err());
-
-        let bad = Code::ValidationFailed;
-        check(b"[]", bad, "", "WRONG_TYPE");
-        check(br#"["a",[],null,null,null]"#, bad, "", "WRONG_TYPE");
-        check(br#"{"user_id":"a","items":[["s",1]]}"#, bad, "/items/0", "WRONG_TYPE");
-        check(b"3", bad, "", "WRONG_TYPE");
-        check(br#"{"user_id":"a"}"#, bad, "/items", "REQUIRED");
-        check(br#"{"user_id":7,"items":[]}"#, bad, "/user_id", "WRONG_TYPE");
-        check(br#"{"user_id":"a","items":[{"sku_id":"s","quantity":"2"}]}"#, bad, "/items/0/quantity", "WRONG_TYPE");
-        check(br#"{"user_id":"a","items":[{"sku_id":"s"},{"quantity":1}]}"#, bad, "/items/0/quantity", "REQUIRED");
-        check(
-            br#"{"user_id":"a","items":[{"sku_id":"s","quantity":1e999}]}"#,
-            bad,
-            "/items/0/quantity",
-            "OUT_OF_RANGE",
-        );
-        check(br#"{"user_id":"a","user_id":"b","items":[]}"#, bad, "/user_id", "DUPLICATE");
-
-        let unknown = Code::UnknownField;
-        check(br#"{"user_id":"a","item":[]}"#, unknown, "/item", "UNKNOWN_FIELD");
-        check(br#"{"user_id":"a","items":[{"sku_id":"s","qty":1}]}"#, unknown, "/items/0/qty", "UNKNOWN_FIELD");
-        check(br#"{"user_id":"a","a/b~c":[]}"#, unknown, "/a~1b~0c", "UNKNOWN_FIELD");
     }
 }

@@ -6,8 +6,11 @@ use agora_connectors::CallbackRefusal;
 use bytes::Bytes;
 
 use crate::{
+    body::BodyBudget,
     callback_counts::CallbackCounts,
+    config::ApiConfig,
     endpoint::Call,
+    parts::Part,
     problem::{ApiResult, Code, Problem},
     text::Trace,
 };
@@ -43,11 +46,19 @@ pub fn public_reason(problem: &Problem) -> &str {
     if problem.code.status().is_server_error() { problem.code.title() } else { &problem.detail }
 }
 
-impl Call {
-    pub async fn callback_body(&mut self) -> ApiResult<Bytes> {
-        let api = self.api.clone();
-        self.file(CALLBACK_BYTES_MAX, Duration::from_millis(api.config.body_timeout_ms), &api.callback_bodies).await
+/// Callbacks need no key, so stalled ones must not take the budget of other writes.
+struct CallbackBodies(BodyBudget);
+
+impl Part for CallbackBodies {
+    fn new(_: &ApiConfig) -> Self {
+        Self(BodyBudget::default())
     }
+}
+
+pub async fn callback_body(call: &mut Call) -> ApiResult<Bytes> {
+    let api = call.api.clone();
+    let timeout = Duration::from_millis(api.config.body_timeout_ms);
+    call.file(CALLBACK_BYTES_MAX, timeout, &api.part::<CallbackBodies>().0).await
 }
 
 impl CallbackCounts {

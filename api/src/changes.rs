@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::{
-    accounts::account_kind,
+    account_kind::account_kind,
     actor_view::actor_schema,
     auth::{Access, Caller},
     endpoint::{Call, Endpoint},

@@ -11,6 +11,8 @@ use agora_domain::{
     command::TEXT_CHARS_MAX,
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
+    order::PaymentMethod,
+    people::{EMAIL_CHARS_MAX, email_key},
     sku::LocationId,
     time::{TimeSpan, Timestamp},
 };
@@ -18,10 +20,14 @@ use agora_domain::{
 use crate::{
     fields::Whole,
     money::Amount,
-    passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
     problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
     time::{ShopZone, time_span, time_zone_name, timestamp},
 };
+
+/// Minimum length of a password, in characters.
+pub const PASSWORD_CHARS_MIN: usize = 10;
+/// Maximum length of a password, in characters.
+pub const PASSWORD_CHARS_MAX: usize = 200;
 
 /// Collects the errors of a request body.
 #[derive(Default)]
@@ -204,5 +210,32 @@ impl Check {
         };
         let currency = self.currency(format_args!("{at}/currency"), &given.currency);
         Some(Money::new(minor?, currency?))
+    }
+
+    pub fn payment_method(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<PaymentMethod> {
+        let method = PaymentMethod::ALL.into_iter().find(|method| text.eq_ignore_ascii_case(method.as_str()));
+        if method.is_none() {
+            let names = PaymentMethod::ALL.map(PaymentMethod::as_str).join(", ");
+            self.wrong(at, "INVALID", format_args!("must be one of {names}"));
+        }
+        method
+    }
+
+    /// Checks an e-mail address, and returns it in lower case. Only a message can show that it
+    /// exists.
+    pub fn email(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<String> {
+        let is_address = text.split_once('@').is_some_and(|(name, host)| {
+            !name.is_empty()
+                && !host.is_empty()
+                && !host.contains('@')
+                && !host.starts_with('.')
+                && !host.ends_with('.')
+        });
+        let is_clean = !text.chars().any(|letter| letter.is_whitespace() || letter.is_control());
+        if is_address && is_clean && text.chars().count() <= EMAIL_CHARS_MAX {
+            return Some(email_key(text));
+        }
+        self.wrong(at, "INVALID", format_args!("must be an e-mail address such as ada@example.com"));
+        None
     }
 }

@@ -8,7 +8,11 @@ use agora_storage::backup::BackupTarget;
 use crate::{
     https::{Expiry, Https},
     limits::LimitsConfig,
-    media::{DownloadRules, MediaStore, PictureProgram, store::MediaMemory},
+    media::{
+        download::DownloadRules,
+        store::{MediaMemory, MediaStore},
+        worker::PictureProgram,
+    },
 };
 
 #[derive(Clone)]

@@ -21,14 +21,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
+    account_kind::account_kind,
     account_search::AccountSelection,
-    accounts::{account_kind, read_kind},
+    accounts::read_kind,
     auth::Access,
     body::{Nothing, parse, parse_or_empty},
     buyers::address_book::SavedAddressView,
     check::Check,
     cursor::{Cursor, now_s},
-    documents::{change, json_text},
+    documents::{change, json_text, write_unkeyed},
     endpoint::{Call, Endpoint},
     fields::{nullable, present},
     headers::Reading,
@@ -38,7 +39,7 @@ use crate::{
     problem::{ApiResult, Code, Problem, Success, WasApplied},
     reply::Reply,
     schema::{self, body, code, count, id, object, of, one_of, or_null, string, time},
-    session_steps::write_unkeyed,
+    session_steps::salted_hash,
     settings::settings_in,
     text::Text,
     time::Time,
@@ -259,7 +260,7 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     let password = readable_password(&call.secret("password", &id.to_string())?);
-    let action = CustomerAction::SetPassword { password_hash: call.hash_password(password.clone()).await? };
+    let action = CustomerAction::SetPassword { password_hash: salted_hash(&call, password.clone()).await? };
     let written = perform(&call, id, &action).await?;
     Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
 }

@@ -400,3 +400,17 @@ pub fn show_written<T: DocumentBody>(written: &Written, document: &Document, suc
     let reply = Reply::json(success, &DocumentView::<T>::new(document, written.index)?);
     Ok(reply.version(document.version).written(written.index, written.replayed))
 }
+
+/// Writes a document for a request without an idempotency key. Repeating such a request has a new
+/// effect, such as another session.
+///
+/// # Errors
+/// Every rejection and every error of the shop.
+pub async fn write_unkeyed<T: DocumentBody>(
+    call: &Call,
+    id: Option<Uid>,
+    if_version: Option<u64>,
+    operation: DocumentOperation,
+) -> ApiResult<Written> {
+    call.write_once(Command::Document(DocumentRequest { kind: T::KIND.number, id, if_version, operation })).await
+}

@@ -456,6 +456,14 @@ impl Call {
         Ok(key_hash(self.principal(), self.endpoint.method.as_str(), self.endpoint.path, key))
     }
 
+    /// Returns a secret that belongs to the idempotency key of this request, and to `subject`.
+    ///
+    /// # Errors
+    /// 400 when the idempotency key is missing or invalid.
+    pub fn secret(&self, purpose: &str, subject: &str) -> ApiResult<[u8; 32]> {
+        Ok(self.api.tokens.secret(&format!("{purpose}:{subject}"), self.key_hash()?))
+    }
+
     /// Submits a command for a request without an idempotency key. If it is repeated, it has another
     /// effect.
     ///

@@ -14,6 +14,7 @@
 //! wait and the number of connections are bounded. Deliberately absent: caches, and any state that a
 //! node would have to share with another.
 
+mod account_kind;
 mod account_search;
 mod accounts;
 mod actor_view;
@@ -73,6 +74,7 @@ mod orders;
 mod own_account;
 mod own_writes;
 mod page;
+mod parts;
 mod passwords;
 mod payments;
 mod permissions;

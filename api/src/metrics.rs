@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::{
     auth::Access,
+    carriers,
     endpoint::{Call, Endpoint},
     health::{readiness, why_no_quorum},
     lanes, payments,
@@ -15,6 +16,7 @@ use crate::{
     reconciliations::backlog::Backlog,
     reply::Reply,
     reservations, stock_control,
+    wrong_passwords::WrongPasswords,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -34,7 +36,7 @@ async fn show(call: Call) -> ApiResult<Reply> {
     // Before the durations of requests, which contain these stages.
     write_stages(&call, &mut page);
     call.api.metrics.write(&mut page);
-    let (wrong, paused) = call.api.wrong_passwords.totals();
+    let (wrong, paused) = call.api.part::<WrongPasswords>().totals();
     call.api.limits.write(&mut page, paused);
     page.counter("agora_wrong_passwords_total", "Wrong passwords of staff and customers.", wrong);
     write_shop(&call, &mut page);
@@ -81,7 +83,7 @@ fn write_payments(call: &Call, page: &mut MetricsPage) {
     payments::write_metrics(&call.api, page);
     let Ok(view) = call.api.shop.read_local() else { return };
     providers::write_metrics(&call.api, &view, page);
-    call.api.carrier_callbacks.write(page, "agora_carrier_callbacks_total", "Callbacks of tracking services.");
+    carriers::write_metrics(&call.api, page);
     lanes::write_metrics(&call.api, &view, page);
     if let Ok(Backlog { differences, overdue_days }) = Backlog::of(&view) {
         page.gauge("agora_reconciliation_differences", "Open differences to the providers' records.", differences);

@@ -1,14 +1,18 @@
 //! `/api/v2/openapi.json`: the OpenAPI 3.1 document. It is built from the table of endpoints, so it
 //! is always complete.
 
+use std::sync::OnceLock;
+
 use bytes::Bytes;
 use serde_json::{Map, Value, json};
 
 use crate::{
     auth::Access,
     buyer_routes::is_for_customers,
+    config::ApiConfig,
     endpoint::{Call, Endpoint},
     headers::KEY_CHARS_MAX,
+    parts::Part,
     permissions,
     problem::ApiResult,
     query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX},
@@ -22,8 +26,16 @@ pub fn endpoints(document: fn() -> Value) -> Vec<Endpoint> {
     vec![Endpoint::get("/api/v2/openapi.json", Access::Shop, "getOpenApi", handler).about("Returns this document.")]
 }
 
+struct DocumentText(OnceLock<Bytes>);
+
+impl Part for DocumentText {
+    fn new(_: &ApiConfig) -> Self {
+        Self(OnceLock::new())
+    }
+}
+
 async fn show(call: Call, document: fn() -> Value) -> ApiResult<Reply> {
-    let document = call.api.openapi.get_or_init(|| Bytes::from(document().to_string()));
+    let document = call.api.part::<DocumentText>().0.get_or_init(|| Bytes::from(document().to_string()));
     Ok(Reply::text(String::from_utf8_lossy(document).into_owned(), "application/json"))
 }
 

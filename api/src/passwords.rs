@@ -17,12 +17,12 @@ use argon2::{
 };
 use tokio::sync::oneshot;
 
-use crate::problem::{ApiResult, Code, Problem};
+use crate::{
+    config::ApiConfig,
+    parts::Part,
+    problem::{ApiResult, Code, Problem},
+};
 
-/// Minimum length of a password, in characters.
-pub const PASSWORD_CHARS_MIN: usize = 10;
-/// Maximum length of a password, in characters.
-pub const PASSWORD_CHARS_MAX: usize = 200;
 /// Maximum number of passwords that wait to be hashed.
 const WAITING_MAX: usize = 128;
 /// A hash that belongs to no password. It is checked for unknown accounts, so that the response
@@ -124,6 +124,12 @@ fn start() -> Option<SyncSender<Job>> {
 
 fn stopped() -> Box<Problem> {
     Problem::new(Code::Overloaded, "this node is shutting down")
+}
+
+impl Part for Passwords {
+    fn new(_: &ApiConfig) -> Self {
+        Self::default()
+    }
 }
 
 #[cfg(test)]

@@ -21,9 +21,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
-    aftersales::overdue_cases,
     auth::Access,
-    cursor::now_s,
+    cursor::{now_ms, now_s},
     endpoint::{Call, Endpoint},
     headers::Reading,
     money::MoneyView,
@@ -198,7 +197,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         to_refund,
         aftersales_to_review,
         aftersales_to_inspect,
-        aftersales_overdue: if has_orders { overdue_cases(&rows)? } else { None },
+        aftersales_overdue: if has_orders { rows.overdue_cases(now_ms()).map_err(Problem::storage)? } else { None },
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,

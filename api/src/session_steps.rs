@@ -7,8 +7,8 @@
 
 use agora_actors::{Consistency, ReadView, Written};
 use agora_domain::{
-    Command, Uid,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    Uid,
+    document::DocumentOperation,
     people::{
         EMAIL_CHARS_MAX, SESSION_MS, Session, SessionAction, SessionDocument, SessionState, SessionStatus, email_key,
     },
@@ -19,19 +19,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    auth::{key_hash, unauthenticated},
+    auth::unauthenticated,
     body::{Nothing, parse},
-    check::Check,
+    check::{Check, PASSWORD_CHARS_MAX},
     cursor::now_s,
-    documents::json_text,
+    documents::{json_text, write_unkeyed},
     endpoint::{Call, written_document},
     identity::{read, read_session},
-    passwords::PASSWORD_CHARS_MAX,
+    passwords::Passwords,
     person::{Person, person_of, session_ended},
     problem::{ApiResult, Code, FieldError, Problem, Success},
     reply::Reply,
     tokens::{ACCESS_TOKEN_S, AccessToken, Audience, RefreshToken},
-    wrong_passwords::{KNOWN_FOR, PasswordAttempt, PasswordSource},
+    wrong_passwords::{KNOWN_FOR, PasswordAttempt, PasswordSource, WrongPasswords},
 };
 
 /// Maximum number of sessions that one person has at the same time.
@@ -124,29 +124,16 @@ async fn has_password<P: Person>(
 ) -> ApiResult<bool> {
     let hash = person.and_then(P::valid_password_hash).map(str::to_owned);
     let is_right = async {
-        Ok(password.chars().count() <= PASSWORD_CHARS_MAX && call.api.passwords.is_right(password, hash).await?)
+        Ok(password.chars().count() <= PASSWORD_CHARS_MAX
+            && call.api.part::<Passwords>().is_right(password, hash).await?)
     };
     // What was typed as the e-mail address may be a password, so the log has only the id.
     let name = id.map_or_else(|| "unknown".to_owned(), |id| P::actor(id).to_string());
-    call.api.wrong_passwords.check(attempt, (&name, call.address), is_right).await
+    call.api.part::<WrongPasswords>().check(attempt, (&name, call.address), is_right).await
 }
 
 fn wrong_credentials() -> Box<Problem> {
     unauthenticated("the e-mail address or the password is wrong")
-}
-
-/// Writes a document for a request without an idempotency key. Repeating such a request has a new
-/// effect, such as another session.
-///
-/// # Errors
-/// Every rejection and every error of the shop.
-pub async fn write_unkeyed<T: DocumentBody>(
-    call: &Call,
-    id: Option<Uid>,
-    if_version: Option<u64>,
-    operation: DocumentOperation,
-) -> ApiResult<Written> {
-    call.write_once(Command::Document(DocumentRequest { kind: T::KIND.number, id, if_version, operation })).await
 }
 
 /// Begins a session.
@@ -198,7 +185,7 @@ async fn continued<P: DescribedPerson>(
     let refresh = RefreshToken { session: document.id, index: written.index, generation: state.generation };
     let keys = call.api.tokens.of(P::AUDIENCE);
     let account = account_mark(call, person.code().unwrap_or_default(), Some(&person));
-    call.api.wrong_passwords.signed_in(account, call.network);
+    call.api.part::<WrongPasswords>().signed_in(account, call.network);
     let browser = call.api.tokens.browser_text(account, document.id.0, now_s() + KNOWN_FOR.as_secs());
     let name = browser_cookie(P::AUDIENCE);
     let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
@@ -303,7 +290,7 @@ pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Re
     if !has_password(&call, attempt, Some(id), Some(&person), given.current_password).await? {
         return Err(Problem::invalid(FieldError::body("/current_password", "INVALID", "is not the current password")));
     }
-    let operation = DocumentOperation::Perform(json_text(&P::set_password(call.hash_password(new).await?)));
+    let operation = DocumentOperation::Perform(json_text(&P::set_password(salted_hash(&call, new).await?)));
     // If staff have reset the password in the meantime, the reset wins.
     let written = write_unkeyed::<P>(&call, Some(id), Some(document.version), operation).await;
     let written =
@@ -311,25 +298,13 @@ pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Re
     begin::<P>(&mut call, id, written_document(&written)?.read().map_err(Problem::storage)?, Success::Ok).await
 }
 
-impl Call {
-    /// Hashes a password with a salt that a retry of the request has, too, so that it is the same
-    /// request.
-    ///
-    /// # Errors
-    /// 429 when too many passwords are being hashed.
-    pub async fn hash_password(&self, password: String) -> ApiResult<String> {
-        let mut salt = [0; 16];
-        salt.copy_from_slice(&self.secret("salt", "")?[..16]);
-        self.api.passwords.hash(password, salt).await
-    }
-
-    /// Returns a secret that belongs to the idempotency key of this request, and to `subject`.
-    ///
-    /// # Errors
-    /// 400 when the idempotency key is missing or invalid.
-    pub fn secret(&self, purpose: &str, subject: &str) -> ApiResult<[u8; 32]> {
-        let key = crate::headers::idempotency_key(&self.headers)?;
-        let hash = key_hash(self.principal(), self.method().as_str(), self.route(), key);
-        Ok(self.api.tokens.secret(&format!("{purpose}:{subject}"), hash))
-    }
+/// Hashes a password with a salt that a retry of the request has, too, so that it is the same
+/// request.
+///
+/// # Errors
+/// 429 when too many passwords are being hashed.
+pub async fn salted_hash(call: &Call, password: String) -> ApiResult<String> {
+    let mut salt = [0; 16];
+    salt.copy_from_slice(&call.secret("salt", "")?[..16]);
+    call.api.part::<Passwords>().hash(password, salt).await
 }

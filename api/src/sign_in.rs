@@ -12,17 +12,15 @@ use serde_json::{Value, json};
 
 use crate::{
     auth::Access,
-    documents::json_text,
+    check::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
+    documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
     identity::read,
-    passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
     person::session_ended,
     problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
     schema::{body, count, id, object, of, one_of, string},
-    session_steps::{
-        Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere, write_unkeyed,
-    },
+    session_steps::{Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere},
     settings::settings_in,
 };
 

@@ -7,7 +7,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
-    people::{ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus, email_key},
+    people::{ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -26,6 +26,7 @@ use crate::{
     problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
     schema::{body, id, label, list, object, of, one_of, string},
+    session_steps::salted_hash,
     sign_in,
     tokens::readable_password,
 };
@@ -187,7 +188,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         name,
         role: given.role,
         status: StaffStatus::Active,
-        password_hash: call.hash_password(password).await?,
+        password_hash: salted_hash(&call, password).await?,
         sign_in_epoch: 0,
         account_id,
     };
@@ -289,29 +290,9 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
     let staff = below(&call, id).await?;
     let (generated, password) = new_password(&call, &staff.email)?;
-    let action = StaffAction::SetPassword { password_hash: call.hash_password(password).await? };
+    let action = StaffAction::SetPassword { password_hash: salted_hash(&call, password).await? };
     let written = change::<Staff>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
     let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
     let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };
     Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
-}
-
-impl Check {
-    /// Checks an e-mail address, and returns it in lower case. Only a message can show that it
-    /// exists.
-    pub fn email(&mut self, at: std::fmt::Arguments<'_>, text: &str) -> Option<String> {
-        let is_address = text.split_once('@').is_some_and(|(name, host)| {
-            !name.is_empty()
-                && !host.is_empty()
-                && !host.contains('@')
-                && !host.starts_with('.')
-                && !host.ends_with('.')
-        });
-        let is_clean = !text.chars().any(|letter| letter.is_whitespace() || letter.is_control());
-        if is_address && is_clean && text.chars().count() <= EMAIL_CHARS_MAX {
-            return Some(email_key(text));
-        }
-        self.wrong(at, "INVALID", format_args!("must be an e-mail address such as ada@example.com"));
-        None
-    }
 }

@@ -12,13 +12,17 @@ use std::{
 use agora_actors::Shop;
 use agora_raft::Status;
 use agora_views::{Follower, ShopTables};
-use bytes::Bytes;
 use tokio::sync::watch;
 
 use crate::{
-    auth::Keys, body::BodyBudget, callback_counts::CallbackCounts, config::ApiConfig, cursor::CursorKey,
-    http_metrics::HttpMetrics, limits::RequestLimits, media::library::MediaLibrary, passwords::Passwords,
-    providers::registry::ProviderRegistry, tokens::TokenKeys, wrong_passwords::WrongPasswords,
+    auth::Keys,
+    body::BodyBudget,
+    config::ApiConfig,
+    cursor::CursorKey,
+    http_metrics::HttpMetrics,
+    limits::RequestLimits,
+    parts::{Part, Parts},
+    tokens::TokenKeys,
 };
 
 /// State shared by all handlers. Cheap to clone.
@@ -32,20 +36,12 @@ pub struct ApiParts {
     pub(crate) config: ApiConfig,
     pub(crate) keys: Keys,
     pub(crate) tokens: TokenKeys,
-    pub(crate) passwords: Passwords,
-    pub(crate) wrong_passwords: WrongPasswords,
     pub(crate) cursors: CursorKey,
     pub(crate) bodies: BodyBudget,
-    /// Callbacks need no key, so stalled ones must not take the budget of other writes.
-    pub(crate) callback_bodies: BodyBudget,
-    pub(crate) media: MediaLibrary,
-    pub(crate) providers: ProviderRegistry,
-    pub(crate) callbacks: CallbackCounts,
-    pub(crate) carrier_callbacks: CallbackCounts,
     pub(crate) metrics: HttpMetrics,
     pub(crate) limits: RequestLimits,
     pub(crate) node: u64,
-    pub(crate) openapi: OnceLock<Bytes>,
+    parts: Parts,
     lineage: OnceLock<u128>,
     /// True when the node is stopping: long polls then return early.
     pub(crate) stop: watch::Sender<bool>,
@@ -78,19 +74,12 @@ impl ApiState {
         Self(Arc::new(ApiParts {
             keys: Keys::new(&config.shop_key, &config.admin_key),
             tokens: TokenKeys::new(&config.node_secret),
-            passwords: Passwords::default(),
-            wrong_passwords: WrongPasswords::default(),
             cursors: CursorKey::new(&config.shop_key),
             bodies: BodyBudget::default(),
-            callback_bodies: BodyBudget::default(),
-            media: MediaLibrary::new(Arc::clone(&config.media.store), config.media.program.clone()),
-            providers: ProviderRegistry::new(&config),
-            callbacks: CallbackCounts::default(),
-            carrier_callbacks: CallbackCounts::default(),
             metrics: HttpMetrics::new(endpoints, config.polls_max),
             limits: RequestLimits::new(config.limits.clone()),
             node,
-            openapi: OnceLock::new(),
+            parts: Parts::default(),
             lineage: OnceLock::new(),
             stop: watch::Sender::new(false),
             trace_key: blake3::derive_key("agora-api 2026 trace ids", &seed),
@@ -99,6 +88,11 @@ impl ApiState {
             shop,
             config,
         }))
+    }
+
+    /// Returns the state of a subject.
+    pub fn part<T: Part>(&self) -> &T {
+        self.parts.get(&self.config)
     }
 
     pub(crate) fn new_trace(&self) -> u128 {

@@ -8,10 +8,13 @@ use flate2::{Compression, write::GzEncoder};
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
     header::{
-        ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
+        ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HOST,
         HeaderName, IF_NONE_MATCH, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
     },
 };
+
+/// Maximum length of a host name with its port, in bytes.
+const HOST_BYTES_MAX: usize = 260;
 
 /// Browsers may load and connect to nothing but this node, and no other site may embed a page.
 /// `console/tools/serve.mjs` sends the same policy.
@@ -166,4 +169,14 @@ fn accepts_gzip(headers: &HeaderMap) -> bool {
         let is_refused = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok()).is_some_and(|q| q <= 0.0);
         name.trim().eq_ignore_ascii_case("gzip") && !is_refused
     })
+}
+
+/// Returns the address of the shop as the client sees it. A proxy that receives HTTPS says so in
+/// `X-Forwarded-Proto`.
+pub fn shop_address(headers: &HeaderMap) -> Option<String> {
+    let host = headers.get(HOST)?.to_str().ok()?;
+    let is_valid = (1..=HOST_BYTES_MAX).contains(&host.len())
+        && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.:[]_".contains(&byte));
+    let is_secure = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+    is_valid.then(|| format!("{}://{host}", if is_secure { "https" } else { "http" }))
 }

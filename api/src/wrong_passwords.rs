@@ -16,7 +16,11 @@ use parking_lot::Mutex;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::problem::{ApiResult, Code, Details, Problem};
+use crate::{
+    config::ApiConfig,
+    parts::Part,
+    problem::{ApiResult, Code, Details, Problem},
+};
 
 /// Time for which a browser or a network is known after it was used to sign in.
 pub const KNOWN_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -224,6 +228,12 @@ impl WrongPasswords {
             known.retain(|_, at| *at > median);
         }
         known.insert(PasswordAttempt { account, source: PasswordSource::Network(network) }, Instant::now());
+    }
+}
+
+impl Part for WrongPasswords {
+    fn new(_: &ApiConfig) -> Self {
+        Self::default()
     }
 }
 

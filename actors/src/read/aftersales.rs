@@ -23,6 +23,8 @@ use crate::rules::ShopRules;
 
 /// Number of a buyer's latest orders in which patterns are searched.
 const RECENT_ORDERS: usize = 50;
+/// Maximum number of cases in transit that are read to count the overdue ones, the oldest first.
+const IN_TRANSIT_READS_MAX: usize = 1_000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum CaseError {
@@ -43,6 +45,20 @@ impl ReadView {
     /// Storage errors.
     pub fn case_context(&self, by: &str, now_ms: i64) -> StorageResult<CaseContext> {
         Ok(CaseContext { by: by.to_owned(), now_ms, settings: self.aftersale_settings()? })
+    }
+
+    /// Returns the number of cases whose parcel has not arrived in time; `None` if there are none.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn overdue_cases(&self, now_ms: i64) -> StorageResult<Option<u64>> {
+        let (settings, mut count) = (self.aftersale_settings()?, 0);
+        let ids = self.document_ids::<Aftersale>(Aftersale::with_status(CaseStatus::InTransit), None, false);
+        for id in ids.take(IN_TRANSIT_READS_MAX) {
+            let case = self.content::<Aftersale>(id?.uid())?;
+            count += u64::from(case.is_some_and(|case| case.is_overdue(&settings, now_ms)));
+        }
+        Ok((count > 0).then_some(count))
     }
 
     /// Returns an order, then the one that it replaces, and so on. Empty if it does not exist.

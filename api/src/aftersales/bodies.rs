@@ -70,7 +70,12 @@ impl CaseBody<'_> {
         let mut check = Check::default();
         let (kind, shipped, ignore_window) = (self.kind, self.shipped, self.ignore_window == Some(true));
         let order = check.order_no(format_args!("/order_no"), &self.order_no);
-        let lines = check.case_lines(&self.lines, |line| line.line_id, |check, row, line| line.read(check, row, kind));
+        let lines = check_case_lines(
+            &mut check,
+            &self.lines,
+            |line| line.line_id,
+            |check, row, line| line.read(check, row, kind),
+        );
         let lines = lines
             .into_iter()
             .map(|(line_id, (quantity, exchange_sku))| NewCaseLine { line_id, quantity, exchange_sku })
@@ -86,9 +91,12 @@ impl CaseBody<'_> {
             );
         }
         let amount = self.amount.and_then(|Object(given)| check.refund_amount(&given));
-        let evidence = check.evidence(self.evidence);
-        let reason =
-            if is_preview { check.text(format_args!("/reason"), self.reason) } else { check.case_reason(self.reason) };
+        let evidence = check_evidence(&mut check, self.evidence);
+        let reason = if is_preview {
+            check.text(format_args!("/reason"), self.reason)
+        } else {
+            check_case_reason(&mut check, self.reason)
+        };
         let (order, reason) = check.done(order.zip(reason))?;
         Ok(NewCase { order, kind, lines, reason, evidence, amount, shipped, ignore_window })
     }
@@ -112,61 +120,59 @@ impl CaseLineBody {
     }
 }
 
-impl Check {
-    /// Returns the valid lines with their ids, in ascending order.
-    pub(super) fn case_lines<L, T>(
-        &mut self,
-        lines: &[Object<L>],
-        id: fn(&L) -> Whole,
-        read: impl Fn(&mut Self, usize, &L) -> Option<T>,
-    ) -> Vec<(u32, T)> {
-        if !(1..=CASE_LINES_MAX).contains(&lines.len()) {
-            self.wrong(
-                format_args!("/lines"),
-                "WRONG_LENGTH",
-                format_args!("must have 1 to {CASE_LINES_MAX} lines, has {}", lines.len()),
+/// Returns the valid lines with their ids, in ascending order.
+pub(super) fn check_case_lines<L, T>(
+    check: &mut Check,
+    lines: &[Object<L>],
+    id: fn(&L) -> Whole,
+    read: impl Fn(&mut Check, usize, &L) -> Option<T>,
+) -> Vec<(u32, T)> {
+    if !(1..=CASE_LINES_MAX).contains(&lines.len()) {
+        check.wrong(
+            format_args!("/lines"),
+            "WRONG_LENGTH",
+            format_args!("must have 1 to {CASE_LINES_MAX} lines, has {}", lines.len()),
+        );
+    }
+    let mut valid = BTreeMap::new();
+    for (row, Object(line)) in lines.iter().enumerate().take(CASE_LINES_MAX) {
+        let line_id = check.whole(format_args!("/lines/{row}/line_id"), id(line), 1, ITEMS_MAX as i64);
+        if let Some((line_id, line)) = line_id.zip(read(check, row, line))
+            && valid.insert(line_id as u32, line).is_some()
+        {
+            check.wrong(
+                format_args!("/lines/{row}/line_id"),
+                "DUPLICATE",
+                format_args!("must not be in the list twice"),
             );
         }
-        let mut valid = BTreeMap::new();
-        for (row, Object(line)) in lines.iter().enumerate().take(CASE_LINES_MAX) {
-            let line_id = self.whole(format_args!("/lines/{row}/line_id"), id(line), 1, ITEMS_MAX as i64);
-            if let Some((line_id, line)) = line_id.zip(read(self, row, line))
-                && valid.insert(line_id as u32, line).is_some()
-            {
-                self.wrong(
-                    format_args!("/lines/{row}/line_id"),
-                    "DUPLICATE",
-                    format_args!("must not be in the list twice"),
-                );
-            }
-        }
-        valid.into_iter().collect()
     }
+    valid.into_iter().collect()
+}
 
-    pub(super) fn case_reason(&mut self, reason: Option<String>) -> Option<String> {
-        let reason = self.text(format_args!("/reason"), reason)?;
-        if reason.trim().is_empty() {
-            self.wrong(format_args!("/reason"), "REQUIRED", format_args!("must not be empty"));
-        }
-        Some(reason)
+pub(super) fn check_case_reason(check: &mut Check, reason: Option<String>) -> Option<String> {
+    let reason = check.text(format_args!("/reason"), reason)?;
+    if reason.trim().is_empty() {
+        check.wrong(format_args!("/reason"), "REQUIRED", format_args!("must not be empty"));
     }
+    Some(reason)
+}
 
-    pub(super) fn evidence(&mut self, photos: Option<Vec<String>>) -> Vec<String> {
-        let photos = photos.unwrap_or_default();
-        if photos.len() > EVIDENCE_MAX {
-            self.wrong(
-                format_args!("/evidence"),
-                "TOO_MANY",
-                format_args!("must have at most {EVIDENCE_MAX} photos, has {}", photos.len()),
-            );
-        }
-        for (row, _) in photos.iter().enumerate().filter(|(_, hash)| PictureHash::parse(hash).is_none()) {
-            self.wrong(
-                format_args!("/evidence/{row}"),
-                "INVALID",
-                format_args!("must be a hash from POST /aftersales/photos"),
-            );
-        }
-        photos
+pub(super) fn check_evidence(check: &mut Check, photos: Option<Vec<String>>) -> Vec<String> {
+    let photos = photos.unwrap_or_default();
+    if photos.len() > EVIDENCE_MAX {
+        check.wrong(
+            format_args!("/evidence"),
+            "TOO_MANY",
+            format_args!("must have at most {EVIDENCE_MAX} photos, has {}", photos.len()),
+        );
     }
+    for (row, _) in photos.iter().enumerate().filter(|(_, hash)| PictureHash::parse(hash).is_none()) {
+        check.wrong(
+            format_args!("/evidence/{row}"),
+            "INVALID",
+            format_args!("must be a hash from POST /aftersales/photos"),
+        );
+    }
+    photos
 }

@@ -13,7 +13,6 @@ use agora_domain::aftersales::CaseStep;
 use http::Method;
 use serde_json::Value;
 
-pub use self::reads::overdue_cases;
 use self::{
     step_bodies::{
         AppealBody, CaseDecision, CaseNote, CaseRejection, InspectionBody, ReplacementParcel, ReturnParcelBody,

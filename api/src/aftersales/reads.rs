@@ -5,7 +5,7 @@ use std::sync::Arc;
 use agora_actors::ReadView;
 use agora_domain::{
     Document, Order, OrderId,
-    aftersales::{Aftersale, AftersaleSettings, CaseStatus, CaseType},
+    aftersales::{Aftersale, CaseStatus, CaseType},
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
@@ -22,27 +22,6 @@ use crate::{
     problem::{ApiResult, Problem, Success},
     reply::Reply,
 };
-
-/// Maximum number of cases in transit that are read to count the overdue ones, the oldest first.
-const IN_TRANSIT_READS_MAX: usize = 1_000;
-
-/// Returns the number of cases whose parcel has not arrived in time; `None` if there are none.
-///
-/// # Errors
-/// 500 for storage errors.
-pub fn overdue_cases(view: &ReadView) -> ApiResult<Option<u64>> {
-    let (settings, mut count) = (view.aftersale_settings().map_err(Problem::storage)?, 0);
-    let ids = view.document_ids::<Aftersale>(Aftersale::with_status(CaseStatus::InTransit), None, false);
-    for id in ids.take(IN_TRANSIT_READS_MAX) {
-        let case = id.and_then(|id| view.content(id.uid())).map_err(Problem::storage)?;
-        count += u64::from(case.is_some_and(|case| is_overdue(&case, &settings)));
-    }
-    Ok((count > 0).then_some(count))
-}
-
-fn is_overdue(case: &Aftersale, settings: &AftersaleSettings) -> bool {
-    case.expected_by(settings).is_some_and(|time| time.ms() <= now_ms())
-}
 
 pub fn own_case(call: &Call, view: &ReadView, id: DocumentId<Aftersale>) -> ApiResult<(Aftersale, Document)> {
     let document = find(view, id)?;
@@ -93,7 +72,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
             && !(only_flagged && case.flags.is_empty())
-            && (!only_overdue || is_overdue(&case, &view.aftersale_settings().map_err(Problem::storage)?));
+            && (!only_overdue || case.is_overdue(&view.aftersale_settings().map_err(Problem::storage)?, now_ms()));
         is_selected.then(|| show(&call, view, case, document)).transpose()
     })
     .await

@@ -8,6 +8,7 @@ use agora_domain::{
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::bodies::{check_case_lines, check_case_reason, check_evidence};
 use crate::{
     body::parse_or_empty,
     check::Check,
@@ -87,7 +88,7 @@ pub struct CaseRejection {
 impl CaseRejection {
     pub fn read(body: &[u8]) -> NotedStep {
         let mut check = Check::default();
-        let reason = check.case_reason(parse_or_empty::<Self>(body)?.reason);
+        let reason = check_case_reason(&mut check, parse_or_empty::<Self>(body)?.reason);
         Ok((CaseStep::Reject, check.done(reason)?))
     }
 }
@@ -102,7 +103,7 @@ pub struct AppealBody {
 impl AppealBody {
     pub fn read(body: &[u8]) -> NotedStep {
         let (mut check, Self { reason, evidence }) = (Check::default(), parse_or_empty(body)?);
-        let (reason, evidence) = (check.case_reason(reason), check.evidence(evidence));
+        let (reason, evidence) = (check_case_reason(&mut check, reason), check_evidence(&mut check, evidence));
         Ok((CaseStep::Appeal { evidence }, check.done(reason)?))
     }
 }
@@ -148,7 +149,7 @@ impl InspectionBody {
         let findings = match (disposition, lines) {
             (Some(all), None) => Some(Findings::All(all)),
             (None, Some(lines)) => {
-                Some(Findings::Lines(check.case_lines(&lines, |line| line.line_id, inspected_units)))
+                Some(Findings::Lines(check_case_lines(&mut check, &lines, |line| line.line_id, inspected_units)))
             }
             _ => {
                 check.wrong(format_args!(""), "INVALID", format_args!("must have exactly one of: disposition, lines"));

@@ -25,7 +25,7 @@ use crate::{
     body::{parse, parse_or_empty},
     check::Check,
     cursor::{now_ms, now_s},
-    documents::json_text,
+    documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
     fields::{Object, Whole, nullable},
     headers::Reading,
@@ -34,7 +34,6 @@ use crate::{
     problem::{ApiResult, Code, FieldError, Problem, Success},
     reply::Reply,
     schema::{body, id, of, or_null, string},
-    session_steps::write_unkeyed,
 };
 
 const ONE: &str = "/api/v2/carts/{cart_id}";

@@ -1,4 +1,4 @@
-//! `/me/profile`, `/me/orders` and `/me/coupons`: the data of the customer who has signed in.
+//! `/me/profile`: the data of the customer who has signed in.
 
 use agora_actors::ReadView;
 use agora_domain::{
@@ -20,11 +20,9 @@ use crate::{
     endpoint::{Call, Endpoint, written_document},
     fields::present,
     headers::Reading,
-    orders::list::{LIST_PARAMETERS, list},
     person::session_ended,
     problem::{ApiResult, Problem, Success},
     reply::Reply,
-    rules::coupons::list_coupons,
     schema::{self, body, count, id, label, object, of, or_null, string, text},
     text::Text,
     wallets::{WalletView, wallets},
@@ -44,16 +42,6 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Changes the customer's name or telephone number.")
             .takes("ProfilePatch")
             .gives("Profile"),
-        Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
-            .about("Lists the customer's orders, by default the newest first.")
-            .reads(LIST_PARAMETERS)
-            .gives("OrderPage"),
-        Endpoint::get("/api/v2/me/coupons", Access::Customer, "listMyCoupons", async |call: Call| {
-            list_coupons(&call, call.caller.account).await
-        })
-        .about("Lists the customer's coupons.")
-        .reads(&["status_in", "limit", "cursor"])
-        .gives("CouponPage"),
     ]
 }
 
@@ -121,12 +109,10 @@ impl ProfileView {
     }
 }
 
-impl Check {
-    /// Checks the field `phone`, which may be empty.
-    pub(super) fn phone(&mut self, text: &str) -> String {
-        let text = Some(text.trim()).filter(|text| !text.is_empty());
-        text.and_then(|text| self.label(format_args!("/phone"), text, PHONE_CHARS_MAX)).unwrap_or_default()
-    }
+/// Checks the field `phone`, which may be empty.
+pub(super) fn check_phone(check: &mut Check, text: &str) -> String {
+    let text = Some(text.trim()).filter(|text| !text.is_empty());
+    text.and_then(|text| check.label(format_args!("/phone"), text, PHONE_CHARS_MAX)).unwrap_or_default()
 }
 
 /// Returns the customer who has signed in.
@@ -144,7 +130,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<ProfilePatch>(&call.body().await?)?;
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX)));
-    changes.set("phone", given.phone.map(|phone| check.phone(&phone)));
+    changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &phone)));
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::{
     cart_access::check_not_disabled,
-    profile::{PHONE_CHARS_MAX, ProfileView},
+    profile::{PHONE_CHARS_MAX, ProfileView, check_phone},
 };
 use crate::{
     auth::Access,
@@ -20,6 +20,7 @@ use crate::{
     check::Check,
     endpoint::{Call, Endpoint, written_document},
     identity::read_session,
+    passwords::Passwords,
     problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
     schema::{body, count, label, object, of, string, text},
@@ -109,12 +110,12 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let email = check.buyer_email(&given.email);
     let password = check.password(format_args!("/password"), &given.password);
     let name = check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX);
-    let phone = check.phone(&given.phone.unwrap_or_default());
+    let phone = check_phone(&mut check, &given.phone.unwrap_or_default());
     let ((email, password), name) = check.done(email.zip(password).zip(name))?;
     call.api.limits.count_new_account(call.network)?;
     check_not_disabled(&call.api.shop.read_local()?, &email)?;
     let salt = call.api.new_trace().to_be_bytes();
-    let password_hash = Some(call.api.passwords.hash(password, salt).await?);
+    let password_hash = Some(call.api.part::<Passwords>().hash(password, salt).await?);
     let written = call.write_once(Command::Buyer(BuyerRequest::Register { email, name, phone, password_hash })).await;
     let written = written.map_err(|problem| match problem.code {
         // The original problem contains the id of the other customer.

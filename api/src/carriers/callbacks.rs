@@ -13,10 +13,16 @@ use agora_domain::{
 
 use super::tracking::track;
 use crate::{
-    callback_steps::{CallbackFailure, public_reason, refused},
+    callback_counts::CallbackCounts,
+    callback_steps::{CallbackFailure, callback_body, public_reason, refused},
+    config::ApiConfig,
     endpoint::{Call, Endpoint},
+    parts::Part,
     problem::{ApiResult, Code, Problem},
+    prometheus::MetricsPage,
+    providers::registry::ProviderRegistry,
     reply::Reply,
+    state::ApiState,
 };
 
 const SENDER: CarrierService = CarrierService::Kuaidi100;
@@ -30,10 +36,10 @@ async fn respond(mut call: Call) -> ApiResult<Reply> {
     if call.param("carrier") != SENDER.as_str() {
         return Err(Problem::new(Code::NotFound, "only kuaidi100 sends callbacks: the shop queries other services"));
     }
-    let body = call.callback_body().await?;
+    let body = callback_body(&mut call).await?;
     call.act_as(Actor::Provider);
     let result = process(&call, &body).await;
-    let problem = call.api.carrier_callbacks.finish(SENDER.as_str(), result, call.trace).err();
+    let problem = call.api.part::<CarrierCallbacks>().0.finish(SENDER.as_str(), result, call.trace).err();
     let text = kuaidi100_reply(problem.as_deref().map(public_reason));
     Ok(Reply::text(text, "application/json").failed_with(problem.map(|problem| problem.code)))
 }
@@ -41,7 +47,7 @@ async fn respond(mut call: Call) -> ApiResult<Reply> {
 /// Returns the `result` in the metrics.
 async fn process(call: &Call, body: &[u8]) -> Result<&'static str, CallbackFailure> {
     let shop = &call.api.shop;
-    let client = call.api.providers.carrier(&shop.read_local()?, SENDER)?;
+    let client = call.api.part::<ProviderRegistry>().carrier(&shop.read_local()?, SENDER)?;
     let client = client.ok_or_else(|| Problem::new(Code::NotFound, "the shop has no active account at kuaidi100"))?;
     let CarrierNotice { carrier, tracking_no, events, is_aborted } =
         client.verify_callback(body).map_err(|refusal| refused(&refusal))?;
@@ -61,4 +67,16 @@ async fn process(call: &Call, body: &[u8]) -> Result<&'static str, CallbackFailu
     }
     call.write_once(track(document.id, report)).await?;
     Ok("accepted")
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    api.part::<CarrierCallbacks>().0.write(page, "agora_carrier_callbacks_total", "Callbacks of tracking services.");
+}
+
+struct CarrierCallbacks(CallbackCounts);
+
+impl Part for CarrierCallbacks {
+    fn new(_: &ApiConfig) -> Self {
+        Self(CallbackCounts::default())
+    }
 }

@@ -20,6 +20,8 @@ use crate::{
     schema::{boolean, list, merge, object, of, one_of, or_null, string},
 };
 
+pub use callbacks::write_metrics;
+
 pub fn endpoints() -> Vec<Endpoint> {
     let known = Endpoint::get("/api/v2/carriers", Access::Shop, "listCarriers", list_known)
         .about("Lists the carriers that can be tracked automatically. A shipment may also name any other.")

@@ -16,6 +16,7 @@ use tokio::time::{sleep, timeout};
 use crate::{
     endpoint::Call,
     problem::{ApiResult, Code, Details, Problem},
+    providers::registry::ProviderRegistry,
 };
 
 /// Maximum time for the labels, with all attempts.
@@ -42,7 +43,7 @@ pub(super) async fn own_labels(
     if waybills.len() < parcels.len() || waybills.len() > CARRIER_LABELS_MAX {
         return if is_required { Err(several_files(parcels)) } else { Ok(None) };
     }
-    let client = call.api.providers.carrier(&call.api.shop.read_local()?, CarrierService::Sf)?;
+    let client = call.api.part::<ProviderRegistry>().carrier(&call.api.shop.read_local()?, CarrierService::Sf)?;
     let late = || ProviderError::Unavailable(format!("no labels within {PRINT_TIMEOUT:?}"));
     let printed = match client {
         Some(client) => timeout(PRINT_TIMEOUT, print(call, &*client, &waybills)).await.unwrap_or_else(|_| Err(late())),

@@ -22,7 +22,7 @@ use crate::{
     problem::ApiResult,
     reply::Reply,
     settings::settings_in,
-    storefront::shop_address,
+    web::shop_address,
 };
 
 /// Number of SKUs that are read at once.

@@ -16,6 +16,7 @@ use tokio::time::timeout;
 use crate::{
     carriers::{papers::papers_of, tracking::track},
     problem::{ApiResult, Code},
+    providers::registry::ProviderRegistry,
     state::ApiState,
 };
 
@@ -55,7 +56,10 @@ impl Connector for CarrierConnector {
         Box::pin(async move {
             let read = || -> ApiResult<_> {
                 let view = self.api.shop.read_local()?;
-                Ok((self.api.providers.carrier(&view, self.service)?, papers_of(&self.api.shop, &view, document)?))
+                Ok((
+                    self.api.part::<ProviderRegistry>().carrier(&view, self.service)?,
+                    papers_of(&self.api.shop, &view, document)?,
+                ))
             };
             let (client, parcel) = read().map_err(|problem| CallFailure {
                 is_outage: problem.code == Code::ProviderUnavailable,

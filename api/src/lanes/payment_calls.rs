@@ -24,6 +24,7 @@ use tokio::time::Instant;
 
 use super::mock_callbacks::MockCallbacks;
 use crate::{
+    providers::registry::ProviderRegistry,
     reversals::{query_reversals, record_reversals},
     state::ApiState,
 };
@@ -112,7 +113,11 @@ impl PaymentConnector {
             report => report,
         };
         if payment.provider == PaymentMethod::Mock && payment.next_call() == PaymentCall::Create {
-            self.mock_callbacks.schedule(&self.api, self.api.providers.mock.callbacks(&request), now_ms);
+            self.mock_callbacks.schedule(
+                &self.api,
+                self.api.part::<ProviderRegistry>().mock.callbacks(&request),
+                now_ms,
+            );
         }
         Ok(Command::Payment(PaymentCommand::Report { payment: document.id, report }))
     }
@@ -157,7 +162,7 @@ impl PaymentConnector {
 
     fn provider(&self, payment: &Payment) -> Result<Arc<dyn PaymentProvider>, CallFailure> {
         let account = payment.provider_account_id.map(PrefixedId::uid);
-        let provider = self.api.providers.get(&self.view()?, payment.provider, account);
+        let provider = self.api.part::<ProviderRegistry>().get(&self.view()?, payment.provider, account);
         provider.map_err(|problem| CallFailure {
             message: problem.detail.into_owned(),
             is_outage: self.has_active_account(payment),

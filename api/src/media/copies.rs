@@ -14,7 +14,7 @@ use bytes::Bytes;
 use super::{
     members::{Fetched, NamedPicture, fetch, others},
     picture::WIDTHS,
-    store::store_problem,
+    state::{library, store_problem},
     worker::NotScaled,
 };
 use crate::{
@@ -39,12 +39,12 @@ const PAGE: usize = 100;
 /// # Errors
 /// 404 if no member has it, 503 if this cannot be determined or takes too long.
 pub async fn picture(api: &ApiState, wanted: NamedPicture) -> ApiResult<(u64, Option<Bytes>)> {
-    if let Some(found) = api.media.check(&wanted.hash).await.map_err(store_problem)? {
+    if let Some(found) = library(api).check(&wanted.hash).await.map_err(store_problem)? {
         return Ok(found);
     }
     let task = api.clone();
     in_background(api, async move {
-        let _only = task.media.lock(&wanted.hash).await;
+        let _only = library(&task).lock(&wanted.hash).await;
         copy(&task, &wanted).await
     })
     .await
@@ -55,7 +55,7 @@ pub async fn picture(api: &ApiState, wanted: NamedPicture) -> ApiResult<(u64, Op
 /// # Errors
 /// The same as [`picture`].
 pub async fn thumbnail(api: &ApiState, wanted: NamedPicture, width: u32) -> ApiResult<Bytes> {
-    if let Some(found) = api.media.thumbnail(&wanted.hash, width).await.map_err(store_problem)? {
+    if let Some(found) = library(api).thumbnail(&wanted.hash, width).await.map_err(store_problem)? {
         return Ok(found);
     }
     let task = api.clone();
@@ -68,7 +68,7 @@ async fn in_background<T: Send + 'static>(
     task: impl Future<Output = ApiResult<T>> + Send + 'static,
 ) -> ApiResult<T> {
     let busy = |why| Problem::new(Code::Overloaded, why).after(Duration::from_secs(2));
-    let permit = api.media.waiting.clone().try_acquire_owned();
+    let permit = library(api).waiting.clone().try_acquire_owned();
     let permit = permit.map_err(|_| busy("too many pictures are being copied or scaled: repeat the request"))?;
     let task = tokio::spawn(async move {
         let _permit = permit;
@@ -82,18 +82,18 @@ async fn in_background<T: Send + 'static>(
 
 /// Copies a picture from another member, unless this node has it by now. The caller holds its lock.
 async fn copy(api: &ApiState, wanted: &NamedPicture) -> ApiResult<(u64, Option<Bytes>)> {
-    if let Some(found) = api.media.check(&wanted.hash).await.map_err(store_problem)? {
+    if let Some(found) = library(api).check(&wanted.hash).await.map_err(store_problem)? {
         return Ok(found);
     }
-    if api.media.is_shared() {
+    if library(api).is_shared() {
         let detail = "the object store does not have this picture any more: upload it again";
         return Err(Problem::new(Code::NotFound, detail));
     }
     match fetch(&others(api), wanted).await {
         Fetched::Picture(picture) => {
-            api.media.put(&wanted.hash, picture.clone()).await.map_err(store_problem)?;
+            library(api).put(&wanted.hash, picture.clone()).await.map_err(store_problem)?;
             let size = picture.len();
-            Ok((size as u64, Some(picture).filter(|_| size <= api.media.chunk_bytes())))
+            Ok((size as u64, Some(picture).filter(|_| size <= library(api).chunk_bytes())))
         }
         Fetched::Lost => Err(Problem::new(Code::NotFound, "no node has this picture any more: upload it again")),
         Fetched::Unreachable => {
@@ -106,13 +106,13 @@ async fn copy(api: &ApiState, wanted: &NamedPicture) -> ApiResult<(u64, Option<B
 /// Makes the thumbnails of a picture, unless that was done by now, and returns one of them.
 async fn scale(api: &ApiState, wanted: &NamedPicture, width: u32) -> ApiResult<Bytes> {
     let hash = &wanted.hash;
-    let _only = api.media.lock(hash).await;
-    if let Some(found) = api.media.thumbnail(hash, width).await.map_err(store_problem)? {
+    let _only = library(api).lock(hash).await;
+    if let Some(found) = library(api).thumbnail(hash, width).await.map_err(store_problem)? {
         return Ok(found);
     }
     copy(api, wanted).await?;
     let picture = whole(api, hash).await.map_err(store_problem)?;
-    let scaled = api.media.scale(hash, picture).await.map_err(|error| match error {
+    let scaled = library(api).scale(hash, picture).await.map_err(|error| match error {
         // Uploading it has worked, so this is not the client's mistake.
         NotScaled::Refused(why) => Problem::new(Code::Internal, format!("picture {hash} cannot be scaled: {why}")),
         NotScaled::Failed(error) => store_problem(error),
@@ -125,9 +125,9 @@ async fn scale(api: &ApiState, wanted: &NamedPicture, width: u32) -> ApiResult<B
 async fn whole(api: &ApiState, hash: &Hash) -> io::Result<Bytes> {
     let mut picture = Vec::new();
     loop {
-        let chunk = api.media.chunk(hash, picture.len() as u64).await?;
+        let chunk = library(api).chunk(hash, picture.len() as u64).await?;
         picture.extend_from_slice(&chunk);
-        if chunk.len() < api.media.chunk_bytes() {
+        if chunk.len() < library(api).chunk_bytes() {
             return Ok(picture.into());
         }
     }
@@ -136,7 +136,7 @@ async fn whole(api: &ApiState, hash: &Hash) -> io::Result<Bytes> {
 /// Copies and scales all pictures that this node lacks, until the node stops. Does nothing if all
 /// nodes share a store.
 pub async fn keep_all(api: ApiState) {
-    if api.media.is_shared() {
+    if library(&api).is_shared() {
         return;
     }
     let mut stop = api.stop.subscribe();
@@ -180,10 +180,10 @@ async fn keep_after(api: &ApiState, mut last: Option<Uid>) -> Option<Uid> {
 }
 
 async fn keep(api: &ApiState, wanted: &NamedPicture) -> ApiResult<()> {
-    if api.media.has_all(&wanted.hash).await.map_err(store_problem)? {
+    if library(api).has_all(&wanted.hash).await.map_err(store_problem)? {
         return Ok(());
     }
-    let only = api.media.lock(&wanted.hash).await;
+    let only = library(api).lock(&wanted.hash).await;
     copy(api, wanted).await?;
     drop(only);
     for width in WIDTHS {

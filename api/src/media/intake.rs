@@ -16,7 +16,7 @@ use super::{
     download::download,
     members::{NamedPicture, offer, others},
     picture::{PICTURE_BYTES_MAX, media_type},
-    store::store_problem,
+    state::{Pictures, library, store_problem},
     worker::NotScaled,
 };
 use crate::{
@@ -47,7 +47,9 @@ pub struct StoredPicture {
 /// It is too large, or arrives too slowly.
 pub async fn receive(call: &mut Call) -> ApiResult<Bytes> {
     let api = call.api.clone();
-    call.file(PICTURE_BYTES_MAX, UPLOAD_TIMEOUT, &api.media.uploads).await.map_err(|problem| match problem.code {
+    call.file(PICTURE_BYTES_MAX, UPLOAD_TIMEOUT, &api.part::<Pictures>().uploads).await.map_err(|problem| match problem
+        .code
+    {
         Code::PayloadTooLarge => {
             let max = PICTURE_BYTES_MAX / 1_024 / 1_024;
             let detail = format!("the picture must have at most {max} MiB: make it smaller or save it as JPEG");
@@ -63,7 +65,7 @@ pub async fn receive(call: &mut Call) -> ApiResult<Bytes> {
 /// 400 and 415 for a picture that cannot be used.
 pub async fn smaller_copy(api: &ApiState, picture: Bytes) -> ApiResult<Bytes> {
     media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
-    let thumbnails = api.media.worker.scale(picture).await.map_err(not_scaled)?.thumbnails;
+    let thumbnails = library(&api).worker.scale(picture).await.map_err(not_scaled)?.thumbnails;
     let too_tall = || not_scaled(NotScaled::Refused("the picture is too tall: crop it".to_owned()));
     thumbnails.into_iter().find(|copy| copy.len() <= COPY_BYTES_MAX).map(Bytes::from).ok_or_else(too_tall)
 }
@@ -124,8 +126,8 @@ pub async fn store(
 ) -> ApiResult<StoredPicture> {
     let media_type = media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
     let (hash, bytes) = (blake3::hash(&picture), picture.len() as u64);
-    let scaled = api.media.scale(&hash, picture.clone()).await.map_err(not_scaled)?;
-    api.media.put(&hash, picture).await.map_err(store_problem)?;
+    let scaled = library(&api).scale(&hash, picture.clone()).await.map_err(not_scaled)?;
+    library(&api).put(&hash, picture).await.map_err(store_problem)?;
     // Receiving and decoding the picture have time limits of their own.
     let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
     let (width, height) = (scaled.width, scaled.height);
@@ -135,7 +137,7 @@ pub async fn store(
         Command::Document(DocumentRequest { kind: MediaFile::KIND.number, id: None, if_version: None, operation });
     let request = WriteRequest { key: key(&command)?, trace, command, requester };
     let stored = create(api, request, &file.hash, deadline).await?;
-    if api.media.is_shared() {
+    if library(&api).is_shared() {
         return Ok(stored);
     }
     let others = others(api);

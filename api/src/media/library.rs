@@ -12,7 +12,6 @@ use super::{
     store::MediaStore,
     worker::{NotScaled, PictureProgram, PictureWorker},
 };
-use crate::body::BodyBudget;
 
 /// Number of locks that all pictures share. It limits how many pictures are in memory while they are
 /// copied or scaled.
@@ -24,10 +23,7 @@ const HASH_BYTES: usize = 32;
 
 pub struct MediaLibrary {
     store: Arc<dyn MediaStore>,
-    pub(super) worker: PictureWorker,
-    /// Memory for pictures that are being uploaded. It is separate from that of other request
-    /// bodies, so that slow uploads do not delay orders.
-    pub uploads: BodyBudget,
+    pub worker: PictureWorker,
     /// Permits for requests that wait for a picture.
     pub waiting: Arc<Semaphore>,
     locks: [Mutex<()>; LOCKS],
@@ -38,7 +34,6 @@ impl MediaLibrary {
         Self {
             store,
             worker: PictureWorker::new(program),
-            uploads: BodyBudget::default(),
             waiting: Arc::new(Semaphore::new(WAITING_MAX)),
             locks: std::array::from_fn(|_| Mutex::new(())),
         }

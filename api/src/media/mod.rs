@@ -20,6 +20,9 @@ pub mod photo_links;
 pub mod picture;
 mod routes;
 pub mod s3;
+#[cfg(test)]
+pub mod samples;
+mod state;
 pub mod store;
 pub mod worker;
 

@@ -23,7 +23,7 @@ use super::{
     members::{NamedPicture, ONLY_IF_CACHED},
     photo_links::PhotoLinks,
     picture::WIDTHS,
-    store::store_problem,
+    state::{library, store_problem},
 };
 use crate::{
     headers::{self, Reading},
@@ -112,7 +112,7 @@ async fn send(
     }
     let is_from_member = headers.get(CACHE_CONTROL).is_some_and(|value| value == ONLY_IF_CACHED);
     let (size, small) = if is_from_member {
-        let stored = api.media.check(&hash).await.map_err(store_problem)?;
+        let stored = library(&api).check(&hash).await.map_err(store_problem)?;
         stored.ok_or_else(|| Problem::new(Code::NotFound, "this node does not have the picture"))?
     } else {
         copies::picture(api, wanted).await?
@@ -143,7 +143,7 @@ fn in_chunks(api: ApiState, hash: Hash, size: u64) -> Body {
             if offset >= size {
                 return Ok(None);
             }
-            let chunk = api.media.chunk(&hash, offset).await?;
+            let chunk = library(&api).chunk(&hash, offset).await?;
             if chunk.is_empty() {
                 return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof));
             }

@@ -8,14 +8,11 @@ use std::{
     os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::Arc,
-    time::Duration,
 };
 
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, FutureExt, ready};
 use parking_lot::Mutex;
-
-use crate::problem::{Code, Problem};
 
 /// Extension of unfinished files. No name has one.
 const UNFINISHED: &str = "new";
@@ -43,15 +40,6 @@ pub trait MediaStore: Send + Sync + 'static {
     /// sent, because a client may be slow.
     fn chunk_bytes(&self) -> usize {
         256 * 1_024
-    }
-}
-
-/// Converts an error of a store: 503 if the store does not respond, else 500.
-pub fn store_problem(error: io::Error) -> Box<Problem> {
-    if error.kind() == ErrorKind::HostUnreachable {
-        Problem::new(Code::Overloaded, error.to_string()).after(Duration::from_secs(5))
-    } else {
-        Problem::storage(error)
     }
 }
 

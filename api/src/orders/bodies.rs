@@ -1,7 +1,5 @@
 //! Request bodies of `/orders`, their schemas, and their conversion to commands.
 
-use std::fmt;
-
 use agora_domain::{
     Command, OrderId, ShippingDetails,
     command::TEXT_CHARS_MAX,
@@ -70,17 +68,6 @@ pub struct AddressChange {
     address: Object<AddressBody>,
     /// Accepts an address with another shipping fee or tax. Only for staff.
     keep_price: Option<bool>,
-}
-
-impl Check {
-    pub fn payment_method(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<PaymentMethod> {
-        let method = PaymentMethod::ALL.into_iter().find(|method| text.eq_ignore_ascii_case(method.as_str()));
-        if method.is_none() {
-            let names = PaymentMethod::ALL.map(PaymentMethod::as_str).join(", ");
-            self.wrong(at, "INVALID", format_args!("must be one of {names}"));
-        }
-        method
-    }
 }
 
 impl Cancellation {

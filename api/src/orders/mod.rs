@@ -44,6 +44,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
             .gives("OrderPage"),
+        Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
+            .about("Lists the customer's orders, by default the newest first.")
+            .reads(LIST_PARAMETERS)
+            .gives("OrderPage"),
         Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
             .about("The older name of `GET /exports/orders`.")
             .reads(EXPORT_PARAMETERS),

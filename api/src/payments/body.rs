@@ -18,6 +18,7 @@ use crate::{
     fields::Object,
     money::Amount,
     problem::ApiResult,
+    providers::options::check_huabei_months,
     schema::{body, boolean, label, of, one_of, string, text},
 };
 
@@ -69,13 +70,13 @@ impl NewPaymentBody<'_> {
         let provider = self.provider.as_deref().or(default_provider.map(PaymentMethod::as_str));
         let provider = check.payment_method(format_args!("/provider"), provider.unwrap_or_default());
         let payer = self.payer.map(|payer| payer.0).unwrap_or_default();
-        check.payer(&payer);
-        let scene = provider.map(|provider| check.scene(provider, self.scene, &payer));
-        let return_url = self.return_url.and_then(|url| check.return_url(&url));
+        check_payer(&mut check, &payer);
+        let scene = provider.map(|provider| check_scene(&mut check, provider, self.scene, &payer));
+        let return_url = self.return_url.and_then(|url| check_return_url(&mut check, &url));
         let expected_total = check.expected_total("", self.expected_total);
         let choices = AttemptChoices { huabei_months: self.huabei_months, renew: self.renew.unwrap_or_default() };
         if let Some(months) = choices.huabei_months {
-            check.huabei_months(format_args!("/huabei_months"), months);
+            check_huabei_months(&mut check, format_args!("/huabei_months"), months);
             if provider.is_some_and(|provider| provider != PaymentMethod::Alipay) {
                 check.wrong(format_args!("/huabei_months"), "INVALID", format_args!("is only for alipay"));
             }
@@ -108,38 +109,36 @@ pub fn complete(mut request: NewPayment, buyer: Option<IpAddr>, headers: &Header
     check.done(Some(request))
 }
 
-impl Check {
-    fn payer(&mut self, payer: &Payer) {
-        if let Some(openid) = &payer.openid {
-            self.label(format_args!("/payer/openid"), openid, OPENID_CHARS_MAX);
-        }
-        if payer.client_ip.as_ref().is_some_and(|address| address.parse::<IpAddr>().is_err()) {
-            self.wrong(format_args!("/payer/client_ip"), "INVALID", format_args!("must be an IPv4 or IPv6 address"));
-        }
+fn check_payer(check: &mut Check, payer: &Payer) {
+    if let Some(openid) = &payer.openid {
+        check.label(format_args!("/payer/openid"), openid, OPENID_CHARS_MAX);
     }
+    if payer.client_ip.as_ref().is_some_and(|address| address.parse::<IpAddr>().is_err()) {
+        check.wrong(format_args!("/payer/client_ip"), "INVALID", format_args!("must be an IPv4 or IPv6 address"));
+    }
+}
 
-    fn scene(&mut self, provider: PaymentMethod, given: Option<PaymentScene>, payer: &Payer) -> PaymentScene {
-        let supported = PaymentScene::of(provider);
-        let is_in_wechat = provider == PaymentMethod::Wechat && payer.openid.is_some();
-        let scene = given.unwrap_or(if is_in_wechat { PaymentScene::Jsapi } else { supported[0] });
-        if !supported.contains(&scene) {
-            let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
-            self.wrong(
-                format_args!("/scene"),
-                "INVALID",
-                format_args!("must be one of {names} for {}", provider.as_str()),
-            );
-        }
-        scene
+fn check_scene(check: &mut Check, provider: PaymentMethod, given: Option<PaymentScene>, payer: &Payer) -> PaymentScene {
+    let supported = PaymentScene::of(provider);
+    let is_in_wechat = provider == PaymentMethod::Wechat && payer.openid.is_some();
+    let scene = given.unwrap_or(if is_in_wechat { PaymentScene::Jsapi } else { supported[0] });
+    if !supported.contains(&scene) {
+        let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
+        check.wrong(
+            format_args!("/scene"),
+            "INVALID",
+            format_args!("must be one of {names} for {}", provider.as_str()),
+        );
     }
+    scene
+}
 
-    fn return_url(&mut self, text: &str) -> Option<String> {
-        let is_valid = |url: &Url| matches!(url.scheme(), "http" | "https") && url.as_str().len() <= URL_CHARS_MAX;
-        let url = Url::parse(text).ok().filter(is_valid);
-        if url.is_none() {
-            let message = format_args!("must be an http or https URL of at most {URL_CHARS_MAX} characters");
-            self.wrong(format_args!("/return_url"), "INVALID", message);
-        }
-        url.map(String::from)
+fn check_return_url(check: &mut Check, text: &str) -> Option<String> {
+    let is_valid = |url: &Url| matches!(url.scheme(), "http" | "https") && url.as_str().len() <= URL_CHARS_MAX;
+    let url = Url::parse(text).ok().filter(is_valid);
+    if url.is_none() {
+        let message = format_args!("must be an http or https URL of at most {URL_CHARS_MAX} characters");
+        check.wrong(format_args!("/return_url"), "INVALID", message);
     }
+    url.map(String::from)
 }

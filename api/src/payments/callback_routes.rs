@@ -6,7 +6,7 @@ use http::{HeaderMap, header::CONTENT_TYPE};
 
 use super::callbacks::{ReceivedCallback, receive_callback};
 use crate::{
-    callback_steps::public_reason,
+    callback_steps::{callback_body, public_reason},
     endpoint::{Call, Endpoint},
     problem::{ApiResult, Code, Problem},
     providers::registry::active_account,
@@ -50,7 +50,7 @@ fn claimed_sender(headers: &HeaderMap) -> PaymentMethod {
 }
 
 async fn respond(mut call: Call, provider: PaymentMethod, account: Option<Uid>) -> ApiResult<Reply> {
-    let body = call.callback_body().await?;
+    let body = callback_body(&mut call).await?;
     let callback = ReceivedCallback {
         provider,
         account,

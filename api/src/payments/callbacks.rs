@@ -21,10 +21,14 @@ use tokio::time::{Instant, timeout_at};
 use super::{reversal_callbacks::ReversalCallback, view::StoredPayment};
 use crate::{
     auth::{Principal, key_hash},
+    callback_counts::CallbackCounts,
     callback_steps::{CallbackFailure, refused},
+    config::ApiConfig,
     fingerprint::fingerprint,
     own_writes::accepted,
+    parts::Part,
     problem::{ApiResult, Code, Problem},
+    providers::registry::ProviderRegistry,
     state::ApiState,
 };
 
@@ -62,14 +66,14 @@ impl NewReport {
 /// 4xx if it is not genuine or does not match a payment or refund, 5xx if it must be sent again.
 pub async fn receive_callback(api: &ApiState, callback: &ReceivedCallback<'_>) -> ApiResult<()> {
     let result = callback.process(api).await;
-    api.callbacks.finish(callback.provider.as_str(), result, callback.trace)
+    api.part::<PaymentCallbacks>().0.finish(callback.provider.as_str(), result, callback.trace)
 }
 
 impl ReceivedCallback<'_> {
     /// Returns the `result` in the metrics.
     async fn process(&self, api: &ApiState) -> Result<&'static str, CallbackFailure> {
         let deadline = Instant::now() + CALLBACK_TIMEOUT;
-        let provider = api.providers.get(&api.shop.read_local()?, self.provider, self.account)?;
+        let provider = api.part::<ProviderRegistry>().get(&api.shop.read_local()?, self.provider, self.account)?;
         let notice = self.verify(provider.as_ref(), deadline).await?;
         let mut view = api.shop.read_local()?;
         let callback = ReversalCallback { api, provider: provider.as_ref(), now_ms: self.now_ms, deadline };
@@ -215,4 +219,12 @@ fn check_amount(expected: Money, reported: Money) -> Result<(), CallbackFailure>
     let label = if reported.currency == expected.currency { "wrong_amount" } else { "wrong_currency" };
     let detail = format!("the amounts differ: expected {expected}, reported {reported}");
     Err(CallbackFailure { label, problem: Problem::new(Code::ValidationFailed, detail) })
+}
+
+pub struct PaymentCallbacks(pub CallbackCounts);
+
+impl Part for PaymentCallbacks {
+    fn new(_: &ApiConfig) -> Self {
+        Self(CallbackCounts::default())
+    }
 }

@@ -13,7 +13,7 @@ use agora_domain::{
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::families::ServiceFamily;
+use super::{families::ServiceFamily, options::check_account_options, registry::ProviderRegistry};
 use crate::{check::Check, cors::is_secure_origin, fields::present, problem::ApiResult, state::ApiState};
 
 /// Maximum length of a field of the keys, in bytes. It is enough for several certificates.
@@ -66,7 +66,7 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
             encrypted_keys: String::new(),
             options: self.options,
         };
-        check.account_options(self.provider.name(), &account.options);
+        check_account_options(&mut check, self.provider.name(), &account.options);
         if S::with_accounts().any(|provider| provider == self.provider) {
             change_keys(&mut check, api, &mut account, self.keys);
         } else {
@@ -91,7 +91,7 @@ impl ProviderAccountPatch {
         account.public_url = self.public_url.map_or(account.public_url, |text| public_url(&mut check, &text));
         account.status = self.status.unwrap_or(account.status);
         account.options = self.options.unwrap_or(account.options);
-        check.account_options(account.provider.name(), &account.options);
+        check_account_options(&mut check, account.provider.name(), &account.options);
         if let Some(changes) = self.keys {
             change_keys(&mut check, api, &mut account, changes);
         }
@@ -123,7 +123,7 @@ fn change_keys<S: ServiceFamily>(
     let Value::Object(changes) = changes else {
         return check.wrong(format_args!("/keys"), "WRONG_TYPE", format_args!("must be an object"));
     };
-    let (vault, fields) = (&api.providers.vault, account.provider.key_fields());
+    let (vault, fields) = (&api.part::<ProviderRegistry>().vault, account.provider.key_fields());
     let mut keys = vault.decrypt(&account.encrypted_keys).unwrap_or_default();
     keys.0.extend(account.ids.clone());
     for (field, given) in changes {

@@ -3,7 +3,7 @@
 
 mod bodies;
 mod families;
-mod options;
+pub mod options;
 pub mod registry;
 mod routes;
 mod vault;

@@ -21,39 +21,37 @@ pub fn schemas() -> Value {
     })
 }
 
-impl Check {
-    /// Checks the options of an account at the service with this name.
-    pub(super) fn account_options(&mut self, service: &str, options: &AccountOptions) {
-        let provider = PaymentMethod::provider_named(service);
-        let supported = provider.map_or(&[][..], PaymentScene::of);
-        if let Some(scenes) = &options.scenes
-            && (!(1..=supported.len()).contains(&scenes.len()) || scenes.iter().any(|scene| !supported.contains(scene)))
-        {
-            let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
-            let message = format_args!("must name one or more scenes of {service}: [{names}]");
-            self.wrong(format_args!("/options/scenes"), "INVALID", message);
-        }
-        for (field, is_given) in [("huabei", !options.huabei.is_empty()), ("order_codes", options.order_codes)] {
-            if is_given && provider != Some(PaymentMethod::Alipay) {
-                self.wrong(format_args!("/options/{field}"), "INVALID", format_args!("is only for alipay"));
-            }
-        }
-        // Of more plans than there are numbers of months, one is wrong or repeated.
-        for (at, plan) in options.huabei.iter().enumerate().take(HUABEI_MONTHS.len() + 1) {
-            self.huabei_months(format_args!("/options/huabei/{at}/months"), plan.months);
-            if options.huabei[..at].iter().any(|earlier| earlier.months == plan.months) {
-                self.wrong(format_args!("/options/huabei/{at}/months"), "INVALID", format_args!("is listed twice"));
-            }
-            if !(0..=AMOUNT_MINOR_MAX).contains(&plan.min_minor) {
-                let message = format_args!("must be from 0 to {AMOUNT_MINOR_MAX}");
-                self.wrong(format_args!("/options/huabei/{at}/min_minor"), "OUT_OF_RANGE", message);
-            }
+/// Checks the options of an account at the service with this name.
+pub(super) fn check_account_options(check: &mut Check, service: &str, options: &AccountOptions) {
+    let provider = PaymentMethod::provider_named(service);
+    let supported = provider.map_or(&[][..], PaymentScene::of);
+    if let Some(scenes) = &options.scenes
+        && (!(1..=supported.len()).contains(&scenes.len()) || scenes.iter().any(|scene| !supported.contains(scene)))
+    {
+        let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
+        let message = format_args!("must name one or more scenes of {service}: [{names}]");
+        check.wrong(format_args!("/options/scenes"), "INVALID", message);
+    }
+    for (field, is_given) in [("huabei", !options.huabei.is_empty()), ("order_codes", options.order_codes)] {
+        if is_given && provider != Some(PaymentMethod::Alipay) {
+            check.wrong(format_args!("/options/{field}"), "INVALID", format_args!("is only for alipay"));
         }
     }
-
-    pub fn huabei_months(&mut self, at: fmt::Arguments<'_>, months: u8) {
-        if !HUABEI_MONTHS.contains(&months) {
-            self.wrong(at, "INVALID", format_args!("must be 3, 6 or 12"));
+    // Of more plans than there are numbers of months, one is wrong or repeated.
+    for (at, plan) in options.huabei.iter().enumerate().take(HUABEI_MONTHS.len() + 1) {
+        check_huabei_months(check, format_args!("/options/huabei/{at}/months"), plan.months);
+        if options.huabei[..at].iter().any(|earlier| earlier.months == plan.months) {
+            check.wrong(format_args!("/options/huabei/{at}/months"), "INVALID", format_args!("is listed twice"));
         }
+        if !(0..=AMOUNT_MINOR_MAX).contains(&plan.min_minor) {
+            let message = format_args!("must be from 0 to {AMOUNT_MINOR_MAX}");
+            check.wrong(format_args!("/options/huabei/{at}/min_minor"), "OUT_OF_RANGE", message);
+        }
+    }
+}
+
+pub fn check_huabei_months(check: &mut Check, at: fmt::Arguments<'_>, months: u8) {
+    if !HUABEI_MONTHS.contains(&months) {
+        check.wrong(at, "INVALID", format_args!("must be 3, 6 or 12"));
     }
 }

@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 use super::{families::ServiceFamily, vault::KeyVault};
 use crate::{
     config::{ApiConfig, ServiceUrls},
+    parts::Part,
     problem::{ApiResult, Code, Problem},
 };
 
@@ -36,8 +37,8 @@ struct CachedClient {
     client: Box<dyn Any + Send>,
 }
 
-impl ProviderRegistry {
-    pub fn new(config: &ApiConfig) -> Self {
+impl Part for ProviderRegistry {
+    fn new(config: &ApiConfig) -> Self {
         let mock_secret = blake3::derive_key("agora-api 2026 mock provider", config.node_secret.as_bytes());
         Self {
             mock: Arc::new(MockProvider::new(&mock_secret)),
@@ -46,7 +47,9 @@ impl ProviderRegistry {
             clients: Mutex::default(),
         }
     }
+}
 
+impl ProviderRegistry {
     /// Returns the client for an account, also a disabled one. The mock has no account.
     ///
     /// # Errors

@@ -21,7 +21,7 @@ use super::{
     bodies::{KEY_BYTES_MAX, NewProviderAccount, PUBLIC_URL_CHARS_MAX, ProviderAccountPatch},
     families::ServiceFamily,
     options,
-    registry::{active_account, callback_url, find_account},
+    registry::{ProviderRegistry, active_account, callback_url, find_account},
 };
 use crate::{
     auth::Access,
@@ -187,10 +187,18 @@ enum KeysStatus {
 
 fn show<S: ServiceFamily>(api: &ApiState, document: &Document) -> ApiResult<ProviderAccountView<S>> {
     let account: ExternalAccount<S> = document.read().map_err(Problem::storage)?;
-    let expiry = api.providers.client(document, &account).ok().map(|client| S::keys_expire_ms(&client));
+    let expiry =
+        api.part::<ProviderRegistry>().client(document, &account).ok().map(|client| S::keys_expire_ms(&client));
     Ok(ProviderAccountView {
         callback_url: callback_url(document.id, &account),
-        secret_fields: api.providers.vault.decrypt(&account.encrypted_keys).unwrap_or_default().0.into_keys().collect(),
+        secret_fields: api
+            .part::<ProviderRegistry>()
+            .vault
+            .decrypt(&account.encrypted_keys)
+            .unwrap_or_default()
+            .0
+            .into_keys()
+            .collect(),
         keys_status: match expiry {
             None => KeysStatus::Unreadable,
             Some(Some(at_ms)) if at_ms <= api.shop.wall_ms() => KeysStatus::Expired,
@@ -271,7 +279,7 @@ fn explain_second_account(mut problem: Box<Problem>) -> Box<Problem> {
 
 async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
     let (document, account) = find_account::<S>(&call.view(Reading::One).await?, path_id(&call)?)?;
-    let client = call.api.providers.client(&document, &account)?;
+    let client = call.api.part::<ProviderRegistry>().client(&document, &account)?;
     match timeout(CHECK_TIMEOUT, S::check_keys(&client, call.api.shop.wall_ms())).await {
         Ok(Ok(())) => Ok(Reply::json(Success::Ok, &json!({"accepted": true}))),
         Ok(Err(error @ ProviderError::Unavailable(_))) => {

@@ -21,6 +21,7 @@ use super::{
 };
 use crate::{
     problem::{ApiResult, Code, Problem},
+    providers::registry::ProviderRegistry,
     reversals::{query_reversals, record_reversals},
 };
 
@@ -38,7 +39,7 @@ const MOCK_LOOKBACK_MS: i64 = 3_600_000;
 pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
     let Comparer { api, period, .. } = comparer;
     let account = period.provider_account_id.map(PrefixedId::uid);
-    let provider = api.providers.get(&api.shop.read_local()?, period.provider, account)?;
+    let provider = api.part::<ProviderRegistry>().get(&api.shop.read_local()?, period.provider, account)?;
     let Some(date) = &period.date else {
         let statement = query_window(comparer, &*provider).await?;
         return comparer.with_books(|books| compare_window(books, statement)).await.map(Some);

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::{
     form::{FieldType, FormField, WhenMissing, flag, optional, preset, required},
-    reader::{RuleForm, RuleReader},
+    reader::{Form, RuleReader},
     routes,
 };
 use crate::{
@@ -34,15 +34,15 @@ const ONE: &str = "/api/v2/coupons/batches/{coupon_batch_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     let create = |call: &Call, content| Command::Coupon(CouponRequest::CreateBatch { content, seed: new_seed(call) });
     vec![
-        routes::create_by::<CouponBatch>(PATH, "createCouponBatch", create)
+        routes::create_by(&FORM, PATH, "createCouponBatch", create)
             .about("Creates a coupon batch and its printed codes, for a promotion with `needs_coupon`.")
             .takes("NewCouponBatch")
             .makes("CouponBatch"),
-        routes::list::<CouponBatch>(PATH, "listCouponBatches", Some(usage))
+        routes::list(&FORM, PATH, "listCouponBatches", Some(usage))
             .about("Lists coupon batches with their usage, oldest first.")
             .gives("CouponBatchPage"),
         documents::read::<CouponBatch>(ONE, "getCouponBatch").about("Returns a coupon batch.").gives("CouponBatch"),
-        routes::patch::<CouponBatch>(ONE, "changeCouponBatch")
+        routes::patch(&FORM, ONE, "changeCouponBatch")
             .about("Changes a coupon batch, if `If-Match` names its version. Existing coupons keep their terms.")
             .takes("CouponBatchPatch")
             .gives("CouponBatch"),
@@ -59,37 +59,37 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     let usage = object([("claimed", count()), ("left", maybe_count())]);
-    let mut all = routes::schemas::<CouponBatch>("CouponBatch", Some(usage));
+    let mut all = routes::schemas(&FORM, "CouponBatch", Some(usage));
     all["CouponPrint"] = body([("count", json!({"type": "integer", "minimum": 1, "maximum": PRINTED_COUPONS_MAX}))]);
     all
 }
 
-impl RuleForm for CouponBatch {
-    fn fields() -> Vec<FormField> {
-        vec![
-            required("code", FieldType::Code).fixed(),
-            required("promotion_id", FieldType::document::<Promotion>()).fixed(),
-            flag("public"),
-            preset("print", FieldType::Whole(0..=PRINTED_COUPONS_MAX.into()), 0).fixed(),
-            optional("total_max", FieldType::COUNT),
-            FormField::new("per_customer_max", FieldType::COUNT, WhenMissing::Limit(1)),
-            optional("claim_starts_at", FieldType::Start),
-            optional("claim_ends_at", FieldType::End),
-            optional("starts_at", FieldType::Start),
-            optional("ends_at", FieldType::End),
-            optional("valid_for", FieldType::Duration),
-            flag("return_on_refund"),
-        ]
-    }
+const FORM: Form<CouponBatch> = Form::new(fields, checked);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        let promotion = reader.rows.content::<Promotion>(self.promotion_id.uid()).map_err(Problem::storage)?;
-        if promotion.is_some_and(|promotion| !promotion.needs_coupon) {
-            reader.wrong("/promotion_id", "INVALID", "must be a promotion with needs_coupon");
-        }
-        Ok(self)
+fn fields() -> Vec<FormField> {
+    vec![
+        required("code", FieldType::Code).fixed(),
+        required("promotion_id", FieldType::document::<Promotion>()).fixed(),
+        flag("public"),
+        preset("print", FieldType::Whole(0..=PRINTED_COUPONS_MAX.into()), 0).fixed(),
+        optional("total_max", FieldType::COUNT),
+        FormField::new("per_customer_max", FieldType::COUNT, WhenMissing::Limit(1)),
+        optional("claim_starts_at", FieldType::Start),
+        optional("claim_ends_at", FieldType::End),
+        optional("starts_at", FieldType::Start),
+        optional("ends_at", FieldType::End),
+        optional("valid_for", FieldType::Duration),
+        flag("return_on_refund"),
+    ]
+}
+
+fn checked(batch: CouponBatch, reader: &mut RuleReader<'_>) -> ApiResult<CouponBatch> {
+    reader.report(batch.faults());
+    let promotion = reader.rows.content::<Promotion>(batch.promotion_id.uid()).map_err(Problem::storage)?;
+    if promotion.is_some_and(|promotion| !promotion.needs_coupon) {
+        reader.wrong("/promotion_id", "INVALID", "must be a promotion with needs_coupon");
     }
+    Ok(batch)
 }
 
 fn usage(rows: &ReadView, id: Uid, batch: &CouponBatch) -> ApiResult<Value> {

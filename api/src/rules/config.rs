@@ -7,7 +7,7 @@ use agora_actors::{Consistency, WriteError};
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    pricing::{CheckedRule, STANDARD_TAX_CLASS, TaxSettings, TradeSettings},
+    pricing::{STANDARD_TAX_CLASS, TaxSettings, TradeSettings},
     rule_request::RuleRequest,
     shop::GeneralSettings,
 };
@@ -16,7 +16,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     form::{FieldType, FormField, SchemaPurpose, form_schema, optional, preset, required, several},
-    reader::{RuleForm, RuleReader},
+    reader::{Form, without_faults},
     replace,
     write::RuleWrite,
 };
@@ -35,7 +35,7 @@ const TRADE: &str = "/api/v2/config/trade";
 const TAX: &str = "/api/v2/config/tax";
 
 pub fn endpoints() -> Vec<Endpoint> {
-    let put_tax = |call| replace::put::<TaxSettings>(call, TaxSettings::KIND.only_id(), |_| Ok(()));
+    let put_tax = |call| replace::put(&TAX_FORM, call, TaxSettings::KIND.only_id(), |_| Ok(()));
     let change_trade = |method, operation| {
         Endpoint::write(method, TRADE, operation, write_trade)
             .about("Changes the given trade settings, if `If-Match` names their version. `null` restores a default.")
@@ -60,14 +60,14 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    let trade = [general_fields(), TradeSettings::fields()].concat();
+    let trade = [general_fields(), trade_fields()].concat();
     // No defaults: a generated client would send them, and so reset what its user did not name.
     let changes = Vec::from_iter(trade.iter().map(|field| optional(field.name, field.accepts.clone())));
     let changes = form_schema(&changes, SchemaPurpose::Patch);
     merge([
         replace::schemas::<TradeSettings>("TradeSettings", &trade),
         json!({"NewTradeSettings": changes, "TradeSettingsPatch": changes}),
-        replace::schemas::<TaxSettings>("TaxSettings", &TaxSettings::fields()),
+        replace::schemas::<TaxSettings>("TaxSettings", &tax_fields()),
     ])
 }
 
@@ -85,45 +85,35 @@ fn general_values(settings: &GeneralSettings) -> Value {
     general_fields().iter().map(|field| (field.name, all[field.name].clone())).collect()
 }
 
-impl RuleForm for TradeSettings {
-    fn fields() -> Vec<FormField> {
-        let defaults = json!(Self::default());
-        let fields = [
-            ("country", FieldType::Text("CN")),
-            ("prices_include_tax", FieldType::Flag),
-            ("tax_calculation", FieldType::Choice(&["LINE_ITEM_LEVEL", "UNIT_PRICE_LEVEL", "RATE_LEVEL"])),
-            ("thresholds", FieldType::Choice(&["SEQUENTIAL", "PARALLEL"])),
-            ("max_total_discount_bps", FieldType::Whole(0..=10_000)),
-            ("allow_free_orders", FieldType::Flag),
-        ];
-        let presets = fields.map(|(name, accepts)| preset(name, accepts, defaults[name].clone()));
-        let protections = ["release_claimed_coupons", "full_discounts"].map(|name| optional(name, FieldType::Flag));
-        presets.into_iter().chain(protections).collect()
-    }
+const TRADE_FORM: Form<TradeSettings> = Form::new(trade_fields, without_faults);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        Ok(self)
-    }
+fn trade_fields() -> Vec<FormField> {
+    let defaults = json!(TradeSettings::default());
+    let fields = [
+        ("country", FieldType::Text("CN")),
+        ("prices_include_tax", FieldType::Flag),
+        ("tax_calculation", FieldType::Choice(&["LINE_ITEM_LEVEL", "UNIT_PRICE_LEVEL", "RATE_LEVEL"])),
+        ("thresholds", FieldType::Choice(&["SEQUENTIAL", "PARALLEL"])),
+        ("max_total_discount_bps", FieldType::Whole(0..=10_000)),
+        ("allow_free_orders", FieldType::Flag),
+    ];
+    let presets = fields.map(|(name, accepts)| preset(name, accepts, defaults[name].clone()));
+    let protections = ["release_claimed_coupons", "full_discounts"].map(|name| optional(name, FieldType::Flag));
+    presets.into_iter().chain(protections).collect()
 }
 
-impl RuleForm for TaxSettings {
-    fn fields() -> Vec<FormField> {
-        let rate = FieldType::Object(vec![
-            optional("country", FieldType::Text("US")),
-            optional("region", FieldType::Text("US-NY")),
-            required("rate_ppm", FieldType::Whole(0..=1_000_000)),
-            optional("starts_at", FieldType::Start),
-            optional("ends_at", FieldType::End),
-        ]);
-        let class = vec![required("code", FieldType::Text(STANDARD_TAX_CLASS)), several("rates", rate)];
-        vec![required("classes", FieldType::Object(class).list())]
-    }
+const TAX_FORM: Form<TaxSettings> = Form::new(tax_fields, without_faults);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        Ok(self)
-    }
+fn tax_fields() -> Vec<FormField> {
+    let rate = FieldType::Object(vec![
+        optional("country", FieldType::Text("US")),
+        optional("region", FieldType::Text("US-NY")),
+        required("rate_ppm", FieldType::Whole(0..=1_000_000)),
+        optional("starts_at", FieldType::Start),
+        optional("ends_at", FieldType::End),
+    ]);
+    let class = vec![required("code", FieldType::Text(STANDARD_TAX_CLASS)), several("rates", rate)];
+    vec![required("classes", FieldType::Object(class).list())]
 }
 
 async fn read_tax(call: Call) -> ApiResult<Reply> {
@@ -146,7 +136,7 @@ fn given_settings(write: &RuleWrite) -> ApiResult<(Value, TradeSettings)> {
     write.read(|reader| {
         let checked = reader.object("", &fields, &general.clone().into(), &Value::Null)?;
         let patch = general.keys().map(|name| (name.clone(), checked[name].clone())).collect();
-        Ok(reader.rule(&trade.into(), &stored)?.map(|trade| (patch, trade)))
+        Ok(reader.rule(&TRADE_FORM, &trade.into(), &stored)?.map(|trade| (patch, trade)))
     })
 }
 

@@ -47,6 +47,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         .about("Lists coupons, oldest first. With `status_in`, a page may be short although more follow.")
         .reads(&["limit", "cursor", "customer_id", "batch", "status_in"])
         .gives("CouponPage"),
+        Endpoint::get("/api/v2/me/coupons", Access::Customer, "listMyCoupons", async |call: Call| {
+            list_coupons(&call, call.caller.account).await
+        })
+        .about("Lists the customer's coupons.")
+        .reads(&["status_in", "limit", "cursor"])
+        .gives("CouponPage"),
         Endpoint::get("/api/v2/coupons/{code}", Access::Shop, "getCoupon", read)
             .about("Returns a coupon.")
             .gives("Coupon"),
@@ -130,7 +136,7 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
 ///
 /// # Errors
 /// 400 for an invalid parameter.
-pub async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply> {
+async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply> {
     let (query, statuses) = (call.query()?, wanted_statuses(call, STATUSES)?);
     let named = query.read_given("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
     // Somebody else's account and an unknown batch select empty lists.

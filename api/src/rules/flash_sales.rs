@@ -2,14 +2,8 @@
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId, Command, Uid,
-    document::DocumentBody,
-    id::PrefixedId,
-    pricing::{CheckedRule, FlashSale},
-    purchase::QueuePass,
-    quota::QuotaKey,
-    rule_request::RuleRequest,
-    shop::QueuePlace,
+    AccountId, Command, Uid, document::DocumentBody, id::PrefixedId, pricing::FlashSale, purchase::QueuePass,
+    quota::QuotaKey, rule_request::RuleRequest, shop::QueuePlace,
 };
 use http::Method;
 use serde::Deserialize;
@@ -17,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{
     form::{FieldType, FormField, currency, flag, name, optional, required, status},
-    reader::{RuleForm, RuleReader},
+    reader::{Form, without_faults},
     routes,
     write::customer_of,
 };
@@ -37,15 +31,15 @@ const ONE: &str = "/api/v2/flash-sales/{flash_sale_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        routes::create::<FlashSale>(PATH, "createFlashSale")
+        routes::create(&FORM, PATH, "createFlashSale")
             .about("Creates a flash sale.")
             .takes("NewFlashSale")
             .makes("FlashSale"),
-        routes::list::<FlashSale>(PATH, "listFlashSales", Some(usage))
+        routes::list(&FORM, PATH, "listFlashSales", Some(usage))
             .about("Lists flash sales with their sold units, oldest first.")
             .gives("FlashSalePage"),
         documents::read::<FlashSale>(ONE, "getFlashSale").about("Returns a flash sale.").gives("FlashSale"),
-        routes::patch::<FlashSale>(ONE, "changeFlashSale")
+        routes::patch(&FORM, ONE, "changeFlashSale")
             .about("Changes, pauses or resumes a flash sale, if `If-Match` names its version.")
             .takes("FlashSalePatch")
             .gives("FlashSale"),
@@ -61,7 +55,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    let mut all = routes::schemas::<FlashSale>("FlashSale", Some(object([("sold", count()), ("left", count())])));
+    let mut all = routes::schemas(&FORM, "FlashSale", Some(object([("sold", count()), ("left", count())])));
     all["NewQueueToken"] = body([("customer_id?", id(AccountId::PREFIX))]);
     all["QueueToken"] = object([
         ("token", string()),
@@ -74,29 +68,24 @@ pub fn schemas() -> Value {
     all
 }
 
-impl RuleForm for FlashSale {
-    fn fields() -> Vec<FormField> {
-        vec![
-            required("code", FieldType::Code),
-            name(),
-            required("sku_id", FieldType::SKU).fixed(),
-            required("price_minor", FieldType::PRICE),
-            currency(),
-            required("quota", FieldType::COUNT),
-            optional("per_user_cap", FieldType::COUNT),
-            optional("starts_at", FieldType::Start),
-            optional("ends_at", FieldType::End),
-            flag("queue"),
-            optional("admissions_per_second", FieldType::POSITIVE_COUNT),
-            status(),
-            optional("released_on_cancel", FieldType::Flag),
-        ]
-    }
+const FORM: Form<FlashSale> = Form::new(fields, without_faults);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        Ok(self)
-    }
+fn fields() -> Vec<FormField> {
+    vec![
+        required("code", FieldType::Code),
+        name(),
+        required("sku_id", FieldType::SKU).fixed(),
+        required("price_minor", FieldType::PRICE),
+        currency(),
+        required("quota", FieldType::COUNT),
+        optional("per_user_cap", FieldType::COUNT),
+        optional("starts_at", FieldType::Start),
+        optional("ends_at", FieldType::End),
+        flag("queue"),
+        optional("admissions_per_second", FieldType::POSITIVE_COUNT),
+        status(),
+        optional("released_on_cancel", FieldType::Flag),
+    ]
 }
 
 fn usage(rows: &ReadView, id: Uid, sale: &FlashSale) -> ApiResult<Value> {

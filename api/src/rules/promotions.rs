@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::{
     form::{FieldType, FormField, currency, flag, name, optional, preset, required, several, status},
-    reader::{RuleForm, RuleReader},
+    reader::{Form, RuleReader},
     routes,
 };
 use crate::{
@@ -36,18 +36,18 @@ const ONE: &str = "/api/v2/promotions/{promotion_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        routes::create::<Promotion>(PATH, "createPromotion")
+        routes::create(&FORM, PATH, "createPromotion")
             .about("Creates a promotion. Its type determines which fields it has.")
             .takes("NewPromotion")
             .makes("Promotion"),
-        routes::list::<Promotion>(PATH, "listPromotions", Some(usage))
+        routes::list(&FORM, PATH, "listPromotions", Some(usage))
             .about("Lists promotions with their usage, oldest first.")
             .gives("PromotionPage"),
         Endpoint::get("/api/v2/promotions/conflicts", Access::Shop, "listPromotionConflicts", list_conflicts)
             .about("Lists the pairs of active promotions whose order only their codes determine.")
             .gives("PromotionConflicts"),
         documents::read::<Promotion>(ONE, "getPromotion").about("Returns a promotion.").gives("Promotion"),
-        routes::patch::<Promotion>(ONE, "changePromotion")
+        routes::patch(&FORM, ONE, "changePromotion")
             .about("Changes, pauses or resumes a promotion, if `If-Match` names its version.")
             .takes("PromotionPatch")
             .gives("Promotion"),
@@ -61,96 +61,96 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     let usage = object([("uses", count()), ("spent", of("Money")), ("left", or_null(of("Money")))]);
-    let mut all = routes::schemas::<Promotion>("Promotion", Some(usage));
+    let mut all = routes::schemas(&FORM, "Promotion", Some(usage));
     all["PromotionConflict"] = object([("a", string()), ("b", string()), ("why", one_of(&["SAME_PRIORITY"]))]);
     all["PromotionConflicts"] = object([("data", list("PromotionConflict"))]);
     all
 }
 
-impl RuleForm for Promotion {
-    fn fields() -> Vec<FormField> {
-        let scope = FieldType::Object(vec![
-            several("sku_ids", FieldType::SKU),
-            several("category_ids", FieldType::document::<Category>()),
-            several("except_sku_ids", FieldType::SKU),
-            several("except_category_ids", FieldType::document::<Category>()),
-            optional("all", FieldType::Flag),
-        ]);
-        let percentage = FieldType::Whole(1..=10_000);
-        let tier = vec![
-            optional("min_minor", FieldType::POSITIVE_AMOUNT),
-            optional("min_quantity", FieldType::QUANTITY),
-            optional("off_minor", FieldType::POSITIVE_AMOUNT),
-            optional("off_bps", percentage.clone()),
-        ];
-        let per_sku =
-            |fields: &[FormField]| FieldType::Object([&[required("sku_id", FieldType::SKU)], fields].concat()).list();
-        let of_all_types = vec![
-            required("code", FieldType::Code),
-            name(),
-            required("type", FieldType::Choice(&PromotionType::NAMES)).fixed(),
-            status(),
-            // The spent budget is counted in it.
-            currency().fixed(),
-            preset("scope", scope.clone(), json!({})),
-            optional("starts_at", FieldType::Start),
-            optional("ends_at", FieldType::End),
-            several("customer_levels", FieldType::Code),
-            several("agent_tiers", FieldType::Code),
-            optional("stage", FieldType::Choice(&["PRESALE", "PRICE", "ITEM", "ORDER", "GIFT", "SHIPPING"])),
-            preset("priority", FieldType::Whole(i32::MIN.into()..=i32::MAX.into()), 0),
-            optional("stack_group", FieldType::Text("seasonal")),
-            flag("exclusive"),
-            flag("needs_coupon"),
-            flag("goes_first"),
-            optional("budget_minor", FieldType::PRICE),
-            optional("uses_max", FieldType::COUNT),
-            optional("uses_per_customer_max", FieldType::COUNT),
-            optional("released_on_cancel", FieldType::Flag),
-        ];
-        let of_some_types = vec![
-            optional("off_max_minor", FieldType::PRICE),
-            optional("unit_min_minor", FieldType::POSITIVE_AMOUNT),
-            optional("except_components", FieldType::Flag),
-            optional("each", FieldType::Flag),
-            optional("prices", per_sku(&[required("price_minor", FieldType::PRICE)])),
-            optional("buy_quantity", FieldType::QUANTITY),
-            optional("get_quantity", FieldType::QUANTITY),
-            optional("get_off_bps", percentage),
-            optional("get_scope", scope),
-            optional("times_max", FieldType::COUNT),
-            optional("allocation", FieldType::Choice(&["SPREAD", "GET_LINES"])),
-            optional("covers", FieldType::Choice(&["PARCEL", "ITS_LINES"])),
-            optional("tiers", FieldType::Object(tier.clone()).list()),
-            optional("repeat", FieldType::Flag),
-            optional(
-                "gifts",
-                per_sku(&[preset("quantity", FieldType::QUANTITY, 1), optional("value_minor", FieldType::PRICE)]),
-            ),
-            optional("gift_is_kept", FieldType::Flag),
-            optional("minimum_after_coupons", FieldType::Flag),
-            optional("deposit_minor", FieldType::POSITIVE_AMOUNT),
-            optional("worth_minor", FieldType::POSITIVE_AMOUNT),
-            optional("balance_starts_at", FieldType::Start),
-            optional("balance_ends_at", FieldType::End),
-            optional("missed", FieldType::Choice(&["FORFEIT", "REFUND", "FORFEIT_ALWAYS"])),
-        ];
-        [of_all_types, tier, of_some_types].concat()
-    }
+const FORM: Form<Promotion> = Form::new(fields, checked).checking_changes(check_change);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        Ok(self.with_defaults())
-    }
+fn fields() -> Vec<FormField> {
+    let scope = FieldType::Object(vec![
+        several("sku_ids", FieldType::SKU),
+        several("category_ids", FieldType::document::<Category>()),
+        several("except_sku_ids", FieldType::SKU),
+        several("except_category_ids", FieldType::document::<Category>()),
+        optional("all", FieldType::Flag),
+    ]);
+    let percentage = FieldType::Whole(1..=10_000);
+    let tier = vec![
+        optional("min_minor", FieldType::POSITIVE_AMOUNT),
+        optional("min_quantity", FieldType::QUANTITY),
+        optional("off_minor", FieldType::POSITIVE_AMOUNT),
+        optional("off_bps", percentage.clone()),
+    ];
+    let per_sku =
+        |fields: &[FormField]| FieldType::Object([&[required("sku_id", FieldType::SKU)], fields].concat()).list();
+    let of_all_types = vec![
+        required("code", FieldType::Code),
+        name(),
+        required("type", FieldType::Choice(&PromotionType::NAMES)).fixed(),
+        status(),
+        // The spent budget is counted in it.
+        currency().fixed(),
+        preset("scope", scope.clone(), json!({})),
+        optional("starts_at", FieldType::Start),
+        optional("ends_at", FieldType::End),
+        several("customer_levels", FieldType::Code),
+        several("agent_tiers", FieldType::Code),
+        optional("stage", FieldType::Choice(&["PRESALE", "PRICE", "ITEM", "ORDER", "GIFT", "SHIPPING"])),
+        preset("priority", FieldType::Whole(i32::MIN.into()..=i32::MAX.into()), 0),
+        optional("stack_group", FieldType::Text("seasonal")),
+        flag("exclusive"),
+        flag("needs_coupon"),
+        flag("goes_first"),
+        optional("budget_minor", FieldType::PRICE),
+        optional("uses_max", FieldType::COUNT),
+        optional("uses_per_customer_max", FieldType::COUNT),
+        optional("released_on_cancel", FieldType::Flag),
+    ];
+    let of_some_types = vec![
+        optional("off_max_minor", FieldType::PRICE),
+        optional("unit_min_minor", FieldType::POSITIVE_AMOUNT),
+        optional("except_components", FieldType::Flag),
+        optional("each", FieldType::Flag),
+        optional("prices", per_sku(&[required("price_minor", FieldType::PRICE)])),
+        optional("buy_quantity", FieldType::QUANTITY),
+        optional("get_quantity", FieldType::QUANTITY),
+        optional("get_off_bps", percentage),
+        optional("get_scope", scope),
+        optional("times_max", FieldType::COUNT),
+        optional("allocation", FieldType::Choice(&["SPREAD", "GET_LINES"])),
+        optional("covers", FieldType::Choice(&["PARCEL", "ITS_LINES"])),
+        optional("tiers", FieldType::Object(tier.clone()).list()),
+        optional("repeat", FieldType::Flag),
+        optional(
+            "gifts",
+            per_sku(&[preset("quantity", FieldType::QUANTITY, 1), optional("value_minor", FieldType::PRICE)]),
+        ),
+        optional("gift_is_kept", FieldType::Flag),
+        optional("minimum_after_coupons", FieldType::Flag),
+        optional("deposit_minor", FieldType::POSITIVE_AMOUNT),
+        optional("worth_minor", FieldType::POSITIVE_AMOUNT),
+        optional("balance_starts_at", FieldType::Start),
+        optional("balance_ends_at", FieldType::End),
+        optional("missed", FieldType::Choice(&["FORFEIT", "REFUND", "FORFEIT_ALWAYS"])),
+    ];
+    [of_all_types, tier, of_some_types].concat()
+}
 
-    /// Removing the last item of a scope must not put the whole shop on sale.
-    fn check_change(&self, before: &Self, given: &Value, reader: &mut RuleReader<'_>) {
-        // Without a `get_scope`, buyers get the items of `scope`.
-        for ((field, was), (_, is)) in before.scopes().chain([("get_scope", &before.scope)]).zip(self.scopes()) {
-            if is.is_for_all() && !was.is_for_all() && given[field].is_object() && given[field]["all"] != true {
-                let message = "would be empty, which covers all items: pause the promotion, or confirm with all: true";
-                reader.wrong(format_args!("/{field}"), "INVALID", message);
-            }
+fn checked(promotion: Promotion, reader: &mut RuleReader<'_>) -> ApiResult<Promotion> {
+    reader.report(promotion.faults());
+    Ok(promotion.with_defaults())
+}
+
+/// Removing the last item of a scope must not put the whole shop on sale.
+fn check_change(after: &Promotion, before: &Promotion, given: &Value, reader: &mut RuleReader<'_>) {
+    // Without a `get_scope`, buyers get the items of `scope`.
+    for ((field, was), (_, is)) in before.scopes().chain([("get_scope", &before.scope)]).zip(after.scopes()) {
+        if is.is_for_all() && !was.is_for_all() && given[field].is_object() && given[field]["all"] != true {
+            let message = "would be empty, which covers all items: pause the promotion, or confirm with all: true";
+            reader.wrong(format_args!("/{field}"), "INVALID", message);
         }
     }
 }
@@ -166,7 +166,7 @@ pub fn read_promotion(
     rows: &ReadView,
     settings: &GeneralSettings,
 ) -> ApiResult<Option<Promotion>> {
-    RuleReader { check, root: at, rows, settings }.rule(given, &Value::Null)
+    RuleReader { check, root: at, rows, settings }.rule(&FORM, given, &Value::Null)
 }
 
 fn usage(rows: &ReadView, id: Uid, promotion: &Promotion) -> ApiResult<Value> {

@@ -4,7 +4,11 @@
 use std::fmt::Display;
 
 use agora_actors::ReadView;
-use agora_domain::{document::DocumentBody, pricing::RuleFault, shop::GeneralSettings};
+use agora_domain::{
+    document::DocumentBody,
+    pricing::{CheckedRule, RuleFault},
+    shop::GeneralSettings,
+};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -20,20 +24,39 @@ use crate::{
 /// Maximum number of items in any list. Each may cost a read.
 const LIST_ITEMS_MAX: usize = 1_000;
 
-/// A kind of documents that clients write through a form.
-pub trait RuleForm: DocumentBody {
-    /// Returns all fields that a rule of this kind can have.
-    fn fields() -> Vec<FormField>;
+/// How clients write a kind of documents.
+pub struct Form<T> {
+    /// Returns all fields that a document of this kind can have.
+    pub fields: fn() -> Vec<FormField>,
+    checked: Checked<T>,
+    pub check_change: CheckChange<T>,
+}
 
-    /// Reports the invalid values of a rule whose fields have the right types, and returns the rule
-    /// as it is stored.
-    ///
-    /// # Errors
-    /// 500 when rows cannot be read.
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self>;
+/// Reports the invalid values of a document whose fields have the right types, and returns the
+/// document as it is stored. Fails with 500 when rows cannot be read.
+type Checked<T> = fn(T, &mut RuleReader<'_>) -> ApiResult<T>;
 
-    /// Reports the mistakes of the patch `given` that only a comparison with the rule before it shows.
-    fn check_change(&self, _before: &Self, _given: &Value, _reader: &mut RuleReader<'_>) {}
+/// Reports the mistakes of a patch that only a comparison shows. Receives the document after it, the
+/// document before it, and the patch.
+type CheckChange<T> = fn(&T, &T, &Value, &mut RuleReader<'_>);
+
+impl<T> Form<T> {
+    pub const fn new(fields: fn() -> Vec<FormField>, checked: Checked<T>) -> Self {
+        Self { fields, checked, check_change: |_, _, _, _| {} }
+    }
+
+    pub const fn checking_changes(self, check_change: CheckChange<T>) -> Self {
+        Self { check_change, ..self }
+    }
+}
+
+/// Checks a document with the rules of the domain alone.
+///
+/// # Errors
+/// None; the faults are reported to `reader`.
+pub fn without_faults<T: CheckedRule>(rule: T, reader: &mut RuleReader<'_>) -> ApiResult<T> {
+    reader.report(rule.faults());
+    Ok(rule)
 }
 
 pub struct RuleReader<'a> {
@@ -50,13 +73,13 @@ impl RuleReader<'_> {
     ///
     /// # Errors
     /// Those of [`Self::object`].
-    pub fn rule<T: RuleForm>(&mut self, given: &Value, stored: &Value) -> ApiResult<Option<T>> {
-        let content = self.object("", &T::fields(), given, stored)?;
+    pub fn rule<T: DocumentBody>(&mut self, form: &Form<T>, given: &Value, stored: &Value) -> ApiResult<Option<T>> {
+        let content = self.object("", &(form.fields)(), given, stored)?;
         if self.check.has_errors() {
             return Ok(None);
         }
         let rule: T = serde_json::from_value(content).map_err(Problem::storage)?;
-        let rule = rule.checked(self)?;
+        let rule = (form.checked)(rule, self)?;
         Ok((!self.check.has_errors()).then_some(rule))
     }
 

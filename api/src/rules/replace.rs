@@ -3,14 +3,14 @@
 use agora_actors::{ReadView, Written};
 use agora_domain::{
     Command, Document, Uid,
-    document::{DocumentId, DocumentOperation, state::version_before},
+    document::{DocumentBody, DocumentId, DocumentOperation, state::version_before},
     shop::show_protections,
 };
 use serde_json::{Value, json};
 
 use super::{
     form::{FormField, SchemaPurpose, form_schema},
-    reader::RuleForm,
+    reader::Form,
     write::RuleWrite,
 };
 use crate::{
@@ -26,7 +26,7 @@ use crate::{
 const IGNORED: [&str; 6] = ["id", "version", "log_index", "created_at", "updated_at", "warnings"];
 
 /// Returns the schemas `{name}` and `New{name}`.
-pub fn schemas<T: RuleForm>(name: &str, fields: &[FormField]) -> Value {
+pub fn schemas<T: DocumentBody>(name: &str, fields: &[FormField]) -> Value {
     let mut response = documents::schema::<T>(form_schema(fields, SchemaPurpose::Response));
     for time in ["created_at", "updated_at"] {
         response["properties"][time]["type"] = json!(["string", "null"]);
@@ -50,13 +50,14 @@ pub async fn receive(call: &mut Call, id: Uid) -> ApiResult<RuleWrite> {
 ///
 /// # Errors
 /// Those of `accept` and of [`RuleWrite::submit`].
-pub async fn put<T: RuleForm + Default>(
+pub async fn put<T: DocumentBody + Default>(
+    form: &Form<T>,
     mut call: Call,
     id: Uid,
     accept: impl Fn(&T) -> ApiResult<()>,
 ) -> ApiResult<Reply> {
     let command = |write: &RuleWrite| {
-        let rule = write.content()?;
+        let rule = write.content(form)?;
         accept(&rule)?;
         write.request::<T>(DocumentOperation::Put(json_text(&rule))).map(Command::Document)
     };
@@ -68,7 +69,7 @@ pub async fn put<T: RuleForm + Default>(
 ///
 /// # Errors
 /// 500 when the rule cannot be read.
-pub fn show_stored<T: RuleForm + Default>(rows: &ReadView, id: Uid, more: Value) -> ApiResult<Reply> {
+pub fn show_stored<T: DocumentBody + Default>(rows: &ReadView, id: Uid, more: Value) -> ApiResult<Reply> {
     let document = rows.document::<T>(id.into()).map_err(Problem::storage)?;
     Ok(show::<T>(id, document.as_ref(), more)?.read(rows.index(), rows.staleness()))
 }
@@ -77,12 +78,12 @@ pub fn show_stored<T: RuleForm + Default>(rows: &ReadView, id: Uid, more: Value)
 ///
 /// # Errors
 /// 500 when the rule cannot be read.
-pub fn show_written<T: RuleForm + Default>(written: &Written, more: Value) -> ApiResult<Reply> {
+pub fn show_written<T: DocumentBody + Default>(written: &Written, more: Value) -> ApiResult<Reply> {
     let document = written_document(written)?;
     Ok(show::<T>(document.id, Some(document), more)?.written(written.index, written.replayed))
 }
 
-fn show<T: RuleForm + Default>(id: Uid, document: Option<&Document>, more: Value) -> ApiResult<Reply> {
+fn show<T: DocumentBody + Default>(id: Uid, document: Option<&Document>, more: Value) -> ApiResult<Reply> {
     let rule = document.map_or_else(|| Ok(T::default()), Document::read).map_err(Problem::storage)?;
     let version = version_before(document, T::KIND.number, id);
     let metadata = json!({

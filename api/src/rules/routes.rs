@@ -3,7 +3,7 @@
 use agora_actors::ReadView;
 use agora_domain::{
     Command, Document, Uid,
-    document::{DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
 };
 use http::Method;
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{
     form::{STATUSES, SchemaPurpose, form_schema},
-    reader::RuleForm,
+    reader::Form,
     write::RuleWrite,
 };
 use crate::{
@@ -30,8 +30,8 @@ use crate::{
 type ReadUsage<T> = fn(&ReadView, Uid, &T) -> ApiResult<Value>;
 
 /// Returns the schemas `{name}`, `New{name}`, `{name}Patch`, `{name}Page` and `{name}Usage`.
-pub fn schemas<T: RuleForm>(name: &str, usage: Option<Value>) -> Value {
-    let fields = T::fields();
+pub fn schemas<T: DocumentBody>(form: &Form<T>, name: &str, usage: Option<Value>) -> Value {
+    let fields = (form.fields)();
     let mut all = json!({
         name: documents::schema::<T>(form_schema(&fields, SchemaPurpose::Response)),
         format!("New{name}"): form_schema(&fields, SchemaPurpose::New),
@@ -47,22 +47,23 @@ pub fn schemas<T: RuleForm>(name: &str, usage: Option<Value>) -> Value {
 }
 
 /// `POST …`: creates a rule.
-pub fn create<T: RuleForm>(path: &'static str, operation: &'static str) -> Endpoint {
-    create_by::<T>(path, operation, |_, content| {
+pub fn create<T: DocumentBody>(form: &'static Form<T>, path: &'static str, operation: &'static str) -> Endpoint {
+    create_by(form, path, operation, |_, content| {
         let operation = DocumentOperation::Create(content);
         Command::Document(DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation })
     })
 }
 
 /// `POST …`: creates a rule with a command of its own, which receives the content as JSON.
-pub fn create_by<T: RuleForm>(
+pub fn create_by<T: DocumentBody>(
+    form: &'static Form<T>,
     path: &'static str,
     operation: &'static str,
     command: fn(&Call, String) -> Command,
 ) -> Endpoint {
     Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
         let write = RuleWrite::receive(&mut call, None).await?;
-        let written = write.submit(&call, |write| Ok(command(&call, json_text(&write.content::<T>()?)))).await?;
+        let written = write.submit(&call, |write| Ok(command(&call, json_text(&write.content(form)?)))).await?;
         let document = written_document(&written)?;
         let location = format!("{path}/{}", DocumentId::<T>::from(document.id));
         Ok(show_written::<T>(&written, document, Success::Created)?.at(location))
@@ -70,18 +71,23 @@ pub fn create_by<T: RuleForm>(
 }
 
 /// `PATCH …/{…_id}`: changes some fields, and checks the rule that results.
-pub fn patch<T: RuleForm>(path: &'static str, operation: &'static str) -> Endpoint {
-    Endpoint::write(Method::PATCH, path, operation, |mut call: Call| async move {
+pub fn patch<T: DocumentBody>(form: &'static Form<T>, path: &'static str, operation: &'static str) -> Endpoint {
+    Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
         let id = path_id::<T>(&call)?.uid();
         let write = RuleWrite::receive(&mut call, Some(id)).await?;
-        let written = write.submit(&call, |write| write.patch::<T>().map(Command::Document)).await?;
+        let written = write.submit(&call, |write| write.patch(form).map(Command::Document)).await?;
         show_written::<T>(&written, written_document(&written)?, Success::Ok)
     })
     .versioned()
 }
 
 /// `GET …`: lists rules, oldest first.
-pub fn list<T: RuleForm>(path: &'static str, operation: &'static str, usage: Option<ReadUsage<T>>) -> Endpoint {
+pub fn list<T: DocumentBody>(
+    form: &Form<T>,
+    path: &'static str,
+    operation: &'static str,
+    usage: Option<ReadUsage<T>>,
+) -> Endpoint {
     let endpoint = Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
         let statuses = wanted_statuses(&call, STATUSES)?;
         let show = |rows: &ReadView, document: &Document| {
@@ -95,7 +101,7 @@ pub fn list<T: RuleForm>(path: &'static str, operation: &'static str, usage: Opt
         };
         documents::page::<T, _>(&call, ListKey::ALL, show).await
     });
-    let can_pause = T::fields().iter().any(|field| field.name == "status");
+    let can_pause = (form.fields)().iter().any(|field| field.name == "status");
     endpoint.reads(if can_pause { &["limit", "cursor", "status_in"] } else { &["limit", "cursor"] })
 }
 
@@ -113,7 +119,7 @@ pub fn has_status(item: &Value, wanted: &[&str]) -> bool {
 }
 
 /// `GET …/{…_id}/usage`: returns the counters of a rule.
-pub fn usage<T: RuleForm>(path: &'static str, operation: &'static str, usage: ReadUsage<T>) -> Endpoint {
+pub fn usage<T: DocumentBody>(path: &'static str, operation: &'static str, usage: ReadUsage<T>) -> Endpoint {
     Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
         let id = path_id::<T>(&call)?;
         let rows = call.view(Reading::One).await?;

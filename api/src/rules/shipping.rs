@@ -1,14 +1,14 @@
 //! `/shipping-templates` and `/shipping-methods`: the fees, and the choices that buyers have.
 
-use agora_domain::pricing::{CheckedRule, STANDARD_TAX_CLASS, ShippingMethod, ShippingTemplate};
+use agora_domain::pricing::{STANDARD_TAX_CLASS, ShippingMethod, ShippingTemplate};
 use serde_json::Value;
 
 use super::{
     form::{FieldType, FormField, currency, flag, name, optional, preset, required, status},
-    reader::{RuleForm, RuleReader},
+    reader::{Form, without_faults},
     routes,
 };
-use crate::{documents, endpoint::Endpoint, problem::ApiResult, schema::merge};
+use crate::{documents, endpoint::Endpoint, schema::merge};
 
 const TEMPLATES: &str = "/api/v2/shipping-templates";
 const TEMPLATE: &str = "/api/v2/shipping-templates/{shipping_template_id}";
@@ -17,33 +17,33 @@ const METHOD: &str = "/api/v2/shipping-methods/{shipping_method_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        routes::create::<ShippingTemplate>(TEMPLATES, "createShippingTemplate")
+        routes::create(&TEMPLATE_FORM, TEMPLATES, "createShippingTemplate")
             .about("Creates a shipping template: fees by zone, and by weight or quantity.")
             .takes("NewShippingTemplate")
             .makes("ShippingTemplate"),
-        routes::list::<ShippingTemplate>(TEMPLATES, "listShippingTemplates", None)
+        routes::list(&TEMPLATE_FORM, TEMPLATES, "listShippingTemplates", None)
             .about("Lists shipping templates, oldest first.")
             .gives("ShippingTemplatePage"),
         documents::read::<ShippingTemplate>(TEMPLATE, "getShippingTemplate")
             .about("Returns a shipping template.")
             .gives("ShippingTemplate"),
-        routes::patch::<ShippingTemplate>(TEMPLATE, "changeShippingTemplate")
+        routes::patch(&TEMPLATE_FORM, TEMPLATE, "changeShippingTemplate")
             .about("Changes a shipping template, if `If-Match` names its version.")
             .takes("ShippingTemplatePatch")
             .gives("ShippingTemplate"),
         documents::delete::<ShippingTemplate>(TEMPLATE, "deleteShippingTemplate")
             .about("Deletes a shipping template that no method names."),
-        routes::create::<ShippingMethod>(METHODS, "createShippingMethod")
+        routes::create(&METHOD_FORM, METHODS, "createShippingMethod")
             .about("Creates a shipping method.")
             .takes("NewShippingMethod")
             .makes("ShippingMethod"),
-        routes::list::<ShippingMethod>(METHODS, "listShippingMethods", None)
+        routes::list(&METHOD_FORM, METHODS, "listShippingMethods", None)
             .about("Lists shipping methods, oldest first.")
             .gives("ShippingMethodPage"),
         documents::read::<ShippingMethod>(METHOD, "getShippingMethod")
             .about("Returns a shipping method.")
             .gives("ShippingMethod"),
-        routes::patch::<ShippingMethod>(METHOD, "changeShippingMethod")
+        routes::patch(&METHOD_FORM, METHOD, "changeShippingMethod")
             .about("Changes, pauses or resumes a shipping method, if `If-Match` names its version.")
             .takes("ShippingMethodPatch")
             .gives("ShippingMethod"),
@@ -52,51 +52,41 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     merge([
-        routes::schemas::<ShippingTemplate>("ShippingTemplate", None),
-        routes::schemas::<ShippingMethod>("ShippingMethod", None),
+        routes::schemas(&TEMPLATE_FORM, "ShippingTemplate", None),
+        routes::schemas(&METHOD_FORM, "ShippingMethod", None),
     ])
 }
 
-impl RuleForm for ShippingTemplate {
-    fn fields() -> Vec<FormField> {
-        let zone = FieldType::Object(vec![
-            required("regions", FieldType::Text("CN-54").list()),
-            preset("first", FieldType::COUNT, 0),
-            required("first_fee_minor", FieldType::PRICE),
-            optional("step", FieldType::POSITIVE_COUNT),
-            optional("step_fee_minor", FieldType::PRICE),
-            optional("free_over_minor", FieldType::POSITIVE_AMOUNT),
-            flag("never_free"),
-        ]);
-        vec![
-            required("code", FieldType::Code),
-            required("by", FieldType::Choice(&["WEIGHT", "QUANTITY"])),
-            currency(),
-            preset("tax_class", FieldType::Text(STANDARD_TAX_CLASS), STANDARD_TAX_CLASS),
-            required("zones", zone.list()),
-            optional("tax_like_goods", FieldType::Flag),
-        ]
-    }
+const TEMPLATE_FORM: Form<ShippingTemplate> = Form::new(template_fields, without_faults);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        Ok(self)
-    }
+fn template_fields() -> Vec<FormField> {
+    let zone = FieldType::Object(vec![
+        required("regions", FieldType::Text("CN-54").list()),
+        preset("first", FieldType::COUNT, 0),
+        required("first_fee_minor", FieldType::PRICE),
+        optional("step", FieldType::POSITIVE_COUNT),
+        optional("step_fee_minor", FieldType::PRICE),
+        optional("free_over_minor", FieldType::POSITIVE_AMOUNT),
+        flag("never_free"),
+    ]);
+    vec![
+        required("code", FieldType::Code),
+        required("by", FieldType::Choice(&["WEIGHT", "QUANTITY"])),
+        currency(),
+        preset("tax_class", FieldType::Text(STANDARD_TAX_CLASS), STANDARD_TAX_CLASS),
+        required("zones", zone.list()),
+        optional("tax_like_goods", FieldType::Flag),
+    ]
 }
 
-impl RuleForm for ShippingMethod {
-    fn fields() -> Vec<FormField> {
-        vec![
-            required("code", FieldType::Code),
-            name(),
-            required("template_id", FieldType::document::<ShippingTemplate>()),
-            optional("carrier", FieldType::Text("manual")),
-            status(),
-        ]
-    }
+const METHOD_FORM: Form<ShippingMethod> = Form::new(method_fields, without_faults);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        reader.report(self.faults());
-        Ok(self)
-    }
+fn method_fields() -> Vec<FormField> {
+    vec![
+        required("code", FieldType::Code),
+        name(),
+        required("template_id", FieldType::document::<ShippingTemplate>()),
+        optional("carrier", FieldType::Text("manual")),
+        status(),
+    ]
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{
     form::{FieldType, FormField, optional, required, several},
-    reader::{RuleForm, RuleReader},
+    reader::{Form, RuleReader},
     replace,
 };
 use crate::{
@@ -37,37 +37,37 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    replace::schemas::<SkuPolicy>("SkuPolicy", &SkuPolicy::fields())
+    replace::schemas::<SkuPolicy>("SkuPolicy", &fields())
 }
 
-impl RuleForm for SkuPolicy {
-    fn fields() -> Vec<FormField> {
-        let component = vec![required("sku_id", FieldType::SKU), required("quantity", FieldType::QUANTITY)];
-        vec![
-            optional("purchase_cap_per_user", FieldType::COUNT),
-            optional("backorder_cap", FieldType::COUNT),
-            optional("presale_quota", FieldType::COUNT),
-            several("bundle", FieldType::Object(component)),
-        ]
-    }
+const FORM: Form<SkuPolicy> = Form::new(fields, checked);
 
-    fn checked(self, reader: &mut RuleReader<'_>) -> ApiResult<Self> {
-        let count = self.bundle.len();
-        if count > BUNDLE_COMPONENTS_MAX {
-            reader.wrong("/bundle", "TOO_MANY", format_args!("must have at most {BUNDLE_COMPONENTS_MAX}, has {count}"));
-        }
-        for (row, component) in self.bundle.iter().enumerate() {
-            if self.bundle[..row].iter().any(|earlier| earlier.sku_id == component.sku_id) {
-                reader.wrong(format_args!("/bundle/{row}/sku_id"), "DUPLICATE", "is listed twice: add the quantities");
-            }
-        }
-        for (at, limit) in [("/backorder_cap", self.backorder_cap), ("/presale_quota", self.presale_quota)] {
-            if count > 0 && limit.is_some() {
-                reader.wrong(at, "INVALID", "does not apply to a bundle, which has no stock: set it on the components");
-            }
-        }
-        Ok(self)
+fn fields() -> Vec<FormField> {
+    let component = vec![required("sku_id", FieldType::SKU), required("quantity", FieldType::QUANTITY)];
+    vec![
+        optional("purchase_cap_per_user", FieldType::COUNT),
+        optional("backorder_cap", FieldType::COUNT),
+        optional("presale_quota", FieldType::COUNT),
+        several("bundle", FieldType::Object(component)),
+    ]
+}
+
+fn checked(policy: SkuPolicy, reader: &mut RuleReader<'_>) -> ApiResult<SkuPolicy> {
+    let count = policy.bundle.len();
+    if count > BUNDLE_COMPONENTS_MAX {
+        reader.wrong("/bundle", "TOO_MANY", format_args!("must have at most {BUNDLE_COMPONENTS_MAX}, has {count}"));
     }
+    for (row, component) in policy.bundle.iter().enumerate() {
+        if policy.bundle[..row].iter().any(|earlier| earlier.sku_id == component.sku_id) {
+            reader.wrong(format_args!("/bundle/{row}/sku_id"), "DUPLICATE", "is listed twice: add the quantities");
+        }
+    }
+    for (at, limit) in [("/backorder_cap", policy.backorder_cap), ("/presale_quota", policy.presale_quota)] {
+        if count > 0 && limit.is_some() {
+            reader.wrong(at, "INVALID", "does not apply to a bundle, which has no stock: set it on the components");
+        }
+    }
+    Ok(policy)
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -83,5 +83,5 @@ async fn put(call: Call) -> ApiResult<Reply> {
         let Some(row) = policy.bundle.iter().position(|component| component.sku_id == sku) else { return Ok(()) };
         Err(Problem::invalid(FieldError::body(format!("/bundle/{row}/sku_id"), "INVALID", "is the bundle itself")))
     };
-    replace::put(call, sku.0, accept).await
+    replace::put(&FORM, call, sku.0, accept).await
 }

@@ -6,12 +6,12 @@
 use agora_actors::{Consistency, ReadView, WriteError, Written};
 use agora_domain::{
     AccountId, Command, Document, Uid,
-    document::{DocumentOperation, DocumentRequest, state::version_before},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, state::version_before},
     shop::GeneralSettings,
 };
 use serde_json::{Map, Value, json};
 
-use super::reader::{RuleForm, RuleReader};
+use super::reader::{Form, RuleReader};
 use crate::{
     as_sent::SentRequest,
     body::parse,
@@ -58,11 +58,11 @@ impl RuleWrite {
     ///
     /// # Errors
     /// 400 with all errors of the body.
-    pub fn content<T: RuleForm>(&self) -> ApiResult<T> {
-        self.read(|reader| reader.rule(&self.given, &Value::Null))
+    pub fn content<T: DocumentBody>(&self, form: &Form<T>) -> ApiResult<T> {
+        self.read(|reader| reader.rule(form, &self.given, &Value::Null))
     }
 
-    fn stored<T: RuleForm>(&self) -> ApiResult<Option<Document>> {
+    fn stored<T: DocumentBody>(&self) -> ApiResult<Option<Document>> {
         let Some((id, _)) = self.target else { return Ok(None) };
         self.rows.document::<T>(id.into()).map_err(Problem::storage)
     }
@@ -71,7 +71,7 @@ impl RuleWrite {
     ///
     /// # Errors
     /// 500 when the rule cannot be read.
-    pub fn stored_content<T: RuleForm>(&self) -> ApiResult<Value> {
+    pub fn stored_content<T: DocumentBody>(&self) -> ApiResult<Value> {
         let stored = self.stored::<T>()?.map(|stored| stored.read::<T>()).transpose().map_err(Problem::storage)?;
         Ok(json!(stored))
     }
@@ -80,7 +80,7 @@ impl RuleWrite {
     ///
     /// # Errors
     /// 500 when the rule cannot be read.
-    pub fn request<T: RuleForm>(&self, operation: DocumentOperation) -> ApiResult<DocumentRequest> {
+    pub fn request<T: DocumentBody>(&self, operation: DocumentOperation) -> ApiResult<DocumentRequest> {
         let (kind, stored, target) = (T::KIND.number, self.stored::<T>()?, self.target.as_ref());
         let if_version = target.map(|(id, expected)| expected.choose(version_before(stored.as_ref(), kind, *id)));
         Ok(DocumentRequest { kind, id: target.map(|(id, _)| *id), if_version, operation })
@@ -90,7 +90,7 @@ impl RuleWrite {
     ///
     /// # Errors
     /// 400 with all errors of the resulting rule.
-    pub fn patch<T: RuleForm>(&self) -> ApiResult<DocumentRequest> {
+    pub fn patch<T: DocumentBody>(&self, form: &Form<T>) -> ApiResult<DocumentRequest> {
         let unchanged = self.request::<T>(DocumentOperation::Patch("{}".to_owned()))?;
         let Some(stored) = self.stored::<T>()?.filter(|stored| Some(stored.version) == unchanged.if_version) else {
             // The leader refuses it with 404 or 412, and stores that under the idempotency key. If
@@ -102,8 +102,8 @@ impl RuleWrite {
             if self.given == json!({}) {
                 reader.wrong("", "REQUIRED", "must have at least one field");
             }
-            let after = reader.rule::<T>(&self.given, &json!(before))?;
-            Ok(after.inspect(|after| after.check_change(&before, &self.given, reader)))
+            let after = reader.rule(form, &self.given, &json!(before))?;
+            Ok(after.inspect(|after| (form.check_change)(after, &before, &self.given, reader)))
         })?;
         if after == before { Ok(unchanged) } else { self.request::<T>(DocumentOperation::Put(json_text(&after))) }
     }

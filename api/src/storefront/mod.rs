@@ -44,8 +44,6 @@ use http::{
 use maud::Markup;
 use tokio::{sync::Semaphore, time::Instant};
 
-pub use visit::origin as shop_address;
-
 use self::{
     buying::BuyingPage,
     layout::{PageHead, ShopFrame},

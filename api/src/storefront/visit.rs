@@ -5,14 +5,12 @@
 
 use std::fmt::Write;
 
-use http::{HeaderMap, Uri, header::HOST, request::Parts};
+use http::{HeaderMap, Uri, request::Parts};
 
-use crate::{language::Language, query::Query};
+use crate::{language::Language, query::Query, web::shop_address};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
 const PARAMETERS: &[&str] = &["lang", "q", "after", "sku", "picture", "next"];
-/// Maximum length of a host name with its port, in bytes.
-const HOST_BYTES_MAX: usize = 260;
 
 pub struct Visit {
     pub language: Language,
@@ -36,7 +34,7 @@ impl Visit {
         Self {
             language: given.unwrap_or_else(|| Language::of(&parts.headers)),
             is_language_given: given.is_some(),
-            origin: origin(&parts.headers).unwrap_or_default(),
+            origin: shop_address(&parts.headers).unwrap_or_default(),
             uri: parts.uri,
             headers: parts.headers,
         }
@@ -115,16 +113,6 @@ pub fn encoded(text: &str) -> String {
         }
     }
     encoded
-}
-
-/// Returns the address of the shop as the client sees it. A proxy that receives HTTPS says so in
-/// `X-Forwarded-Proto`.
-pub fn origin(headers: &HeaderMap) -> Option<String> {
-    let host = headers.get(HOST)?.to_str().ok()?;
-    let is_valid = (1..=HOST_BYTES_MAX).contains(&host.len())
-        && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.:[]_".contains(&byte));
-    let is_secure = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
-    is_valid.then(|| format!("{}://{host}", if is_secure { "https" } else { "http" }))
 }
 
 #[cfg(test)]

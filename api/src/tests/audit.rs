@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     imports::work_on_imports,
-    media::picture::tests::{turned, two_colours},
+    media::samples::{turned, two_colours},
 };
 
 const DESK: &str = "203.0.113.7";

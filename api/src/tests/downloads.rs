@@ -24,7 +24,7 @@ use crate::{
     DownloadRules, MediaConfig,
     media::{
         intake::store_from_url,
-        picture::tests::{encoded, two_colours},
+        samples::{encoded, two_colours},
     },
 };
 

@@ -15,7 +15,7 @@ use crate::{
     imports::work_on_imports,
     media::{
         download::DownloadRules,
-        picture::tests::{encoded, two_colours},
+        samples::{encoded, two_colours},
     },
 };
 

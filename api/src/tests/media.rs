@@ -10,7 +10,7 @@ use tokio::{net::TcpListener, time::Instant};
 use super::*;
 use crate::{
     MediaConfig, MediaDirectory,
-    media::picture::tests::{encoded, gif_with_large_part, png_of_size, turned, two_colours},
+    media::samples::{encoded, gif_with_large_part, png_of_size, turned, two_colours},
 };
 
 const FILES: &str = "/api/v2/files";

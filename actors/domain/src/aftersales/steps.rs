@@ -160,6 +160,10 @@ impl Aftersale {
         Timestamp::from_ms(sent.at.ms().saturating_add_unsigned(settings.return_within.ms))
     }
 
+    pub fn is_overdue(&self, settings: &AftersaleSettings, now_ms: i64) -> bool {
+        self.expected_by(settings).is_some_and(|time| time.ms() <= now_ms)
+    }
+
     /// Begins a rejected case again. Any goods have been sent back to the buyer.
     pub fn appeal(&mut self, reason: &str, context: &CaseContext) {
         (self.appealed, self.return_parcel, self.replacement_order_id) = (true, None, None);
