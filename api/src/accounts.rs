@@ -3,7 +3,10 @@
 use std::{borrow::Cow, sync::Arc};
 
 use agora_domain::{
-    Account, AccountId, AccountKind, Answer, Command, command::NAME_CHARS_MAX, id::PrefixedId, id::Uid,
+    Account, AccountId, AccountKind, Answer, Command,
+    command::NAME_CHARS_MAX,
+    id::{PrefixedId, Uid},
+    people::Permission,
 };
 use agora_views::customers::CustomerSorting;
 use http::Method;
@@ -34,14 +37,18 @@ const LIST: &str = "accounts";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/accounts", "createAccount", create)
+            .needs(Permission::CustomersWrite)
             .about("Creates an account of a customer or of the house, without money.")
             .takes("NewAccount")
             .makes("Account"),
         Endpoint::get("/api/v2/accounts", Access::Shop, "listAccounts", list)
+            .needs(Permission::CustomersRead)
             .about("Lists accounts, oldest first.")
             .reads(&["q", "kind", "limit", "cursor"])
             .gives("AccountPage"),
         Endpoint::get("/api/v2/accounts/{account_id}", Access::Shop, "getAccount", read)
+            .needs(Permission::CustomersRead)
+            .for_one_account()
             .about("Returns an account.")
             .gives("Account"),
     ]

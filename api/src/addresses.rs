@@ -5,6 +5,7 @@
 //! leader. After several nodes have moved, the correction can therefore be sent to each node
 //! separately.
 
+use agora_domain::people::Permission;
 use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -21,6 +22,7 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::PUT, "/api/v2/cluster/members/{id}/address", "correctAddress", correct)
+            .needs(Permission::ClusterWrite)
             .about(
                 "Corrects the addresses of a member, even if there is no leader. `http` is unchanged if it is missing.",
             )

@@ -38,6 +38,7 @@ const HINT_CHARS: usize = 4;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createApiKey", create)
+            .needs(Permission::ApiKeysWrite)
             .about(
                 "Creates a key for a program. The response contains its secret, which is never shown again. The secret \
                  depends on the Idempotency-Key, so use a new random one.",
@@ -45,11 +46,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .takes("NewApiKey")
             .makes("ApiKeyWithSecret"),
         documents::list::<ApiKey>(PATH, "listApiKeys", |_| Ok(ListKey::ALL))
+            .needs(Permission::ApiKeysRead)
             .about("Lists the keys of programs, oldest first.")
             .reads(&["limit", "cursor"])
             .gives("ApiKeyPage"),
-        documents::read::<ApiKey>(ONE, "getApiKey").about("Returns a key, without its secret.").gives("ApiKey"),
+        documents::read::<ApiKey>(ONE, "getApiKey")
+            .needs(Permission::ApiKeysRead)
+            .about("Returns a key, without its secret.")
+            .gives("ApiKey"),
         documents::delete::<ApiKey>(ONE, "deleteApiKey")
+            .needs(Permission::ApiKeysWrite)
             .about("Deletes a key, if `If-Match` names its version. The programs that use it lose access at once."),
     ]
 }

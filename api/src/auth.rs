@@ -4,7 +4,7 @@
 //! opens the endpoints of its part. The administrator's key does not give access to the shop,
 //! because operators of the cluster do not need to read its orders. Staff and other programs have
 //! [`Permission`]s, which [`crate::permissions`] compares with the endpoint; [`crate::identity`]
-//! recognizes them. Customers and guests have tokens for the endpoints in [`crate::buyer_routes`].
+//! recognizes them. Customers and guests have tokens for the endpoints that are open to them.
 //! Only health probes, signing in, signed callbacks and creating a cart work without any of these.
 //!
 //! Keys are compared as keyed hashes in constant time, so that the response time reveals neither

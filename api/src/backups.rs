@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use agora_domain::people::Permission;
 use agora_raft::BackupError;
 use agora_storage::backup::{BACKUPS_MAX, Backup, BackupTarget};
 use http::Method;
@@ -25,23 +26,29 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/backups", Access::Admin, "listBackups", backups)
+            .needs(Permission::ClusterRead)
             .about("Lists the backups in the backup directory of this node, newest last.")
             .gives("Backups"),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups", "createBackup", create)
+            .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, then deletes the oldest backups of this cluster beyond `keep`.")
             .takes("NewBackup")
             .makes("Backup"),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups/{name}/verify", "verifyBackup", verify)
+            .needs(Permission::ClusterWrite)
             .about("Reads a whole backup and compares it with its digest.")
             .may_take("Nothing")
             .gives("BackupCheck"),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", delete)
+            .needs(Permission::ClusterWrite)
             .about("Deletes a backup.")
             .gives("Backups"),
         Endpoint::get("/api/v2/cluster/snapshots", Access::Admin, "listSnapshots", snapshots)
+            .needs(Permission::ClusterRead)
             .about("Lists the backups with fewer fields than listBackups.")
             .gives("Snapshots"),
         Endpoint::act(Method::POST, "/api/v2/cluster/snapshots", "createSnapshot", create_snapshot)
+            .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, like createBackup.")
             .may_take("Nothing")
             .makes("Snapshot"),

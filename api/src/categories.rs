@@ -7,6 +7,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
+    people::Permission,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -35,23 +36,33 @@ const TREE: &str = "categories in tree order";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         documents::create(PATH, "createCategory", NewCategory::into_body)
+            .needs(Permission::CatalogWrite)
             .about("Creates a category, at the top or below another one.")
             .takes("NewCategory")
             .makes("Category"),
         documents::list::<Category>(PATH, "listCategories", selected)
+            .needs(Permission::CatalogRead)
+            .for_one_account()
             .about("Lists all categories, or those directly below `parent_id`, oldest first.")
             .reads(&["parent_id", "limit", "cursor"])
             .gives("CategoryPage"),
         // Before the endpoints of one category, whose paths also match this one.
         Endpoint::get("/api/v2/categories/tree", Access::Shop, "listCategoryTree", tree)
+            .needs(Permission::CatalogRead)
+            .for_one_account()
             .about(
                 "Lists the whole tree, or everything below `root_id`: each category directly after its parent or after \
                  what is below its older siblings.",
             )
             .reads(&["root_id", "limit", "cursor"])
             .gives("CategoryTreePage"),
-        documents::read::<Category>(ONE, "getCategory").about("Returns a category.").gives("Category"),
+        documents::read::<Category>(ONE, "getCategory")
+            .needs(Permission::CatalogRead)
+            .for_one_account()
+            .about("Returns a category.")
+            .gives("Category"),
         documents::patch::<Category, _>(ONE, "changeCategory", CategoryPatch::into_changes)
+            .needs(Permission::CatalogWrite)
             .about("Changes the name, the status or the schedule of a category, if `If-Match` names its version.")
             .takes("CategoryPatch")
             .gives("Category"),
@@ -60,10 +71,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             "moveCategory",
             CategoryMove::into_action,
         )
+        .needs(Permission::CatalogWrite)
         .about("Moves a category with everything below it. It cannot be moved below itself.")
         .takes("CategoryMove")
         .gives("Category"),
         documents::delete::<Category>(ONE, "deleteCategory")
+            .needs(Permission::CatalogWrite)
             .about("Deletes a category that has no subcategories, if `If-Match` names its version."),
     ]
 }

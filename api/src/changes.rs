@@ -18,7 +18,7 @@ use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
     claim::{self, SKU_CODES},
     document::{DocumentBody, DocumentRules, KINDS, hide_secrets},
-    people::Actor,
+    people::{Actor, Permission},
     pricing::Coupon,
     quota::QuotaKey,
 };
@@ -94,6 +94,7 @@ fn all_types() -> impl Iterator<Item = Cow<'static, str>> {
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/changes", Access::Shop, "listChanges", list)
+            .needs(Permission::ChangesRead)
             .about(
                 "Returns the events after a log index, in order and without gaps. With `wait`, the response is delayed \
                  until there are events. With `types` or `actor`, a page may be empty before the end of the feed: \

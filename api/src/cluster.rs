@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use agora_actors::{Member, MembershipError};
+use agora_domain::people::Permission;
 use agora_raft::{CheckpointReport, MemberStatus, Status};
 use http::Method;
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -31,26 +32,33 @@ const ADDRESS_CHARS_MAX: usize = 255;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/status", Access::Admin, "getClusterStatus", status)
+            .needs(Permission::ClusterRead)
             .about("Returns the status of the cluster, as far as this node knows.")
             .gives("ClusterStatus"),
         Endpoint::get("/api/v2/cluster/members", Access::Admin, "listMembers", members)
+            .needs(Permission::ClusterRead)
             .about("Lists the members of the cluster.")
             .gives("Members"),
         Endpoint::act(Method::POST, "/api/v2/cluster/members", "addMember", add)
+            .needs(Permission::ClusterWrite)
             .about("Adds a node as a learner. Its id must never have been used before.")
             .takes("NewMember")
             .gives("ClusterStatus"),
         Endpoint::get("/api/v2/cluster/members/{id}", Access::Admin, "getMember", member)
+            .needs(Permission::ClusterRead)
             .about("Returns a member of the cluster.")
             .gives("Member"),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/members/{id}", "removeMember", remove)
+            .needs(Permission::ClusterWrite)
             .about("Removes a node from the cluster. Rejected if the cluster would lose its quorum.")
             .gives("ClusterStatus"),
         Endpoint::act(Method::POST, "/api/v2/cluster/members/{id}/promote", "promoteMember", promote)
+            .needs(Permission::ClusterWrite)
             .about("Promotes a learner that has caught up to a voter.")
             .may_take("Nothing")
             .gives("ClusterStatus"),
         Endpoint::act(Method::POST, "/api/v2/cluster/leader/transfer", "transferLeader", transfer)
+            .needs(Permission::ClusterWrite)
             .about("Transfers leadership to the given voter, or to the most suitable one.")
             .may_take("Transfer")
             .gives("ClusterStatus"),

@@ -10,6 +10,7 @@ use agora_domain::{
     command::CODE_CHARS_MAX,
     document::DocumentOperation,
     id::PrefixedId,
+    people::Permission,
     quota::QuotaKey,
 };
 use agora_views::{
@@ -50,13 +51,17 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/customers", Access::Shop, "listCustomers", list)
+            .needs(Permission::CustomersRead)
             .about("Lists accounts with the number and the value of their orders, by default the newest first.")
             .reads(&["q", "kind", "sort", "count", "limit", "cursor"])
             .gives("CustomerPage"),
         Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
+            .needs(Permission::CustomersRead)
+            .for_one_account()
             .about("Returns an account with the number and the value of its orders.")
             .gives("Customer"),
         Endpoint::write(Method::PATCH, "/api/v2/customers/{account_id}", "changeCustomer", patch)
+            .needs(Permission::CustomersWrite)
             .about("Assigns a level, or disables a customer. A level of `null` restores the level by growth points.")
             .takes("CustomerPatch")
             .gives("Customer"),
@@ -66,6 +71,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "resetCustomerPassword",
             reset_password,
         )
+        .needs(Permission::CustomersWrite)
         .about("Gives a registered customer a new password, which only this response contains. All sessions end.")
         .may_take("Nothing")
         .gives("CustomerPassword"),

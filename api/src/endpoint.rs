@@ -38,6 +38,7 @@ use crate::{
     identity::{admit, identify},
     language::Language,
     limits::Allowance,
+    permissions::{AccessRules, OpenTo},
     problem::{ApiResult, Code, FieldError, Problem, WasApplied},
     query::Query,
     reply::{Marks, Reply, refuse, respond},
@@ -57,6 +58,7 @@ pub struct Endpoint {
     /// Route template, with path parameters in braces, such as `{id}`.
     pub path: &'static str,
     pub access: Access,
+    pub rules: AccessRules,
     /// Name in the OpenAPI document, in camelCase.
     pub operation: &'static str,
     /// One sentence for the OpenAPI document.
@@ -98,6 +100,7 @@ impl Endpoint {
             method,
             path,
             access,
+            rules: AccessRules::default(),
             operation,
             summary: "",
             query: &[],
@@ -179,6 +182,26 @@ impl Endpoint {
     /// Sets who may use the endpoint.
     pub fn requires(mut self, access: Access) -> Self {
         self.access = access;
+        self
+    }
+
+    /// Opens the endpoint to staff and programs with a permission.
+    pub fn needs(mut self, permission: Permission) -> Self {
+        self.rules.permission = Some(permission);
+        self
+    }
+
+    /// Opens the endpoint to buyers. The handler must check that the account, cart or order is the
+    /// buyer's own.
+    pub fn open_to(mut self, buyers: OpenTo) -> Self {
+        self.rules.open_to = Some(buyers);
+        self
+    }
+
+    /// Opens the endpoint to clients that may only use the data of one account. It must have no data of
+    /// customers, or its handler must check the account with [`crate::own_account`].
+    pub fn for_one_account(mut self) -> Self {
+        self.rules.is_for_one_account = true;
         self
     }
 
@@ -619,7 +642,7 @@ async fn admitted(
     endpoint: &Endpoint,
     parts: &http::request::Parts,
 ) -> ApiResult<(Caller, Option<Allowance>)> {
-    let caller = admit(api, (endpoint.access, &endpoint.method, endpoint.path), &parts.headers).await;
+    let caller = admit(api, endpoint.access, endpoint.rules, &parts.headers).await;
     if endpoint.access == Access::Open {
         return Ok((caller?, None));
     }

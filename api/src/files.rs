@@ -6,6 +6,7 @@ use agora_domain::{
     Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     media::{FILE_NAME_CHARS_MAX, MediaFile, MediaType},
+    people::Permission,
 };
 use http::Method;
 use serde::Deserialize;
@@ -38,6 +39,7 @@ static UPLOADS: Semaphore = Semaphore::const_new(16);
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "uploadFile", upload)
+            .needs(Permission::CatalogWrite)
             .about(
                 "Stores a picture: JPEG, PNG, WebP or GIF. The body is the picture, or JSON with an address from which \
                  the shop downloads it. The same picture is always the same file.",
@@ -47,10 +49,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .takes_file()
             .makes("File"),
         Endpoint::get(PATH, Access::Shop, "listFiles", list)
+            .needs(Permission::CatalogRead)
             .about("Lists uploaded pictures, oldest first.")
             .reads(&["limit", "cursor"])
             .gives("FilePage"),
         documents::read::<MediaFile>(ONE, "getFile")
+            .needs(Permission::CatalogRead)
             .about("Describes an uploaded picture. `/media/{hash}` returns the picture itself.")
             .gives("File"),
     ]

@@ -14,14 +14,13 @@ use agora_domain::{
     id::PrefixedId,
     people::{ApiKey, Credential, Permissions, Role, Staff},
 };
-use http::{HeaderMap, Method, header::AUTHORIZATION};
+use http::{HeaderMap, header::AUTHORIZATION};
 use tokio::time::Instant;
 
 use crate::{
     auth::{Access, Bearer, Caller, Principal, check_key, unauthenticated, unknown_key},
-    buyer_routes,
     cursor::now_s,
-    permissions,
+    permissions::AccessRules,
     person::{Person, person_of},
     problem::{ApiResult, Code, Problem},
     state::ApiState,
@@ -30,15 +29,11 @@ use crate::{
 /// Beginning of the keys of programs. An id and the secret follow, separated by `_`.
 pub const KEY_PREFIX: &str = "sk_";
 
-/// Returns the client of a request, if it may use the endpoint with this access, method and route.
+/// Returns the client of a request, if it may use an endpoint with this access.
 ///
 /// # Errors
 /// 401 and 403; 503 when this node cannot read the session.
-pub async fn admit(
-    api: &ApiState,
-    (access, method, route): (Access, &Method, &str),
-    headers: &HeaderMap,
-) -> ApiResult<Caller> {
+pub async fn admit(api: &ApiState, access: Access, rules: AccessRules, headers: &HeaderMap) -> ApiResult<Caller> {
     let is_visitor = access == Access::Visitor && !headers.contains_key(AUTHORIZATION);
     if is_visitor || matches!(access, Access::Open | Access::SignIn) {
         return Ok(Caller::ANYONE);
@@ -52,12 +47,12 @@ pub async fn admit(
         (Access::Staff, Principal::Staff(_)) | (Access::Customer, Principal::Customer(_)) => return Ok(caller),
         (Access::Staff, _) => return Err(forbidden("a member of staff")),
         (Access::Customer, _) => return Err(forbidden("a customer who has signed in")),
-        (_, buyer) if caller.is_buyer() && buyer_routes::is_open_to(buyer, method, route) => return Ok(caller),
+        (_, buyer) if caller.is_buyer() && rules.is_open_to(buyer) => return Ok(caller),
         _ => {}
     }
-    match permissions::required(method, route) {
+    match rules.permission {
         Some(permission) if caller.permissions.has(permission) => {
-            if caller.account.is_some() && !permissions::is_for_one_account(method, route) {
+            if caller.account.is_some() && !rules.is_for_one_account {
                 let detail = "this endpoint has data of all customers, and you may only use that of one";
                 return Err(Problem::new(Code::RowScope, detail));
             }

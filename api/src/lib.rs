@@ -28,7 +28,6 @@ mod auth;
 mod backups;
 mod bill_views;
 mod body;
-mod buyer_routes;
 mod buyers;
 mod callback_counts;
 mod callback_steps;

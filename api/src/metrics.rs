@@ -1,6 +1,7 @@
 //! `/metrics`: counters and histograms in the text format of Prometheus. The values of the shop and
 //! the cluster are read for each request.
 
+use agora_domain::people::Permission;
 use agora_raft::{HISTOGRAM_BOUNDS_US, Health, Histogram, Role, StageHistogram, Status};
 use serde_json::{Value, json};
 
@@ -22,6 +23,7 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/metrics", Access::Admin, "getMetrics", show)
+            .needs(Permission::ClusterRead)
             .about("Returns the metrics of this node in the text format of Prometheus."),
     ]
 }

@@ -3,17 +3,16 @@
 
 use std::sync::OnceLock;
 
+use agora_domain::people::Permission;
 use bytes::Bytes;
 use serde_json::{Map, Value, json};
 
 use crate::{
     auth::Access,
-    buyer_routes::is_for_customers,
     config::ApiConfig,
     endpoint::{Call, Endpoint},
     headers::KEY_CHARS_MAX,
     parts::Part,
-    permissions,
     problem::ApiResult,
     query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX},
     reply::Reply,
@@ -23,7 +22,12 @@ use crate::{
 /// and this module does not know them.
 pub fn endpoints(document: fn() -> Value) -> Vec<Endpoint> {
     let handler = move |call| show(call, document);
-    vec![Endpoint::get("/api/v2/openapi.json", Access::Shop, "getOpenApi", handler).about("Returns this document.")]
+    vec![
+        Endpoint::get("/api/v2/openapi.json", Access::Shop, "getOpenApi", handler)
+            .needs(Permission::SettingsRead)
+            .for_one_account()
+            .about("Returns this document."),
+    ]
 }
 
 struct DocumentText(OnceLock<Bytes>);
@@ -117,12 +121,12 @@ fn operation(endpoint: &Endpoint) -> Value {
             Access::Staff => json!([{"accessToken": []}]),
             Access::Customer => json!([{"buyerToken": []}]),
             Access::Visitor => json!([{}, {"shopKey": []}, {"buyerToken": []}]),
-            Access::Shop if is_for_customers(&endpoint.method, endpoint.path) => json!([{"shopKey": []}, {"buyerToken": []}]),
+            Access::Shop if endpoint.rules.open_to.is_some() => json!([{"shopKey": []}, {"buyerToken": []}]),
             Access::Shop => json!([{"shopKey": []}]),
             Access::Admin => json!([{"adminKey": []}]),
         },
     });
-    if let Some(permission) = permissions::required(&endpoint.method, endpoint.path) {
+    if let Some(permission) = endpoint.rules.permission {
         operation["x-permission"] = permission.as_str().into();
     }
     if let (Some(schema), Some(fields)) = (endpoint.takes, operation.as_object_mut()) {

@@ -10,6 +10,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
+    people::Permission,
     shop::GeneralSettings,
     sku::QUANTITY_UNITS_MAX,
     time::Timestamp,
@@ -39,20 +40,27 @@ const ONE: &str = "/api/v2/price-lists/{price_list_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createPriceList", create)
+            .needs(Permission::CatalogWrite)
             .about("Creates a price list without prices. No other price list may have the same code.")
             .takes("NewPriceList")
             .makes("PriceList"),
         documents::list::<PriceList>(PATH, "listPriceLists", |_| Ok(ListKey::ALL))
+            .needs(Permission::CatalogRead)
             .about("Lists price lists with their prices, oldest first.")
             .reads(&["limit", "cursor"])
             .gives("PriceListPage"),
-        documents::read::<PriceList>(ONE, "getPriceList").about("Returns a price list.").gives("PriceList"),
+        documents::read::<PriceList>(ONE, "getPriceList")
+            .needs(Permission::CatalogRead)
+            .about("Returns a price list.")
+            .gives("PriceList"),
         Endpoint::write(Method::PATCH, ONE, "changePriceList", patch)
+            .needs(Permission::CatalogWrite)
             .about("Changes a price list, but not its prices, if `If-Match` names its version.")
             .versioned()
             .takes("PriceListPatch")
             .gives("PriceList"),
         Endpoint::write(Method::PUT, "/api/v2/price-lists/{price_list_id}/prices", "replacePrices", replace_prices)
+            .needs(Permission::CatalogWrite)
             .about("Replaces all prices of a price list, if `If-Match` names its version.")
             .versioned()
             .takes("ListPrices")

@@ -4,6 +4,7 @@ use agora_domain::{
     AccountId, Currency, SkuId,
     catalogue::{PRICE_CODE_CHARS_MAX, PriceQuery, PriceReason, price_candidates},
     id::PrefixedId,
+    people::Permission,
     sku::QUANTITY_UNITS_MAX,
 };
 use serde::Serialize;
@@ -27,6 +28,7 @@ pub const ACTIVE_LISTS_MAX: usize = 1_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/prices/resolve", Access::Shop, "resolvePrice", resolve)
+            .needs(Permission::CatalogRead)
             .about("Returns the price of a SKU for a customer, with all other prices and why they do not apply.")
             .reads(&["sku_id", "customer_id", "level", "tier", "qty", "at", "currency"])
             .gives("ResolvedPrice"),

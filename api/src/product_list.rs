@@ -9,6 +9,7 @@ use agora_domain::{
     catalogue::{Category, Product, ProductStatus},
     document::DocumentId,
     id::PrefixedId,
+    people::Permission,
 };
 use agora_views::{
     ShopTables,
@@ -37,6 +38,8 @@ const STATUSES: [(&str, ProductStatus); 3] =
 
 pub fn endpoints() -> Vec<Endpoint> {
     let endpoint = Endpoint::get(PATH, Access::Shop, "listProducts", list)
+        .needs(Permission::CatalogRead)
+        .for_one_account()
         .about("Lists products with the lowest price and the stock of their SKUs, oldest first.")
         .reads(&["status", "status_in", "category_id", "sku_id", "q", "low", "sort", "count", "limit", "cursor"])
         .gives("ProductPage");

@@ -1,6 +1,8 @@
 //! `GET /search/products`: the products that customers can see, by text, category, price and stock.
 
-use agora_domain::{Uid, catalogue::Category, document::DocumentId, id::PrefixedId, money::AMOUNT_MINOR_MAX};
+use agora_domain::{
+    Uid, catalogue::Category, document::DocumentId, id::PrefixedId, money::AMOUNT_MINOR_MAX, people::Permission,
+};
 use agora_views::{
     ShopTables,
     products::{Facet, FacetCounts, ProductEntry, ProductQuery, ProductSorting},
@@ -27,6 +29,8 @@ const FACETS: [(&str, Facet); 3] =
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/search/products", Access::Shop, "searchProducts", search)
+            .needs(Permission::CatalogRead)
+            .for_one_account()
             .about("Finds active products by the beginnings of words, or by Chinese text, the best matches first.")
             .reads(&[
                 "q",

@@ -11,6 +11,7 @@ use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     money::comparable_prices,
+    people::Permission,
     sku::QUANTITY_UNITS_MAX,
 };
 use http::Method;
@@ -40,23 +41,29 @@ pub fn endpoints() -> Vec<Endpoint> {
     };
     vec![
         Endpoint::write(Method::POST, PATH, "createProduct", create)
+            .needs(Permission::CatalogWrite)
             .about("Creates a product, and the SKUs of its variants that have a code instead of an id.")
             .takes("NewProduct")
             .makes("Product"),
         Endpoint::get(ONE, Access::Shop, "getProduct", read)
+            .needs(Permission::CatalogRead)
+            .for_one_account()
             .about("Returns a product by its id or its slug.")
             .gives("Product"),
         Endpoint::write(Method::PATCH, ONE, "changeProduct", patch)
+            .needs(Permission::CatalogWrite)
             .about("Changes some fields of a product, and the prices of its SKUs, if `If-Match` names its version.")
             .versioned()
             .takes("ProductPatch")
             .gives("Product"),
         action("/api/v2/products/{product_id}/publish", "publishProduct", || ProductAction::Publish)
+            .needs(Permission::CatalogWrite)
             .about("Shows a product to customers. Its SKUs that were for sale before it was archived are so again.")
             .gives("Product"),
         action("/api/v2/products/{product_id}/archive", "archiveProduct", || ProductAction::Archive {
             paused_variants: Vec::new(),
         })
+        .needs(Permission::CatalogWrite)
         .about("Takes a product with all its SKUs off sale.")
         .gives("Product"),
     ]

@@ -6,6 +6,7 @@ use agora_actors::{QuoteOptions, ReadView, Shop};
 use agora_domain::{
     Money, Rejection,
     document::{DocumentBody, DocumentId, RefusalCode},
+    people::Permission,
     pricing::{RuleStatus, ShippingMethod},
     purchase::Purchase,
 };
@@ -22,6 +23,7 @@ use crate::{
     endpoint::{Call, Endpoint},
     headers::Reading,
     money::MoneyView,
+    permissions::OpenTo,
     problem::{ApiResult, Problem, Success},
     purchase_body::{PurchaseBody, purchase_fields},
     reply::Reply,
@@ -31,11 +33,17 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/quotes", "getQuote", quote)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .requires(Access::Shop)
             .about("Returns what an order would cost, and why each promotion or coupon applies or does not.")
             .takes("QuoteRequest")
             .gives("Quote"),
         Endpoint::act(Method::POST, "/api/v2/shipping/quote", "getShippingQuote", quote_shipping)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .requires(Access::Shop)
             .about("Returns the shipping methods that deliver an order, with their fees, the cheapest first.")
             .takes("QuoteRequest")

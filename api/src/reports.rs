@@ -43,10 +43,12 @@ const BEST_SELLERS: usize = 5;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/reports/live", Access::Shop, "getLiveSales", live)
+            .needs(Permission::OrdersRead)
             .about("Returns orders, revenue and best sellers of a period up to now, compared with one week earlier.")
             .reads(&["span"])
             .gives("LiveSales"),
         Endpoint::get("/api/v2/reports/tasks", Access::Shop, "getTasks", tasks)
+            .needs(Permission::SettingsRead)
             .about("Returns how many orders, cases, refunds, credits and SKUs wait for somebody.")
             .gives("Tasks"),
     ]

@@ -5,6 +5,7 @@ use agora_domain::{
     command::CODE_CHARS_MAX,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
+    people::Permission,
     stock::{NewReservation, Reservation, ReservationRequest, ReservationStatus},
 };
 use http::Method;
@@ -38,15 +39,21 @@ const COUNTED_MAX: usize = 100_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createReservation", create)
+            .needs(Permission::StockWrite)
             .about("Holds units for an owner, in place of the owner's previous reservation.")
             .takes("NewReservation")
             .makes("Reservation"),
         Endpoint::get(PATH, Access::Shop, "listReservations", list)
+            .needs(Permission::StockRead)
             .about("Lists reservations, newest first.")
             .reads(&["status_in", "owner", "sku_id", "limit", "cursor"])
             .gives("ReservationPage"),
-        documents::read::<Reservation>(ONE, "getReservation").about("Returns a reservation.").gives("Reservation"),
+        documents::read::<Reservation>(ONE, "getReservation")
+            .needs(Permission::StockRead)
+            .about("Returns a reservation.")
+            .gives("Reservation"),
         Endpoint::write(Method::DELETE, ONE, "releaseReservation", release)
+            .needs(Permission::StockWrite)
             .about("Releases the units of a reservation.")
             .gives("Reservation"),
         Endpoint::write(
@@ -55,6 +62,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "extendReservation",
             extend,
         )
+        .needs(Permission::StockWrite)
         .about("Holds the units for at least `ttl_s` seconds from now.")
         .may_take("ReservationExtension")
         .gives("Reservation"),
@@ -64,6 +72,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "commitReservation",
             commit,
         )
+        .needs(Permission::StockWrite)
         .about("Deducts the units from the stock, because they were sold without an order.")
         .may_take("Nothing")
         .gives("Reservation"),

@@ -10,7 +10,9 @@ use crate::{
     console, cors, customers, documents,
     endpoint::{self, Endpoint},
     exports, files, health, imports, items, lanes, ledger, media, metrics, money, openapi, order_status, orders,
-    payments, postal_address, price_lists, prices, problem, product_list, product_search, products, providers, quotes,
+    payments,
+    permissions::AccessRules,
+    postal_address, price_lists, prices, problem, product_list, product_search, products, providers, quotes,
     reconciliations, refunds, reports, reservations, reversals, rules, schema, search, sessions, settings, setup,
     shipments, sign_in, simulator, skus, staff,
     state::ApiState,
@@ -122,9 +124,9 @@ impl ApiState {
     /// # Panics
     /// When a key is empty or both keys are the same: a node must not start without access control.
     pub fn new(shop: Shop, config: ApiConfig) -> Self {
-        let endpoints = endpoints().into_iter().map(|one| (one.method.to_string(), one.path));
+        let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
         let pages = [console::ROUTE].into_iter().chain(storefront::routes()).chain(media::ROUTES);
-        let pages = pages.map(|(method, path)| (method.to_owned(), path));
+        let pages = pages.map(|(method, path)| (method.parse().expect("a method"), path, AccessRules::default()));
         let state = Self::with_endpoints(shop, config, endpoints.chain(pages).collect());
         lanes::start(&state);
         state
@@ -133,6 +135,16 @@ impl ApiState {
 
 #[cfg(test)]
 mod tests {
+    use crate::auth::Access;
+
+    #[test]
+    fn every_endpoint_for_keys_declares_its_permission() {
+        for endpoint in super::endpoints() {
+            let is_for_keys = matches!(endpoint.access, Access::Shop | Access::Visitor | Access::Admin);
+            assert_eq!(endpoint.rules.permission.is_some(), is_for_keys, "{} {}", endpoint.method, endpoint.path);
+        }
+    }
+
     #[test]
     fn no_two_resources_define_the_same_schema() {
         let mut names = std::collections::BTreeSet::new();

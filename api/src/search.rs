@@ -19,7 +19,7 @@ use crate::{
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::get("/api/v2/search", Access::Shop, "search", search)
+        Endpoint::get("/api/v2/search", Access::Shop, "search", search).needs(Permission::SettingsRead)
             .about(
                 "Finds orders, products, SKUs and customers by a part of their number, code or name, as far as the client may \
                  read them.",

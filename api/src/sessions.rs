@@ -5,7 +5,7 @@ use agora_domain::{
     Document,
     document::{DocumentId, ListKey},
     id::PrefixedId,
-    people::{Session, SessionDocument, SessionEnd, SessionStatus, Staff},
+    people::{Permission, Session, SessionDocument, SessionEnd, SessionStatus, Staff},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -28,11 +28,16 @@ const ONE: &str = "/api/v2/sessions/{session_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         documents::list_as::<Session, _>(PATH, "listSessions", selected, SessionView::read)
+            .needs(Permission::StaffRead)
             .about("Lists the sessions of all staff, or of one member, oldest first.")
             .reads(&["staff_id", "limit", "cursor"])
             .gives("SessionPage"),
-        Endpoint::get(ONE, Access::Shop, "getSession", read).about("Returns a session.").gives("Session"),
+        Endpoint::get(ONE, Access::Shop, "getSession", read)
+            .needs(Permission::StaffRead)
+            .about("Returns a session.")
+            .gives("Session"),
         documents::delete::<Session>(ONE, "deleteSession")
+            .needs(Permission::StaffWrite)
             .about("Ends a session, if `If-Match` names its version. Use `*` for any version."),
     ]
 }

@@ -7,6 +7,7 @@ use agora_actors::{ReadView, Shop};
 use agora_domain::{
     command::NAME_CHARS_MAX,
     document::DocumentBody,
+    people::Permission,
     shop::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding},
 };
 use serde::{Deserialize, Serialize};
@@ -28,9 +29,12 @@ pub fn endpoints() -> Vec<Endpoint> {
     let complete = |call: &Call, stored: GeneralSettings| stored.or(&call.api.shop.default_settings());
     vec![
         only_document::read_completed(PATH, "getSettings", complete)
+            .needs(Permission::SettingsRead)
+            .for_one_account()
             .about("Returns the general settings of the shop.")
             .gives("Settings"),
         only_document::patch_completed(PATH, "changeSettings", SettingsPatch::into_changes, complete)
+            .needs(Permission::SettingsWrite)
             .about("Changes some settings, if `If-Match` names their version. `null` restores a default.")
             .takes("SettingsPatch")
             .gives("Settings"),

@@ -4,6 +4,7 @@ use agora_domain::{
     Command, Currency,
     command::NAME_CHARS_MAX,
     document::DocumentBody,
+    people::Permission,
     pricing::{TradeSettings, is_known_country},
     rule_request::RuleRequest,
     shop::{GeneralSettings, PROTECTED, ShopSetup},
@@ -30,9 +31,11 @@ const PATH: &str = "/api/v2/setup";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getSetup", read)
+            .needs(Permission::SettingsRead)
             .about("Returns whether the shop is set up, and which protections are on.")
             .gives("Setup"),
         Endpoint::write(Method::POST, PATH, "setUpShop", set_up)
+            .needs(Permission::SettingsWrite)
             .about("Sets country, currency and time zone, and turns on all protections that are off.")
             .takes("NewSetup")
             .gives("Setup"),

@@ -9,6 +9,7 @@ use agora_domain::{
     catalogue::PRICE_CODE_CHARS_MAX,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
+    people::Permission,
     pricing::{PricingRules, Promotion, RuleSet},
     shop::GeneralSettings,
     time::Timestamp,
@@ -40,6 +41,7 @@ const SIMULATED_PROMOTIONS_MAX: usize = 200;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/promotions/simulate", "simulatePromotions", simulate)
+            .needs(Permission::PromotionsRead)
             .requires(Access::Shop)
             .about("Returns a quote for any time and customer, with the stored promotions or others.")
             .takes("SimulationRequest")

@@ -6,8 +6,8 @@ use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     Answer, Command, Sku, SkuId,
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
-    id::PrefixedId,
-    id::Uid,
+    id::{PrefixedId, Uid},
+    people::Permission,
 };
 use http::Method;
 use serde::Deserialize;
@@ -33,21 +33,21 @@ const LIST: &str = "skus";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::write(Method::POST, "/api/v2/skus", "createSku", create)
+        Endpoint::write(Method::POST, "/api/v2/skus", "createSku", create).needs(Permission::CatalogWrite)
             .about("Creates a SKU without stock. No other SKU may have the same code.")
             .takes("NewSku")
             .makes("Sku"),
-        Endpoint::get("/api/v2/skus", Access::Shop, "listSkus", list)
+        Endpoint::get("/api/v2/skus", Access::Shop, "listSkus", list).needs(Permission::CatalogRead).for_one_account()
             .about("Lists SKUs, oldest first.")
             .reads(&["limit", "cursor"])
             .gives("SkuPage"),
-        Endpoint::get("/api/v2/skus/{sku_id}", Access::Shop, "getSku", read).about("Returns a SKU.").gives("Sku"),
-        Endpoint::write(Method::PATCH, "/api/v2/skus/{sku_id}", "changeSku", change)
+        Endpoint::get("/api/v2/skus/{sku_id}", Access::Shop, "getSku", read).needs(Permission::CatalogRead).for_one_account().about("Returns a SKU.").gives("Sku"),
+        Endpoint::write(Method::PATCH, "/api/v2/skus/{sku_id}", "changeSku", change).needs(Permission::CatalogWrite)
             .about("Changes the name, the price, `sellable` or `listed` of a SKU, if `If-Match` names its current version.")
             .versioned()
             .takes("SkuPatch")
             .gives("Sku"),
-        Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code)
+        Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code).needs(Permission::CatalogRead).for_one_account()
             .about("Returns the SKU with the given code.")
             .gives("Sku"),
     ]

@@ -1,11 +1,10 @@
 //! `/staff` and `/roles`: who may sign in, and what each role may do.
 
 use agora_actors::Consistency;
-use agora_domain::document::DocumentBody;
 use agora_domain::{
     AccountId, Answer, Command,
     command::NAME_CHARS_MAX,
-    document::{DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::{ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
 };
@@ -39,24 +38,32 @@ const SEARCHED_KEYS_MAX: usize = 10_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createStaff", create)
+            .needs(Permission::StaffWrite)
             .about("Creates a member of staff. Without a `password`, the response contains a new one, once.")
             .takes("NewStaff")
             .makes("StaffWithPassword"),
         documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
+            .needs(Permission::StaffRead)
             .about("Lists the members of staff, oldest first.")
             .reads(&["limit", "cursor"])
             .gives("StaffPage"),
-        documents::read::<Staff>(ONE, "getStaff").about("Returns a member of staff.").gives("Staff"),
+        documents::read::<Staff>(ONE, "getStaff")
+            .needs(Permission::StaffRead)
+            .about("Returns a member of staff.")
+            .gives("Staff"),
         Endpoint::write(Method::PATCH, ONE, "changeStaff", patch)
+            .needs(Permission::StaffWrite)
             .about("Changes a member of staff, if `If-Match` names the version. `DISABLED` ends all sessions.")
             .versioned()
             .takes("StaffPatch")
             .gives("ChangedStaff"),
         Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/reset-password", "resetPassword", reset_password)
+            .needs(Permission::StaffWrite)
             .about("Replaces the password by a new one, which the response contains once, and ends all sessions.")
             .may_take("Nothing")
             .gives("StaffWithPassword"),
         Endpoint::get("/api/v2/roles", Access::Shop, "listRoles", roles)
+            .needs(Permission::StaffRead)
             .about("Lists all roles with their permissions.")
             .gives("Roles"),
     ]

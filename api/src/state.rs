@@ -12,6 +12,7 @@ use std::{
 use agora_actors::Shop;
 use agora_raft::Status;
 use agora_views::{Follower, ShopTables};
+use http::Method;
 use tokio::sync::watch;
 
 use crate::{
@@ -22,12 +23,16 @@ use crate::{
     http_metrics::HttpMetrics,
     limits::RequestLimits,
     parts::{Part, Parts},
+    permissions::AccessRules,
     tokens::TokenKeys,
 };
 
 /// State shared by all handlers. Cheap to clone.
 #[derive(Clone)]
 pub struct ApiState(Arc<ApiParts>);
+
+/// The method and route template of an endpoint, and who may use it.
+pub type RouteAccess = (Method, &'static str, AccessRules);
 
 pub struct ApiParts {
     pub(crate) shop: Shop,
@@ -41,6 +46,7 @@ pub struct ApiParts {
     pub(crate) metrics: HttpMetrics,
     pub(crate) limits: RequestLimits,
     pub(crate) node: u64,
+    routes: Vec<RouteAccess>,
     parts: Parts,
     lineage: OnceLock<u128>,
     /// True when the node is stopping: long polls then return early.
@@ -58,12 +64,12 @@ impl Deref for ApiState {
 }
 
 impl ApiState {
-    /// Creates the state of an API with these endpoints, each given by its method and path.
+    /// Creates the state of an API with these endpoints and pages.
     /// [`ApiState::new`] takes them from the list of resources.
     ///
     /// # Panics
     /// When a key is empty or both keys are the same: a node must not start without access control.
-    pub fn with_endpoints(shop: Shop, config: ApiConfig, endpoints: Vec<(String, &'static str)>) -> Self {
+    pub fn with_endpoints(shop: Shop, config: ApiConfig, routes: Vec<RouteAccess>) -> Self {
         assert!(!config.shop_key.is_empty(), "the shop key is empty");
         assert!(!config.admin_key.is_empty(), "the administrator's key is empty");
         assert!(config.shop_key != config.admin_key, "the shop key and the administrator's key are the same");
@@ -76,9 +82,13 @@ impl ApiState {
             tokens: TokenKeys::new(&config.node_secret),
             cursors: CursorKey::new(&config.shop_key),
             bodies: BodyBudget::default(),
-            metrics: HttpMetrics::new(endpoints, config.polls_max),
+            metrics: HttpMetrics::new(
+                routes.iter().map(|(method, path, _)| (method.to_string(), *path)).collect(),
+                config.polls_max,
+            ),
             limits: RequestLimits::new(config.limits.clone()),
             node,
+            routes,
             parts: Parts::default(),
             lineage: OnceLock::new(),
             stop: watch::Sender::new(false),
@@ -88,6 +98,12 @@ impl ApiState {
             shop,
             config,
         }))
+    }
+
+    /// Returns who may use an endpoint, for responses that offer the caller's next steps.
+    pub fn access_rules(&self, method: &Method, path: &str) -> AccessRules {
+        let route = self.routes.iter().find(|route| route.0 == method && route.1 == path);
+        route.map(|(.., rules)| *rules).unwrap_or_default()
     }
 
     /// Returns the state of a subject.

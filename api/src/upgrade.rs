@@ -1,6 +1,7 @@
 //! `/cluster/upgrade`: the release of each member, and the last step of an upgrade. Needs the
 //! administrator's key.
 
+use agora_domain::people::Permission;
 use agora_raft::{MemberStatus, Status};
 use http::Method;
 use serde::Serialize;
@@ -20,9 +21,11 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/upgrade", Access::Admin, "getUpgrade", upgrade)
+            .needs(Permission::ClusterRead)
             .about("Returns the release of each member, and whether an upgrade can be finished.")
             .gives("Upgrade"),
         Endpoint::act(Method::POST, "/api/v2/cluster/upgrade/finish", "finishUpgrade", finish)
+            .needs(Permission::ClusterWrite)
             .about("Finishes an upgrade. Afterwards the cluster cannot return to an older release.")
             .may_take("Nothing")
             .gives("Upgrade"),

@@ -6,6 +6,7 @@ use agora_domain::{
     document::{DocumentOperation, ListKey},
     id::PrefixedId,
     payments::{CreditReview, CreditStatus, WalletCredit},
+    people::Permission,
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -32,16 +33,20 @@ pub fn endpoints() -> Vec<Endpoint> {
     };
     vec![
         Endpoint::get(PATH, Access::Shop, "listWalletCredits", list)
+            .needs(Permission::CustomersRead)
             .about("Lists the credits to wallets that have needed approval, newest first.")
             .reads(&["status_in", "limit", "cursor"])
             .gives("WalletCreditPage"),
         documents::read::<WalletCredit>("/api/v2/wallet-credits/{wallet_credit_id}", "getWalletCredit")
+            .needs(Permission::CustomersRead)
             .about("Returns a credit to a wallet that has needed approval.")
             .gives("WalletCredit"),
         step("/api/v2/wallet-credits/{wallet_credit_id}/approve", "approveWalletCredit", approval)
+            .needs(Permission::RefundsApprove)
             .about("Approves a credit that another person has requested, and adds it to the wallet.")
             .may_take("Nothing"),
         step("/api/v2/wallet-credits/{wallet_credit_id}/reject", "rejectWalletCredit", rejection)
+            .needs(Permission::RefundsApprove)
             .about("Rejects a credit that waits for approval.")
             .may_take("CreditRejection"),
     ]

@@ -2,7 +2,7 @@
 
 use agora_domain::{
     Account, AccountId, Answer, Command, Currency, Money, account::Wallet, command::TEXT_CHARS_MAX,
-    document::DocumentId, id::PrefixedId, payments::WalletCredit,
+    document::DocumentId, id::PrefixedId, payments::WalletCredit, people::Permission,
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,7 @@ use crate::{
     fields::Object,
     headers::{self, Reading},
     money::{Amount, MoneyView},
+    permissions::OpenTo,
     problem::{ApiResult, FieldError, Problem, Success},
     reply::Reply,
     schema::{body, count, id, list, object, of, string, text},
@@ -27,10 +28,14 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/wallets/{account_id}", Access::Shop, "getWallet", read)
+            .needs(Permission::CustomersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .about("Returns the wallets of an account. `currency` selects the amounts at the top level.")
             .reads(&["currency"])
             .gives("Wallet"),
         Endpoint::write(Method::POST, "/api/v2/wallets/{account_id}/adjust", "adjustWallet", adjust)
+            .needs(Permission::WalletsWrite)
             .about("Adds an amount to a wallet, or withdraws it if it is negative.")
             .takes("WalletAdjustment")
             .gives("Wallet")

@@ -34,6 +34,7 @@ const LISTED_MAX: usize = 200;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/warnings", Access::Shop, "listWarnings", list)
+            .needs(Permission::SettingsRead)
             .about("Lists the unknown levels, tax classes, currencies and countries in what the caller may read.")
             .gives("ListedWarningPage"),
     ]

@@ -4,6 +4,7 @@ use agora_domain::{
     aftersales::{AftersaleSettings, CaseType},
     command::TEXT_CHARS_MAX,
     money::AMOUNT_MINOR_MAX,
+    people::Permission,
     time::TimeSpan,
 };
 use serde::Deserialize;
@@ -28,9 +29,11 @@ const FLAG_CASES_MAX: i64 = 1_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<AftersaleSettings>(PATH, "getAftersaleSettings")
+            .needs(Permission::SettingsRead)
             .about("Returns the limits, deadlines and review rules of after-sales cases.")
             .gives("AftersaleSettings"),
         only_document::patch::<AftersaleSettings, _>(PATH, "changeAftersaleSettings", AftersalePatch::into_changes)
+            .needs(Permission::SettingsWrite)
             .about("Changes some after-sales settings. `null` restores a default. Running deadlines stay.")
             .takes("AftersalePatch")
             .gives("AftersaleSettings"),

@@ -12,11 +12,10 @@ use serde_json::{Value, json};
 
 use crate::{
     auth::Principal,
-    buyer_routes,
     documents::{self, DocumentView},
     endpoint::Call,
     media::photo_links::PhotoLinks,
-    page, permissions,
+    page,
     schema::{boolean, count, hex, id, list, location_id, object, of, one_of, or_null, string, time},
 };
 
@@ -129,11 +128,11 @@ impl CaseView {
 }
 
 fn may_take(call: &Call, step: &str) -> bool {
-    let route = format!("{PATH}/{{aftersale_id}}/{step}");
+    let rules = call.api.access_rules(&Method::POST, &format!("{PATH}/{{aftersale_id}}/{step}"));
     if call.caller.account.is_some() {
-        return buyer_routes::is_open_to(call.principal(), &Method::POST, &route);
+        return rules.is_open_to(call.principal());
     }
-    permissions::required(&Method::POST, &route).is_some_and(|permission| call.may(permission))
+    rules.permission.is_some_and(|permission| call.may(permission))
 }
 
 /// Returns as much of a case as the caller may see.

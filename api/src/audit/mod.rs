@@ -42,6 +42,7 @@ use differences::{AuditChangeView, changes_of};
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/audit", Access::Shop, "listAuditRecords", records)
+            .needs(Permission::AuditRead)
             .about(
                 "Lists who changed what, newest first, with the values before and after. Without `actor` and `object`, \
                  it lists what staff and programs did. A page may be short before the end: follow `next_cursor`.",

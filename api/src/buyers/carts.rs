@@ -7,6 +7,7 @@ use agora_domain::{
     command::COUPONS_MAX,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
+    people::Permission,
     pricing::Coupon,
     sku::QUANTITY_UNITS_MAX,
     time::Timestamp,
@@ -30,6 +31,7 @@ use crate::{
     fields::{Object, Whole, nullable},
     headers::Reading,
     identity,
+    permissions::OpenTo,
     postal_address::AddressBody,
     problem::{ApiResult, Code, FieldError, Problem, Success},
     reply::Reply,
@@ -44,25 +46,37 @@ pub fn endpoints() -> Vec<Endpoint> {
         // Without an idempotency key: anonymous clients cannot be told apart, so two with the same
         // key would get the same cart.
         Endpoint::act(Method::POST, "/api/v2/carts", "openCart", open)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
             .requires(Access::Visitor)
             .about("Creates a guest's cart with its token. For an account, returns its open cart or creates one.")
             .may_take("NewCart")
             .makes("Cart"),
         Endpoint::get(ONE, Access::Shop, "getCart", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoCartToken)
             .about("Returns a cart with current prices and warnings.")
             .gives("Cart"),
         Endpoint::write(Method::PATCH, ONE, "changeCart", patch)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
             .about("Sets the coupon codes, the destination, the shipping method or a guest's e-mail address.")
             .takes("CartPatch")
             .gives("Cart"),
         Endpoint::write(Method::PUT, LINE, "setCartLine", put_line)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
             .about("Sets the quantity of a SKU and accepts its current price. 0 removes the line.")
             .takes("CartQuantity")
             .gives("Cart"),
         Endpoint::write(Method::DELETE, LINE, "deleteCartLine", async |call: Call| set_line(&call, 0).await)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
             .about("Removes a SKU from a cart.")
             .gives("Cart"),
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/merge", "mergeCarts", merge)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
             .about("Moves a guest's cart into this one. A SKU that is in both gets the larger quantity.")
             .takes("CartMerge")
             .gives("Cart"),

@@ -8,6 +8,7 @@ use agora_domain::{
     AccountId, Answer, Command,
     buyers::{BuyerRequest, Cart},
     command::TEXT_CHARS_MAX,
+    people::Permission,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
 };
 use http::Method;
@@ -27,6 +28,7 @@ use crate::{
     identity::read,
     money::Amount,
     orders::{self, OrderView, replies::ORDERS},
+    permissions::OpenTo,
     postal_address::AddressBody,
     problem::{ApiResult, Code, FieldError, Problem, Success},
     reply::Reply,
@@ -39,6 +41,8 @@ const NO_VERSION: u64 = 0;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/checkout", "checkOutCart", check_out)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
             .about("Orders the contents of a cart and closes it. A guest also gets the token of the order.")
             .takes("CartCheckout")
             .makes("CartOrder"),

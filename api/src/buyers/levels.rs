@@ -3,6 +3,7 @@
 use agora_domain::{
     buyers::{CustomerLevel, CustomerLevels, LEVELS_MAX},
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
+    people::Permission,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -26,9 +27,11 @@ const LEVEL_GROWTH_MAX: i64 = 1_000_000_000_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<CustomerLevels>(PATH, "getCustomerLevels")
+            .needs(Permission::SettingsRead)
             .about("Returns the levels of customers.")
             .gives("CustomerLevels"),
         only_document::patch::<CustomerLevels, _>(PATH, "changeCustomerLevels", LevelsPatch::into_changes)
+            .needs(Permission::SettingsWrite)
             .about("Replaces the levels or the rate of growth points, if `If-Match` names their version.")
             .takes("CustomerLevelsPatch")
             .gives("CustomerLevels"),

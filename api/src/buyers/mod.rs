@@ -1,6 +1,6 @@
 //! The endpoints of customers and guests: signing in, their own data, carts and checkout.
 //!
-//! [`crate::buyer_routes`] lists which other endpoints they may use, and [`checks`] adds the rules
+//! Other endpoints are open to them if they declare it, and [`checks`] adds the rules
 //! that apply only to them. Staff manage customers through [`crate::customers`].
 
 pub mod address_book;

@@ -7,7 +7,10 @@ pub mod papers;
 mod printing;
 pub mod tracking;
 
-use agora_domain::fulfilment::{CarrierService, KNOWN_CARRIERS};
+use agora_domain::{
+    fulfilment::{CarrierService, KNOWN_CARRIERS},
+    people::Permission,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -24,6 +27,7 @@ pub use callbacks::write_metrics;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let known = Endpoint::get("/api/v2/carriers", Access::Shop, "listCarriers", list_known)
+        .needs(Permission::OrdersRead)
         .about("Lists the carriers that can be tracked automatically. A shipment may also name any other.")
         .gives("Carriers");
     [vec![known, callbacks::endpoint()], tracking::endpoints(), printing::endpoints()].concat()

@@ -6,6 +6,7 @@ use agora_domain::{
     document::DocumentId,
     fulfilment::{Shipment, Tracking, TrackingReport},
     id::PrefixedId,
+    people::Permission,
 };
 use agora_files::papers::{labels, packing_slips};
 use http::Method;
@@ -49,14 +50,20 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(path, Access::Shop, operation, move |call| print_many(call, kind)).reads(query)
     };
     [
-        one(LABEL, "printLabel", PaperKind::Label).about("Returns the label of a parcel as PDF."),
+        one(LABEL, "printLabel", PaperKind::Label)
+            .needs(Permission::ShipmentsWrite)
+            .about("Returns the label of a parcel as PDF."),
         one("/api/v2/shipments/{shipment_id}/packing-slip", "printPackingSlip", PaperKind::PackingSlip)
+            .needs(Permission::ShipmentsWrite)
             .about("Returns the packing slip of a parcel as PDF."),
         many("/api/v2/shipments/labels", "printLabels", PaperKind::Label)
+            .needs(Permission::ShipmentsWrite)
             .about("Returns the labels of up to 100 parcels as one PDF, in the order of `ids`."),
         many("/api/v2/shipments/packing-slips", "printPackingSlips", PaperKind::PackingSlip)
+            .needs(Permission::ShipmentsWrite)
             .about("Returns the packing slips of up to 100 parcels as one PDF, in the order of `ids`."),
         Endpoint::act(Method::POST, LABEL, "printNewLabel", order_label)
+            .needs(Permission::ShipmentsWrite)
             .requires(Access::Shop)
             .about("Orders the waybill if the parcel lacks one, and returns the label as PDF. Can be repeated.")
             .reads(&["language", "layout"]),

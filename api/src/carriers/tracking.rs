@@ -6,6 +6,7 @@ use agora_domain::{
     document::DocumentId,
     fulfilment::{CarrierService, Shipment, ShipmentRequest, Tracking, TrackingEvent, TrackingReport, TrackingStatus},
     id::PrefixedId,
+    people::Permission,
 };
 use http::Method;
 use serde::Deserialize;
@@ -18,6 +19,7 @@ use crate::{
     documents::{self, path_id},
     endpoint::{Call, Endpoint, written_document},
     headers::Reading,
+    permissions::OpenTo,
     problem::{ApiResult, Code, Problem, Success},
     providers::registry::connected_carriers,
     reply::Reply,
@@ -32,12 +34,17 @@ const CLOCK_TOLERANCE_MS: i64 = 5 * 60_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getTracking", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Returns the status of a parcel and its events, oldest first.")
             .gives("Tracking"),
         Endpoint::write(Method::POST, PATH, "refreshTracking", refresh)
+            .needs(Permission::ShipmentsWrite)
             .about("Makes the next call to the parcel's tracking service now. Its result follows.")
             .gives("Tracking"),
         Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/events", "addTrackingEvent", add_event)
+            .needs(Permission::ShipmentsWrite)
             .about("Adds a tracking event by hand. The delivery of its last parcel delivers the order.")
             .takes("NewTrackingEvent")
             .gives("Tracking"),

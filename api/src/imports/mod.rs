@@ -29,7 +29,7 @@ mod start;
 mod worker;
 mod writer;
 
-use agora_domain::catalogue::Import;
+use agora_domain::{catalogue::Import, people::Permission};
 use http::Method;
 
 pub use self::{schemas::schemas, worker::work_on_imports};
@@ -40,22 +40,27 @@ const ONE: &str = "/api/v2/imports/{import_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::evaluate("/api/v2/imports/preview", "previewImport", preview::preview)
+            .needs(Permission::CatalogWrite)
             .about("Shows the products, stock or prices in a file of another shop, its problems, and open questions.")
             .reads(&["encoding", "decimal", "currency", "unit", "products"])
             .gives("ImportPreview"),
         Endpoint::write(Method::POST, start::PATH, "startImport", start::start)
+            .needs(Permission::CatalogWrite)
             .about("Imports products, stock or prices from a file. The import continues after the response.")
             .reads(&["encoding", "decimal", "currency", "unit", "update_prices", "pictures", "name"])
             .takes_file()
             .accepts("Import"),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)
+            .needs(Permission::CatalogRead)
             .about("Lists imports, newest first.")
             .reads(&["limit", "cursor"])
             .gives("ImportPage"),
         documents::read::<Import>(ONE, "getImport")
+            .needs(Permission::CatalogRead)
             .about("Returns an import with its progress and results.")
             .gives("Import"),
         Endpoint::get("/api/v2/imports/{import_id}/problems", Access::Shop, "listImportProblems", issues::list)
+            .needs(Permission::CatalogRead)
             .about("Lists the rows and values of an import's file that were not imported, or need a check.")
             .reads(&["limit", "cursor"])
             .gives("ImportIssuePage"),
@@ -65,8 +70,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             "getFailedRows",
             failed_rows::failed_rows,
         )
+        .needs(Permission::CatalogRead)
         .about("Returns the rows of an import's file that were not imported, as CSV."),
         Endpoint::write(Method::POST, "/api/v2/imports/{import_id}/cancel", "cancelImport", start::cancel)
+            .needs(Permission::CatalogWrite)
             .about("Stops an import. What was imported already stays.")
             .may_take("Nothing")
             .gives("Import"),

@@ -11,6 +11,7 @@ use agora_domain::{
     id::PrefixedId,
     order::PaymentMethod,
     payments::{Payment, PaymentCommand, Refund, RefundRequest},
+    people::Permission,
 };
 use http::Method;
 use serde::Serialize;
@@ -35,6 +36,7 @@ const READS_MAX: usize = 1_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/lanes/dead-letters", Access::Shop, "listDeadLetters", list)
+            .needs(Permission::PaymentsRead)
             .about("Lists the payments, refunds and shipments whose calls are no longer repeated, newest first.")
             .reads(&["lane", "limit", "cursor"])
             .gives("DeadLetterPage"),
@@ -44,6 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "redeliverDeadLetter",
             redeliver,
         )
+        .needs(Permission::PaymentsWrite)
         .about("Repeats the call of a dead letter under the same number, so it cannot move money twice.")
         .gives("Redelivery"),
     ]

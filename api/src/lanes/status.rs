@@ -1,6 +1,7 @@
 //! `/lanes` and the metrics of lanes.
 
 use agora_actors::{ReadView, external::LaneStatus};
+use agora_domain::people::Permission;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -19,6 +20,7 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/lanes", Access::Shop, "listLanes", show)
+            .needs(Permission::PaymentsRead)
             .about("Returns the state of the leader's calls to each external service.")
             .gives("Lanes"),
     ]

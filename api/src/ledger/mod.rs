@@ -4,6 +4,7 @@ mod chart;
 mod entries;
 mod sums;
 
+use agora_domain::people::Permission;
 use serde_json::{Value, json};
 
 use crate::{
@@ -17,14 +18,17 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/ledger/trial-balance", Access::Shop, "getTrialBalance", sums::trial_balance)
+            .needs(Permission::CustomersRead)
             .about("Returns the totals of the ledger at one log index. Debits equal credits in every currency.")
             .reads(&["as_of"])
             .gives("TrialBalance"),
         Endpoint::get("/api/v2/ledger/accounts", Access::Shop, "listLedgerAccounts", sums::accounts)
+            .needs(Permission::PaymentsRead)
             .about("Lists the accounts of the ledger with their types and balances. All wallets are one account.")
             .reads(&["as_of"])
             .gives("LedgerAccounts"),
         Endpoint::get("/api/v2/ledger/entries", Access::Shop, "listLedgerEntries", entries::list)
+            .needs(Permission::PaymentsRead)
             .about("Lists postings, newest first. The legs of each are balanced.")
             .reads(&["order_no", "account", "limit", "cursor"])
             .gives("LedgerEntryPage"),

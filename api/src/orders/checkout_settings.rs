@@ -6,6 +6,7 @@ use agora_domain::{
     command::{COUPONS_MAX, TEXT_CHARS_MAX},
     money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
+    people::Permission,
     pricing::is_known_country,
     shop::{CheckoutSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN},
     sku::QUANTITY_UNITS_MAX,
@@ -44,9 +45,11 @@ const LIMITS: [(&str, i64, i64); 6] = [
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<CheckoutSettings>(PATH, "getCheckoutSettings")
+            .needs(Permission::SettingsRead)
             .about("Returns the payment methods, the limits for visitors and the deadlines of orders.")
             .gives("CheckoutSettings"),
         only_document::patch::<CheckoutSettings, _>(PATH, "changeCheckoutSettings", CheckoutPatch::into_changes)
+            .needs(Permission::SettingsWrite)
             .about("Changes some checkout settings. `null` restores a default. With `mock`, buyers pay nothing.")
             .takes("CheckoutPatch")
             .gives("CheckoutSettings"),

@@ -17,7 +17,7 @@ mod steps;
 mod views;
 
 use agora_actors::ReadView;
-use agora_domain::{Answer, Order, OrderId, id::PrefixedId};
+use agora_domain::{Answer, Order, OrderId, id::PrefixedId, people::Permission};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -25,6 +25,7 @@ use crate::{
     auth::{Access, Principal, key_hash},
     endpoint::{Call, Endpoint},
     headers::{self, Reading},
+    permissions::OpenTo,
     problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
     schema::merge,
@@ -41,6 +42,9 @@ pub use views::OrderView;
 pub fn endpoints() -> Vec<Endpoint> {
     let reads = [
         Endpoint::get(ORDERS, Access::Shop, "listOrders", list)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .about("Lists orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
             .gives("OrderPage"),
@@ -49,9 +53,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(LIST_PARAMETERS)
             .gives("OrderPage"),
         Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
+            .needs(Permission::OrdersRead)
+            .for_one_account()
             .about("The older name of `GET /exports/orders`.")
             .reads(EXPORT_PARAMETERS),
         Endpoint::get("/api/v2/orders/{order_no}", Access::Shop, "getOrder", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Returns an order by its number or id.")
             .reads(&["expand", "actors"])
             .describes(|name| {
@@ -60,6 +69,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             })
             .gives("Order"),
         Endpoint::get("/api/v2/orders/by-idempotency-key/{key}", Access::Shop, "getOrderByKey", by_key)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .about("Returns the order that was placed under an idempotency key, or the rejection of the request.")
             .gives("Order"),
     ];

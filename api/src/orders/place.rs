@@ -27,6 +27,7 @@ use crate::{
     fields::Object,
     items::Item,
     money::Amount,
+    permissions::OpenTo,
     postal_address::AddressBody,
     problem::{ApiResult, Code, Problem, Success},
     purchase_body::{PurchaseBody, purchase_fields},
@@ -37,14 +38,20 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, ORDERS, "placeOrder", place)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .about("Places an order and reserves its stock. A rejection lists every SKU without enough stock.")
             .takes("NewOrder")
             .makes("Order"),
         Endpoint::write(Method::POST, "/api/v2/orders/batch", "placeOrders", place_many)
+            .needs(Permission::OrdersWrite)
+            .for_one_account()
             .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently.")
             .takes("NewOrders")
             .gives("OrderResults"),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:edit", "editOrder", edit)
+            .needs(Permission::OrdersWrite)
             .about("Replaces the items of an unpaid order, and prices it by the current rules.")
             .takes("OrderEdit")
             .gives("Order"),

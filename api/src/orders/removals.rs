@@ -8,6 +8,7 @@ use agora_domain::{
     document::AUDIT_LEVEL,
     id::PrefixedId,
     order::{OrderAction, OrderCorrection, OrderRefusal, Removal},
+    people::Permission,
 };
 use http::Method;
 use serde::Deserialize;
@@ -32,6 +33,7 @@ use crate::{
 
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:remove", "removeOrderLines", remove)
+        .needs(Permission::OrdersWrite)
         .about(
             "Removes unshipped units or the shipping fee from an order that is not paid in full, and lowers the \
              amount due. With `dry_run=true`, only returns the order as it would be.",

@@ -3,7 +3,7 @@
 use agora_domain::{
     Command, OrderId,
     order::{OrderAction, PaymentMethod, StaffOrderAction},
-    people::Staff,
+    people::{Permission, Staff},
 };
 use http::Method;
 use serde::de::DeserializeOwned;
@@ -17,52 +17,53 @@ use crate::{
     auth::Principal,
     body::{Nothing, parse, parse_or_empty},
     endpoint::{Call, Endpoint},
+    permissions::OpenTo,
     problem::{ApiResult, Code, Problem, Success},
     reply::Reply,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
-        step("/api/v2/orders/{order_no}/cancel", "cancelOrder", Cancellation::into_command)
+        step("/api/v2/orders/{order_no}/cancel", "cancelOrder", Cancellation::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
             .about("Cancels an order and releases its stock and money. Repeating this has no further effect.")
             .may_take("Cancellation"),
         raw_step("/api/v2/orders/{order_no}/pay", "payOrder", |body, order| {
             parse::<Payment>(body)?.into_command(order)
-        })
+        }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
         .about("Pays the amount that is due, or chooses cash on delivery.")
         .takes("Payment"),
         raw_step("/api/v2/orders/{order_no}/confirm-payment", "confirmPayment", |body, order| {
             parse::<PaymentConfirmation>(body)?.into_command(order)
-        })
+        }).needs(Permission::WalletsWrite)
         .about("Confirms that the amount that is due, or a part of it, has arrived in cash or by bank transfer.")
         .takes("PaymentConfirmation"),
-        step("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", RefundConfirmation::into_command)
+        step("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", RefundConfirmation::into_command).needs(Permission::WalletsWrite)
             .about("Confirms that the cash or bank transfer of a cancelled order has been paid back.")
             .may_take("RefundConfirmation"),
-        step("/api/v2/orders/{order_no}/ship", "shipOrder", Shipment::into_command)
+        step("/api/v2/orders/{order_no}/ship", "shipOrder", Shipment::into_command).needs(Permission::ShipmentsWrite)
             .about("Marks an order as shipped. It must be paid, or to be paid on delivery.")
             .may_take("Shipment"),
-        staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffOrderAction::Deliver)
+        staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffOrderAction::Deliver).needs(Permission::ShipmentsWrite)
             .about("Records that the carrier has delivered an order."),
         step("/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", |Nothing {}, order| {
             Ok(Command::ConfirmReceipt { order })
-        })
+        }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
         .about("Confirms that a shipped order has arrived, and completes it.")
         .may_take("Nothing"),
-        staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffOrderAction::Close)
+        staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffOrderAction::Close).needs(Permission::OrdersWrite)
             .about("Closes a completed order, or a shipped one whose cash on delivery will not arrive."),
-        step("/api/v2/orders/{order_no}/hold", "holdOrder", HoldReason::into_command)
+        step("/api/v2/orders/{order_no}/hold", "holdOrder", HoldReason::into_command).needs(Permission::OrdersWrite)
             .about("Blocks the shipment of an order. The reason becomes a staff note.")
             .may_take("HoldReason"),
-        staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffOrderAction::Release)
+        staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffOrderAction::Release).needs(Permission::OrdersWrite)
             .about("Allows the shipment of an order that is on hold."),
-        step("/api/v2/orders/{order_no}/address", "changeOrderAddress", AddressChange::into_command)
+        step("/api/v2/orders/{order_no}/address", "changeOrderAddress", AddressChange::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken)
             .about("Replaces the address of an order before its shipment, if fee and tax stay the same or staff keep the price.")
             .takes("AddressChange"),
-        step("/api/v2/orders/{order_no}/notes", "addOrderNote", NewStaffNote::into_command)
+        step("/api/v2/orders/{order_no}/notes", "addOrderNote", NewStaffNote::into_command).needs(Permission::OrdersWrite)
             .about("Adds a note that the buyer does not see.")
             .takes("NewStaffNote"),
-        step("/api/v2/orders/{order_no}/tags", "setOrderTags", OrderTags::into_command)
+        step("/api/v2/orders/{order_no}/tags", "setOrderTags", OrderTags::into_command).needs(Permission::OrdersWrite)
             .about("Replaces the tags of an order. The buyer does not see them.")
             .takes("OrderTags"),
     ];

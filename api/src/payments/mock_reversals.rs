@@ -7,6 +7,7 @@ use agora_domain::{
     document::DocumentBody,
     order::PaymentMethod,
     payments::{Payment, ReversalReport, ReversalRequest, ReversalStatus},
+    people::Permission,
 };
 use http::Method;
 use serde::Deserialize;
@@ -27,6 +28,7 @@ use crate::{
 
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/reversals", "reverseMockPayment", reverse)
+        .needs(Permission::PaymentsWrite)
         .about("Lets the mock provider report a refund from its dashboard, or a step of a dispute.")
         .takes("MockReversal")
         .gives("Reversal")

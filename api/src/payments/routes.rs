@@ -8,6 +8,7 @@ use agora_domain::{
     document::DocumentBody,
     order::PaymentMethod,
     payments::{AttemptChoices, AttemptStatus, NewPayment, Payment, PaymentCommand},
+    people::Permission,
 };
 use http::Method;
 
@@ -22,6 +23,7 @@ use crate::{
     body::{Nothing, parse, parse_or_empty},
     endpoint::{Call, Endpoint, written_document},
     headers::{self, Reading},
+    permissions::OpenTo,
     problem::{ApiResult, Problem, Success},
     reply::Reply,
 };
@@ -41,23 +43,39 @@ pub fn endpoints() -> Vec<Endpoint> {
     };
     vec![
         starting(PAYMENTS, "createPayment", None)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Starts an attempt to pay an order, and returns the action with which the buyer completes it."),
         starting("/api/payment/create", "createPaymentByAlias", Some(PaymentMethod::Wechat))
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Another name of `POST /payments`. Without `provider`, it uses WeChat Pay."),
         Endpoint::get(PAYMENTS, Access::Shop, "listPayments", list)
+            .needs(Permission::PaymentsRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Lists attempts to pay, the newest first.")
             .reads(&["order_no", "status_in", "provider", "q", "limit", "cursor"])
             .gives("PaymentAttemptPage"),
         Endpoint::get("/api/v2/payments/{pay_no}", Access::Shop, "getPayment", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Returns an attempt. With `wait`, the response is delayed until the attempt is no longer open.")
             .reads(&["wait", "until"])
             .gives("PaymentAttempt"),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/query", "queryPayment", query)
+            .needs(Permission::PaymentsWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Requests the state of an attempt from its provider now, with its refunds and disputes there.")
             .reads(&["wait"])
             .may_take("Nothing")
             .gives("PaymentAttempt"),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/close", "closePayment", close)
+            .needs(Permission::PaymentsWrite)
             .about("Closes an open attempt. The order can still be paid with another one.")
             .may_take("Nothing")
             .gives("PaymentAttempt"),

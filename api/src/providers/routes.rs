@@ -11,6 +11,7 @@ use agora_domain::{
     external_account::ExternalAccount,
     fulfilment::CarrierService,
     order::PaymentMethod,
+    people::Permission,
 };
 use http::Method;
 use serde::Serialize;
@@ -45,6 +46,7 @@ struct AccountRoutes {
     operations: [&'static str; 5],
     /// Of a new account, a stored one, and a page.
     schemas: [&'static str; 3],
+    read_permission: Permission,
 }
 
 const PAYMENTS: AccountRoutes = AccountRoutes {
@@ -61,6 +63,7 @@ const PAYMENTS: AccountRoutes = AccountRoutes {
         "checkProviderAccount",
     ],
     schemas: ["NewProviderAccount", "ProviderAccount", "ProviderAccountPage"],
+    read_permission: Permission::PaymentsRead,
 };
 const CARRIERS: AccountRoutes = AccountRoutes {
     paths: [
@@ -76,6 +79,7 @@ const CARRIERS: AccountRoutes = AccountRoutes {
         "checkCarrierAccount",
     ],
     schemas: ["NewCarrierAccount", "CarrierAccount", "CarrierAccountPage"],
+    read_permission: Permission::SettingsRead,
 };
 /// Maximum time for the call that checks the keys.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
@@ -89,20 +93,27 @@ fn endpoints_of<S: ServiceFamily>(routes: &AccountRoutes) -> Vec<Endpoint> {
     let [creating, listing, reading, changing, checking] = routes.operations;
     vec![
         Endpoint::write(Method::POST, all, creating, create::<S>)
+            .needs(Permission::ProvidersWrite)
             .about("Adds an account at a provider, if its keys belong together. Secrets are never returned.")
             .takes(new)
             .makes(account),
         Endpoint::get(all, Access::Shop, listing, list::<S>)
+            .needs(routes.read_permission)
             .about("Lists the accounts at providers, oldest first.")
             .reads(&["limit", "cursor"])
             .gives(page),
-        Endpoint::get(one, Access::Shop, reading, read::<S>).about("Returns an account at a provider.").gives(account),
+        Endpoint::get(one, Access::Shop, reading, read::<S>)
+            .needs(routes.read_permission)
+            .about("Returns an account at a provider.")
+            .gives(account),
         Endpoint::write(Method::PATCH, one, changing, change::<S>)
+            .needs(Permission::ProvidersWrite)
             .about("Changes or disables an account, if `If-Match` names its version. Omitted keys are kept.")
             .versioned()
             .takes("ProviderAccountPatch")
             .gives(account),
         Endpoint::act(Method::POST, its_check, checking, check::<S>)
+            .needs(Permission::ProvidersWrite)
             .requires(Access::Shop)
             .about("Checks that the provider accepts the keys, with a call that moves no money.")
             .may_fail_with(&[Code::ProviderError])

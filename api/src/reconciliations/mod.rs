@@ -23,6 +23,7 @@ use agora_domain::{
         Difference, DifferenceStatus, Reconciliation, ReconciliationAction, ReconciliationRequest,
         ReconciliationStatus, SignOff,
     },
+    people::Permission,
 };
 use http::Method;
 use serde::{Deserialize, de::DeserializeOwned};
@@ -48,34 +49,34 @@ const PATH: &str = "/api/v2/reconciliations";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::write(Method::POST, PATH, "startReconciliation", start)
+        Endpoint::write(Method::POST, PATH, "startReconciliation", start).needs(Permission::PaymentsWrite)
             .about("Compares a day with the provider's file, or the last hours by queries. A day that exists is compared again.")
             .takes("NewReconciliation")
             .accepts("Reconciliation"),
-        Endpoint::get(PATH, Access::Shop, "listReconciliations", list)
+        Endpoint::get(PATH, Access::Shop, "listReconciliations", list).needs(Permission::PaymentsRead)
             .about("Lists reconciliations, the latest day first.")
             .reads(&["provider", "status_in", "limit", "cursor"])
             .gives("ReconciliationPage"),
-        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read)
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read).needs(Permission::PaymentsRead)
             .about("Returns a reconciliation with the totals of both sides.")
             .gives("Reconciliation"),
-        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload)
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload).needs(Permission::PaymentsWrite)
             .about("Compares a day with the provider's file in the body, and posts its fees once.")
             .reads(&["time_zone"])
             .takes_file()
             .gives("Reconciliation"),
-        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close)
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close).needs(Permission::PaymentsWrite)
             .about("Closes a day that has no open differences.")
             .may_take("DayClosing")
             .gives("Reconciliation"),
-        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences)
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences).needs(Permission::PaymentsRead)
             .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
             .reads(&["status", "limit", "cursor"])
             .gives("DifferencePage"),
-        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference)
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference).needs(Permission::PaymentsRead)
             .about("Returns a difference.")
             .gives("Difference"),
-        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve)
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve).needs(Permission::PaymentsWrite)
             .about("Accepts a difference with a note that explains it, or books it as a refund or dispute.")
             .takes("DifferenceResolution")
             .gives("Difference"),

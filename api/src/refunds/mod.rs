@@ -12,6 +12,7 @@ use agora_domain::{
     document::DocumentId,
     id::PrefixedId,
     payments::{Refund, RefundRequest, RefundStatus},
+    people::Permission,
 };
 use http::Method;
 use serde_json::Value;
@@ -27,6 +28,7 @@ use crate::{
     documents::path_id,
     endpoint::{Call, Endpoint, written_document},
     identity,
+    permissions::OpenTo,
     problem::{ApiResult, Problem, Success},
     reply::Reply,
     schema::merge,
@@ -37,30 +39,41 @@ const PATH: &str = "/api/v2/refunds";
 pub fn endpoints() -> Vec<Endpoint> {
     let mut all = vec![
         Endpoint::write(Method::POST, PATH, "createRefund", create)
+            .needs(Permission::RefundsWrite)
             .about("Refunds units, shipping or an amount of a paid order, or previews the refund.")
             .reads(&["dry_run"])
             .takes("NewRefund")
             .makes("RefundOrPreview"),
         Endpoint::get(PATH, Access::Shop, "listRefunds", reads::list)
+            .needs(Permission::PaymentsRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Lists refunds, newest first. Buyers must name one of their orders.")
             .reads(&["order_no", "status_in", "provider", "limit", "cursor"])
             .gives("RefundPage"),
         Endpoint::get("/api/v2/refunds/{refund_id}", Access::Shop, "getRefund", reads::one)
+            .needs(Permission::PaymentsRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
             .about("Returns a refund with the status of its payouts.")
             .gives("Refund"),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/approve", "approveRefund", approve)
+            .needs(Permission::RefundsApprove)
             .about("Approves a refund that another person has requested, and starts to pay it.")
             .may_take("Nothing")
             .gives("Refund"),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/reject", "rejectRefund", reject)
+            .needs(Permission::RefundsApprove)
             .about("Rejects a refund that waits for approval.")
             .may_take("RefundRejection")
             .gives("Refund"),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/retry", "retryRefund", retry)
+            .needs(Permission::RefundsWrite)
             .about("Sends a failed refund to the provider again, or queries one that is in progress.")
             .may_take("Nothing")
             .gives("Refund"),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/confirm", "confirmPayout", confirm)
+            .needs(Permission::WalletsWrite)
             .about("Records that staff have paid a refund outside the shop, such as in cash.")
             .may_take("PayoutConfirmation")
             .gives("Refund"),

@@ -1,6 +1,6 @@
 //! `/config/refunds`: when refunds and credits to wallets need approval.
 
-use agora_domain::{money::AMOUNT_MINOR_MAX, payments::RefundSettings};
+use agora_domain::{money::AMOUNT_MINOR_MAX, payments::RefundSettings, people::Permission};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -19,9 +19,11 @@ const PATH: &str = "/api/v2/config/refunds";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<RefundSettings>(PATH, "getRefundSettings")
+            .needs(Permission::SettingsRead)
             .about("Returns when a second person must approve refunds and credits to wallets.")
             .gives("RefundSettings"),
         only_document::patch::<RefundSettings, _>(PATH, "changeRefundSettings", RefundSettingsPatch::into_changes)
+            .needs(Permission::SettingsWrite)
             .about("Changes when approval is needed. `null` removes a limit.")
             .takes("RefundSettingsPatch")
             .gives("RefundSettings"),

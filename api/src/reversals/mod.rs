@@ -10,6 +10,7 @@ use agora_domain::{
     document::ListKey,
     id::PrefixedId,
     payments::{Reversal, ReversalRequest, ReversalStatus, SignOff},
+    people::Permission,
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -32,13 +33,16 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/reversals", Access::Shop, "listReversals", list)
+            .needs(Permission::PaymentsRead)
             .about("Lists disputes and refunds that were made at a provider, the newest first.")
             .reads(&["order_no", "status_in", "flagged", "limit", "cursor"])
             .gives("ReversalPage"),
         Endpoint::get("/api/v2/reversals/{reversal_id}", Access::Shop, "getReversal", read)
+            .needs(Permission::PaymentsRead)
             .about("Returns a dispute, or a refund that was made at a provider.")
             .gives("Reversal"),
         Endpoint::write(Method::POST, "/api/v2/reversals/{reversal_id}/review", "reviewReversal", review)
+            .needs(Permission::PaymentsWrite)
             .about("Removes a reversal from the tasks until its status changes. Moves no money.")
             .may_take("ReversalReview")
             .gives("Reversal"),

@@ -5,6 +5,7 @@ use agora_domain::{
     Command, Uid,
     coupon_request::{CodeSeed, CouponRequest},
     id::PrefixedId,
+    people::Permission,
     pricing::{CheckedRule, CouponBatch, PRINTED_COUPONS_MAX, Promotion},
     quota::QuotaKey,
 };
@@ -35,22 +36,32 @@ pub fn endpoints() -> Vec<Endpoint> {
     let create = |call: &Call, content| Command::Coupon(CouponRequest::CreateBatch { content, seed: new_seed(call) });
     vec![
         routes::create_by(&FORM, PATH, "createCouponBatch", create)
+            .needs(Permission::PromotionsWrite)
             .about("Creates a coupon batch and its printed codes, for a promotion with `needs_coupon`.")
             .takes("NewCouponBatch")
             .makes("CouponBatch"),
         routes::list(&FORM, PATH, "listCouponBatches", Some(usage))
+            .needs(Permission::PromotionsRead)
             .about("Lists coupon batches with their usage, oldest first.")
             .gives("CouponBatchPage"),
-        documents::read::<CouponBatch>(ONE, "getCouponBatch").about("Returns a coupon batch.").gives("CouponBatch"),
+        documents::read::<CouponBatch>(ONE, "getCouponBatch")
+            .needs(Permission::PromotionsRead)
+            .about("Returns a coupon batch.")
+            .gives("CouponBatch"),
         routes::patch(&FORM, ONE, "changeCouponBatch")
+            .needs(Permission::PromotionsWrite)
             .about("Changes a coupon batch, if `If-Match` names its version. Existing coupons keep their terms.")
             .takes("CouponBatchPatch")
             .gives("CouponBatch"),
-        documents::delete::<CouponBatch>(ONE, "deleteCouponBatch").about("Deletes a batch that has no coupons."),
+        documents::delete::<CouponBatch>(ONE, "deleteCouponBatch")
+            .needs(Permission::PromotionsWrite)
+            .about("Deletes a batch that has no coupons."),
         routes::usage("/api/v2/coupons/batches/{coupon_batch_id}/usage", "getCouponBatchUsage", usage)
+            .needs(Permission::PromotionsRead)
             .about("Returns the number of coupons that were claimed or printed.")
             .gives("CouponBatchUsage"),
         Endpoint::write(Method::POST, "/api/v2/coupons/batches/{coupon_batch_id}/print", "printCoupons", print)
+            .needs(Permission::PromotionsWrite)
             .about("Adds coupons without an owner to a batch that is not public.")
             .takes("CouponPrint")
             .gives("CouponBatch"),

@@ -7,6 +7,7 @@ use agora_actors::{Consistency, WriteError};
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
+    people::Permission,
     pricing::{STANDARD_TAX_CLASS, TaxSettings, TradeSettings},
     rule_request::RuleRequest,
     shop::GeneralSettings,
@@ -44,14 +45,17 @@ pub fn endpoints() -> Vec<Endpoint> {
     };
     vec![
         Endpoint::get(TRADE, Access::Shop, "getTradeSettings", read_trade)
+            .needs(Permission::SettingsRead)
             .about("Returns the settings by which orders are calculated.")
             .gives("TradeSettings"),
-        change_trade(Method::PUT, "replaceTradeSettings").takes("NewTradeSettings"),
-        change_trade(Method::PATCH, "changeTradeSettings").takes("TradeSettingsPatch"),
+        change_trade(Method::PUT, "replaceTradeSettings").needs(Permission::SettingsWrite).takes("NewTradeSettings"),
+        change_trade(Method::PATCH, "changeTradeSettings").needs(Permission::SettingsWrite).takes("TradeSettingsPatch"),
         Endpoint::get(TAX, Access::Shop, "getTaxSettings", read_tax)
+            .needs(Permission::SettingsRead)
             .about("Returns the tax classes and their rates.")
             .gives("TaxSettings"),
         Endpoint::write(Method::PUT, TAX, "replaceTaxSettings", put_tax)
+            .needs(Permission::SettingsWrite)
             .about("Replaces all tax classes and rates, if `If-Match` names their version.")
             .versioned()
             .takes("NewTaxSettings")

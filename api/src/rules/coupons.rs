@@ -7,6 +7,7 @@ use agora_domain::{
     coupon_request::CouponRequest,
     document::{DocumentBody, ListKey},
     id::PrefixedId,
+    people::Permission,
     pricing::{Coupon, CouponBatch},
 };
 use http::Method;
@@ -26,6 +27,7 @@ use crate::{
     endpoint::{Call, Endpoint, written_document},
     headers::Reading,
     page,
+    permissions::OpenTo,
     problem::{ApiResult, Problem, Success},
     readers::sees_unused_codes,
     reply::Reply,
@@ -38,12 +40,17 @@ const STATUSES: &[&str] = &["AVAILABLE", "LOCKED", "REDEEMED", "EXPIRED", "REVOK
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/coupons/claim", "claimCoupon", claim)
+            .needs(Permission::PromotionsWrite)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .about("Issues a coupon of a batch to a customer. Customers themselves can claim only public ones.")
             .takes("CouponClaim")
             .makes("Coupon"),
         Endpoint::get(PATH, Access::Shop, "listCoupons", |call: Call| async move {
             list_coupons(&call, call.caller.account).await
         })
+        .needs(Permission::PromotionsRead)
+        .for_one_account()
         .about("Lists coupons, oldest first. With `status_in`, a page may be short although more follow.")
         .reads(&["limit", "cursor", "customer_id", "batch", "status_in"])
         .gives("CouponPage"),
@@ -54,9 +61,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         .reads(&["status_in", "limit", "cursor"])
         .gives("CouponPage"),
         Endpoint::get("/api/v2/coupons/{code}", Access::Shop, "getCoupon", read)
+            .needs(Permission::PromotionsRead)
             .about("Returns a coupon.")
             .gives("Coupon"),
         Endpoint::write(Method::POST, "/api/v2/coupons/{code}/revoke", "revokeCoupon", revoke)
+            .needs(Permission::PromotionsWrite)
             .about("Revokes a coupon that is available.")
             .may_take("CouponRevocation")
             .gives("Coupon"),

@@ -2,8 +2,8 @@
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId, Command, Uid, document::DocumentBody, id::PrefixedId, pricing::FlashSale, purchase::QueuePass,
-    quota::QuotaKey, rule_request::RuleRequest, shop::QueuePlace,
+    AccountId, Command, Uid, document::DocumentBody, id::PrefixedId, people::Permission, pricing::FlashSale,
+    purchase::QueuePass, quota::QuotaKey, rule_request::RuleRequest, shop::QueuePlace,
 };
 use http::Method;
 use serde::Deserialize;
@@ -20,6 +20,7 @@ use crate::{
     cursor::now_ms,
     documents::{self, path_id},
     endpoint::{Call, Endpoint, written_document},
+    permissions::OpenTo,
     problem::{ApiResult, Problem, Success},
     queue_tokens::seal_queue_token,
     reply::Reply,
@@ -32,22 +33,34 @@ const ONE: &str = "/api/v2/flash-sales/{flash_sale_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         routes::create(&FORM, PATH, "createFlashSale")
+            .needs(Permission::PromotionsWrite)
             .about("Creates a flash sale.")
             .takes("NewFlashSale")
             .makes("FlashSale"),
         routes::list(&FORM, PATH, "listFlashSales", Some(usage))
+            .needs(Permission::PromotionsRead)
             .about("Lists flash sales with their sold units, oldest first.")
             .gives("FlashSalePage"),
-        documents::read::<FlashSale>(ONE, "getFlashSale").about("Returns a flash sale.").gives("FlashSale"),
+        documents::read::<FlashSale>(ONE, "getFlashSale")
+            .needs(Permission::PromotionsRead)
+            .about("Returns a flash sale.")
+            .gives("FlashSale"),
         routes::patch(&FORM, ONE, "changeFlashSale")
+            .needs(Permission::PromotionsWrite)
             .about("Changes, pauses or resumes a flash sale, if `If-Match` names its version.")
             .takes("FlashSalePatch")
             .gives("FlashSale"),
-        documents::delete::<FlashSale>(ONE, "deleteFlashSale").about("Deletes a flash sale that was never used."),
+        documents::delete::<FlashSale>(ONE, "deleteFlashSale")
+            .needs(Permission::PromotionsWrite)
+            .about("Deletes a flash sale that was never used."),
         routes::usage("/api/v2/flash-sales/{flash_sale_id}/usage", "getFlashSaleUsage", usage)
+            .needs(Permission::PromotionsRead)
             .about("Returns the sold and the remaining units of a flash sale. Unpaid orders count.")
             .gives("FlashSaleUsage"),
         Endpoint::write(Method::POST, "/api/v2/flash-sales/{flash_sale_id}/queue-token", "joinQueue", join_queue)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
             .about("Returns the token for a customer's place in the queue. Asking again returns the same place.")
             .may_take("NewQueueToken")
             .gives("QueueToken"),

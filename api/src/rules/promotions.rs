@@ -7,6 +7,7 @@ use agora_domain::{
     Money, SkuId, Uid,
     catalogue::{Category, Product},
     id::PrefixedId,
+    people::Permission,
     pricing::{CatalogueTree, CheckedRule, Promotion, PromotionType, conflicts},
     quota::QuotaKey,
     shop::GeneralSettings,
@@ -37,23 +38,32 @@ const ONE: &str = "/api/v2/promotions/{promotion_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         routes::create(&FORM, PATH, "createPromotion")
+            .needs(Permission::PromotionsWrite)
             .about("Creates a promotion. Its type determines which fields it has.")
             .takes("NewPromotion")
             .makes("Promotion"),
         routes::list(&FORM, PATH, "listPromotions", Some(usage))
+            .needs(Permission::PromotionsRead)
             .about("Lists promotions with their usage, oldest first.")
             .gives("PromotionPage"),
         Endpoint::get("/api/v2/promotions/conflicts", Access::Shop, "listPromotionConflicts", list_conflicts)
+            .needs(Permission::PromotionsRead)
             .about("Lists the pairs of active promotions whose order only their codes determine.")
             .gives("PromotionConflicts"),
-        documents::read::<Promotion>(ONE, "getPromotion").about("Returns a promotion.").gives("Promotion"),
+        documents::read::<Promotion>(ONE, "getPromotion")
+            .needs(Permission::PromotionsRead)
+            .about("Returns a promotion.")
+            .gives("Promotion"),
         routes::patch(&FORM, ONE, "changePromotion")
+            .needs(Permission::PromotionsWrite)
             .about("Changes, pauses or resumes a promotion, if `If-Match` names its version.")
             .takes("PromotionPatch")
             .gives("Promotion"),
         documents::delete::<Promotion>(ONE, "deletePromotion")
+            .needs(Permission::PromotionsWrite)
             .about("Deletes a promotion that was never used and has no coupon batch."),
         routes::usage("/api/v2/promotions/{promotion_id}/usage", "getPromotionUsage", usage)
+            .needs(Permission::PromotionsRead)
             .about("Returns the uses of a promotion and the state of its budget. Unpaid orders count.")
             .gives("PromotionUsage"),
     ]

@@ -1,6 +1,9 @@
 //! `/shipping-templates` and `/shipping-methods`: the fees, and the choices that buyers have.
 
-use agora_domain::pricing::{STANDARD_TAX_CLASS, ShippingMethod, ShippingTemplate};
+use agora_domain::{
+    people::Permission,
+    pricing::{STANDARD_TAX_CLASS, ShippingMethod, ShippingTemplate},
+};
 use serde_json::Value;
 
 use super::{
@@ -18,32 +21,41 @@ const METHOD: &str = "/api/v2/shipping-methods/{shipping_method_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         routes::create(&TEMPLATE_FORM, TEMPLATES, "createShippingTemplate")
+            .needs(Permission::SettingsWrite)
             .about("Creates a shipping template: fees by zone, and by weight or quantity.")
             .takes("NewShippingTemplate")
             .makes("ShippingTemplate"),
         routes::list(&TEMPLATE_FORM, TEMPLATES, "listShippingTemplates", None)
+            .needs(Permission::SettingsRead)
             .about("Lists shipping templates, oldest first.")
             .gives("ShippingTemplatePage"),
         documents::read::<ShippingTemplate>(TEMPLATE, "getShippingTemplate")
+            .needs(Permission::SettingsRead)
             .about("Returns a shipping template.")
             .gives("ShippingTemplate"),
         routes::patch(&TEMPLATE_FORM, TEMPLATE, "changeShippingTemplate")
+            .needs(Permission::SettingsWrite)
             .about("Changes a shipping template, if `If-Match` names its version.")
             .takes("ShippingTemplatePatch")
             .gives("ShippingTemplate"),
         documents::delete::<ShippingTemplate>(TEMPLATE, "deleteShippingTemplate")
+            .needs(Permission::SettingsWrite)
             .about("Deletes a shipping template that no method names."),
         routes::create(&METHOD_FORM, METHODS, "createShippingMethod")
+            .needs(Permission::SettingsWrite)
             .about("Creates a shipping method.")
             .takes("NewShippingMethod")
             .makes("ShippingMethod"),
         routes::list(&METHOD_FORM, METHODS, "listShippingMethods", None)
+            .needs(Permission::SettingsRead)
             .about("Lists shipping methods, oldest first.")
             .gives("ShippingMethodPage"),
         documents::read::<ShippingMethod>(METHOD, "getShippingMethod")
+            .needs(Permission::SettingsRead)
             .about("Returns a shipping method.")
             .gives("ShippingMethod"),
         routes::patch(&METHOD_FORM, METHOD, "changeShippingMethod")
+            .needs(Permission::SettingsWrite)
             .about("Changes, pauses or resumes a shipping method, if `If-Match` names its version.")
             .takes("ShippingMethodPatch")
             .gives("ShippingMethod"),

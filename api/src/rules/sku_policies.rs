@@ -3,6 +3,7 @@
 use agora_domain::{
     SkuId,
     id::PrefixedId,
+    people::Permission,
     stock::{BUNDLE_COMPONENTS_MAX, SkuPolicy},
 };
 use http::Method;
@@ -26,9 +27,11 @@ const PATH: &str = "/api/v2/skus/{sku_id}/policy";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getSkuPolicy", read)
+            .needs(Permission::CatalogRead)
             .about("Returns the limits of a SKU and its components. Before the first change, the version is 0.")
             .gives("SkuPolicy"),
         Endpoint::write(Method::PUT, PATH, "replaceSkuPolicy", put)
+            .needs(Permission::CatalogWrite)
             .about("Replaces the limits of a SKU and its components, if `If-Match` names their version.")
             .versioned()
             .takes("NewSkuPolicy")

@@ -1,6 +1,6 @@
 //! `GET /stock`: the stock of all SKUs, with their names and prices.
 
-use agora_domain::{SkuId, Uid, id::PrefixedId, sku::LocationId, stock::Location};
+use agora_domain::{SkuId, Uid, id::PrefixedId, people::Permission, sku::LocationId, stock::Location};
 use agora_views::{
     ShopTables,
     skus::{LOW_STOCK_UNITS, SkuEntry, SkuSorting},
@@ -28,6 +28,7 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/stock", Access::Shop, "listStock", list)
+            .needs(Permission::StockRead)
             .about("Lists the stock of all SKUs, by default sorted by name.")
             .reads(&[
                 "q",

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use agora_domain::{
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
     document::ListKey,
+    people::Permission,
     sku::LocationId,
     stock::{LOCATION_CODE_CHARS_MAX, Location},
 };
@@ -31,21 +32,29 @@ const ONE: &str = "/api/v2/locations/{location_id}";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         documents::create(PATH, "createLocation", NewLocation::into_body)
+            .needs(Permission::StockWrite)
             .about("Creates a location. No other location may have the same code.")
             .takes("NewLocation")
             .makes("Location"),
         documents::list::<Location>(PATH, "listLocations", |_| Ok(ListKey::ALL))
+            .needs(Permission::StockRead)
             .about("Lists all but the default location, oldest first.")
             .reads(&["limit", "cursor"])
             .gives("LocationPage"),
-        documents::read::<Location>(ONE, "getLocation").about("Returns a location.").gives("Location"),
+        documents::read::<Location>(ONE, "getLocation")
+            .needs(Permission::StockRead)
+            .about("Returns a location.")
+            .gives("Location"),
         documents::patch::<Location, _>(ONE, "changeLocation", LocationPatch::into_changes)
+            .needs(Permission::StockWrite)
             .about("Changes a location, if `If-Match` names its version.")
             .takes("LocationPatch")
             .gives("Location"),
         documents::delete::<Location>(ONE, "deleteLocation")
+            .needs(Permission::StockWrite)
             .about("Deletes a location that never had stock, if `If-Match` names its version, and frees its code."),
         Endpoint::get("/api/v2/stock/locations", Access::Shop, "listStockLocations", list_all)
+            .needs(Permission::StockRead)
             .about("Lists all locations, also the default one, in order of priority.")
             .gives("StockLocations"),
     ]

@@ -4,6 +4,7 @@ use agora_actors::{Movement, ReadView};
 use agora_domain::{
     Change, OrderId, SkuEvent, SkuId,
     id::PrefixedId,
+    people::Permission,
     sku::{LocationId, StockHolder, StockMovement},
 };
 use serde::Serialize;
@@ -32,6 +33,7 @@ const MOVEMENTS_READ_MAX: usize = 2_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/stock/movements", Access::Shop, "listMovements", movements)
+            .needs(Permission::StockRead)
             .about("Lists the stock movements of one SKU or of all SKUs, by default the oldest first.")
             .reads(&["sku_id", "location_id", "order_no", "type_in", "created_gte", "sort", "limit", "cursor"])
             .gives("MovementPage"),

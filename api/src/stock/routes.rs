@@ -1,6 +1,6 @@
 //! Endpoints that read and change the stock of particular SKUs.
 
-use agora_domain::{Answer, Command, Entity, SkuId, StockLevel, id::PrefixedId, sku::MoveKind};
+use agora_domain::{Answer, Command, Entity, SkuId, StockLevel, id::PrefixedId, people::Permission, sku::MoveKind};
 use http::Method;
 
 use super::{
@@ -19,26 +19,34 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/skus/{sku_id}/stock", Access::Shop, "getStock", read)
+            .needs(Permission::StockRead)
             .about("Returns the stock of a SKU.")
             .gives("Stock"),
         Endpoint::write(Method::POST, "/api/v2/stock/adjust", "adjustStock", adjust)
+            .needs(Permission::StockWrite)
             .about("Adds `delta` to the units of a SKU. Reserved units cannot be removed.")
             .takes("StockAdjustment")
             .gives("Stock"),
         Endpoint::write(Method::POST, "/api/v2/stock/receive", "receiveStock", receive)
+            .needs(Permission::StockWrite)
             .about("Adds received units to the stock of all given SKUs, or of none.")
             .takes("StockReceipt")
             .gives("Receipt"),
         Endpoint::write(Method::POST, "/api/v2/stock/set", "countStock", count)
+            .needs(Permission::StockWrite)
             .about("Sets the units on hand at a location, if it still has the expected quantity or version.")
             .takes("StockCount")
             .may_fail_with(&[Code::VersionMismatch, Code::PreconditionRequired])
             .gives("Stock"),
         move_damaged("/api/v2/stock/damage", "damageStock", MoveKind::Damaged)
+            .needs(Permission::StockWrite)
             .about("Marks units on hand as damaged. They must not be reserved."),
         move_damaged("/api/v2/stock/restore", "restoreStock", MoveKind::Repaired)
+            .needs(Permission::StockWrite)
             .about("Returns damaged units to the units on hand."),
-        move_damaged("/api/v2/stock/write-off", "writeOffStock", MoveKind::WrittenOff).about("Removes damaged units."),
+        move_damaged("/api/v2/stock/write-off", "writeOffStock", MoveKind::WrittenOff)
+            .needs(Permission::StockWrite)
+            .about("Removes damaged units."),
     ]
 }
 

@@ -2,6 +2,7 @@
 
 use agora_domain::{
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
+    people::Permission,
     stock::{AllocationStrategy, StockSettings},
 };
 use serde::Deserialize;
@@ -23,9 +24,11 @@ const PATH: &str = "/api/v2/config/stock";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<StockSettings>(PATH, "getStockSettings")
+            .needs(Permission::SettingsRead)
             .about("Returns how orders are allocated to locations, and the default location.")
             .gives("StockSettings"),
         only_document::patch::<StockSettings, _>(PATH, "changeStockSettings", StockSettingsPatch::into_changes)
+            .needs(Permission::SettingsWrite)
             .about("Changes the allocation of later orders, or the default location.")
             .takes("StockSettingsPatch")
             .gives("StockSettings"),

@@ -4,6 +4,7 @@ use agora_domain::{
     SkuId,
     document::{DocumentOperation, ListKey},
     id::PrefixedId,
+    people::Permission,
     sku::QUANTITY_UNITS_MAX,
     stock::{AlertAction, AlertSettings, AlertStatus, StockAlert},
 };
@@ -29,10 +30,12 @@ const SETTINGS: &str = "/api/v2/config/stock-alerts";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/stock/alerts", Access::Shop, "listStockAlerts", list)
+            .needs(Permission::StockRead)
             .about("Lists the alerts of low, empty and refilled stock, newest first.")
             .reads(&["status", "sku_id", "limit", "cursor"])
             .gives("StockAlertPage"),
         documents::read::<StockAlert>("/api/v2/stock/alerts/{stock_alert_id}", "getStockAlert")
+            .needs(Permission::StockRead)
             .about("Returns a stock alert.")
             .gives("StockAlert"),
         Endpoint::write(
@@ -41,13 +44,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             "acknowledgeStockAlert",
             acknowledge,
         )
+        .needs(Permission::StockWrite)
         .about("Records who has seen an open alert. Any other alert is returned unchanged.")
         .may_take("Nothing")
         .gives("StockAlert"),
         only_document::read::<AlertSettings>(SETTINGS, "getAlertSettings")
+            .needs(Permission::StockRead)
             .about("Returns the shop's threshold for stock alerts.")
             .gives("AlertSettings"),
         only_document::patch::<AlertSettings, _>(SETTINGS, "changeAlertSettings", AlertSettingsPatch::into_changes)
+            .needs(Permission::StockWrite)
             .about("Sets the shop's threshold for stock alerts. `null` removes it.")
             .takes("AlertSettingsPatch")
             .gives("AlertSettings"),

@@ -6,6 +6,7 @@ use agora_domain::{
     command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
+    people::Permission,
     stock::{CheckAction, StockCheck},
 };
 use http::Method;
@@ -32,14 +33,17 @@ const PATH: &str = "/api/v2/stock/checks";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "startStockCheck", start)
+            .needs(Permission::StockWrite)
             .about("Starts to compare the stock with its movements, and with orders, reservations and transfers.")
             .may_take("Nothing")
             .accepts("StockCheck"),
         Endpoint::get(PATH, Access::Shop, "listStockChecks", list)
+            .needs(Permission::StockRead)
             .about("Lists stock checks, newest first.")
             .reads(&["limit", "cursor"])
             .gives("StockCheckPage"),
         documents::read::<StockCheck>("/api/v2/stock/checks/{stock_check_id}", "getStockCheck")
+            .needs(Permission::StockRead)
             .about("Returns a stock check with its differences.")
             .gives("StockCheck"),
         Endpoint::write(
@@ -48,6 +52,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "requestStockRepair",
             request_repair,
         )
+        .needs(Permission::StockWrite)
         .about("Requests the correction of the repairable differences. Another person must approve it.")
         .takes("NewStockRepair")
         .gives("StockCheck"),
@@ -57,6 +62,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "approveStockRepair",
             approve_repair,
         )
+        .needs(Permission::StockWrite)
         .about("Approves a repair that another person has requested, and corrects the stock.")
         .may_take("Nothing")
         .gives("StockCheck"),

@@ -1,7 +1,7 @@
 //! `/skus/{sku_id}/proof`: where all units of a SKU are, now or at an earlier log index.
 
 use agora_actors::{ReadView, read::PAGE_MAX};
-use agora_domain::{Change, Sku, SkuId, fact::Fact, id::PrefixedId};
+use agora_domain::{Change, Sku, SkuId, fact::Fact, id::PrefixedId, people::Permission};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -21,6 +21,7 @@ const UNDONE_MAX: usize = 20_000;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/skus/{sku_id}/proof", Access::Shop, "getStockProof", read)
+            .needs(Permission::StockRead)
             .about("Shows that received + adjusted = shipped + damaged + in_transit + on_hand at a log index.")
             .reads(&["index"])
             .gives("StockProof"),

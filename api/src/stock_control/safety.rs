@@ -5,6 +5,7 @@ use agora_domain::{
     Document, SkuId,
     document::DocumentOperation,
     id::PrefixedId,
+    people::Permission,
     sku::{LocationId, QUANTITY_UNITS_MAX, SKU_LOCATIONS_MAX},
     stock::{SERVICE_LEVELS, SafetyLevel, SafetyMode, SafetyPolicy, service_factor},
 };
@@ -37,9 +38,11 @@ const WINDOW_DAYS_DEFAULT: u32 = 28;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getSafetyPolicy", read)
+            .needs(Permission::StockRead)
             .about("Returns the safety stock of a SKU and its inputs. Before the first change, the version is 0.")
             .gives("SafetyPolicy"),
         Endpoint::write(Method::PUT, PATH, "replaceSafetyPolicy", put)
+            .needs(Permission::StockWrite)
             .about("Sets a fixed or calculated safety stock, and the SKU's own threshold for alerts.")
             .versioned()
             .takes("NewSafetyPolicy")

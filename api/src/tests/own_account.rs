@@ -3,7 +3,6 @@
 use agora_domain::people::Permission;
 
 use super::*;
-use crate::permissions;
 
 /// A request with this bearer key.
 fn with(ask: Ask, bearer: &str) -> Ask {
@@ -52,7 +51,7 @@ async fn no_endpoint_shows_or_changes_the_data_of_another_customer() {
         let ask = if endpoint.method == Method::GET { ask } else { ask.json(&body).header("if-match", "*") };
         let got = bench.write(with(ask, &key)).await;
         let name = format!("{} {}: {}", endpoint.method, endpoint.path, got.status);
-        if !permissions::is_for_one_account(&endpoint.method, endpoint.path) {
+        if !endpoint.rules.is_for_one_account {
             assert_eq!(got.status, 403, "{name}");
             refused += 1;
         } else if is_about_other || matches!(endpoint.takes, Some("NewOrder" | "NewOrders")) {

@@ -3,14 +3,12 @@
 
 use std::{env, fs, path::Path};
 
-use agora_domain::{Uid, people::Permission};
+use agora_domain::people::Permission;
 use serde_json::Value;
 
 use crate::{
-    auth::Principal,
-    buyer_routes,
     endpoint::Endpoint,
-    permissions,
+    permissions::OpenTo,
     resources::{document, endpoints},
 };
 
@@ -60,19 +58,14 @@ fn line([method, path, access, permission, buyers, one_account]: [&str; 6]) -> S
     format!("{method:6} {path:72} {access:8} {permission:17} {buyers:21} {one_account}\n")
 }
 
-fn line_of(Endpoint { method, path, access, .. }: &Endpoint) -> String {
-    let permission = permissions::required(method, path).map_or("-", Permission::as_str);
-    let is_open_to = |buyer| buyer_routes::is_open_to(buyer, method, path);
-    let buyers = if is_open_to(Principal::GuestCart(Uid(1))) {
-        "customers+cart-token"
-    } else if is_open_to(Principal::GuestOrder(agora_domain::OrderId(Uid(1)))) {
-        "customers+order-token"
-    } else if buyer_routes::is_for_customers(method, path) {
-        "customers"
-    } else {
-        "-"
-    };
-    let one_account = if permissions::is_for_one_account(method, path) { "one-account" } else { "-" };
+fn line_of(Endpoint { method, path, access, rules, .. }: &Endpoint) -> String {
+    let permission = rules.permission.map_or("-", Permission::as_str);
+    let buyers = rules.open_to.map_or("-", |buyers| match buyers {
+        OpenTo::Customers => "customers",
+        OpenTo::AlsoCartToken => "customers+cart-token",
+        OpenTo::AlsoOrderToken => "customers+order-token",
+    });
+    let one_account = if rules.is_for_one_account { "one-account" } else { "-" };
     line([method.as_str(), path, &format!("{access:?}"), permission, buyers, one_account])
 }
 

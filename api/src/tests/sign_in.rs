@@ -3,7 +3,7 @@
 use agora_domain::people::{Permission, Role};
 
 use super::*;
-use crate::{FirstOwner, auth::Access, permissions};
+use crate::{FirstOwner, auth::Access};
 
 const LOGIN: &str = "/api/v2/auth/login";
 const REFRESH: &str = "/api/v2/auth/refresh";
@@ -250,7 +250,7 @@ async fn every_role_may_do_what_the_table_says_and_nothing_else() {
     }
     let mut refused = 0;
     for endpoint in bench.endpoints.iter().filter(|one| matches!(one.access, Access::Shop | Access::Admin)) {
-        let required: Permission = permissions::required(&endpoint.method, endpoint.path).unwrap();
+        let required: Permission = endpoint.rules.permission.unwrap();
         let path = super::access::example(endpoint.path);
         for (role, token) in &tokens {
             // Without a body or an idempotency key, no write gets further than its permission.

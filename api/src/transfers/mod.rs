@@ -7,6 +7,7 @@ use agora_domain::{
     Command, Document, SkuId,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
+    people::Permission,
     stock::{Transfer, TransferCommand, TransferStatus, TransferStep},
 };
 use http::Method;
@@ -31,26 +32,32 @@ const PATH: &str = "/api/v2/stock/transfers";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createTransfer", create)
+            .needs(Permission::StockWrite)
             .about("Reserves units for another location or, without a source, expects them from a supplier.")
             .takes("NewTransfer")
             .makes("StockTransfer"),
         Endpoint::get(PATH, Access::Shop, "listTransfers", list)
+            .needs(Permission::StockRead)
             .about("Lists transfers, newest first.")
             .reads(&["status_in", "location_id", "sku_id", "limit", "cursor"])
             .gives("StockTransferPage"),
         Endpoint::get("/api/v2/stock/transfers/{transfer_id}", Access::Shop, "getTransfer", one)
+            .needs(Permission::StockRead)
             .about("Returns a transfer with its history.")
             .gives("StockTransfer"),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/ship", "shipTransfer", ship)
+            .needs(Permission::StockWrite)
             .about("Records that the units have left the source. With `lines`, all other units are cancelled.")
             .may_take("TransferDispatch")
             .gives("StockTransfer"),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/receive", "receiveTransfer", receive)
+            .needs(Permission::StockWrite)
             .about("Records good, damaged and lost units. Without `lines`, all outstanding units are good.")
             .may_take("TransferReceipt")
             .may_fail_with(&[Code::VersionMismatch])
             .gives("StockTransfer"),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/cancel", "cancelTransfer", cancel)
+            .needs(Permission::StockWrite)
             .about("Cancels a transfer that is not shipped, or the rest of a supplier's delivery.")
             .may_take("Nothing")
             .gives("StockTransfer"),

@@ -1,12 +1,9 @@
 //! Registering, signing in, and what a customer may see.
 
 use super::*;
-use crate::{
-    buyer_routes,
-    tests::{
-        access::example,
-        sign_in::{cookie, with_cookie},
-    },
+use crate::tests::{
+    access::example,
+    sign_in::{cookie, with_cookie},
 };
 
 const PROFILE: &str = "/api/v2/me/profile";
@@ -65,7 +62,7 @@ async fn buyers_reach_only_their_own_endpoints_and_data() {
     let ((ada, _), guest) = (Shopper::customer(&bench, "ada@example.com").await, Shopper::guest(&bench).await);
     for endpoint in bench.endpoints.iter().filter(|one| !matches!(one.access, Access::Open | Access::SignIn)) {
         let (path, request) = (endpoint.path, ask(endpoint.method.clone(), &example(endpoint.path)));
-        let is_open = endpoint.access == Access::Customer || buyer_routes::is_for_customers(&endpoint.method, path);
+        let is_open = endpoint.access == Access::Customer || endpoint.rules.open_to.is_some();
         assert_eq!(ada.send(request.clone()).await.status != 403, is_open, "{path}");
         let is_of_cart = path.starts_with("/api/v2/carts/") && !path.ends_with("/merge");
         assert_eq!(guest.send(request).await.status != 403, is_of_cart, "{path}");
