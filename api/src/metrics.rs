@@ -1,52 +1,35 @@
 //! `/metrics`: counters and histograms in the text format of Prometheus. The values of the shop and
 //! the cluster are read for each request.
 
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    prometheus::MetricsPage,
+    response::{problem::ApiResult, reply::Reply},
+    subject::Subject,
+};
+use agora_api_cluster::health::{readiness, why_no_quorum};
 use agora_domain::people::Permission;
 use agora_raft::{HISTOGRAM_BOUNDS_US, Health, Histogram, Role, StageHistogram, Status};
-use serde_json::{Value, json};
 
-use crate::{
-    auth::Access,
-    carriers,
-    endpoint::{Call, Endpoint},
-    health::{readiness, why_no_quorum},
-    lanes, payments,
-    problem::ApiResult,
-    prometheus::MetricsPage,
-    providers,
-    reconciliations::backlog::Backlog,
-    reply::Reply,
-    reservations, stock_control,
-    wrong_passwords::WrongPasswords,
-};
-
-pub fn endpoints() -> Vec<Endpoint> {
+/// `subjects` is a parameter because the list of resources includes this one.
+pub fn endpoints(subjects: &'static [Subject]) -> Vec<Endpoint> {
     vec![
-        Endpoint::get("/metrics", Access::Admin, "getMetrics", show)
+        Endpoint::get("/metrics", Access::Admin, "getMetrics", move |call| show(call, subjects))
             .needs(Permission::ClusterRead)
             .about("Returns the metrics of this node in the text format of Prometheus."),
     ]
 }
 
-/// This resource has no schemas, because its response is text.
-pub fn schemas() -> Value {
-    json!({})
-}
-
-async fn show(call: Call) -> ApiResult<Reply> {
+async fn show(call: Call, subjects: &[Subject]) -> ApiResult<Reply> {
     let mut page = MetricsPage::default();
     // Before the durations of requests, which contain these stages.
     write_stages(&call, &mut page);
     call.api.metrics.write(&mut page);
-    let (wrong, paused) = call.api.part::<WrongPasswords>().totals();
-    call.api.limits.write(&mut page, paused);
-    page.counter("agora_wrong_passwords_total", "Wrong passwords of staff and customers.", wrong);
     write_shop(&call, &mut page);
-    write_payments(&call, &mut page);
-    if let Ok(view) = call.api.shop.read_local() {
-        stock_control::write_metrics(&view, &mut page);
+    for subject in subjects {
+        (subject.write_metrics)(&call.api, &mut page);
     }
-    reservations::write_metrics(&call.api, &mut page);
     write_raft(&call, &mut page);
     write_certificates(&call, &mut page);
     Ok(Reply::text(page.0, "text/plain; version=0.0.4; charset=utf-8"))
@@ -79,18 +62,6 @@ fn write_shop(call: &Call, page: &mut MetricsPage) {
     }
     page.gauge("agora_writes_deciding", "Pending writes that this node decides.", shop.deciding);
     page.gauge("agora_entities_live", "Entities in memory.", shop.entities_live);
-}
-
-fn write_payments(call: &Call, page: &mut MetricsPage) {
-    payments::write_metrics(&call.api, page);
-    let Ok(view) = call.api.shop.read_local() else { return };
-    providers::write_metrics(&call.api, &view, page);
-    carriers::write_metrics(&call.api, page);
-    lanes::write_metrics(&call.api, &view, page);
-    if let Ok(Backlog { differences, overdue_days }) = Backlog::of(&view) {
-        page.gauge("agora_reconciliation_differences", "Open differences to the providers' records.", differences);
-        page.gauge("agora_reconciliation_overdue_days", "Days whose reconciliation is overdue.", overdue_days);
-    }
 }
 
 fn write_raft(call: &Call, page: &mut MetricsPage) {

@@ -3,20 +3,20 @@
 
 use std::sync::OnceLock;
 
+use agora_api_base::{
+    access::auth::Access,
+    config::ApiConfig,
+    endpoint::{Call, Endpoint},
+    parts::Part,
+    request::{
+        headers::KEY_CHARS_MAX,
+        query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX},
+    },
+    response::{problem::ApiResult, reply::Reply},
+};
 use agora_domain::people::Permission;
 use bytes::Bytes;
 use serde_json::{Map, Value, json};
-
-use crate::{
-    auth::Access,
-    config::ApiConfig,
-    endpoint::{Call, Endpoint},
-    headers::KEY_CHARS_MAX,
-    parts::Part,
-    problem::ApiResult,
-    query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX},
-    reply::Reply,
-};
 
 /// `document` builds the document. It is a parameter because the document describes all resources,
 /// and this module does not know them.
@@ -274,8 +274,8 @@ fn query_schema(name: &str, path: &str) -> Value {
             json!({
                 "type": "integer",
                 "minimum": 1,
-                "maximum": crate::changes::EVENTS_MAX,
-                "default": crate::changes::EVENTS_DEFAULT,
+                "maximum": agora_api_feed::changes::EVENTS_MAX,
+                "default": agora_api_feed::changes::EVENTS_DEFAULT,
             })
         }
         "limit" => json!({"type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT_DEFAULT}),

@@ -3,6 +3,14 @@
 //! Requests with TLS are marked as a proxy would mark them. On a port that requires HTTPS, browsers
 //! that speak plain HTTP are redirected, and other clients receive an explanation.
 
+use agora_api_base::{
+    request::language::Language,
+    response::{
+        problem::{Code, Problem},
+        reply::{Marks, refuse},
+    },
+    state::ApiState,
+};
 use axum::{
     Router,
     extract::Request,
@@ -13,13 +21,6 @@ use http::{
     HeaderMap, HeaderName, HeaderValue, Method,
     header::{ACCEPT, HOST, STRICT_TRANSPORT_SECURITY},
     uri::Authority,
-};
-
-use crate::{
-    language::Language,
-    problem::{Code, Problem},
-    reply::{Marks, refuse},
-    state::ApiState,
 };
 
 /// A proxy that receives HTTPS says so in this header. So does [`mark`], so that handlers need only

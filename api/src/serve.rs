@@ -14,6 +14,10 @@ use std::{
     time::Duration,
 };
 
+use agora_api_base::{access::limits::PeerAddress, config::ApiConfig, https::HANDSHAKE, state::ApiState};
+use agora_api_imports::jobs::worker::work_on_imports;
+use agora_api_payments::jobs::reconciliation::reconcile_daily;
+use agora_api_pictures::copies::keep_all;
 use agora_raft::NetStream;
 use axum::middleware::from_fn;
 use http::Request;
@@ -25,15 +29,8 @@ use tokio::{
 };
 
 use crate::{
-    config::ApiConfig,
-    https::HANDSHAKE,
-    imports::work_on_imports,
-    limits::PeerAddress,
-    media::copies::keep_all,
-    reconciliations::worker::reconcile_daily,
     resources::router,
     scheme,
-    state::ApiState,
     stream::{ClientStream, Progress, Timeouts},
     unread,
 };

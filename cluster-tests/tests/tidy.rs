@@ -9,6 +9,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     fs,
     path::{Path, PathBuf},
+    sync::LazyLock,
 };
 
 /// Maximum number of lines of a source file.
@@ -26,21 +27,8 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     // Converts files of other shops, with pure functions.
     ("api/files", "agora-files", &["agora-domain"]),
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
-    (
-        "api",
-        "agora-api",
-        &[
-            "agora-domain",
-            "agora-apply",
-            "agora-raft",
-            "agora-storage",
-            "agora-actors",
-            "agora-views",
-            "agora-files",
-            "agora-connectors",
-            "agora-fake-providers",
-        ],
-    ),
+    ("actors/media", "agora-media", &["agora-connectors"]),
+    ("api/embed", "agora-embed", &[]),
     ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors"]),
     (
         "node",
@@ -108,6 +96,50 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ),
 ];
 
+/// The crates that every crate of the API may use.
+const BELOW_API: &[&str] = &[
+    "agora-domain",
+    "agora-raft",
+    "agora-storage",
+    "agora-actors",
+    "agora-views",
+    "agora-files",
+    "agora-connectors",
+    "agora-media",
+    "agora-embed",
+    "agora-api-base",
+];
+
+/// The subjects that use other subjects.
+const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
+    ("agora-api-payments", &["agora-api-providers"]),
+    ("agora-api-storefront", &["agora-api-providers"]),
+    ("agora-api-orders", &["agora-api-pricing", "agora-api-providers"]),
+    ("agora-api-fulfilment", &["agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
+    ("agora-api-imports", &["agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),
+    ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
+];
+
+/// A folder, the name of its crate, and the crates that it may use.
+type Crate = (&'static str, &'static str, Vec<&'static str>);
+
+/// The crates of [`ONE_WAY`], and those of the API: all other members of the workspace in `api/`.
+static CRATES: LazyLock<Vec<Crate>> = LazyLock::new(|| {
+    let mut crates: Vec<Crate> =
+        ONE_WAY.iter().map(|(folder, name, allowed)| (*folder, *name, allowed.to_vec())).collect();
+    let mut of_root = [BELOW_API, &["agora-apply", "agora-fake-providers"]].concat();
+    for folder in members() {
+        if folder.starts_with("api/") && ONE_WAY.iter().all(|(listed, ..)| *listed != folder) {
+            let name: &str = format!("agora-api-{}", folder.rsplit('/').next().expect("a name")).leak();
+            let subjects = BETWEEN_SUBJECTS.iter().find(|(user, _)| *user == name).map_or(&[][..], |(_, used)| used);
+            crates.push((folder.leak(), name, [BELOW_API, subjects].concat()));
+            of_root.push(name);
+        }
+    }
+    crates.push(("api", "agora-api", of_root));
+    crates
+});
+
 /// Modules with unsafe code. Each begins with the reason, and the crate forbids it elsewhere.
 const UNSAFE: &[(&str, &[&str])] = &[
     ("cluster-tests/sim", &["cluster-tests/sim/src/entropy.rs"]),
@@ -123,6 +155,22 @@ fn manifest(folder: &str) -> toml::Table {
     let path = root().join(folder).join("Cargo.toml");
     let text = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     text.parse().unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// Returns the folders of the workspace's crates.
+fn members() -> BTreeSet<String> {
+    let mut members = BTreeSet::new();
+    for member in manifest("")["workspace"]["members"].as_array().expect("members") {
+        let member = member.as_str().expect("a path");
+        let Some(parent) = member.strip_suffix("/*") else {
+            members.insert(member.to_owned());
+            continue;
+        };
+        for entry in fs::read_dir(root().join(parent)).expect("a folder of crates") {
+            members.insert(format!("{parent}/{}", entry.expect("a directory entry").file_name().display()));
+        }
+    }
+    members
 }
 
 /// Returns the names in a section of dependencies, as known to the registry.
@@ -156,7 +204,7 @@ fn walk(dir: &Path, found: &mut Vec<(PathBuf, String)>) {
 }
 
 fn all_sources() -> Vec<(PathBuf, String)> {
-    ONE_WAY.iter().flat_map(|(folder, ..)| sources(folder)).collect()
+    CRATES.iter().flat_map(|(folder, ..)| sources(folder)).collect()
 }
 
 /// Returns a source without comments and string literals.
@@ -197,12 +245,9 @@ fn is_of_name(letter: char) -> bool {
 
 #[test]
 fn imports_point_one_way() {
-    let members = manifest("")["workspace"]["members"].clone();
-    let members: BTreeSet<String> =
-        members.as_array().expect("members").iter().map(|member| member.as_str().expect("a path").to_owned()).collect();
-    let known: BTreeSet<String> = ONE_WAY.iter().map(|(folder, ..)| (*folder).to_owned()).collect();
-    assert_eq!(members, known, "the architecture lists other crates than the workspace");
-    for (folder, name, allowed) in ONE_WAY {
+    let known: BTreeSet<String> = CRATES.iter().map(|(folder, ..)| (*folder).to_owned()).collect();
+    assert_eq!(members(), known, "the architecture lists other crates than the workspace");
+    for (folder, name, allowed) in CRATES.iter() {
         let manifest = manifest(folder);
         assert_eq!(manifest["package"]["name"].as_str(), Some(*name));
         for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
@@ -384,7 +429,7 @@ fn without_tests(code: &str) -> String {
 #[test]
 fn modules_of_a_product_crate_do_not_import_each_other_in_a_cycle() {
     let mut cycles = BTreeSet::new();
-    for (folder, ..) in ONE_WAY.iter().filter(|(folder, ..)| !folder.starts_with("cluster-tests")) {
+    for (folder, ..) in CRATES.iter().filter(|(folder, ..)| !folder.starts_with("cluster-tests")) {
         let files = sources(folder).into_iter().collect();
         cycles.extend(Modules::read(&Path::new(folder).join("src"), &files).cycles());
     }
@@ -481,7 +526,7 @@ fn domain_and_apply_are_pure() {
 
 #[test]
 fn no_product_crate_contains_a_planted_bug() {
-    for (folder, name, _) in ONE_WAY.iter().filter(|(folder, ..)| !folder.starts_with("cluster-tests")) {
+    for (folder, name, _) in CRATES.iter().filter(|(folder, ..)| !folder.starts_with("cluster-tests")) {
         for section in ["dependencies", "dev-dependencies", "build-dependencies", "features"] {
             let section = manifest(folder).get(section).map(ToString::to_string).unwrap_or_default();
             assert!(!section.contains("planted"), "{name} depends on planted bugs");
@@ -512,7 +557,9 @@ fn the_codec_and_the_engines_are_used_in_one_place_each() {
             }
         }
         assert!(users > 0, "no file names {word}; this test reads the wrong files");
-        for (other, ..) in ONE_WAY.iter().filter(|(other, ..)| other != folder) {
+        for (other, ..) in
+            CRATES.iter().filter(|(other, ..)| other != folder && (*folder != "api" || !other.starts_with("api/")))
+        {
             assert!(!dependencies(&manifest(other), "dependencies").contains(*word), "{other} depends on {word}");
         }
     }
@@ -578,7 +625,7 @@ fn nothing_is_unfinished_or_hidden() {
 
 #[test]
 fn every_crate_obeys_the_workspace_lints() {
-    for (folder, name, _) in ONE_WAY {
+    for (folder, name, _) in CRATES.iter() {
         let manifest = manifest(folder);
         let lints = manifest.get("lints").expect("lints");
         if UNSAFE.iter().any(|(unsafe_one, _)| unsafe_one == folder) && lints.get("workspace").is_none() {

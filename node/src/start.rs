@@ -139,7 +139,7 @@ async fn serve(
     let (close, closed) = oneshot::channel::<()>();
     let https = tls.https.clone().map(|port| port as Arc<dyn Https>);
     let settings = ApiConfig { https, certificates: Some(tls), ..api_config(config)? };
-    let state = ApiState::new(shop.clone(), settings);
+    let state = agora_api::start(shop.clone(), settings);
     let closing = async move {
         // A dropped sender means the same as a message.
         let _ = closed.await;

@@ -22,7 +22,11 @@ const OF_KEYS = /"((?:is|contains|does not belong|expired on) [^"]*)"/g;
 const sources = [
   ['../../../actors/connectors/src/', OF_KEYS],
   ['../../src/', FORMATTED],
-  ['../../src/rules/', PLAIN],
+  ['../../base/src/', FORMATTED],
+  ['../../subjects/', FORMATTED],
+  ['../../storefront/src/', FORMATTED],
+  ['../../base/src/documents/forms/', PLAIN],
+  ['../../subjects/pricing/', PLAIN],
   ['../../../actors/domain/src/pricing/rules/', PLAIN],
 ];
 /** Messages of requests that no page of the console sends, by the name of the file that has them. */
@@ -40,6 +44,7 @@ const elsewhere = {
     /^must (be a hash from|have a line, or|not be in the list twice)/,
   ],
   'body.rs': [/^must be (an IPv4|one of|an http or https URL)/, /^is only for alipay/],
+  'check.rs': [/^must be one of/],
   'checks.rs': [/^must have only ASCII/],
   'options.rs': [/^is only for alipay/, /^must be 3, 6 or 12/],
   'order_lines.rs': [/^must be the number of an order/],

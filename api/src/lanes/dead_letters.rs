@@ -3,6 +3,22 @@
 use std::collections::BTreeMap;
 
 use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
+    response::{
+        page::{self, PageView},
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{count, object, one_of, string, time},
+        time::Time,
+    },
+};
+use agora_api_fulfilment::carriers::tracking::call_now;
 use agora_domain::{
     Command, OrderId, Uid,
     calls::{CallAttempts, DEAD_LETTERS},
@@ -16,19 +32,6 @@ use agora_domain::{
 use http::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
-
-use crate::{
-    auth::Access,
-    carriers::tracking::call_now,
-    cursor::{Cursor, now_s},
-    endpoint::{Call, Endpoint},
-    headers::Reading,
-    page::{self, PageView},
-    problem::{ApiResult, Problem, Success},
-    reply::Reply,
-    schema::{count, object, one_of, string, time},
-    time::Time,
-};
 
 /// Maximum number of dead letters of one kind that are read for a page or a count.
 const READS_MAX: usize = 1_000;

@@ -1,21 +1,23 @@
 //! `/lanes` and the metrics of lanes.
 
 use agora_actors::{ReadView, external::LaneStatus};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    prometheus::MetricsPage,
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{count, list, object, one_of, or_null, string},
+    },
+    state::ApiState,
+};
 use agora_domain::people::Permission;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::dead_letters;
-use crate::{
-    auth::Access,
-    endpoint::{Call, Endpoint},
-    headers::Reading,
-    problem::{ApiResult, Success},
-    prometheus::MetricsPage,
-    reply::Reply,
-    schema::{count, list, object, one_of, or_null, string},
-    state::ApiState,
-};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -64,9 +66,10 @@ async fn show(call: Call) -> ApiResult<Reply> {
 }
 
 /// Writes nothing if the rows cannot be read: the other metrics are needed most at that time.
-pub fn write_metrics(api: &ApiState, view: &ReadView, page: &mut MetricsPage) {
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     const CALLS: &str = "agora_lane_calls_total";
-    let Ok(Ok(lanes)) = api.shop.local_lanes().map(|lanes| with_dead_letters(view, lanes)) else { return };
+    let Ok(view) = api.shop.read_local() else { return };
+    let Ok(Ok(lanes)) = api.shop.local_lanes().map(|lanes| with_dead_letters(&view, lanes)) else { return };
     let mut gauge = |name, help, value: fn(&LaneView) -> u64| {
         page.head(name, "gauge", help);
         for lane in &lanes {

@@ -1,9 +1,9 @@
 //! Who may do what: every route, with every key.
 
+use agora_api_base::access::auth::Access;
 use http::Method;
 
 use super::*;
-use crate::auth::Access;
 
 pub fn example(template: &str) -> String {
     template.split('/').map(|part| if part.starts_with('{') { "1" } else { part }).collect::<Vec<_>>().join("/")

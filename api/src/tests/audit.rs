@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
+use agora_api_imports::jobs::worker::work_on_imports;
+
 use super::{
     rules::check_fields,
     sign_in::{cookie, with, with_cookie},
     *,
 };
-use crate::{
-    imports::work_on_imports,
-    media::samples::{turned, two_colours},
-};
+use crate::tests::samples::{turned, two_colours};
 
 const DESK: &str = "203.0.113.7";
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use agora_api_base::response::schema::merge;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
@@ -11,7 +12,6 @@ use super::{
     sign_in::with,
     text,
 };
-use crate::schema::merge;
 
 const BATCHES: &str = "/api/v2/coupons/batches";
 

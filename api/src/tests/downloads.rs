@@ -5,6 +5,7 @@ use std::{
     sync::atomic::{AtomicUsize, Ordering},
 };
 
+use agora_api_pictures::intake::store_from_url;
 use agora_domain::{
     KeyRef,
     media::MediaFile,
@@ -22,10 +23,7 @@ use tokio::net::{TcpListener, lookup_host};
 use super::*;
 use crate::{
     DownloadRules, MediaConfig,
-    media::{
-        intake::store_from_url,
-        samples::{encoded, two_colours},
-    },
+    tests::samples::{encoded, two_colours},
 };
 
 const FILES: &str = "/api/v2/files";

@@ -3,21 +3,17 @@
 
 use std::time::Duration;
 
+use agora_api_imports::jobs::worker::work_on_imports;
 use agora_domain::{
     catalogue::{Import, ImportPart},
     document::ListKey,
 };
+use agora_media::download::DownloadRules;
 use image::ImageFormat;
 use tokio::time::Instant;
 
 use super::{media::two_nodes, *};
-use crate::{
-    imports::work_on_imports,
-    media::{
-        download::DownloadRules,
-        samples::{encoded, two_colours},
-    },
-};
+use crate::tests::samples::{encoded, two_colours};
 
 const TABLE: &str = "SKU;Name;Preis;Bestand\nT-1;Grüner Tee;9,90;12\nT-2;Weißer Tee;19.90;5\n";
 

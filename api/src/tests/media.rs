@@ -10,7 +10,7 @@ use tokio::{net::TcpListener, time::Instant};
 use super::*;
 use crate::{
     MediaConfig, MediaDirectory,
-    media::samples::{encoded, gif_with_large_part, png_of_size, turned, two_colours},
+    tests::samples::{encoded, gif_with_large_part, png_of_size, turned, two_colours},
 };
 
 const FILES: &str = "/api/v2/files";
@@ -206,7 +206,7 @@ pub(super) async fn two_nodes(dir: &std::path::Path) -> [Bench; 2] {
         let media = MediaConfig { store, ..MediaConfig::default() };
         let keys = (SHOP_KEY.to_owned(), ADMIN_KEY.to_owned());
         let state =
-            ApiState::new(shop, ApiConfig { shop_key: keys.0, admin_key: keys.1, media, ..ApiConfig::default() });
+            crate::start(shop, ApiConfig { shop_key: keys.0, admin_key: keys.1, media, ..ApiConfig::default() });
         tokio::spawn(crate::serve(listener, state.clone(), std::future::pending()));
         benches.push(Bench {
             router: router(state.clone()),

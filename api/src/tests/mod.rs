@@ -21,6 +21,7 @@ mod lanes;
 mod limits;
 mod lists;
 mod media;
+mod member_addresses;
 mod order_steps;
 mod orders;
 mod own_account;
@@ -42,6 +43,8 @@ mod reservations;
 mod reversals;
 mod revocation;
 mod rules;
+#[path = "../../../actors/media/src/samples.rs"]
+mod samples;
 mod setup;
 mod sign_in;
 mod sockets;
@@ -64,6 +67,10 @@ use std::{
 };
 
 use agora_actors::{RaftConfig, Shop, ShopConfig, World};
+use agora_api_base::{
+    access::{auth::Access, limits::PeerAddress},
+    endpoint::Endpoint,
+};
 use agora_raft::{Boot, Member};
 use agora_storage::MemDisk;
 use axum::{Router, body::Body};
@@ -75,9 +82,6 @@ use tower::ServiceExt;
 
 use crate::{
     ApiConfig, ApiState,
-    auth::Access,
-    endpoint::Endpoint,
-    limits::PeerAddress,
     resources::{document, endpoints, router},
 };
 
@@ -201,7 +205,7 @@ impl Bench {
         let boot = Boot::Create { lineage: 7, members: vec![me] };
         let shop = Shop::start(world, raft, boot, ShopConfig::default()).await.unwrap();
         let config = ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: ADMIN_KEY.to_owned(), ..config };
-        let state = ApiState::new(shop, config);
+        let state = crate::start(shop, config);
         Self {
             router: router(state.clone()),
             document: document(),

@@ -143,6 +143,6 @@ async fn a_retry_gets_its_answer_after_the_time_zone_and_the_currency_have_chang
     for (request, first) in [(new, created), (end, ended), (import, imported)] {
         assert_eq!(bench.write(request).await.expect(first.status), first.json());
     }
-    let other = crate::schema::merge([list, json!({"name": "Other"})]);
+    let other = agora_api_base::response::schema::merge([list, json!({"name": "Other"})]);
     bench.write(post(LISTS, other).key("new")).await.problem(422, "IDEMPOTENCY_KEY_REUSED");
 }

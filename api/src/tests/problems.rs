@@ -1,6 +1,10 @@
 //! Every no, as it is written.
 
 use agora_actors::{ReadError, WriteError};
+use agora_api_base::{
+    request::language::Language,
+    response::problem::{Code, Problem, WasApplied},
+};
 use agora_domain::{
     AccountId, Currency, Money, OrderId, OrderStatus, Rejection, SkuEvent, SkuId, SkuTerms, Uid,
     document::{CodedRefusal, RefusalCode},
@@ -8,11 +12,6 @@ use agora_domain::{
     rejection::{InvalidCoupon, Shortage},
 };
 use serde_json::{Value, json};
-
-use crate::{
-    language::Language,
-    problem::{Code, Problem, WasApplied},
-};
 
 const A: &str = "00000000000000000000000001";
 const B: &str = "00000000000000000000000002";

@@ -63,7 +63,7 @@ impl TeaShop {
 }
 
 fn with(body: Value, fields: Value) -> Value {
-    crate::schema::merge([body, fields])
+    agora_api_base::response::schema::merge([body, fields])
 }
 
 fn total(order: &Value) -> i64 {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use agora_actors::WriteRequest;
+use agora_api_base::response::{schema::merge, time::timestamp};
 use agora_domain::{
     AccountId, Command, KeyRef,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
@@ -19,7 +20,6 @@ use super::{
     rules::{create, delete},
     text,
 };
-use crate::{schema::merge, time::timestamp};
 
 const START: &str = "2099-01-01T00:00:00Z";
 

@@ -9,6 +9,10 @@ use std::{
 };
 
 use agora_actors::World;
+use agora_api_payments::{
+    jobs::reconciliation::{reconcile_daily, start_ended_days},
+    reconciliations::backlog::Backlog,
+};
 use agora_fake_providers::{Brand, Outage, RefundMode};
 use agora_raft::Clock;
 use agora_storage::MemDisk;
@@ -16,10 +20,6 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::{Got, ask, get, post, provider_bench::ProviderBench, text};
-use crate::reconciliations::{
-    backlog::Backlog,
-    worker::{reconcile_daily, start_ended_days},
-};
 
 const PATH: &str = "/api/v2/reconciliations";
 const HOUR_MS: i64 = 3_600_000;

@@ -3,14 +3,11 @@
 
 use std::{env, fs, path::Path};
 
+use agora_api_base::{access::permissions::OpenTo, endpoint::Endpoint};
 use agora_domain::people::Permission;
 use serde_json::Value;
 
-use crate::{
-    endpoint::Endpoint,
-    permissions::OpenTo,
-    resources::{document, endpoints},
-};
+use crate::resources::{document, endpoints};
 
 /// Size up to which a JSON value is written in one line.
 const LINE_BYTES: usize = 200;

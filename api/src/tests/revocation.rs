@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use agora_actors::{WriteError, WriteRequest};
+use agora_api_base::access::identity::identify;
 use agora_domain::{AccountKind, Command, KeyRef, people::Requester};
 use tokio::time::{Instant, sleep};
 
@@ -11,7 +12,6 @@ use super::{
     sign_in::{cookie, with, with_cookie},
     *,
 };
-use crate::identity::identify;
 
 fn new_key(permissions: &[&str]) -> Ask {
     post("/api/v2/api-keys", json!({"name": "till", "permissions": permissions}))

@@ -1,10 +1,10 @@
 //! Promotions, settings, shipping and the policies of SKUs: what is stored, and what is refused.
 
+use agora_api_base::response::schema::merge;
 use http::Method;
 use serde_json::{Value, json};
 
 use super::{Ask, Bench, Got, ask, get, money, patch, post, text};
-use crate::schema::merge;
 
 const PROMOTIONS: &str = "/api/v2/promotions";
 const TRADE: &str = "/api/v2/config/trade";

@@ -1,11 +1,12 @@
 //! Setting up a shop.
 
+use agora_api_base::response::schema::merge;
+
 use super::{
     rules::{check_fields, check_invalid},
     sign_in::with,
     *,
 };
-use crate::schema::merge;
 
 const SETUP: &str = "/api/v2/setup";
 

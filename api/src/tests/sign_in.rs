@@ -1,9 +1,10 @@
 //! Signing in, sessions, staff and the keys of programs.
 
+use agora_api_base::access::auth::Access;
 use agora_domain::people::{Permission, Role};
 
 use super::*;
-use crate::{FirstOwner, auth::Access};
+use crate::FirstOwner;
 
 const LOGIN: &str = "/api/v2/auth/login";
 const REFRESH: &str = "/api/v2/auth/refresh";

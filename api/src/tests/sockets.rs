@@ -2,6 +2,7 @@
 
 use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
+use agora_api_base::https::{HANDSHAKE, Https};
 use agora_raft::{BoxFuture, NetStream};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -12,7 +13,6 @@ use tokio::{
 };
 
 use super::*;
-use crate::https::{HANDSHAKE, Https};
 
 struct Served {
     address: SocketAddr,

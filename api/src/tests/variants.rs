@@ -56,7 +56,8 @@ async fn simultaneous_changes_of_any_version_all_succeed_and_lose_nothing() {
     let bench = Bench::start().await;
     let (path, [small, large]) = rice(&bench).await;
     let change = |fields: Value| {
-        let variants = json!([crate::schema::merge([json!({"sku_id": small}), fields]), {"sku_id": large}]);
+        let variants =
+            json!([agora_api_base::response::schema::merge([json!({"sku_id": small}), fields]), {"sku_id": large}]);
         bench.write(ask(Method::PATCH, &path).json(&json!({"variants": variants})).header("if-match", "*"))
     };
     for round in 1..=10 {

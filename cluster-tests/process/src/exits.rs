@@ -396,7 +396,9 @@ mod tests {
     fn the_product_contains_the_expected_messages() {
         let mut text = String::new();
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        for part in ["node/src", "raft/src", "storage/src", "actors/src", "api/src"] {
+        for part in
+            ["node/src", "raft/src", "storage/src", "actors/src", "actors/media", "api/src", "api/base", "api/subjects"]
+        {
             sources(root.join(part), &mut text);
         }
         for words in BUG_EVENTS.iter().chain(&NEVER).chain(&[BUG, NO_SUCCESSOR_SEEN, STUCK]) {

@@ -227,7 +227,7 @@ impl Machine {
             request_timeout_ms: pick::request_timeout_ms(self.plan.seed),
             ..ApiConfig::default()
         };
-        let serving = tokio::spawn(serve(listener, ApiState::new(shop.clone(), config)));
+        let serving = tokio::spawn(serve(listener, agora_api::start(shop.clone(), config)));
         tokio::select! {
             biased;
             reason = shop.cluster().fatal() => return Ended::Fatally(reason),

@@ -1,7 +1,7 @@
 //! The parts that buyers, support and the warehouse have in a case, and the photos of buyers.
 
 use super::{super::console::load, *};
-use crate::media::samples::{encoded, turned, two_colours};
+use crate::tests::samples::{encoded, turned, two_colours};
 
 fn photo(bought: &Bought<'_>, width: u32) -> Ask {
     ask(Method::POST, &format!("{CASES}/photos?order_no={}", bought.order_no)).bytes(turned(&two_colours(width, 4)))

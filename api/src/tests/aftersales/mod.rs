@@ -9,6 +9,7 @@ mod reversals;
 mod review;
 mod transitions;
 
+use agora_api_base::response::schema::merge;
 use futures_util::future::join_all;
 
 use super::{
@@ -16,7 +17,6 @@ use super::{
     sign_in::with,
     *,
 };
-use crate::schema::merge;
 
 const CASES: &str = "/api/v2/aftersales";
 

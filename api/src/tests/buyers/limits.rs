@@ -425,7 +425,10 @@ async fn orders_that_are_paid_or_a_small_part_of_a_sell_out_are_not_counted_as_a
     let (ada, account) = Shopper::customer(&bench, "ada@example.com").await;
     for _ in 0..13 {
         for (sku, units, is_paid) in [(&last, 1, true), (&tea, 9, false)] {
-            let body = crate::schema::merge([order(&account, &[(sku, units)]), json!({"payment_provider": "mock"})]);
+            let body = agora_api_base::response::schema::merge([
+                order(&account, &[(sku, units)]),
+                json!({"payment_provider": "mock"}),
+            ]);
             let placed = ada.send(post("/api/v2/orders", body)).await.expect(201);
             if is_paid {
                 bench.write(step(&placed, "pay", json!({"provider": "mock"}))).await.expect(200);

@@ -1,7 +1,9 @@
 //! The limits that orders of visitors use: by e-mail address, and not after they end unpaid.
 
+use agora_api_base::response::schema::merge;
+
 use super::*;
-use crate::{schema::merge, tests::rules::create};
+use crate::tests::rules::create;
 
 const EMAIL: &str = "ada@example.com";
 

@@ -9,10 +9,10 @@ mod timers;
 
 use std::time::Duration;
 
+use agora_api_base::{request::cursor::now_ms, response::time::Time};
 use agora_domain::{AccountId, Currency, id::PrefixedId, quota::QuotaKey};
 
 use super::*;
-use crate::{cursor::now_ms, time::Time};
 
 /// A shop with all payment methods, 10 units at 11,300, and a buyer with 100,000.
 struct Sale {

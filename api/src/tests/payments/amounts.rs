@@ -1,9 +1,10 @@
 //! Totals of 0, totals below a provider's minimum, and digits that a provider cannot move.
 
+use agora_api_base::response::time::Time;
 use agora_fake_providers::Brand;
 
 use super::*;
-use crate::{tests::provider_bench::ProviderBench, time::Time};
+use crate::tests::provider_bench::ProviderBench;
 
 fn of(currency: &str, amount: i64) -> Value {
     json!({"amount": amount, "currency": currency})
@@ -116,7 +117,7 @@ async fn the_books_equal_stripes_in_a_currency_with_three_decimals() {
         assert_eq!((shop.fake.refunded_minor(&pay_no), collected(&shop).await), (returned, 4_030 - returned));
     }
     let day = shop.write(post("/api/v2/reconciliations", json!({"provider": "stripe", "date": "today"}))).await;
-    tokio::spawn(crate::reconciliations::worker::reconcile_daily(shop.state.clone()));
+    tokio::spawn(agora_api_payments::jobs::reconciliation::reconcile_daily(shop.state.clone()));
     let day = format!("/api/v2/reconciliations/{}", text(&day.expect(202)["id"]));
     assert_eq!(shop.until(&day, |day| day["status"] != "RUNNING").await["status"], "MATCHED");
 

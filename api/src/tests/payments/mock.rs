@@ -1,5 +1,6 @@
 //! The scenarios of the mock provider, and money that arrives late or twice.
 
+use agora_api_providers::registry::ProviderRegistry;
 use agora_connectors::{MockCallback, MockProvider};
 use agora_domain::{
     Command, Currency, KeyRef, Money,
@@ -9,7 +10,7 @@ use agora_domain::{
 use futures_util::future::join_all;
 
 use super::*;
-use crate::{providers::registry::ProviderRegistry, tests::provider_bench::pass_minutes};
+use crate::tests::provider_bench::pass_minutes;
 
 async fn shop_with_ten_seconds_to_pay() -> Bench {
     let bench = mock_shop().await;

@@ -4,11 +4,12 @@ mod prices;
 mod refunds;
 mod tax;
 
+use agora_api_base::response::schema::merge;
+
 use super::{
     rules::{check_invalid, create},
     *,
 };
-use crate::schema::merge;
 
 type Items<'a> = &'a [(&'a str, u64)];
 

@@ -1,10 +1,10 @@
 //! Payouts through the fake providers, the mock, the wallet, and by hand.
 
+use agora_api_base::response::time::Time;
 use agora_fake_providers::{Brand, Outage, RefundMode};
 use futures_util::future::join_all;
 
 use super::{super::provider_bench::ProviderBench, *};
-use crate::time::Time;
 
 /// Starts a payment, and returns its number when the provider knows it.
 async fn open_payment(sold: &Sold<'_>, provider: &str) -> String {

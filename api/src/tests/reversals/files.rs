@@ -1,10 +1,10 @@
 //! Reversals without a callback, which a reconciliation finds.
 
+use agora_api_payments::jobs::reconciliation::reconcile_daily;
 use agora_fake_providers::RefundMode;
 use agora_raft::Clock;
 
 use super::*;
-use crate::reconciliations::worker::reconcile_daily;
 
 const PATH: &str = "/api/v2/reconciliations";
 

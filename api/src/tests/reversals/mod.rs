@@ -8,10 +8,10 @@ mod rounding;
 mod set_off;
 mod upgrading;
 
+use agora_api_base::{request::cursor::now_ms, response::time::Time};
 use agora_fake_providers::{Brand, Callback};
 
 use super::{provider_bench::ProviderBench, *};
-use crate::{cursor::now_ms, time::Time};
 
 /// An order of one unit at 50.00, from a stock of 1, with an attempt to pay it.
 struct Sale<'a> {

@@ -1,5 +1,6 @@
 //! Payments and refunds in a cluster that cannot store reversals yet, because its upgrade is not finished.
 
+use agora_api_payments::jobs::reconciliation::reconcile_daily;
 use agora_apply::Machine;
 use agora_domain::FULFILMENT_LEVEL;
 use agora_raft::{Clock, FOUNDED_GENERATION, found_node, founding_members};
@@ -9,7 +10,6 @@ use agora_storage::{
 };
 
 use super::{files::compare, *};
-use crate::reconciliations::worker::reconcile_daily;
 
 async fn upgrading_shop(brand: Brand) -> ProviderBench {
     let (world, clock) = reconciliations::world_at_dawn();

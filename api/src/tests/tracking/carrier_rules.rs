@@ -107,7 +107,9 @@ async fn a_subscription_that_kuaidi100_has_aborted_is_made_again() {
     assert_eq!(next_call().await, query_at, "Kuaidi100 continues at the other carrier");
 
     depot.push(&depot.fake.abort("ZT0001", "")).await.expect(200);
-    let after = |minutes: i64| text(&json!(crate::time::Time(depot.bench.state.shop.wall_ms() + minutes * 60_000)));
+    let after = |minutes: i64| {
+        text(&json!(agora_api_base::response::time::Time(depot.bench.state.shop.wall_ms() + minutes * 60_000)))
+    };
     assert!((after(30)..after(40)).contains(&next_call().await));
     depot.post(&id, "tracking", json!({})).await.expect(200);
     depot.settled(&id).await;

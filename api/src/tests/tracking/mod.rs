@@ -3,6 +3,8 @@
 mod carrier_rules;
 
 use agora_actors::external::{CallFailure, Connector, LaneConfig};
+use agora_api_base::documents::own_writes::write_once;
+use agora_api_fulfilment::carriers::tracking::track;
 use agora_domain::{
     Command, Document, Uid,
     calls::FAILURES_MAX,
@@ -15,7 +17,7 @@ use futures_util::future::BoxFuture;
 use tokio::time::{Duration, Instant};
 
 use super::{provider_bench::pass_minutes, *};
-use crate::{ServiceUrls, carriers::tracking::track, own_writes::write_once};
+use crate::ServiceUrls;
 
 const DEAD_LETTERS: &str = "/api/v2/lanes/dead-letters";
 
@@ -83,7 +85,7 @@ impl Depot {
 
     /// Waits until the next call is hours away.
     async fn settled(&self, id: &str) {
-        let soon = text(&json!(crate::time::Time(self.bench.state.shop.wall_ms() + 3_600_000)));
+        let soon = text(&json!(agora_api_base::response::time::Time(self.bench.state.shop.wall_ms() + 3_600_000)));
         self.until(id, |tracking| text(&tracking["next_call_at"]) > soon).await;
     }
 }

@@ -54,7 +54,7 @@ impl OneNode {
         let shop = Shop::start(world, raft, boot, config).await.unwrap();
         let config =
             ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: ADMIN_KEY.to_owned(), ..ApiConfig::default() };
-        Arc::new(OneNode { router: agora_api::router(ApiState::new(shop, config)), born: Instant::now() })
+        Arc::new(OneNode { router: agora_api::router(agora_api::start(shop, config)), born: Instant::now() })
     }
 }
 

@@ -1,0 +1,14 @@
+//! The bytes of pictures: how they are checked, scaled, stored and downloaded. Knows no endpoint.
+//!
+//! Reading order: [`picture`] (checks and scales a picture), [`worker`] (does so in another process),
+//! [`store`], [`s3`] and [`library`] (what this node has), [`download`] (pictures from other servers).
+
+pub mod address_scope;
+pub mod download;
+pub mod library;
+pub mod picture;
+pub mod s3;
+#[cfg(test)]
+mod samples;
+pub mod store;
+pub mod worker;

@@ -1,0 +1,58 @@
+//! Masks how customers can be reached. Support sees enough to recognize a caller, but cannot copy
+//! the shop's contacts.
+
+use agora_domain::{address::Address, people::Permission};
+
+use crate::access::auth::Caller;
+
+const MASK: &str = "***";
+/// Number of characters at the end of a telephone number that remain visible.
+const PHONE_END_CHARS: usize = 4;
+
+impl Caller {
+    pub fn shown_email(&self, email: String) -> String {
+        self.shown(email, |email| {
+            let (name, host) = email.split_once('@').unwrap_or_default();
+            format!("{name:.1}{MASK}@{host}")
+        })
+    }
+
+    /// A client that may only read or ship orders does not see who has filled a cart.
+    pub fn shown_cart_email(&self, email: String) -> Option<String> {
+        let needs = [Permission::CustomersRead, Permission::OrdersWrite];
+        let may_see = self.is_buyer() || needs.into_iter().any(|permission| self.permissions.has(permission));
+        may_see.then(|| self.shown_email(email))
+    }
+
+    pub fn shown_phone(&self, phone: String) -> String {
+        self.shown(phone, |phone| {
+            let hidden = phone.chars().count().saturating_sub(PHONE_END_CHARS).max(PHONE_END_CHARS);
+            MASK.chars().chain(phone.chars().skip(hidden)).collect()
+        })
+    }
+
+    /// The recipient and the town always remain visible.
+    pub fn shown_address(&self, address: Address) -> Address {
+        let line = |text| self.shown(text, |_| MASK.to_owned());
+        Address {
+            phone: self.shown_phone(address.phone),
+            line1: line(address.line1),
+            line2: line(address.line2),
+            postal_code: line(address.postal_code),
+            ..address
+        }
+    }
+
+    /// A client that may only read orders sees the place of tax and shipping fee, and no person.
+    pub fn shown_order_address(&self, address: Address) -> Address {
+        let needs = [Permission::CustomersRead, Permission::ShipmentsWrite, Permission::OrdersWrite];
+        if self.is_buyer() || needs.into_iter().any(|permission| self.permissions.has(permission)) {
+            return self.shown_address(address);
+        }
+        Address { country: address.country, region: address.region, ..Address::default() }
+    }
+
+    fn shown(&self, text: String, mask: impl FnOnce(&str) -> String) -> String {
+        if self.sees_contacts || text.is_empty() { text } else { mask(&text) }
+    }
+}

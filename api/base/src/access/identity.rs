@@ -1,0 +1,165 @@
+//! Recognizes staff, customers and guests by their tokens, and programs by their keys.
+//!
+//! Sessions and keys are looked up in this node's rows for every request. These rows may be old, so
+//! the credential is checked again before the request has an effect or a response, see
+//! `revocation`.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView};
+use agora_domain::{
+    AccountId, OrderId, Uid,
+    buyers::Customer,
+    document::DocumentId,
+    id::PrefixedId,
+    people::{ApiKey, Credential, Permissions, Role, Staff},
+};
+use http::{HeaderMap, header::AUTHORIZATION};
+use tokio::time::Instant;
+
+use crate::{
+    access::{
+        auth::{Access, Bearer, Caller, Principal, check_key, unauthenticated, unknown_key},
+        permissions::AccessRules,
+        person::{Person, person_of},
+    },
+    request::cursor::now_s,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+
+/// Beginning of the keys of programs. An id and the secret follow, separated by `_`.
+pub const KEY_PREFIX: &str = "sk_";
+
+/// Returns the client of a request, if it may use an endpoint with this access.
+///
+/// # Errors
+/// 401 and 403; 503 when this node cannot read the session.
+pub async fn admit(api: &ApiState, access: Access, rules: AccessRules, headers: &HeaderMap) -> ApiResult<Caller> {
+    let is_visitor = access == Access::Visitor && !headers.contains_key(AUTHORIZATION);
+    if is_visitor || matches!(access, Access::Open | Access::SignIn) {
+        return Ok(Caller::ANYONE);
+    }
+    let token = match api.keys.bearer(headers)? {
+        Bearer::Key(caller) => return check_key(access, caller),
+        Bearer::Token(token) => token,
+    };
+    let caller = of_token(api, token).await?;
+    match (access, caller.principal) {
+        (Access::Staff, Principal::Staff(_)) | (Access::Customer, Principal::Customer(_)) => return Ok(caller),
+        (Access::Staff, _) => return Err(forbidden("a member of staff")),
+        (Access::Customer, _) => return Err(forbidden("a customer who has signed in")),
+        (_, buyer) if caller.is_buyer() && rules.is_open_to(buyer) => return Ok(caller),
+        _ => {}
+    }
+    match rules.permission {
+        Some(permission) if caller.permissions.has(permission) => {
+            if caller.account.is_some() && !rules.is_for_one_account {
+                let detail = "this endpoint has data of all customers, and you may only use that of one";
+                return Err(Problem::new(Code::RowScope, detail));
+            }
+            Ok(caller)
+        }
+        Some(permission) => Err(forbidden(&format!("the permission {}", permission.as_str()))),
+        None => Err(forbidden("a key of the configuration")),
+    }
+}
+
+/// Returns the client that a bearer key belongs to, on whichever endpoint it is used.
+///
+/// # Errors
+/// 401, and 503 when this node cannot read the session.
+pub async fn identify(api: &ApiState, headers: &HeaderMap) -> ApiResult<Caller> {
+    match api.keys.bearer(headers)? {
+        Bearer::Key(caller) => Ok(caller),
+        Bearer::Token(token) => of_token(api, token).await,
+    }
+}
+
+fn forbidden(needed: &str) -> Box<Problem> {
+    Problem::new(Code::Forbidden, format!("this endpoint requires {needed}"))
+}
+
+async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
+    if let Some((session, (id, staff))) = signed_in::<Staff>(api, token).await? {
+        let (permissions, sees_contacts) = (staff.role.permissions(), staff.role != Role::Support);
+        let account = staff.account_id;
+        let credential = Credential::StaffSession { id: session, role: staff.role, account };
+        return Ok(Caller { principal: Principal::Staff(id), permissions, account, sees_contacts, credential });
+    }
+    if let Some((session, (id, _))) = signed_in::<Customer>(api, token).await? {
+        let credential = Credential::CustomerSession(session);
+        return Ok(Caller { credential, ..Caller::buyer(Principal::Customer(AccountId(id))) });
+    }
+    if let Some(cart) = api.tokens.carts.open(token) {
+        return Ok(Caller::buyer(Principal::GuestCart(cart)));
+    }
+    if let Some(order) = api.tokens.orders.open(token) {
+        return Ok(Caller::buyer(Principal::GuestOrder(OrderId(order))));
+    }
+    let (id, secret) = key_parts(token).ok_or_else(unknown_key)?;
+    let local = read(api, Consistency::Local, None).await?;
+    let key = match key(&local, id)? {
+        Some(key) => Some(key),
+        // It may have been created a moment ago, through another node.
+        None => key_now(api, id).await?,
+    };
+    let given = blake3::hash(secret.as_bytes());
+    let stored = key.as_ref().and_then(|key| blake3::Hash::from_hex(&key.secret_hash).ok());
+    let is_right = stored.unwrap_or(blake3::Hash::from_bytes([0; 32])) == given;
+    let key = key.filter(|_| is_right).ok_or_else(unknown_key)?;
+    if key.expires_at.is_some_and(|at| at.ms() / 1_000 <= now_s() as i64) {
+        return Err(unauthenticated("the key has expired: create a new one"));
+    }
+    let permissions = Permissions::of(&key.permissions);
+    let (principal, credential) = (Principal::Program(id.uid()), Credential::Key(id.uid()));
+    Ok(Caller { principal, permissions, account: key.account_id, sees_contacts: true, credential })
+}
+
+async fn key_now(api: &ApiState, id: DocumentId<ApiKey>) -> ApiResult<Option<ApiKey>> {
+    key(&read(api, Consistency::Linearizable, None).await?, id)
+}
+
+fn key(view: &ReadView, id: DocumentId<ApiKey>) -> ApiResult<Option<ApiKey>> {
+    let document = view.document(id).map_err(Problem::storage)?;
+    document.map(|document| document.read().map_err(Problem::storage)).transpose()
+}
+
+/// Splits the key of a program into its id and its secret.
+fn key_parts(token: &str) -> Option<(DocumentId<ApiKey>, &str)> {
+    let (id, secret) = token.strip_prefix(KEY_PREFIX)?.split_once('_')?;
+    Some((id.parse::<Uid>().ok()?.into(), secret))
+}
+
+/// Returns the session and the person of an access token, or `None` if the text is no token of such
+/// a person.
+async fn signed_in<P: Person>(api: &ApiState, token: &str) -> ApiResult<Option<(Uid, (Uid, P))>> {
+    let Some(access) = api.tokens.of(P::AUDIENCE).access(token) else { return Ok(None) };
+    if access.expires_s <= now_s() {
+        return Err(Problem::new(Code::TokenExpired, "the access token has expired: refresh the session"));
+    }
+    person_of(&read_session(api, access.index).await?, access.session).map(|person| Some((access.session, person)))
+}
+
+/// Returns a view that contains the session of a token, if there is one. `index` is the log index in
+/// the token.
+///
+/// # Errors
+/// 503 when it is not available in time.
+pub async fn read_session(api: &ApiState, index: u64) -> ApiResult<ReadView> {
+    match read(api, Consistency::Local, Some(index)).await {
+        // The index may be that of an earlier cluster with the same configuration. A linearizable
+        // view contains every session.
+        Err(problem) if problem.code == Code::StaleRead => read(api, Consistency::Linearizable, None).await,
+        read => read,
+    }
+}
+
+/// Returns a view of this node's rows.
+///
+/// # Errors
+/// 503 when it is not available in time.
+pub async fn read(api: &ApiState, consistency: Consistency, min_index: Option<u64>) -> ApiResult<ReadView> {
+    let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
+    Ok(api.shop.read(consistency, min_index, deadline).await?)
+}

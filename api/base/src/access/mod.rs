@@ -1,0 +1,13 @@
+//! Who sends a request, what they may do and see, and how many requests they may send.
+
+pub mod auth;
+mod contact_data;
+pub mod identity;
+pub mod limits;
+pub mod own_account;
+pub mod permissions;
+pub mod person;
+pub mod readers;
+pub mod revocation;
+pub mod tokens;
+mod unlisted_proxy;

@@ -1,0 +1,91 @@
+//! What staff and customers have in common: a password and sessions.
+
+use agora_actors::ReadView;
+use agora_domain::{
+    AccountId, Uid,
+    buyers::{Customer, CustomerAction, CustomerSession, CustomerStatus},
+    document::DocumentBody,
+    people::{Actor, Session, SessionDocument, SessionStatus, Staff, StaffAction, StaffStatus},
+};
+
+use crate::{
+    access::{auth::unauthenticated, tokens::Audience},
+    response::problem::{ApiResult, Problem},
+};
+
+/// A kind of documents whose owners sign in. Their code identifies them.
+pub trait Person: DocumentBody {
+    type Session: SessionDocument;
+    const AUDIENCE: Audience;
+    /// The action that ends all sessions.
+    const SIGN_OUT: Self::Action;
+
+    fn set_password(password_hash: String) -> Self::Action;
+
+    fn actor(id: Uid) -> Actor;
+
+    /// Returns `None` if the person may not sign in.
+    fn valid_password_hash(&self) -> Option<&str>;
+
+    fn sign_in_epoch(&self) -> u32;
+}
+
+impl Person for Staff {
+    type Session = Session;
+    const AUDIENCE: Audience = Audience::Staff;
+    const SIGN_OUT: StaffAction = StaffAction::SignOut;
+
+    fn set_password(password_hash: String) -> StaffAction {
+        StaffAction::SetPassword { password_hash }
+    }
+
+    fn actor(id: Uid) -> Actor {
+        Actor::Staff(id)
+    }
+
+    fn valid_password_hash(&self) -> Option<&str> {
+        (self.status == StaffStatus::Active).then_some(&self.password_hash)
+    }
+
+    fn sign_in_epoch(&self) -> u32 {
+        self.sign_in_epoch
+    }
+}
+
+impl Person for Customer {
+    type Session = CustomerSession;
+    const AUDIENCE: Audience = Audience::Customers;
+    const SIGN_OUT: CustomerAction = CustomerAction::SignOut;
+
+    fn set_password(password_hash: String) -> CustomerAction {
+        CustomerAction::SetPassword { password_hash }
+    }
+
+    fn actor(id: Uid) -> Actor {
+        Actor::Customer(AccountId(id))
+    }
+
+    fn valid_password_hash(&self) -> Option<&str> {
+        self.password_hash.as_deref().filter(|_| self.status == CustomerStatus::Active)
+    }
+
+    fn sign_in_epoch(&self) -> u32 {
+        self.sign_in_epoch
+    }
+}
+
+/// Returns the person whose session this is.
+///
+/// # Errors
+/// 401 when the session has ended.
+pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)> {
+    let session: P::Session = view.content(session).map_err(Problem::storage)?.ok_or_else(session_ended)?;
+    let (id, state) = session.into_parts();
+    let person: P = view.content(id).map_err(Problem::storage)?.ok_or_else(session_ended)?;
+    let is_current = state.status == SessionStatus::Active && state.sign_in_epoch == person.sign_in_epoch();
+    if is_current && person.valid_password_hash().is_some() { Ok((id, person)) } else { Err(session_ended()) }
+}
+
+pub fn session_ended() -> Box<Problem> {
+    unauthenticated("the session has ended: sign in again")
+}

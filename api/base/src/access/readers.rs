@@ -1,0 +1,97 @@
+//! Who may read the events of each kind of entity, and under which topic the audit trail lists them.
+//!
+//! A kind of documents declares both in its `KIND`. Nobody sees the data of an unknown kind.
+
+use agora_actors::read::AuditSubject;
+use agora_domain::{
+    Change, ClaimEvent, DocumentEvent, SkuEvent, claim,
+    document::{DocumentBody, DocumentRules, KINDS},
+    media::MediaFile,
+    people::{AuditTopic, Permission},
+    pricing::Coupon,
+};
+
+use AuditTopic::{Access, Catalog, Customers, Money, Orders, Prices, Settings, SignIns, Stock};
+use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRead};
+
+use crate::access::auth::{Caller, Principal};
+
+/// Returns the lists of the audit trail that belong to a topic.
+pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
+    let own: &[AuditSubject] = match topic {
+        Money => &[AuditSubject::Ledger, AuditSubject::Losses],
+        Prices => &[AuditSubject::Prices],
+        Stock => &[AuditSubject::Stock],
+        Access => &[AuditSubject::Passwords],
+        Orders => &[AuditSubject::Orders],
+        Catalog => &[AuditSubject::Skus],
+        Customers => &[AuditSubject::Accounts],
+        Settings | SignIns => &[],
+    };
+    let kinds = KINDS.iter().filter(move |rules| rules.kind.audit_topic == topic);
+    kinds.map(|rules| AuditSubject::Documents(rules.kind.number)).chain(own.iter().copied())
+}
+
+/// Whether a reader of coupons also gets the printed codes that belong to nobody yet. They are worth
+/// money, so among staff only those do who can print them.
+pub fn sees_unused_codes(caller: Caller) -> bool {
+    !matches!(caller.principal, Principal::Staff(_)) || caller.permissions.has(Permission::PromotionsWrite)
+}
+
+/// Whether a client may read the data of an event.
+pub fn may_read(caller: Caller, change: &Change) -> bool {
+    let has = |permission| caller.permissions.has(permission);
+    match change {
+        Change::Sku(_, SkuEvent::Created { .. } | SkuEvent::Changed { .. }) => has(CatalogRead),
+        Change::Sku(..) => has(StockRead),
+        Change::Order(..) => has(OrdersRead),
+        Change::Account(..) => has(CustomersRead),
+        // A quota counts what an order has used.
+        Change::Quota(..) => has(PromotionsRead) || has(OrdersRead),
+        // A claim reveals a code. Its realm is named after the kind of its owners, such as
+        // `location_code`.
+        Change::Claim(_, ClaimEvent::Taken { name, .. } | ClaimEvent::Released { name, .. }) => {
+            match claim::parts(name).0.rsplit_once('_') {
+                Some(("sku" | "unlisted", _)) => has(CatalogRead),
+                // The code is the hash of a picture, which may be a buyer's photo.
+                Some(("file", _)) => has(CatalogRead) && has(OrdersRead),
+                Some(("coupon", _)) if !sees_unused_codes(caller) => false,
+                Some((kind, _)) => KINDS.iter().any(|rules| rules.kind.name == kind && has(rules.kind.read_permission)),
+                None => false,
+            }
+        }
+        Change::Document(_, event) if !sees_unused_codes(caller) && is_unused_code(event) => false,
+        Change::Document(_, event) if is_photo(event) => has(OrdersRead),
+        Change::Document(_, event) => {
+            DocumentRules::find(event.kind()).is_some_and(|rules| has(rules.kind.read_permission))
+        }
+    }
+}
+
+fn is_unused_code(event: &DocumentEvent) -> bool {
+    let DocumentEvent::Written { kind, body, .. } = event else { return false };
+    *kind == Coupon::KIND.number && !Coupon::parse(body).is_ok_and(|one| one.customer_id.is_some())
+}
+
+/// Whether an event writes the file of a photo that a buyer has sent.
+fn is_photo(event: &DocumentEvent) -> bool {
+    let DocumentEvent::Written { kind, body, .. } = event else { return false };
+    *kind == MediaFile::KIND.number && MediaFile::parse(body).is_ok_and(|file| file.order_id.is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_domain::{ClaimId, Uid, people::Permissions};
+
+    use super::*;
+
+    #[test]
+    fn nobody_reads_an_unknown_kind_or_realm() {
+        let removed = DocumentEvent::Removed { kind: u16::MAX, version: 2, event_type: "a.b.deleted".into() };
+        let taken = ClaimEvent::Taken { name: "webhook_code:secret".into(), owner: Uid(1) };
+        let caller = Caller { permissions: Permissions::of(&Permission::ALL), ..Caller::ANYONE };
+        for change in [Change::Document(Uid(1), Box::new(removed)), Change::Claim(ClaimId(Uid(2)), taken)] {
+            assert!(!may_read(caller, &change), "{change:?}");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Settings of the API.
+
+use std::sync::Arc;
+
+use agora_connectors::OutboundClient;
+use agora_media::{
+    download::DownloadRules,
+    store::{MediaMemory, MediaStore},
+    worker::PictureProgram,
+};
+use agora_storage::backup::BackupTarget;
+
+use crate::{
+    access::limits::LimitsConfig,
+    https::{Expiry, Https},
+};
+
+#[derive(Clone)]
+pub struct ApiConfig {
+    /// Bearer key for the endpoints of the shop.
+    pub shop_key: String,
+    /// Bearer key for cluster administration and metrics.
+    pub admin_key: String,
+    /// A secret that only the nodes of the cluster know. It makes the tokens of sessions, and
+    /// encrypts the keys of payment providers.
+    pub node_secret: String,
+    /// The member of staff who can sign in while the shop has none.
+    pub first_owner: Option<FirstOwner>,
+    /// Origins of pages that may use the API from a browser, such as `https://shop.example`.
+    pub cors_origins: Vec<String>,
+    /// Maximum size of a request body, in bytes. Default: 1 MiB.
+    pub body_bytes_max: usize,
+    /// Maximum length of path and query, in bytes. Default: 8 KiB.
+    pub uri_bytes_max: usize,
+    /// Maximum time for a write, in milliseconds. If its outcome is not known by then, the response
+    /// is 504. Default: 10 s.
+    pub request_timeout_ms: u64,
+    /// Maximum time for which a read waits for the requested freshness, in milliseconds. An
+    /// election takes about a second; after a longer wait, another node is more likely to succeed.
+    /// Default: 3 s.
+    pub read_timeout_ms: u64,
+    /// Maximum time for receiving a request body, in milliseconds. Default: 10 s.
+    pub body_timeout_ms: u64,
+    /// Maximum time for receiving a request's head, in milliseconds. Default: 30 s.
+    pub header_timeout_ms: u64,
+    /// Time after which an idle connection is closed, in milliseconds. Most load balancers keep
+    /// idle connections for 60 s; a longer time here ensures that they never use a connection that
+    /// is about to close. Default: 75 s.
+    pub idle_timeout_ms: u64,
+    /// Time after which a connection is closed if the client does not read its response, in
+    /// milliseconds. Default: 30 s.
+    pub write_timeout_ms: u64,
+    /// Maximum number of open connections; further ones are closed at once. Default: 12,000.
+    pub connections_max: usize,
+    /// Maximum number of waiting long polls of the change feed; further ones return at once. As
+    /// many requests again may wait for payments. Default: 4,096.
+    pub polls_max: usize,
+    /// Maximum time for requests in progress when the node stops, in milliseconds. Default: 10 s.
+    pub drain_timeout_ms: u64,
+    /// `None` means plain HTTP, and that other nodes speak it too.
+    pub https: Option<Arc<dyn Https>>,
+    /// The certificates whose expiry is a metric.
+    pub certificates: Option<Arc<dyn Expiry>>,
+    pub backups: BackupConfig,
+    pub media: MediaConfig,
+    pub limits: LimitsConfig,
+    pub services: ServiceUrls,
+}
+
+impl Default for ApiConfig {
+    /// Returns the defaults. The keys are empty and must be set.
+    fn default() -> Self {
+        Self {
+            shop_key: String::new(),
+            admin_key: String::new(),
+            node_secret: String::new(),
+            first_owner: None,
+            cors_origins: Vec::new(),
+            body_bytes_max: 1_024 * 1_024,
+            uri_bytes_max: 8 * 1_024,
+            request_timeout_ms: 10_000,
+            read_timeout_ms: 3_000,
+            body_timeout_ms: 10_000,
+            header_timeout_ms: 30_000,
+            idle_timeout_ms: 75_000,
+            write_timeout_ms: 30_000,
+            connections_max: 12_000,
+            polls_max: 4_096,
+            drain_timeout_ms: 10_000,
+            https: None,
+            certificates: None,
+            backups: BackupConfig::default(),
+            media: MediaConfig::default(),
+            limits: LimitsConfig::default(),
+            services: ServiceUrls::default(),
+        }
+    }
+}
+
+/// The origins of the APIs of payment providers and carriers. They are empty by default, so that no
+/// test can reach a real one.
+#[derive(Clone, Debug, Default)]
+pub struct ServiceUrls {
+    pub wechat: String,
+    pub alipay: String,
+    pub stripe: String,
+    pub sf: String,
+    pub kuaidi100: String,
+    pub client: OutboundClient,
+}
+
+/// How a node gets and keeps pictures.
+#[derive(Clone)]
+pub struct MediaConfig {
+    pub store: Arc<dyn MediaStore>,
+    /// The program that decodes pictures. `None` decodes them in this process.
+    pub program: Option<PictureProgram>,
+    /// From where pictures may be downloaded.
+    pub downloads: DownloadRules,
+}
+
+impl Default for MediaConfig {
+    fn default() -> Self {
+        Self { store: Arc::new(MediaMemory::default()), program: None, downloads: DownloadRules::default() }
+    }
+}
+
+/// The e-mail address of the first owner, and the hash of the password.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FirstOwner {
+    pub email: String,
+    /// Argon2id, as a PHC string.
+    pub password_hash: String,
+}
+
+/// The destination of backups, and the number that is kept.
+#[derive(Clone)]
+pub struct BackupConfig {
+    /// `None` means the node's own disk.
+    pub target: Option<Arc<dyn BackupTarget>>,
+    /// Number of this cluster's newest backups that are kept when another one is made.
+    pub keep: usize,
+}
+
+impl Default for BackupConfig {
+    fn default() -> Self {
+        Self { target: None, keep: 7 }
+    }
+}

@@ -1,0 +1,424 @@
+//! The endpoints that all kinds of documents have in common: create, list, read, patch, perform an
+//! action, and delete.
+//!
+//! Each resource builds its endpoints with these functions, in a file of its own. `T` is the kind of
+//! document, `B` the request body. A body has only the fields that a client may set, and is checked
+//! before the shop receives the request. The response contains the content as it is stored.
+
+pub mod forms;
+pub mod only_document;
+pub mod own_writes;
+
+use std::collections::BTreeSet;
+
+use agora_actors::{Consistency, ReadView, Written};
+use agora_domain::{
+    Answer, Command, Document, KeyRef, Uid,
+    document::{
+        DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey, hide_secrets, state::version_before,
+    },
+    id::PrefixedId,
+};
+use http::Method;
+use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error};
+use serde_json::{Map, Value, json};
+
+use crate::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::parse,
+        check::Check,
+        cursor::{Cursor, now_s},
+        headers::{self, Expected, Reading},
+        query::Query,
+    },
+    response::{
+        page::PageView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{boolean, count, id, object, string, time},
+        text::Text,
+        time::Time,
+    },
+};
+
+/// Number of documents after which a filtered page ends, even if it is not full.
+const PAGE_READS_MAX: usize = 2_000;
+
+pub fn schemas() -> Value {
+    json!({
+        "Deleted": object([("id", string()), ("deleted", boolean()), ("log_index", count())]),
+    })
+}
+
+/// Returns the schema of a kind of document with these fields.
+pub fn schema<T: DocumentBody>(mut fields: Value) -> Value {
+    let metadata = object([
+        ("id", id(T::KIND.id_prefix)),
+        ("version", count()),
+        ("log_index", count()),
+        ("created_at", time()),
+        ("updated_at", time()),
+    ]);
+    for (name, schema) in metadata["properties"].as_object().into_iter().flatten() {
+        fields["properties"][name] = schema.clone();
+    }
+    let required = [&fields["required"], &metadata["required"]].map(|names| names.as_array().cloned());
+    fields["required"] = required.into_iter().flatten().flatten().collect();
+    fields
+}
+
+/// Returns the schema of a response that is a new document, or its preview.
+pub fn preview_schema<T: DocumentBody>(fields: &Value) -> Value {
+    let mut either = schema::<T>(fields.clone());
+    either["description"] = "A preview has `dry_run` and `at_index` instead of an id, a version and times.".into();
+    either["required"] = fields["required"].clone();
+    either["properties"]["dry_run"] = boolean();
+    either["properties"]["at_index"] = count();
+    either
+}
+
+/// Returns a document that a request names.
+///
+/// # Errors
+/// 404 if it does not exist.
+pub fn find<T: DocumentBody>(view: &ReadView, id: DocumentId<T>) -> ApiResult<Document> {
+    view.document(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(T::KIND.name, id.to_string()))
+}
+
+/// A document in a response: the fields of its content, and its metadata.
+#[derive(Debug, Serialize)]
+pub struct DocumentView<T: DocumentBody> {
+    id: Text<DocumentId<T>>,
+    #[serde(flatten)]
+    body: WithoutSecrets<T>,
+    version: u64,
+    log_index: u64,
+    created_at: Time,
+    updated_at: Time,
+}
+
+impl<T: DocumentBody> DocumentView<T> {
+    /// `log_index` is the index of the write's entry, or for a read, of the entry that last changed
+    /// the document.
+    ///
+    /// # Errors
+    /// 500 when the content cannot be parsed.
+    pub fn new(document: &Document, log_index: u64) -> ApiResult<Self> {
+        Ok(Self::with(document.read().map_err(Problem::storage)?, document, log_index))
+    }
+
+    /// Shows `body` as the content of a document.
+    pub fn with(body: T, document: &Document, log_index: u64) -> Self {
+        Self {
+            id: Text(document.id.into()),
+            body: WithoutSecrets(body),
+            version: document.version,
+            log_index,
+            created_at: Time(document.created_ms),
+            updated_at: Time(document.updated_ms),
+        }
+    }
+}
+
+/// Serializes the content of a document without [`DocumentBody::SECRETS`].
+#[derive(Debug)]
+struct WithoutSecrets<T>(T);
+
+impl<T: DocumentBody> Serialize for WithoutSecrets<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if T::SECRETS.is_empty() {
+            return self.0.serialize(serializer);
+        }
+        let mut content = serde_json::to_value(&self.0).map_err(S::Error::custom)?;
+        hide_secrets(&mut content, T::SECRETS);
+        content.serialize(serializer)
+    }
+}
+
+#[derive(Serialize)]
+struct DeletedView<T: DocumentBody> {
+    id: Text<DocumentId<T>>,
+    deleted: bool,
+    log_index: u64,
+}
+
+/// The fields that a request changes, as a JSON Merge Patch.
+#[derive(Debug, Default, Serialize)]
+pub struct FieldChanges(Map<String, Value>);
+
+impl FieldChanges {
+    /// Changes a field, if there is a new value.
+    pub fn set(&mut self, name: &str, value: Option<impl Serialize>) {
+        self.0.extend(value.map(|value| (name.to_owned(), json!(value))));
+    }
+
+    /// Resets a field to its default.
+    pub fn reset(&mut self, name: &str) {
+        self.0.insert(name.to_owned(), Value::Null);
+    }
+
+    /// # Errors
+    /// 400 with all errors of the body, and if it changes nothing.
+    pub fn done(self, mut check: Check) -> ApiResult<Self> {
+        if self.0.is_empty() {
+            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+        }
+        check.done(Some(self))
+    }
+
+    pub fn into_json(self) -> String {
+        Value::from(self.0).to_string()
+    }
+
+    /// Returns the content of a new document: these fields, and `defaults` for all others.
+    pub fn into_content(self, mut defaults: Value) -> String {
+        for (name, value) in self.0 {
+            defaults[name] = value;
+        }
+        defaults.to_string()
+    }
+}
+
+pub fn json_text(value: &impl Serialize) -> String {
+    // All values come from JSON, so they have no map whose keys are not text.
+    agora_domain::document::to_json(value).expect("a request is made of text, numbers and lists")
+}
+
+/// `POST …`: creates a document.
+pub fn create<T: DocumentBody, B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(B) -> ApiResult<T>,
+) -> Endpoint {
+    Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
+        let body = read(parse::<B>(&call.body().await?)?)?;
+        let create = DocumentOperation::Create(json_text(&body));
+        let request = DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation: create };
+        let written = call.write(Command::Document(request)).await?;
+        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+        let location = format!("{path}/{}", DocumentId::<T>::from(document.id));
+        Ok(show_written::<T>(&written, document, Success::Created)?.at(location))
+    })
+}
+
+/// `GET …`: lists documents, oldest first. `list` returns the list that the query selects.
+pub fn list<T: DocumentBody>(
+    path: &'static str,
+    operation: &'static str,
+    list: fn(&Query<'_>) -> ApiResult<ListKey>,
+) -> Endpoint {
+    list_as::<T, _>(path, operation, list, |_, document| DocumentView::<T>::new(document, document.index))
+}
+
+/// `GET …`: lists documents like [`list`], each as `show` describes it.
+pub fn list_as<T: DocumentBody, V: Serialize + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    list: fn(&Query<'_>) -> ApiResult<ListKey>,
+    show: fn(&ReadView, &Document) -> ApiResult<V>,
+) -> Endpoint {
+    Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
+        let key = list(&call.query()?)?;
+        page::<T, V>(&call, key, |view, document| show(view, document).map(Some)).await
+    })
+}
+
+/// Responds with a page of a list, without the documents for which `show` returns `None`.
+///
+/// # Errors
+/// 400 and 410 for an invalid limit or cursor, and those of `show`.
+pub async fn page<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    key: ListKey,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+) -> ApiResult<Reply> {
+    sorted_page::<T, V>(call, key, false, show).await
+}
+
+/// Responds like [`page`], with the oldest or the newest document first.
+///
+/// # Errors
+/// The same as [`page`].
+pub async fn sorted_page<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    key: ListKey,
+    newest_first: bool,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+) -> ApiResult<Reply> {
+    merged_page::<T, V>(call, &[key], newest_first, show).await
+}
+
+/// Responds like [`sorted_page`], from several lists that have no document in common.
+///
+/// # Errors
+/// The same as [`page`].
+pub async fn merged_page<T: DocumentBody, V: Serialize>(
+    call: &Call,
+    keys: &[ListKey],
+    newest_first: bool,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let limit = query.limit()?;
+    let name = keys.iter().fold(call.route().to_owned(), |name, key| format!("{name} {} {}", key.list, key.value));
+    let cursor = call.cursor(&query, &name)?;
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let mut last = cursor.map(|cursor| Uid(cursor.after));
+    let (mut data, mut has_more) = (Vec::new(), false);
+    let ids = |key: &ListKey| view.document_ids::<T>(*key, last.map(DocumentId::from), newest_first).peekable();
+    let mut lists: Vec<_> = BTreeSet::from_iter(keys).into_iter().map(ids).collect();
+    let rank = |id: &DocumentId<T>| if newest_first { !id.uid().0 } else { id.uid().0 };
+    let merged = std::iter::from_fn(|| {
+        // An error has no rank, so it comes first.
+        let ranked = lists.iter_mut().filter_map(|list| Some((list.peek()?.as_ref().ok().map(rank), list)));
+        ranked.min_by_key(|(rank, _)| *rank)?.1.next()
+    });
+    for (read, id) in merged.enumerate() {
+        has_more = data.len() == limit || read == PAGE_READS_MAX;
+        if has_more {
+            break;
+        }
+        let id = id.map_err(Problem::storage)?;
+        let document = view.document(id).map_err(Problem::storage)?;
+        let document = document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))?;
+        data.extend(show(&view, &document)?);
+        last = Some(document.id);
+    }
+    let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
+    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+    let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+/// `GET …/{…_id}`: returns a document.
+pub fn read<T: DocumentBody>(path: &'static str, operation: &'static str) -> Endpoint {
+    Endpoint::get(path, Access::Shop, operation, async |call: Call| {
+        let id = path_id::<T>(&call)?;
+        let view = call.view(Reading::One).await?;
+        let document = find(&view, id)?;
+        let reply = if headers::has_already(&call.headers, document.version) {
+            Reply::not_modified(document.version)
+        } else {
+            Reply::json(Success::Ok, &DocumentView::<T>::new(&document, document.index)?).version(document.version)
+        };
+        Ok(reply.read(view.index(), view.staleness()))
+    })
+}
+
+/// `PATCH …/{…_id}`: changes some fields. Requires `If-Match`.
+pub fn patch<T: DocumentBody, B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(B) -> ApiResult<FieldChanges>,
+) -> Endpoint {
+    Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
+        let (id, expected) = (path_id::<T>(&call)?, headers::if_match(&call.headers)?);
+        let changes = read(parse::<B>(&call.body().await?)?)?;
+        let written = change::<T>(&call, id, Some(&expected), DocumentOperation::Patch(changes.into_json())).await?;
+        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+        show_written::<T>(&written, document, Success::Ok)
+    })
+    .versioned()
+}
+
+/// `POST …/{…_id}/…`: performs an action.
+pub fn perform<T: DocumentBody, B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(B) -> ApiResult<T::Action>,
+) -> Endpoint {
+    Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
+        let id = path_id::<T>(&call)?;
+        let action = read(parse::<B>(&call.body().await?)?)?;
+        let written = change::<T>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
+        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+        show_written::<T>(&written, document, Success::Ok)
+    })
+}
+
+/// `DELETE …/{…_id}`: removes a document. Requires `If-Match`, so that nobody deletes what another
+/// one has just changed.
+pub fn delete<T: DocumentBody>(path: &'static str, operation: &'static str) -> Endpoint {
+    let endpoint = Endpoint::write(Method::DELETE, path, operation, async |call: Call| {
+        let (id, expected) = (path_id::<T>(&call)?, headers::if_match(&call.headers)?);
+        let written = change::<T>(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+        let Answer::DocumentRemoved(id) = &written.answer else { return Err(odd_answer(&written)) };
+        let body = DeletedView::<T> { id: Text((*id).into()), deleted: true, log_index: written.index };
+        Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+    });
+    endpoint.versioned().gives("Deleted")
+}
+
+/// Returns the id in the path, such as `category_id`.
+///
+/// # Errors
+/// 404 if it is not a valid id.
+pub fn path_id<T: DocumentBody>(call: &Call) -> ApiResult<DocumentId<T>> {
+    call.id(&format!("{}_id", T::KIND.name))
+}
+
+/// Submits a change of one document.
+///
+/// # Errors
+/// Every rejection and every error of the shop, including an unknown outcome.
+pub async fn change<T: DocumentBody>(
+    call: &Call,
+    id: DocumentId<T>,
+    expected: Option<&Expected>,
+    operation: DocumentOperation,
+) -> ApiResult<Written> {
+    change_under(call, None, id, expected, operation).await
+}
+
+/// Submits a change like [`change`], under `key` if there is one.
+///
+/// # Errors
+/// Those of [`change`].
+pub async fn change_under<T: DocumentBody>(
+    call: &Call,
+    key: Option<KeyRef>,
+    id: DocumentId<T>,
+    expected: Option<&Expected>,
+    operation: DocumentOperation,
+) -> ApiResult<Written> {
+    let if_version = expected.map(Expected::fingerprint);
+    let mut request = DocumentRequest { kind: T::KIND.number, id: Some(id.uid()), if_version, operation };
+    // The fingerprint contains the header and not the version that it selects, because a retry may
+    // find a newer one.
+    let key = key.map_or_else(|| call.key(&Command::Document(request.clone())), Ok)?;
+    request.if_version = match expected {
+        None | Some(Expected::Any) => None,
+        Some(Expected::Version(version)) => Some(*version),
+        Some(list @ Expected::OneOf(_)) => {
+            let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+            let current = view.document(id).map_err(Problem::storage)?;
+            Some(list.choose(version_before(current.as_ref(), T::KIND.number, id.uid())))
+        }
+    };
+    call.write_under(key, Command::Document(request)).await
+}
+
+/// Returns the response to a write of one document.
+///
+/// # Errors
+/// 500 when the content cannot be parsed.
+pub fn show_written<T: DocumentBody>(written: &Written, document: &Document, success: Success) -> ApiResult<Reply> {
+    let reply = Reply::json(success, &DocumentView::<T>::new(document, written.index)?);
+    Ok(reply.version(document.version).written(written.index, written.replayed))
+}
+
+/// Writes a document for a request without an idempotency key. Repeating such a request has a new
+/// effect, such as another session.
+///
+/// # Errors
+/// Every rejection and every error of the shop.
+pub async fn write_unkeyed<T: DocumentBody>(
+    call: &Call,
+    id: Option<Uid>,
+    if_version: Option<u64>,
+    operation: DocumentOperation,
+) -> ApiResult<Written> {
+    call.write_once(Command::Document(DocumentRequest { kind: T::KIND.number, id, if_version, operation })).await
+}

@@ -1,0 +1,118 @@
+//! Endpoints for the kinds that always have exactly one document, such as a page of settings.
+
+use agora_domain::{
+    Answer, Document,
+    document::{DocumentBody, DocumentOperation},
+    shop::show_protections,
+};
+use http::Method;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+use crate::{
+    access::auth::Access,
+    documents::{FieldChanges, change},
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::parse,
+        headers::{self, Reading},
+    },
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{count, or_null, time},
+        time::Time,
+    },
+};
+
+/// Returns the schema of a response with these fields.
+pub fn schema(mut fields: Value) -> Value {
+    fields["properties"]["version"] = count();
+    fields["properties"]["log_index"] = count();
+    fields["properties"]["updated_at"] = or_null(time());
+    fields
+}
+
+/// Fills in the defaults that depend on the node which responds.
+type Complete<T> = fn(&Call, T) -> T;
+
+#[derive(Serialize)]
+struct OnlyDocumentView<T> {
+    #[serde(flatten)]
+    body: T,
+    version: u64,
+    log_index: u64,
+    /// `None` if nothing was ever changed.
+    updated_at: Option<Time>,
+}
+
+impl<T: DocumentBody + Default> OnlyDocumentView<T> {
+    fn new(document: Option<&Document>, log_index: u64) -> ApiResult<Self> {
+        Ok(Self {
+            body: document.map_or(Ok(T::default()), Document::read).map_err(Problem::storage)?,
+            version: document.map_or(1, |document| document.version),
+            log_index,
+            updated_at: document.map(|document| Time(document.updated_ms)),
+        })
+    }
+
+    fn reply(mut self, call: &Call, complete: Complete<T>) -> Reply {
+        self.body = complete(call, self.body);
+        let mut body = json!(self);
+        show_protections(T::KIND, &mut body);
+        Reply::json(Success::Ok, &body).version(self.version)
+    }
+}
+
+/// `GET …`: returns the document, or the defaults if it was never changed.
+pub fn read<T: DocumentBody + Default>(path: &'static str, operation: &'static str) -> Endpoint {
+    read_completed::<T>(path, operation, |_, body| body)
+}
+
+/// `GET …`: returns the document with the defaults of this node.
+pub fn read_completed<T: DocumentBody + Default>(
+    path: &'static str,
+    operation: &'static str,
+    complete: Complete<T>,
+) -> Endpoint {
+    Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
+        let rows = call.view(Reading::One).await?;
+        let document = rows.document::<T>(T::KIND.only_id().into()).map_err(Problem::storage)?;
+        let view =
+            OnlyDocumentView::<T>::new(document.as_ref(), document.as_ref().map_or(0, |document| document.index))?;
+        let reply = if headers::has_already(&call.headers, view.version) {
+            Reply::not_modified(view.version)
+        } else {
+            view.reply(&call, complete)
+        };
+        Ok(reply.read(rows.index(), rows.staleness()))
+    })
+}
+
+/// `PATCH …`: changes some fields. Requires `If-Match`.
+pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(B) -> ApiResult<FieldChanges>,
+) -> Endpoint {
+    patch_completed::<T, B>(path, operation, read, |_, body| body)
+}
+
+/// `PATCH …`: changes some fields, and returns the document with the defaults of this node.
+pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: fn(B) -> ApiResult<FieldChanges>,
+    complete: Complete<T>,
+) -> Endpoint {
+    Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
+        let expected = headers::if_match(&call.headers)?;
+        let patch = DocumentOperation::Patch(read(parse::<B>(&call.body().await?)?)?.into_json());
+        let written = change::<T>(&call, T::KIND.only_id().into(), Some(&expected), patch).await?;
+        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+        Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?
+            .reply(&call, complete)
+            .written(written.index, written.replayed))
+    })
+    .versioned()
+}

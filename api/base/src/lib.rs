@@ -1,0 +1,51 @@
+//! What all subjects of the API use. It imports none of them.
+//!
+//! Reading order: [`subject`] (what a subject adds), [`endpoint`] (the table of endpoints, and the steps
+//! that every request goes through), [`access`], [`request`], [`response`], then [`documents`].
+
+pub mod access;
+pub mod config;
+pub mod cors;
+pub mod documents;
+pub mod endpoint;
+mod http_metrics;
+pub mod https;
+pub mod parts;
+pub mod prometheus;
+pub mod request;
+pub mod response;
+pub mod shared;
+pub mod state;
+pub mod subject;
+pub mod web;
+
+use serde_json::Value;
+
+use crate::{
+    endpoint::Endpoint,
+    request::body,
+    response::{money, problem, schema::union},
+    shared::{bill_views, items, order_status, postal_address, settings, setup},
+    subject::Subject,
+};
+
+pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+
+fn endpoints() -> Vec<Endpoint> {
+    [settings::endpoints(), setup::endpoints()].concat()
+}
+
+fn schemas() -> Value {
+    union([
+        bill_views::schemas(),
+        body::schemas(),
+        documents::schemas(),
+        items::schemas(),
+        money::schemas(),
+        order_status::schemas(),
+        postal_address::schemas(),
+        problem::schemas(),
+        settings::schemas(),
+        setup::schemas(),
+    ])
+}

@@ -1,0 +1,235 @@
+//! Request bodies: bounded in size, time and number, then deserialized directly into a type,
+//! without a JSON tree in between.
+//!
+//! A valid body is parsed once. Only an invalid body is parsed a second time, to find the path of
+//! the error.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, LengthLimitError, Limited};
+use serde::{Deserialize, de::IgnoredAny};
+use serde_json::{Value, json};
+use serde_path_to_error::{Path, Segment};
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+use crate::{
+    request::fields::Object,
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem},
+        schema,
+    },
+};
+
+/// Maximum size of all bodies that are being received over all connections, in units of
+/// [`PERMIT_BYTES`].
+const PERMITS_MAX: usize = 4_096;
+/// Unit of the budget, in bytes. A smaller body also takes one permit.
+const PERMIT_BYTES: usize = 16 * 1_024;
+/// Maximum number of characters of a client's text, such as an unknown key, that an error repeats.
+const KEY_CHARS_SHOWN: usize = 80;
+/// Maximum number of characters of a parser's message that an error repeats.
+const MESSAGE_CHARS_SHOWN: usize = 300;
+
+/// Limits the memory for all bodies that are being received to 64 MiB.
+pub struct BodyBudget(Semaphore);
+
+impl Default for BodyBudget {
+    fn default() -> Self {
+        Self(Semaphore::new(PERMITS_MAX))
+    }
+}
+
+impl BodyBudget {
+    fn take(&self, bytes: usize) -> ApiResult<SemaphorePermit<'_>> {
+        let permits = u32::try_from(bytes.div_ceil(PERMIT_BYTES).clamp(1, PERMITS_MAX)).unwrap_or(u32::MAX);
+        self.0.try_acquire_many(permits).map_err(|_| {
+            Problem::new(
+                Code::Overloaded,
+                "too many large bodies are being received: this request had no effect, repeat it",
+            )
+            .after(Duration::from_secs(1))
+        })
+    }
+}
+
+/// Receives a whole body.
+///
+/// # Errors
+/// 413 for more than `bytes_max` bytes, 408 after `timeout`, 503 when too many large bodies arrive
+/// at once, 400 when the connection breaks.
+pub async fn receive(
+    body: axum::body::Body,
+    length: Option<u64>,
+    bytes_max: usize,
+    timeout: Duration,
+    budget: &BodyBudget,
+) -> ApiResult<Bytes> {
+    let too_large = || Problem::new(Code::PayloadTooLarge, format!("the body must have at most {bytes_max} bytes"));
+    // Without a declared length the body may grow up to the limit, so the whole limit is reserved.
+    let expected = match length {
+        Some(length) => usize::try_from(length).ok().filter(|length| *length <= bytes_max).ok_or_else(too_large)?,
+        None => bytes_max,
+    };
+    let _permit = budget.take(expected)?;
+    match tokio::time::timeout(timeout, Limited::new(body, bytes_max).collect()).await {
+        Err(_) => Err(Problem::new(
+            Code::RequestTimeout,
+            format!("the body did not arrive within {} ms: the request had no effect", timeout.as_millis()),
+        )),
+        Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
+        Ok(Err(error)) => Err(malformed(format!("the body is incomplete: {error}"))),
+        Ok(Ok(whole)) => Ok(whole.to_bytes()),
+    }
+}
+
+/// The error for a compressed body.
+pub fn compressed(compression: &str) -> Box<Problem> {
+    let compression: String = compression.chars().take(KEY_CHARS_SHOWN).collect();
+    let detail = format!("the body is compressed with {compression}: send it without compression");
+    let mut problem = Problem::new(Code::UnsupportedMedia, detail);
+    problem.accept_encoding = Some("identity");
+    problem
+}
+
+/// Removes the byte-order mark that some editors and libraries put at the beginning of a text.
+///
+/// # Errors
+/// 415 for a compressed body and for UTF-16, which can be recognised because JSON begins with
+/// ASCII. Otherwise the client would only see a JSON syntax error at the first byte.
+pub fn plain(bytes: Bytes) -> ApiResult<Bytes> {
+    match *bytes {
+        [0xef, 0xbb, 0xbf, ..] => Ok(bytes.slice(3..)),
+        [0x1f, 0x8b, ..] => Err(compressed("gzip")),
+        [0x28, 0xb5, 0x2f, 0xfd, ..] => Err(compressed("zstd")),
+        [0xfe, 0xff, ..] | [0xff, 0xfe, ..] | [0, 1..=0xff, ..] | [1..=0xff, 0, ..] => {
+            Err(Problem::new(Code::UnsupportedMedia, "the body is UTF-16: send it as UTF-8"))
+        }
+        _ => Ok(bytes),
+    }
+}
+
+/// Deserializes JSON into a type that may borrow from the bytes.
+///
+/// # Errors
+/// 400 for malformed JSON, an unknown field or an invalid value, with a JSON pointer to it.
+pub fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
+    match serde_json::from_slice::<Object<T>>(bytes) {
+        Ok(Object(value)) => Ok(value),
+        Err(error) => Err(explain::<Object<T>>(bytes, &error)),
+    }
+}
+
+/// Deserializes a body that may be omitted; an empty one is read as an empty object.
+///
+/// # Errors
+/// The same as [`parse`].
+pub fn parse_or_empty<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
+    parse(if bytes.is_empty() { b"{}" } else { bytes })
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Nothing {}
+
+pub fn schemas() -> Value {
+    json!({
+        "Nothing": schema::body([]),
+    })
+}
+
+fn explain<'a, T: Deserialize<'a>>(bytes: &'a [u8], error: &serde_json::Error) -> Box<Problem> {
+    let text = error.to_string();
+    let is_number_range = text.starts_with("number out of range");
+    // For an enum, a value that is not text is reported like a missing value.
+    let is_not_text = text.starts_with("expected value") && serde_json::from_slice::<IgnoredAny>(bytes).is_ok();
+    if !error.is_data() && !is_number_range && !is_not_text {
+        let message =
+            if bytes.is_empty() { "a JSON body is required".to_owned() } else { format!("invalid JSON: {text}") };
+        return malformed(message);
+    }
+    let mut reader = serde_json::Deserializer::from_slice(bytes);
+    let mut at = match serde_path_to_error::deserialize::<_, T>(&mut reader) {
+        Err(error) => pointer(error.path()),
+        // Only the first pass checks for trailing bytes, so the second one can succeed.
+        Ok(_) => String::new(),
+    };
+    let message = if is_not_text { "expected a string".to_owned() } else { shown(strip_place(&text)) };
+    if message.starts_with("unknown field") {
+        return Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)]);
+    }
+    if let Some(field) = message.strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`')) {
+        at = format!("{at}/{field}");
+        return Problem::invalid(FieldError::body(at, "REQUIRED", message));
+    }
+    if let Some(field) = message.strip_prefix("duplicate field `").and_then(|rest| rest.strip_suffix('`')) {
+        at = format!("{at}/{field}");
+        return Problem::invalid(FieldError::body(at, "DUPLICATE", message));
+    }
+    let code = if is_number_range { "OUT_OF_RANGE" } else { "WRONG_TYPE" };
+    Problem::invalid(FieldError::body(at, code, message))
+}
+
+fn malformed(message: String) -> Box<Problem> {
+    Problem::of_errors(Code::MalformedJson, vec![FieldError::body("", "MALFORMED_JSON", message)])
+}
+
+/// Shortens a parser's message, which may quote the client's own text at any length.
+fn shown(message: &str) -> String {
+    match message.char_indices().nth(MESSAGE_CHARS_SHOWN) {
+        Some((end, _)) => format!("{}…", &message[..end]),
+        None => message.to_owned(),
+    }
+}
+
+/// Removes the line and column that `serde_json` appends; the JSON pointer is more useful.
+fn strip_place(text: &str) -> &str {
+    text.rfind(" at line ").map_or(text, |at| &text[..at])
+}
+
+/// Returns the part of a JSON pointer (RFC 6901) that selects a field. The name is the client's own
+/// text of any length, so it is shortened.
+pub fn pointer_step(name: &str) -> String {
+    let shown: String = name.chars().take(KEY_CHARS_SHOWN).collect();
+    format!("/{}", shown.replace('~', "~0").replace('/', "~1"))
+}
+
+fn pointer(path: &Path) -> String {
+    let mut pointer = String::new();
+    for segment in path.iter() {
+        match segment {
+            Segment::Seq { index } => pointer.push_str(&format!("/{index}")),
+            Segment::Map { key } => pointer.push_str(&pointer_step(key)),
+            Segment::Enum { .. } | Segment::Unknown => {}
+        }
+    }
+    pointer
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_body_in_another_encoding_is_recognised() {
+        let utf16 = |text: &str, encode: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(encode).collect::<Vec<u8>>();
+        for (bytes, cause) in [
+            (utf16("{\"a\":1}", u16::to_le_bytes), "UTF-16"),
+            (utf16("{\"a\":1}", u16::to_be_bytes), "UTF-16"),
+            (utf16("\u{feff}{\"a\":1}", u16::to_le_bytes), "UTF-16"),
+            (utf16("\u{feff}{\"a\":1}", u16::to_be_bytes), "UTF-16"),
+            (vec![0x1f, 0x8b, 0x08, 0x00], "gzip"),
+            (vec![0x28, 0xb5, 0x2f, 0xfd, 0x04], "zstd"),
+        ] {
+            let problem = plain(bytes.clone().into()).unwrap_err();
+            assert_eq!(problem.code, Code::UnsupportedMedia, "{bytes:?}");
+            assert!(problem.detail.contains(cause), "{bytes:?}: {}", problem.detail);
+        }
+        for (bytes, expected) in
+            [("\u{feff}{}", "{}"), ("\u{feff}", ""), ("{}", "{}"), ("", ""), ("\0", "\0"), ("3", "3")]
+        {
+            let text = plain(Bytes::from_static(bytes.as_bytes())).map_err(|problem| problem.code);
+            assert_eq!(text, Ok(Bytes::from_static(expected.as_bytes())), "{bytes:?}");
+        }
+    }
+}

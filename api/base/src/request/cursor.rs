@@ -1,0 +1,135 @@
+//! Cursors for the pages of a list. They are opaque, belong to one list with its filters, and
+//! cannot be forged.
+//!
+//! Bytes: version (1), hash of the list and its filters (8), sort key (16), log index of the page
+//! (8), creation time in seconds (8). Numbers are big-endian. [`crate::request::seal`] makes the text. The
+//! key is derived from the shop's key, so a cursor is valid on every node.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use crate::{
+    request::seal::{self, number},
+    response::problem::{ApiResult, Code, FieldError, Problem},
+};
+
+/// Lifetime of a cursor, in seconds.
+pub const CURSOR_TTL_S: u64 = 24 * 3_600;
+const VERSION: u8 = 1;
+const BODY_BYTES: usize = 1 + 8 + 16 + 8 + 8;
+
+/// The wall clock in seconds. Only used for the age of cursors.
+pub fn now_s() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_secs())
+}
+
+/// Returns the time of this node, in milliseconds since the Unix epoch.
+pub fn now_ms() -> i64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis().try_into().unwrap_or(i64::MAX))
+}
+
+/// The key that authenticates cursors.
+pub struct CursorKey([u8; 32]);
+
+/// The position after a page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Cursor {
+    /// Sort key of the last item on the page.
+    pub after: u128,
+    /// Log index of the rows that the page was read from. The next page is not read from older
+    /// rows.
+    pub index: u64,
+}
+
+impl CursorKey {
+    /// Derives the key from the shop's key.
+    pub fn new(shop_key: &str) -> Self {
+        Self(blake3::derive_key("agora-api 2026 page cursors", shop_key.as_bytes()))
+    }
+
+    /// Encodes a cursor as text. `list` identifies the list and its filters.
+    pub fn seal(&self, list: &str, cursor: Cursor, now_s: u64) -> String {
+        let mut bytes = Vec::with_capacity(BODY_BYTES + 16);
+        bytes.push(VERSION);
+        bytes.extend_from_slice(&list_hash(list));
+        bytes.extend_from_slice(&cursor.after.to_be_bytes());
+        bytes.extend_from_slice(&cursor.index.to_be_bytes());
+        bytes.extend_from_slice(&now_s.to_be_bytes());
+        seal::seal(&self.0, bytes)
+    }
+
+    /// Decodes the text of a cursor.
+    ///
+    /// # Errors
+    /// 400 for a text that is not a cursor of this list, 410 for a cursor that is too old.
+    pub fn open(&self, list: &str, text: &str, now_s: u64) -> ApiResult<Cursor> {
+        let body = seal::open(&self.0, text)
+            .filter(|body| body.len() == BODY_BYTES && body[0] == VERSION && body[1..9] == list_hash(list))
+            .ok_or_else(|| {
+                let message = "cursor must be a next_cursor of the same list with the same filters";
+                Problem::invalid(FieldError::parameter("cursor", "INVALID", message))
+            })?;
+        let made_s = number::<8>(&body, 33) as u64;
+        if now_s.saturating_sub(made_s) > CURSOR_TTL_S {
+            return Err(Problem::new(
+                Code::CursorExpired,
+                "the cursor is older than 24 hours: start again without one",
+            ));
+        }
+        Ok(Cursor { after: number::<16>(&body, 9), index: number::<8>(&body, 25) as u64 })
+    }
+}
+
+fn list_hash(list: &str) -> [u8; 8] {
+    let hash = blake3::hash(list.as_bytes());
+    let mut short = [0u8; 8];
+    short.copy_from_slice(&hash.as_bytes()[..8]);
+    short
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+
+    use super::*;
+
+    const NOW: u64 = 1_763_600_000;
+
+    #[test]
+    fn a_cursor_reads_back() {
+        let key = CursorKey::new("shop");
+        for after in [0, 1, u128::MAX, 0x0123_4567_89ab_cdef_0011_2233_4455_6677] {
+            let cursor = Cursor { after, index: 120_331 };
+            let text = key.seal("orders", cursor, NOW);
+            assert_eq!(key.open("orders", &text, NOW + CURSOR_TTL_S).map_err(|problem| problem.code), Ok(cursor));
+        }
+    }
+
+    #[test]
+    fn a_changed_cursor_is_refused_whichever_bit_was_changed() {
+        let key = CursorKey::new("shop");
+        let text = key.seal("orders", Cursor { after: 7, index: 9 }, NOW);
+        let bytes = URL_SAFE_NO_PAD.decode(&text).unwrap();
+        for bit in 0..bytes.len() * 8 {
+            let mut changed = bytes.clone();
+            changed[bit / 8] ^= 1 << (bit % 8);
+            let problem = key.open("orders", &URL_SAFE_NO_PAD.encode(changed), NOW).unwrap_err();
+            assert_eq!(problem.code, Code::ValidationFailed, "bit {bit}");
+        }
+        for cut in 0..bytes.len() {
+            assert!(key.open("orders", &URL_SAFE_NO_PAD.encode(&bytes[..cut]), NOW).is_err(), "cut at {cut}");
+        }
+    }
+
+    #[test]
+    fn a_cursor_of_another_list_another_shop_or_another_day_is_refused() {
+        let key = CursorKey::new("shop");
+        let text = key.seal("orders", Cursor { after: 7, index: 9 }, NOW);
+        let code = |list, key: &CursorKey, text: &str, now| key.open(list, text, now).unwrap_err().code;
+        assert_eq!(code("skus", &key, &text, NOW), Code::ValidationFailed);
+        assert_eq!(code("orders", &CursorKey::new("other"), &text, NOW), Code::ValidationFailed);
+        assert_eq!(code("orders", &key, &text, NOW + CURSOR_TTL_S + 1), Code::CursorExpired);
+        for text in ["", "=", "%%%", "元"] {
+            assert_eq!(code("orders", &key, text, NOW), Code::ValidationFailed, "{text}");
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! Reads and checks the parts of a request: headers, query and body.
+
+pub mod as_sent;
+pub mod body;
+pub mod check;
+pub mod cursor;
+pub mod fields;
+pub mod fingerprint;
+pub mod headers;
+pub mod language;
+pub mod query;
+pub mod seal;

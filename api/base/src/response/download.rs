@@ -1,0 +1,162 @@
+//! Tables that are sent while they are being written, so that their size is not limited by memory.
+//!
+//! A table is read from one view of the rows, on a thread of its own. If it cannot be completed, the
+//! connection is closed before the end of the response, so that no client takes a part for the whole.
+
+use std::{
+    io::{self, Write},
+    time::{Duration, Instant},
+};
+
+use agora_actors::ReadView;
+use agora_domain::people::Credential;
+use agora_files::export::TableFormat;
+use axum::body::Body;
+use bytes::Bytes;
+use futures_util::stream::unfold;
+use tokio::{
+    runtime::Handle,
+    sync::{
+        Semaphore, SemaphorePermit,
+        mpsc::{self, error::TrySendError},
+    },
+};
+
+use crate::{
+    access::revocation,
+    endpoint::Call,
+    request::query::Query,
+    response::{
+        problem::{ApiResult, Code, Problem},
+        reply::Reply,
+    },
+    state::ApiState,
+};
+
+/// Size of the parts in which a table is sent, in bytes.
+const CHUNK_BYTES: usize = 64 * 1_024;
+/// Number of parts that wait for a slow client.
+const CHUNKS_MAX: usize = 4;
+/// Maximum time for one table. Its view of the rows keeps old data on the disk.
+const TIME_MAX: Duration = Duration::from_secs(1_800);
+
+/// Tables that are sent at the same time. Most of them wait for their clients.
+static DOWNLOADS: Semaphore = Semaphore::const_new(16);
+/// Tables that are made at the same time. Each needs a processor, which orders need too.
+static TURNS: Semaphore = Semaphore::const_new(2);
+
+/// Returns the format that the parameters `format` and `bom` ask for. Without them, it is CSV with a
+/// byte-order mark, as Excel needs it.
+///
+/// # Errors
+/// 400 for another value.
+pub fn table_format(query: &Query<'_>) -> ApiResult<TableFormat> {
+    let has_mark = query.read_given("bom", "1 for a file with a byte-order mark, or 0", |text| match text {
+        "1" | "true" => Some(true),
+        "0" | "false" => Some(false),
+        _ => None,
+    })?;
+    let csv = TableFormat::Csv { has_mark: has_mark.unwrap_or(true) };
+    let format = query.read_given("format", "csv or xlsx", |text| match text {
+        "csv" => Some(csv),
+        "xlsx" => Some(TableFormat::Xlsx),
+        _ => None,
+    })?;
+    Ok(format.unwrap_or(csv))
+}
+
+/// Receives a table and sends it to the client in parts.
+pub struct TableOutput {
+    /// One of [`TURNS`], except while the client is slower than this node.
+    turn: Option<SemaphorePermit<'static>>,
+    parts: mpsc::Sender<io::Result<Bytes>>,
+    part: Vec<u8>,
+    until: Instant,
+    api: ApiState,
+    credential: Credential,
+}
+
+impl Write for TableOutput {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.part.extend_from_slice(bytes);
+        if self.part.len() >= CHUNK_BYTES {
+            self.flush()?;
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        if self.part.is_empty() {
+            return Ok(());
+        }
+        if Instant::now() > self.until {
+            return Err(io::Error::new(io::ErrorKind::TimedOut, "the client has received the table too slowly"));
+        }
+        if *self.api.stop.borrow() {
+            return Err(io::Error::other("the node is stopping"));
+        }
+        let rows = self.api.shop.read_local().map_err(io::Error::other)?;
+        revocation::check(&rows, self.credential).map_err(|problem| io::Error::other(problem.detail.into_owned()))?;
+        drop(rows);
+        let part = std::mem::replace(&mut self.part, Vec::with_capacity(CHUNK_BYTES + CHUNK_BYTES / 8));
+        match self.parts.try_send(Ok(part.into())) {
+            Ok(()) => Ok(()),
+            Err(TrySendError::Full(part)) => {
+                self.turn = None;
+                // A client that stops reading is disconnected after a while.
+                let sent = self.parts.blocking_send(part);
+                self.take_turn();
+                sent.map_err(|_| io::ErrorKind::BrokenPipe.into())
+            }
+            Err(TrySendError::Closed(_)) => Err(io::ErrorKind::BrokenPipe.into()),
+        }
+    }
+}
+
+impl TableOutput {
+    fn take_turn(&mut self) {
+        self.turn = Handle::current().block_on(TURNS.acquire()).ok();
+    }
+}
+
+/// Sends what `write` writes as a file with this name and an ending for its format.
+///
+/// # Errors
+/// 503 when too many tables are being written.
+pub fn download(
+    call: &Call,
+    rows: ReadView,
+    name: &str,
+    format: TableFormat,
+    write: impl FnOnce(&ReadView, TableOutput) -> io::Result<()> + Send + 'static,
+) -> ApiResult<Reply> {
+    let permit = DOWNLOADS.try_acquire().map_err(|_| {
+        let detail = "too many tables are being exported: repeat the request";
+        Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5))
+    })?;
+    let (parts, received) = mpsc::channel(CHUNKS_MAX);
+    let mut output = TableOutput {
+        turn: None,
+        parts: parts.clone(),
+        part: Vec::new(),
+        until: Instant::now() + TIME_MAX,
+        api: call.api.clone(),
+        credential: call.caller.credential,
+    };
+    let (index, staleness) = (rows.index(), rows.staleness());
+    let file_name = format!("{name}.{}", if format == TableFormat::Xlsx { "xlsx" } else { "csv" });
+    let of_thread = file_name.clone();
+    tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        output.take_turn();
+        if let Err(error) = write(&rows, output) {
+            if error.kind() != io::ErrorKind::BrokenPipe {
+                tracing::warn!(event = "export_failed", file = of_thread, %error, "an export is incomplete; closing its connection");
+            }
+            // The client may be gone.
+            let _ = parts.blocking_send(Err(error));
+        }
+    });
+    let parts = unfold(received, async |mut received| received.recv().await.map(|part| (part, received)));
+    Ok(Reply::stream(Body::from_stream(parts), format.content_type()).saved_as(file_name).read(index, staleness))
+}

@@ -1,0 +1,12 @@
+//! Responses, errors, and the schemas that describe them.
+
+pub mod download;
+pub mod money;
+pub mod page;
+pub mod problem;
+pub mod reply;
+pub mod schema;
+pub mod tables;
+pub mod text;
+pub mod time;
+pub mod warnings;

@@ -1,0 +1,72 @@
+//! The page format that all lists share.
+
+use agora_views::orders::RowCount;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::{
+    request::query::Query,
+    response::{
+        problem::ApiResult,
+        schema::{boolean, count, list, object},
+    },
+};
+
+#[derive(Debug, Serialize)]
+pub struct PageView<T> {
+    pub data: Vec<T>,
+    pub has_more: bool,
+    /// Cursor of the next page. `None` on the last page.
+    pub next_cursor: Option<String>,
+    /// Log index of the rows that the page was read from.
+    pub as_of_index: u64,
+}
+
+/// A page with the number of items on all pages, if the client has asked for it.
+#[derive(Debug, Serialize)]
+pub struct CountedPageView<T> {
+    #[serde(flatten)]
+    pub page: PageView<T>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<CountView>,
+}
+
+/// A number of items.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct CountView {
+    pub value: u64,
+    /// False if the number is an estimate.
+    pub exact: bool,
+}
+
+/// Whether the request asks for the number of items, with `count=estimated`.
+///
+/// # Errors
+/// 400 for another value.
+pub fn is_counted(query: &Query<'_>) -> ApiResult<bool> {
+    let counted = query.read_given("count", "estimated", |text| (text == "estimated").then_some(true))?;
+    Ok(counted.unwrap_or(false))
+}
+
+/// Returns the schema of a page with an optional count.
+pub fn counted_schema(name: &str) -> Value {
+    let mut page = schema(name);
+    page["properties"]["count"] = object([("value", count()), ("exact", boolean())]);
+    page
+}
+
+/// Returns the schema of a page whose items have the schema `name`.
+pub fn schema(name: &str) -> Value {
+    object([
+        ("data", list(name)),
+        ("has_more", boolean()),
+        ("next_cursor", json!({"type": ["string", "null"]})),
+        ("as_of_index", count()),
+    ])
+}
+
+impl From<RowCount> for CountView {
+    fn from(count: RowCount) -> Self {
+        Self { value: count.value, exact: count.is_exact }
+    }
+}

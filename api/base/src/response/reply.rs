@@ -1,0 +1,266 @@
+//! Success responses, and the headers that every response carries.
+//!
+//! The body is a view: an object of the domain, serialized directly to JSON. A view borrows its
+//! data and contains nothing that differs between nodes or over time, so that a replayed response
+//! is byte-identical. Views of writes contain the index of the entry that made the change, views of
+//! reads the index of the entry that last changed the object.
+
+use std::{borrow::Cow, time::Duration};
+
+use axum::{body::Body, response::Response};
+use http::{
+    HeaderMap, HeaderValue, StatusCode,
+    header::{
+        ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, ETAG, HeaderName, LOCATION,
+        RETRY_AFTER, SET_COOKIE, WWW_AUTHENTICATE, X_CONTENT_TYPE_OPTIONS,
+    },
+};
+use serde::Serialize;
+
+use crate::{
+    request::{headers::etag, language::Language},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        text::Trace,
+    },
+};
+
+const X_TRACE_ID: HeaderName = HeaderName::from_static("x-trace-id");
+const X_LOG_INDEX: HeaderName = HeaderName::from_static("x-log-index");
+/// Names the node that answered.
+pub const X_NODE: HeaderName = HeaderName::from_static("x-node");
+const X_LEADER: HeaderName = HeaderName::from_static("x-leader");
+const X_STALENESS_MS: HeaderName = HeaderName::from_static("x-staleness-ms");
+const IDEMPOTENT_REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
+
+/// Maximum number of headers in a response.
+const HEADERS_MAX: usize = 12;
+
+const JSON: HeaderValue = HeaderValue::from_static("application/json");
+const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
+
+/// A success response, before its conversion to HTTP.
+#[derive(Debug)]
+pub struct Reply {
+    status: StatusCode,
+    body: Body,
+    content_type: HeaderValue,
+    etag: Option<u64>,
+    location: Option<String>,
+    cookies: Vec<String>,
+    /// Name under which a browser saves the body.
+    file_name: Option<Cow<'static, str>>,
+    log_index: Option<u64>,
+    staleness: Option<Duration>,
+    replayed: bool,
+    is_written: bool,
+}
+
+impl Reply {
+    pub fn json<T: Serialize>(success: Success, value: &T) -> Self {
+        let mut body = Vec::with_capacity(1_024);
+        // Writing to a vector cannot fail, and no view has a map with keys other than strings.
+        serde_json::to_writer(&mut body, value).expect("an answer is made of text, numbers and lists");
+        Self::bytes(success, body, JSON)
+    }
+
+    /// A text with its own content type, such as metrics.
+    pub fn text(body: String, content_type: &'static str) -> Self {
+        Self::bytes(Success::Ok, body.into_bytes(), HeaderValue::from_static(content_type))
+    }
+
+    /// 304: the client already has this version.
+    pub fn not_modified(version: u64) -> Self {
+        Self::bytes(Success::NotModified, Vec::new(), JSON).version(version)
+    }
+
+    /// A body that is sent while it is being made.
+    pub fn stream(body: Body, content_type: &'static str) -> Self {
+        Self { body, ..Self::bytes(Success::Ok, Vec::new(), HeaderValue::from_static(content_type)) }
+    }
+
+    fn bytes(success: Success, body: Vec<u8>, content_type: HeaderValue) -> Self {
+        Self {
+            status: success.status(),
+            body: body.into(),
+            content_type,
+            etag: None,
+            location: None,
+            cookies: Vec::new(),
+            file_name: None,
+            log_index: None,
+            staleness: None,
+            replayed: false,
+            is_written: false,
+        }
+    }
+
+    /// Sets the status of an error, for a client that requires a body in its own format.
+    pub fn failed_with(mut self, code: Option<Code>) -> Self {
+        self.status = code.map_or(self.status, Code::status);
+        self
+    }
+
+    /// Removes the body and returns it, so that it can be extended.
+    ///
+    /// # Errors
+    /// 500 if it is a stream that fails.
+    pub async fn take_body(&mut self) -> ApiResult<bytes::Bytes> {
+        axum::body::to_bytes(std::mem::take(&mut self.body), usize::MAX).await.map_err(Problem::storage)
+    }
+
+    pub fn with_body(self, body: impl Into<Body>) -> Self {
+        Self { body: body.into(), ..self }
+    }
+
+    pub fn log_index(&self) -> Option<u64> {
+        self.log_index
+    }
+
+    /// Adds the header `ETag`.
+    pub fn version(mut self, version: u64) -> Self {
+        self.etag = Some(version);
+        self
+    }
+
+    /// Adds the header `Location`.
+    pub fn at(mut self, location: String) -> Self {
+        self.location = Some(location);
+        self
+    }
+
+    /// Adds a header `Set-Cookie`. The response is then not stored by any cache.
+    pub fn cookie(mut self, cookie: String) -> Self {
+        self.cookies.push(cookie);
+        self
+    }
+
+    /// Makes browsers save the body as a file.
+    pub fn saved_as(mut self, file_name: impl Into<Cow<'static, str>>) -> Self {
+        self.file_name = Some(file_name.into());
+        self
+    }
+
+    /// Adds the header `X-Log-Index` and, if the outcome was already stored under the idempotency
+    /// key, `Idempotent-Replayed`.
+    pub fn written(mut self, index: u64, replayed: bool) -> Self {
+        self.log_index = Some(index);
+        self.replayed = replayed;
+        self.is_written = true;
+        self
+    }
+
+    /// Adds the header `X-Log-Index` and, if the staleness is known, `X-Staleness-Ms`.
+    pub fn read(mut self, index: u64, staleness: Option<Duration>) -> Self {
+        self.log_index = Some(index);
+        self.staleness = staleness;
+        self
+    }
+
+    /// Whether this is the response to a write.
+    pub fn is_written(&self) -> bool {
+        self.is_written
+    }
+
+    /// Whether the rows of this response contain every write that was acknowledged before the request.
+    pub fn is_fresh(&self) -> bool {
+        self.staleness == Some(Duration::ZERO)
+    }
+}
+
+/// Values for the headers that every response carries.
+pub struct Marks {
+    pub trace: u128,
+    /// The node that handled the request.
+    pub node: u64,
+    /// The leader, as far as this node knows.
+    pub leader: Option<u64>,
+}
+
+impl Marks {
+    fn put(&self, response: &mut Response, log_index: Option<u64>, replayed: bool) {
+        let headers = response.headers_mut();
+        if let Ok(trace) = HeaderValue::try_from(Trace(self.trace).to_string()) {
+            headers.insert(X_TRACE_ID, trace);
+        }
+        headers.insert(X_NODE, HeaderValue::from(self.node));
+        if let Some(leader) = self.leader {
+            headers.insert(X_LEADER, HeaderValue::from(leader));
+        }
+        if let Some(index) = log_index {
+            headers.insert(X_LOG_INDEX, HeaderValue::from(index));
+        }
+        if replayed {
+            headers.insert(IDEMPOTENT_REPLAYED, HeaderValue::from_static("true"));
+        }
+        // Prices and stock change at any time, so a cache must revalidate them before each use.
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
+        headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    }
+}
+
+/// Creates a response with room for all its headers, so that the header map is never reallocated.
+fn response(status: StatusCode, body: Body) -> Response {
+    let mut response = Response::new(body);
+    *response.status_mut() = status;
+    *response.headers_mut() = HeaderMap::with_capacity(HEADERS_MAX);
+    response
+}
+
+/// Converts a success response to HTTP.
+pub fn respond(reply: Reply, marks: &Marks) -> Response {
+    let mut response = response(reply.status, reply.body);
+    let headers = response.headers_mut();
+    if reply.status != Success::NotModified.status() {
+        headers.insert(CONTENT_TYPE, reply.content_type);
+    }
+    if let Some(version) = reply.etag {
+        headers.insert(ETAG, etag(version));
+    }
+    if let Some(location) = reply.location.and_then(|location| HeaderValue::try_from(location).ok()) {
+        headers.insert(LOCATION, location);
+    }
+    let disposition = reply.file_name.map(|name| HeaderValue::try_from(format!("attachment; filename=\"{name}\"")));
+    if let Some(Ok(disposition)) = disposition {
+        headers.insert(CONTENT_DISPOSITION, disposition);
+    }
+    if let Some(staleness) = reply.staleness {
+        let staleness_ms = u64::try_from(staleness.as_millis()).unwrap_or(u64::MAX);
+        headers.insert(X_STALENESS_MS, HeaderValue::from(staleness_ms));
+    }
+    marks.put(&mut response, reply.log_index, reply.replayed);
+    for cookie in reply.cookies.into_iter().filter_map(|cookie| HeaderValue::try_from(cookie).ok()) {
+        response.headers_mut().append(SET_COOKIE, cookie);
+        response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    }
+    response
+}
+
+/// Returns whole seconds, rounded up, so that the client does not return too early.
+pub fn retry_after(delay: Duration) -> HeaderValue {
+    HeaderValue::from(u64::try_from(delay.as_millis().div_ceil(1_000)).unwrap_or(u64::MAX).max(1))
+}
+
+/// Converts a problem to HTTP.
+pub fn refuse(problem: &Problem, instance: &str, language: Language, marks: &Marks) -> Response {
+    let mut response = response(problem.code.status(), problem.body(instance, marks.trace, language).into());
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, PROBLEM_JSON);
+    if let Some(delay) = problem.retry_after {
+        headers.insert(RETRY_AFTER, retry_after(delay));
+    }
+    if let Some(allow) = problem.allow.as_deref().and_then(|allow| HeaderValue::try_from(allow).ok()) {
+        headers.insert(ALLOW, allow);
+    }
+    if let Some(encoding) = problem.accept_encoding {
+        headers.insert(ACCEPT_ENCODING, HeaderValue::from_static(encoding));
+    }
+    if let Some(version) = problem.etag {
+        headers.insert(ETAG, etag(version));
+    }
+    if problem.code.status() == StatusCode::UNAUTHORIZED {
+        headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+    }
+    marks.put(&mut response, problem.log_index, problem.replayed);
+    response
+}

@@ -1,0 +1,229 @@
+//! Warnings about names that a write has stored although they are probably mistakes, such as a
+//! misspelt level.
+//!
+//! Rejecting them would break programs that use levels without defining them. One table says where
+//! each resource has such names. It serves the responses to writes, their schemas, and
+//! [`agora_api_reports::warning_list`], so no handler knows about warnings.
+
+use agora_actors::{Consistency, ReadView, ShopRules};
+use agora_domain::{
+    Currency, SkuId,
+    catalogue::{Category, CategoryStatus},
+    document::DocumentId,
+    id::PrefixedId,
+    pricing::{RuleStatus, STANDARD_TAX_CLASS, is_known_country},
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use NameCheck::{Country, CurrencyCode, Level, ShippedCurrency, SkuCurrency, TaxClass, VisibleCategory};
+
+use crate::{
+    response::{
+        problem::{ApiResult, Problem},
+        reply::Reply,
+        schema::{list, object, one_of, string},
+    },
+    state::ApiState,
+};
+
+/// Maximum number of warnings about one resource.
+const WARNINGS_MAX: usize = 20;
+
+/// The schema of a resource, a JSON pointer into it, and what must be there. `*` stands for every
+/// item of a list.
+const NAMES: &[(&str, &str, NameCheck)] = &[
+    ("Customer", "/assigned_level", Level),
+    ("FlashSale", "/currency", CurrencyCode),
+    ("Location", "/place/country", Country),
+    ("Location", "/place/serves/*", Country),
+    ("PriceList", "/currency", CurrencyCode),
+    ("PriceList", "/customer_levels/*", Level),
+    ("Product", "/tax_class", TaxClass),
+    ("Product", "/variants/*/sku_id", SkuCurrency),
+    ("Promotion", "/currency", CurrencyCode),
+    ("Promotion", "/customer_levels/*", Level),
+    ("Promotion", "/get_scope/category_ids/*", VisibleCategory),
+    ("Promotion", "/scope/category_ids/*", VisibleCategory),
+    ("Settings", "/currency", CurrencyCode),
+    ("Settings", "/currency", ShippedCurrency),
+    ("Setup", "/currency", ShippedCurrency),
+    ("ShippingTemplate", "/currency", CurrencyCode),
+    ("ShippingTemplate", "/tax_class", TaxClass),
+    ("ShippingTemplate", "/zones/*/regions/*", Country),
+    ("Sku", "/price/currency", CurrencyCode),
+    ("StockSettings", "/default_location/place/country", Country),
+    ("StockSettings", "/default_location/place/serves/*", Country),
+    ("TaxSettings", "/classes/*/rates/*/country", Country),
+    ("TaxSettings", "/classes/*/rates/*/region", Country),
+    ("TradeSettings", "/country", Country),
+    ("TradeSettings", "/currency", CurrencyCode),
+    ("TradeSettings", "/currency", ShippedCurrency),
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NameCheck {
+    Level,
+    TaxClass,
+    CurrencyCode,
+    /// The id of a SKU, whose price must have a known currency.
+    SkuCurrency,
+    /// The shop's currency, in which one of the active shipping methods must have its fees.
+    ShippedCurrency,
+    /// A country, a region that begins with one, or `*`.
+    Country,
+    VisibleCategory,
+}
+
+impl NameCheck {
+    /// Whether a name is missing in its list. False for the checks that need rows.
+    pub fn is_unknown(self, rules: &ShopRules, name: &str) -> bool {
+        match self {
+            Level => rules.levels.levels.iter().all(|level| level.code != name),
+            TaxClass => {
+                name != STANDARD_TAX_CLASS && rules.pricing.set().tax.classes.iter().all(|class| class.code != name)
+            }
+            CurrencyCode => !name.parse().is_ok_and(Currency::is_iso),
+            Country => name != "*" && !is_known_country(name.split_once('-').map_or(name, |(country, _)| country)),
+            ShippedCurrency => {
+                let set = rules.pricing.set();
+                let active = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
+                let mut templates =
+                    active.filter_map(|method| set.shipping_templates.get(&method.template_id.uid())).peekable();
+                templates.peek().is_some() && templates.all(|template| template.currency.as_str() != name)
+            }
+            SkuCurrency | VisibleCategory => false,
+        }
+    }
+
+    /// Returns the value to warn about, if a name does not pass.
+    fn fault(self, rules: &ShopRules, rows: &ReadView, name: &str) -> agora_storage::Result<Option<String>> {
+        Ok(match self {
+            Level | TaxClass | CurrencyCode | ShippedCurrency | Country => {
+                self.is_unknown(rules, name).then(|| name.to_owned())
+            }
+            SkuCurrency => {
+                let sku = SkuId::parse_prefixed(name).map_or(Ok(None), |id| rows.sku(id))?;
+                sku.map(|sku| sku.terms.price.currency).filter(|code| !code.is_iso()).map(|code| code.to_string())
+            }
+            VisibleCategory => {
+                let id = DocumentId::<Category>::parse_prefixed(name);
+                let category = id.map_or(Ok(None), |id| rows.content::<Category>(id.uid()))?;
+                category.filter(|category| category.status == CategoryStatus::Hidden).map(|category| category.name)
+            }
+        })
+    }
+
+    pub fn warning(self, pointer: &str, value: &str) -> NameWarning {
+        let (code, problem) = match self {
+            Level => ("UNKNOWN_LEVEL", "is no customer level: correct it, or add it to /config/levels"),
+            TaxClass => (
+                "UNKNOWN_TAX_CLASS",
+                "is no tax class, so the standard one applies: correct it, or add it to /config/tax",
+            ),
+            CurrencyCode | SkuCurrency => {
+                ("UNKNOWN_CURRENCY", "is no currency of ISO 4217, such as CNY, so payment providers reject it")
+            }
+            ShippedCurrency => (
+                "NO_SHIPPING_FEES",
+                "is the currency of no shipping method, so visitors cannot order in it: change /shipping-templates",
+            ),
+            Country => ("UNKNOWN_COUNTRY", "is in no country of ISO 3166-1, such as CN: correct it"),
+            VisibleCategory => (
+                HIDDEN_CATEGORY,
+                "is a hidden category, but the promotion applies to its products: set starts_at, or pause the promotion",
+            ),
+        };
+        NameWarning {
+            code,
+            pointer: pointer.to_owned(),
+            value: value.to_owned(),
+            message: format!("{value} {problem}"),
+        }
+    }
+}
+
+pub const HIDDEN_CATEGORY: &str = "HIDDEN_CATEGORY";
+
+#[derive(Debug, Serialize)]
+pub struct NameWarning {
+    pub code: &'static str,
+    /// Points into the resource as the API returns it.
+    pointer: String,
+    value: String,
+    message: String,
+}
+
+/// Returns the schema of a warning with further fields.
+pub fn schema<'a>(more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
+    let codes = one_of(
+        &[Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory].map(|one| one.warning("", "").code),
+    );
+    object([("code", codes), ("pointer", string()), ("value", string()), ("message", string())].into_iter().chain(more))
+}
+
+/// Adds the field `warnings` to the schemas of the resources that can have it.
+pub fn declare(mut schemas: Value) -> Value {
+    schemas["Warning"] = schema([]);
+    for (resource, ..) in NAMES {
+        schemas[*resource]["properties"]["warnings"] = list("Warning");
+    }
+    schemas
+}
+
+/// Whether the resources with a schema can have warnings.
+pub fn can_have(schema: &str) -> bool {
+    NAMES.iter().any(|(resource, ..)| *resource == schema)
+}
+
+/// Returns the warnings about a resource, one for each name.
+///
+/// # Errors
+/// 500 when rows cannot be read.
+pub fn find(rules: &ShopRules, rows: &ReadView, schema: &str, resource: &Value) -> ApiResult<Vec<NameWarning>> {
+    let mut found: Vec<NameWarning> = Vec::new();
+    for (_, pattern, check) in NAMES.iter().filter(|(name, ..)| *name == schema) {
+        for (pointer, name) in texts_at(resource, pattern) {
+            let Some(value) = check.fault(rules, rows, name).map_err(Problem::storage)? else { continue };
+            let warning = check.warning(&pointer, &value);
+            if found.len() < WARNINGS_MAX && found.iter().all(|known| known.message != warning.message) {
+                found.push(warning);
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Returns the texts that a pattern of [`NAMES`] selects, each with its pointer.
+fn texts_at<'a>(resource: &'a Value, pattern: &str) -> impl Iterator<Item = (String, &'a str)> + use<'a> {
+    let mut places = vec![(String::new(), resource)];
+    for step in pattern.split('/').skip(1) {
+        for (at, value) in std::mem::take(&mut places) {
+            match value.as_array().filter(|_| step == "*") {
+                Some(items) => places.extend(items.iter().enumerate().map(|(row, item)| (format!("{at}/{row}"), item))),
+                None => places.extend(value.get(step).map(|field| (format!("{at}/{step}"), field))),
+            }
+        }
+    }
+    places.into_iter().filter_map(|(at, value)| Some((at, value.as_str()?)))
+}
+
+/// Adds the warnings about the resource in the response to a write, if there are any.
+///
+/// # Errors
+/// 500 if the response is no JSON in memory, which is a bug.
+pub async fn add(api: &ApiState, schema: &str, mut reply: Reply, deadline: tokio::time::Instant) -> ApiResult<Reply> {
+    let (body, reply_index) = (reply.take_body().await?, reply.log_index());
+    let found = async {
+        // A level that was defined just before, through another node, is not unknown.
+        let rows = api.shop.read(Consistency::Local, reply_index, deadline).await?;
+        let rules = api.shop.rules().map_err(Problem::storage)?;
+        find(&rules, &rows, schema, &serde_json::from_slice(&body).map_err(Problem::storage)?)
+    };
+    // The write was applied, so it must not fail because its warnings cannot be found.
+    let found = found.await.unwrap_or_default();
+    Ok(match body.strip_suffix(b"}").filter(|_| !found.is_empty()) {
+        Some(fields) => reply.with_body([fields, format!(",\"warnings\":{}}}", json!(found)).as_bytes()].concat()),
+        None => reply.with_body(body),
+    })
+}

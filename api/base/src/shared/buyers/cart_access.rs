@@ -1,0 +1,68 @@
+//! Finds the cart of a request, and the account for which it is priced and ordered.
+
+use agora_actors::{Consistency, ReadView};
+use agora_domain::{
+    AccountId, Document, Uid,
+    buyers::{Cart, Customer, CustomerStatus, Registration},
+    document::DocumentBody,
+};
+
+use crate::{
+    access::{auth::Principal, identity::read},
+    documents::path_id,
+    endpoint::Call,
+    response::problem::{ApiResult, Code, Problem},
+};
+
+pub struct StoredCart {
+    pub id: Uid,
+    pub version: u64,
+    pub cart: Cart,
+}
+
+impl StoredCart {
+    pub fn new(document: &Document) -> ApiResult<Self> {
+        Ok(Self { id: document.id, version: document.version, cart: document.read().map_err(Problem::storage)? })
+    }
+
+    /// Returns the cart in the path.
+    ///
+    /// # Errors
+    /// 404, also for the cart of another buyer.
+    pub fn in_view(call: &Call, view: &ReadView) -> ApiResult<Self> {
+        let id = path_id::<Cart>(call)?;
+        let stored = view.document(id).map_err(Problem::storage)?.as_ref().map(Self::new).transpose()?;
+        let is_own = |stored: &Self| match stored.cart.account() {
+            Some(account) => call.caller.may_use(account),
+            None => call.caller.account.is_none() || call.principal() == Principal::GuestCart(stored.id),
+        };
+        stored.filter(is_own).ok_or_else(|| Problem::not_found(Cart::KIND.name, id.to_string()))
+    }
+
+    /// Returns the latest version of the cart in the path, and the view that contains it.
+    pub async fn latest(call: &Call) -> ApiResult<(Self, ReadView)> {
+        let view = read(&call.api, Consistency::Linearizable, None).await?;
+        Ok((Self::in_view(call, &view)?, view))
+    }
+}
+
+/// Returns the account of the guests with an e-mail address, if one has checked out before.
+pub fn guest_with(view: &ReadView, email: &str) -> ApiResult<Option<AccountId>> {
+    Ok(customer_with(view, Registration::Guest, email)?.map(|guest| guest.account_id))
+}
+
+/// # Errors
+/// 403 if staff have disabled the guest or the registered customer with an e-mail address.
+pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
+    for registration in [Registration::Guest, Registration::Registered] {
+        if customer_with(view, registration, email)?.is_some_and(|found| found.status == CustomerStatus::Disabled) {
+            return Err(Problem::new(Code::Forbidden, "this e-mail address is blocked: contact the shop"));
+        }
+    }
+    Ok(())
+}
+
+fn customer_with(view: &ReadView, registration: Registration, email: &str) -> ApiResult<Option<Customer>> {
+    let document = view.document_by_code::<Customer>(&registration.code(email)).map_err(Problem::storage)?;
+    document.map(|document| document.read().map_err(Problem::storage)).transpose()
+}

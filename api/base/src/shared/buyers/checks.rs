@@ -1,0 +1,196 @@
+//! Checks the requests of customers and guests before they are sent to the leader.
+//!
+//! The leader applies [`agora_domain::shop::VisitorRules`] together with the order. The checks here
+//! give the responses that are not stored: 400, 403 and 429.
+
+use agora_actors::{Consistency, OrderFilter, ReadView, WriteError};
+use agora_domain::{
+    AccountId, OrderStatus,
+    address::Address,
+    buyers::Customer,
+    document::AUDIT_LEVEL,
+    order::PaymentMethod,
+    pricing::Coupon,
+    purchase::{Destination, Purchase},
+    shop::{DeliveryGap, UNPAID_ORDERS_MAX, too_many_unpaid},
+};
+
+use super::cart_access::check_not_disabled;
+use crate::{
+    access::{auth::Principal, identity::read},
+    endpoint::Call,
+    request::check::Check,
+    response::problem::{ApiResult, Code, Problem},
+};
+
+/// Number of a buyer's newest orders among which the unpaid ones are counted.
+const COUNTED_ORDERS: usize = 100;
+
+impl Call {
+    /// Checks that the client may place an order.
+    ///
+    /// # Errors
+    /// 404 for another customer's account, and those of the other checks in this module.
+    pub async fn check_purchase(&self, purchase: &Purchase) -> ApiResult<()> {
+        purchase.account.map_or(Ok(()), |account| self.check_account(account))?;
+        let Some(account) = purchase.account.filter(|_| self.caller.is_buyer()) else { return Ok(()) };
+        let view = read(&self.api, Consistency::Linearizable, None).await?;
+        if self.is_retry(&view)? {
+            return Ok(());
+        }
+        self.check_public()?;
+        self.check_delivery(&view, purchase)?;
+        self.check_unpaid(&view, account)?;
+        self.check_guesses(&purchase.coupon_codes).await
+    }
+
+    /// Checks that the field `address` is enough for a parcel, and for its tax and shipping fee.
+    ///
+    /// # Errors
+    /// 400 if it is not, unless the request was decided under earlier rules.
+    pub async fn check_address(&self, address: &Address) -> ApiResult<()> {
+        let gaps = self.api.shop.rules().map_err(Problem::storage)?.for_visitors().address_gaps(address);
+        if gaps.is_empty() || self.is_retry(&read(&self.api, Consistency::Linearizable, None).await?)? {
+            return Ok(());
+        }
+        let mut check = Check::default();
+        check.delivery_gaps(gaps);
+        check.done(Some(()))
+    }
+
+    /// # Errors
+    /// 403 for a buyer, if the shop takes orders only from its own programs and staff.
+    pub fn check_public(&self) -> ApiResult<()> {
+        if self.caller.is_buyer() && !self.api.shop.rules().map_err(Problem::storage)?.checkout.public_checkout {
+            return Err(Problem::new(
+                Code::Forbidden,
+                "this shop does not take orders from visitors: contact the shop",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Counts a buyer's unpaid orders until the upgrade to [`AUDIT_LEVEL`] is finished, from which on
+    /// the leader does it. Orders in flight are not counted.
+    ///
+    /// # Errors
+    /// 409 at [`UNPAID_ORDERS_MAX`].
+    pub fn check_unpaid(&self, view: &ReadView, account: AccountId) -> ApiResult<()> {
+        if !self.caller.is_buyer() || view.state().feature_level >= AUDIT_LEVEL {
+            return Ok(());
+        }
+        let filter = OrderFilter { account: Some(account), status: None };
+        let (newest, _) = view.orders(filter, None, true, COUNTED_ORDERS).map_err(Problem::storage)?;
+        let statuses = newest.items.iter().map(|order| order.status());
+        let unpaid = statuses
+            .filter(|status| matches!(status, OrderStatus::Created | OrderStatus::Paying | OrderStatus::Confirmed))
+            .count() as u64;
+        if unpaid < UNPAID_ORDERS_MAX {
+            return Ok(());
+        }
+        Err(WriteError::TooManyUnpaid(too_many_unpaid(unpaid, UNPAID_ORDERS_MAX, false)).into())
+    }
+
+    /// Checks that a buyer does not avoid the shipping fee or a tax by omitting something.
+    ///
+    /// # Errors
+    /// 400 if the shop needs a shipping method or a part of the address that is missing.
+    pub fn check_delivery(&self, view: &ReadView, purchase: &Purchase) -> ApiResult<()> {
+        if !self.caller.is_buyer() {
+            return Ok(());
+        }
+        let rules = self.api.shop.rules().map_err(Problem::storage)?;
+        let address = match &purchase.destination {
+            None => None,
+            Some(Destination::Address(address)) => Some(Address::clone(address)),
+            Some(Destination::Saved(id)) => {
+                let account = purchase.account.unwrap_or(AccountId::NOBODY);
+                let customer = view.content::<Customer>(account.0).map_err(Problem::storage)?;
+                let address = customer.and_then(|customer| customer.address(id).cloned());
+                Some(address.ok_or_else(|| Problem::not_found("address", id))?)
+            }
+        };
+        let mut check = Check::default();
+        check.delivery_gaps(rules.for_visitors().delivery_gaps(purchase.shipping_method.is_some(), address.as_ref()));
+        check.done(Some(()))
+    }
+
+    /// Counts a write without a key, or a read that takes as much work. Other writes and quotes are
+    /// counted before their handlers run.
+    pub fn count_write(&self) -> ApiResult<()> {
+        self.api.limits.count_write(self.principal(), self.network)
+    }
+
+    /// Counts the coupon codes of a buyer that do not exist.
+    ///
+    /// # Errors
+    /// 429 after too many of them, also for right codes: otherwise the response would still tell
+    /// which are right.
+    pub async fn check_guesses(&self, codes: &[String]) -> ApiResult<()> {
+        if codes.is_empty() || !self.caller.is_buyer() {
+            return Ok(());
+        }
+        let view = read(&self.api, Consistency::Local, None).await?;
+        let rules = self.api.shop.rules().map_err(Problem::storage)?;
+        let mut unknown = 0;
+        for code in codes.iter().map(|code| Coupon::normal_code(code)) {
+            let exists = rules.pricing.batch(&code).is_some()
+                || view.document_by_code::<Coupon>(&code).map_err(Problem::storage)?.is_some();
+            unknown += u64::from(!exists);
+        }
+        self.api.limits.count_guesses(self.principal(), self.network, unknown)
+    }
+
+    /// Checks that a guest's token, which cannot be revoked, does not get goods shipped unpaid after
+    /// staff have disabled the guest.
+    ///
+    /// # Errors
+    /// 403 if they have.
+    pub async fn check_guest_enabled(&self) -> ApiResult<()> {
+        let Principal::GuestOrder(order) = self.principal() else { return Ok(()) };
+        let view = read(&self.api, Consistency::Linearizable, None).await?;
+        let account = view.order(order).map_err(Problem::storage)?.map_or(AccountId::NOBODY, |order| order.account);
+        let guest = view.content::<Customer>(account.0).map_err(Problem::storage)?;
+        guest.and_then(|guest| guest.email).map_or(Ok(()), |email| check_not_disabled(&view, &email))
+    }
+
+    /// Checks that a guest does not use the wallet, which all guests with one e-mail address share.
+    /// The leader checks whether the shop offers the method.
+    ///
+    /// # Errors
+    /// 409 if a guest does.
+    pub fn check_payment(&self, method: PaymentMethod) -> ApiResult<()> {
+        let is_guest = matches!(self.principal(), Principal::GuestCart(_) | Principal::GuestOrder(_));
+        if is_guest && method == PaymentMethod::Balance {
+            let detail = "guests have no wallet: sign in, or choose another payment method";
+            return Err(Problem::new(Code::PaymentMethodUnavailable, detail));
+        }
+        Ok(())
+    }
+}
+
+impl Check {
+    /// Checks the field `email`. Invisible or similar characters would make one address count as many.
+    pub fn buyer_email(&mut self, text: &str) -> Option<String> {
+        if !text.trim().is_ascii() {
+            self.wrong(
+                format_args!("/email"),
+                "INVALID",
+                format_args!("must have only ASCII characters: type it again"),
+            );
+            return None;
+        }
+        self.email(format_args!("/email"), text.trim())
+    }
+
+    fn delivery_gaps(&mut self, gaps: Vec<DeliveryGap>) {
+        for gap in gaps {
+            let at = gap.pointer();
+            if gap == DeliveryGap::Country {
+                self.wrong(format_args!("{at}"), "INVALID", format_args!("must be a country code such as CN"));
+            } else {
+                self.wrong(format_args!("{at}"), "REQUIRED", format_args!("is required for the delivery"));
+            }
+        }
+    }
+}

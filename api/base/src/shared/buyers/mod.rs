@@ -1,0 +1,4 @@
+//! Checks that apply only to the requests of customers and guests.
+
+pub mod cart_access;
+mod checks;

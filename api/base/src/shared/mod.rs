@@ -1,0 +1,17 @@
+//! Bodies, views and settings that at least two subjects need.
+
+pub mod account_kind;
+pub mod actor_view;
+pub mod approvals;
+pub mod bill_views;
+pub mod buyers;
+pub mod items;
+pub mod opening_stock;
+pub mod order_lines;
+pub mod order_status;
+pub mod postal_address;
+pub mod purchase_body;
+pub mod queue_tokens;
+pub mod settings;
+pub mod setup;
+pub mod sku_view;

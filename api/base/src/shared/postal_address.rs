@@ -1,0 +1,96 @@
+//! Postal addresses in request bodies and responses.
+
+use agora_domain::{
+    address::Address,
+    command::NAME_CHARS_MAX,
+    pricing::{country_of_region, is_country},
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    request::check::Check,
+    response::schema::{body, object, string, text},
+};
+
+pub fn schemas() -> Value {
+    let line = || text(NAME_CHARS_MAX);
+    let region = json!({"type": ["string", "null"], "description": "ISO 3166-2, such as CN-33 or US-NY."});
+    json!({
+        "NewAddress": body([
+            ("name?", line()),
+            ("phone?", line()),
+            ("country", json!({"type": "string", "description": "ISO 3166-1, such as CN or US."})),
+            ("region?", region.clone()),
+            ("city?", line()),
+            ("district?", line()),
+            ("line1?", line()),
+            ("line2?", line()),
+            ("postal_code?", line()),
+        ]),
+        "Address": object([
+            ("name", string()),
+            ("phone", string()),
+            ("country", string()),
+            ("region", region),
+            ("city", string()),
+            ("district", string()),
+            ("line1", string()),
+            ("line2", string()),
+            ("postal_code", string()),
+        ]),
+    })
+}
+
+/// Only the country is required, because a quote needs no more.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AddressBody {
+    name: Option<String>,
+    phone: Option<String>,
+    country: String,
+    region: Option<String>,
+    city: Option<String>,
+    district: Option<String>,
+    line1: Option<String>,
+    line2: Option<String>,
+    postal_code: Option<String>,
+}
+
+impl AddressBody {
+    pub fn of_city(country: String, region: Option<String>, city: Option<String>, phone: Option<String>) -> Self {
+        Self { country, region, city, phone, ..Self::default() }
+    }
+}
+
+impl Check {
+    /// Checks an address. People type it, so blanks at the ends and the case of codes are corrected.
+    pub fn address(&mut self, at: &str, given: AddressBody) -> Option<Address> {
+        let country = given.country.trim().to_ascii_uppercase();
+        if !is_country(&country) {
+            self.wrong(format_args!("{at}/country"), "INVALID", format_args!("must be a country code such as CN"));
+            return None;
+        }
+        let region = given.region.map(|region| region.trim().to_ascii_uppercase()).filter(|region| !region.is_empty());
+        // A foreign or invented region would select another tax and shipping fee.
+        if region.as_deref().is_some_and(|region| country_of_region(region) != Some(country.as_str())) {
+            let message = format_args!("must be the code of a region of the country, such as CN-33 or US-NY");
+            self.wrong(format_args!("{at}/region"), "INVALID", message);
+        }
+        let mut line = |name: &str, text: Option<String>| {
+            let text = text.as_deref().map(str::trim).filter(|text| !text.is_empty());
+            text.and_then(|text| self.label(format_args!("{at}/{name}"), text, NAME_CHARS_MAX)).unwrap_or_default()
+        };
+        Some(Address {
+            name: line("name", given.name),
+            phone: line("phone", given.phone),
+            country,
+            region,
+            city: line("city", given.city),
+            district: line("district", given.district),
+            line1: line("line1", given.line1),
+            line2: line("line2", given.line2),
+            postal_code: line("postal_code", given.postal_code),
+        })
+    }
+}

@@ -1,0 +1,160 @@
+//! The request body that orders and quotes have in common.
+
+use std::borrow::Cow;
+
+use agora_domain::{
+    AccountId, Money, Uid,
+    command::{CODE_CHARS_MAX, COUPONS_MAX, TEXT_CHARS_MAX},
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    pricing::ShippingMethod,
+    purchase::{Destination, Purchase, QUEUE_PASSES_MAX, QueuePass},
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    endpoint::Call,
+    request::{check::Check, fields::Object},
+    response::{
+        money::Amount,
+        schema::{body, id, label, of, string, text},
+    },
+    shared::{
+        items::{self, Item},
+        postal_address::AddressBody,
+        queue_tokens::open_queue_token,
+    },
+};
+
+/// Returns the schema of [`PurchaseBody`].
+pub fn purchase_fields() -> Value {
+    body([
+        ("user_id?", id("acc_")),
+        ("items", items::lines_schema()),
+        ("coupon_codes?", json!({"type": ["array", "null"], "items": label(CODE_CHARS_MAX), "maxItems": COUPONS_MAX})),
+        ("address?", of("NewAddress")),
+        ("address_id?", string()),
+        ("shipping_method_id?", id(ShippingMethod::KIND.id_prefix)),
+        ("currency?", string()),
+        ("expected_total?", of("Money")),
+        ("payment_provider?", of("PaymentMethod")),
+        ("queue_tokens?", json!({"type": "array", "items": string(), "maxItems": QUEUE_PASSES_MAX})),
+        ("note?", text(TEXT_CHARS_MAX)),
+    ])
+}
+
+/// Has no prices, so a request that sends one is rejected.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PurchaseBody<'a, User = Option<Cow<'a, str>>> {
+    /// Optional in a quote, required in an order.
+    pub user_id: User,
+    #[serde(borrow)]
+    pub items: Vec<Object<Item<'a>>>,
+    pub coupon_codes: Option<Vec<String>>,
+    pub address: Option<Box<Object<AddressBody>>>,
+    pub address_id: Option<String>,
+    pub shipping_method_id: Option<String>,
+    pub currency: Option<String>,
+    #[serde(borrow)]
+    pub expected_total: Option<Object<Amount<'a>>>,
+    pub payment_provider: Option<String>,
+    pub queue_tokens: Option<Vec<String>>,
+    pub note: Option<String>,
+    /// Must be taken out by an endpoint that accepts it.
+    pub reservation_id: Option<String>,
+}
+
+impl Call {
+    /// Checks the form of a purchase. `at` is its JSON pointer.
+    pub fn purchase<'a>(
+        &self,
+        check: &mut Check,
+        at: &str,
+        given: PurchaseBody<'a, impl Into<Option<Cow<'a, str>>>>,
+    ) -> Option<Purchase> {
+        let account = given.user_id.into().and_then(|id| check.id::<AccountId>(format_args!("{at}/user_id"), &id));
+        let items = check.items(format_args!("{at}/items"), &given.items);
+        if given.reservation_id.is_some() {
+            check.wrong(format_args!("{at}/reservation_id"), "INVALID", format_args!("is only for placing one order"));
+        }
+        Some(Purchase {
+            account,
+            coupon_codes: check.coupon_codes(at, given.coupon_codes.unwrap_or_default()),
+            destination: check.destination(at, given.address.map(|address| address.0), given.address_id),
+            shipping_method: check.shipping_method(at, given.shipping_method_id),
+            currency: given.currency.and_then(|text| check.currency(format_args!("{at}/currency"), &text)),
+            expected_total: check.expected_total(at, given.expected_total),
+            payment_method: given
+                .payment_provider
+                .and_then(|text| check.payment_method(format_args!("{at}/payment_provider"), &text)),
+            queue_passes: self.queue_passes(check, at, &given.queue_tokens.unwrap_or_default()),
+            note: check.text(format_args!("{at}/note"), given.note)?,
+            items: items?,
+        })
+    }
+
+    pub fn queue_passes(&self, check: &mut Check, at: &str, tokens: &[String]) -> Vec<QueuePass> {
+        if tokens.len() > QUEUE_PASSES_MAX {
+            let message = format_args!("must have at most {QUEUE_PASSES_MAX} tokens, has {}", tokens.len());
+            check.wrong(format_args!("{at}/queue_tokens"), "TOO_MANY", message);
+            return Vec::new();
+        }
+        let open = |(row, token): (usize, &String)| {
+            let pass = open_queue_token(&self.api, token);
+            if pass.is_none() {
+                check.wrong(
+                    format_args!("{at}/queue_tokens/{row}"),
+                    "INVALID",
+                    format_args!("is not a queue token of this shop: request a new one"),
+                );
+            }
+            pass
+        };
+        tokens.iter().enumerate().filter_map(open).collect()
+    }
+}
+
+impl Check {
+    /// Checks coupon codes. People paste them, so blanks at their ends are removed.
+    pub fn coupon_codes(&mut self, at: &str, codes: Vec<String>) -> Vec<String> {
+        if codes.len() > COUPONS_MAX {
+            let message = format_args!("must have at most {COUPONS_MAX} codes, has {}", codes.len());
+            self.wrong(format_args!("{at}/coupon_codes"), "TOO_MANY", message);
+            return Vec::new();
+        }
+        let read = |(row, code): (usize, &String)| {
+            self.label(format_args!("{at}/coupon_codes/{row}"), code.trim(), CODE_CHARS_MAX)
+        };
+        codes.iter().enumerate().filter_map(read).collect()
+    }
+
+    pub fn destination(&mut self, at: &str, address: Option<AddressBody>, id: Option<String>) -> Option<Destination> {
+        match (address, id) {
+            (None, None) => None,
+            (Some(address), None) => {
+                self.address(&format!("{at}/address"), address).map(Box::new).map(Destination::Address)
+            }
+            (None, Some(id)) => {
+                self.label(format_args!("{at}/address_id"), &id, CODE_CHARS_MAX).map(Destination::Saved)
+            }
+            (Some(_), Some(_)) => {
+                self.wrong(
+                    format_args!("{at}/address_id"),
+                    "INVALID",
+                    format_args!("must not be sent together with address"),
+                );
+                None
+            }
+        }
+    }
+
+    pub fn shipping_method(&mut self, at: &str, id: Option<String>) -> Option<Uid> {
+        self.id::<DocumentId<ShippingMethod>>(format_args!("{at}/shipping_method_id"), &id?).map(PrefixedId::uid)
+    }
+
+    pub fn expected_total(&mut self, at: &str, total: Option<Object<Amount<'_>>>) -> Option<Money> {
+        self.money(format_args!("{at}/expected_total"), &total?.0, false)
+    }
+}

@@ -1,0 +1,123 @@
+//! `/setup`: sets up a shop, and shows which protections are on.
+
+use agora_domain::{
+    Command, Currency,
+    command::NAME_CHARS_MAX,
+    document::DocumentBody,
+    people::Permission,
+    pricing::{TradeSettings, is_known_country},
+    rule_request::RuleRequest,
+    shop::{GeneralSettings, PROTECTED, ShopSetup},
+};
+use http::Method;
+use serde_json::{Value, json};
+
+use crate::{
+    access::auth::Access,
+    documents::forms::{
+        form::{FieldType, FormField, SchemaPurpose, form_schema, optional, required},
+        write::RuleWrite,
+    },
+    endpoint::{Call, Endpoint, written_document},
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{boolean, list, object, one_of, or_null, string, time},
+    },
+    shared::settings::settings_in,
+};
+
+const PATH: &str = "/api/v2/setup";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(PATH, Access::Shop, "getSetup", read)
+            .needs(Permission::SettingsRead)
+            .about("Returns whether the shop is set up, and which protections are on.")
+            .gives("Setup"),
+        Endpoint::write(Method::POST, PATH, "setUpShop", set_up)
+            .needs(Permission::SettingsWrite)
+            .about("Sets country, currency and time zone, and turns on all protections that are off.")
+            .takes("NewSetup")
+            .gives("Setup"),
+    ]
+}
+
+fn fields() -> Vec<FormField> {
+    vec![
+        optional("name", FieldType::Name),
+        required("country", FieldType::Text("DE")),
+        required("currency", FieldType::Currency),
+        required("time_zone", FieldType::TimeZone),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let names: Vec<&str> = PROTECTED.iter().flat_map(|settings| settings.protections).map(|(name, _)| *name).collect();
+    json!({
+        "NewSetup": form_schema(&fields(), SchemaPurpose::New),
+        "Protection": object([("name", one_of(&names)), ("is_on", boolean())]),
+        "Setup": object([
+            ("name", string()),
+            ("country", string()),
+            ("currency", string()),
+            ("time_zone", string()),
+            ("set_up_at", or_null(time())),
+            ("protections", list("Protection")),
+        ]),
+    })
+}
+
+/// `off` contains the names of the protections that are off.
+fn show(general: &GeneralSettings, country: &str, off: &[String]) -> Reply {
+    let names = PROTECTED.iter().flat_map(|settings| settings.protections).map(|(name, _)| *name);
+    let protections = names.map(|name| json!({"name": name, "is_on": off.iter().all(|off| off != name)}));
+    let body = json!({
+        "name": general.name,
+        "country": country,
+        "currency": general.currency.map(|currency| currency.to_string()),
+        "time_zone": general.time_zone,
+        "set_up_at": general.set_up_at,
+        "protections": protections.collect::<Value>(),
+    });
+    Reply::json(Success::Ok, &body)
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let rows = call.view(Reading::One).await?;
+    let trade = rows.content::<TradeSettings>(TradeSettings::KIND.only_id()).map_err(Problem::storage)?;
+    let mut off = Vec::new();
+    for settings in PROTECTED {
+        let content = rows.protected_content(settings).map_err(Problem::storage)?;
+        off.extend(settings.turned_on(&content).into_iter().map(|(name, _)| name));
+    }
+    let reply = show(&settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, &off);
+    Ok(reply.read(rows.index(), rows.staleness()))
+}
+
+fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
+    write.read(|reader| {
+        let given = reader.object("", &fields(), &write.given, &Value::Null)?;
+        let text = |name: &str| given[name].as_str().map(str::to_owned);
+        let name = text("name").and_then(|name| reader.check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
+        let (country, currency) = (text("country"), text("currency").and_then(|code| code.parse().ok()));
+        if country.as_ref().is_some_and(|code| !is_known_country(code)) {
+            reader.wrong("/country", "INVALID", "must be a code of ISO 3166-1, such as CN or DE");
+        }
+        if currency.is_some_and(|currency| !Currency::is_iso(currency)) {
+            reader.wrong("/currency", "INVALID", "must be a code of ISO 4217, such as CNY or EUR");
+        }
+        let complete = country.zip(currency).zip(text("time_zone"));
+        Ok(complete.map(|((country, currency), time_zone)| ShopSetup { name, country, currency, time_zone }))
+    })
+}
+
+async fn set_up(mut call: Call) -> ApiResult<Reply> {
+    let write = RuleWrite::receive(&mut call, None).await?;
+    let setup = given_setup(&write)?;
+    let country = setup.country.clone();
+    let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(setup)))).await?;
+    let general: GeneralSettings = written_document(&written)?.read().map_err(Problem::storage)?;
+    Ok(show(&general.or(&call.api.shop.default_settings()), &country, &[]).written(written.index, written.replayed))
+}

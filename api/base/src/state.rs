@@ -1,0 +1,162 @@
+//! State shared by all handlers.
+
+use std::{
+    ops::Deref,
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use agora_actors::Shop;
+use agora_raft::Status;
+use agora_views::{Follower, ShopTables};
+use http::Method;
+use tokio::sync::watch;
+
+use crate::{
+    access::{auth::Keys, limits::RequestLimits, permissions::AccessRules, tokens::TokenKeys},
+    config::ApiConfig,
+    http_metrics::HttpMetrics,
+    parts::{Part, Parts},
+    request::{body::BodyBudget, cursor::CursorKey},
+};
+
+/// State shared by all handlers. Cheap to clone.
+#[derive(Clone)]
+pub struct ApiState(Arc<ApiParts>);
+
+/// The method and route template of an endpoint, and who may use it.
+pub type RouteAccess = (Method, &'static str, AccessRules);
+
+pub struct ApiParts {
+    pub shop: Shop,
+    /// Data for lists, reports and search.
+    pub tables: Follower<ShopTables>,
+    pub config: ApiConfig,
+    pub keys: Keys,
+    pub tokens: TokenKeys,
+    pub cursors: CursorKey,
+    pub bodies: BodyBudget,
+    pub metrics: HttpMetrics,
+    pub limits: RequestLimits,
+    pub node: u64,
+    routes: Vec<RouteAccess>,
+    parts: Parts,
+    lineage: OnceLock<u128>,
+    /// True when the node is stopping: long polls then return early.
+    pub stop: watch::Sender<bool>,
+    trace_key: [u8; 32],
+    trace_count: AtomicU64,
+}
+
+impl Deref for ApiState {
+    type Target = ApiParts;
+
+    fn deref(&self) -> &ApiParts {
+        &self.0
+    }
+}
+
+impl ApiState {
+    /// Creates the state of an API with these endpoints and pages.
+    ///
+    /// # Panics
+    /// When a key is empty or both keys are the same: a node must not start without access control.
+    pub fn with_endpoints(shop: Shop, config: ApiConfig, routes: Vec<RouteAccess>) -> Self {
+        assert!(!config.shop_key.is_empty(), "the shop key is empty");
+        assert!(!config.admin_key.is_empty(), "the administrator's key is empty");
+        assert!(config.shop_key != config.admin_key, "the shop key and the administrator's key are the same");
+        let node = shop.node_id();
+        // Trace ids only have to be unique; no decision depends on them.
+        let born = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_nanos());
+        let seed = [node.to_le_bytes().as_slice(), &born.to_le_bytes(), config.admin_key.as_bytes()].concat();
+        Self(Arc::new(ApiParts {
+            keys: Keys::new(&config.shop_key, &config.admin_key),
+            tokens: TokenKeys::new(&config.node_secret),
+            cursors: CursorKey::new(&config.shop_key),
+            bodies: BodyBudget::default(),
+            metrics: HttpMetrics::new(
+                routes.iter().map(|(method, path, _)| (method.to_string(), *path)).collect(),
+                config.polls_max,
+            ),
+            limits: RequestLimits::new(config.limits.clone()),
+            node,
+            routes,
+            parts: Parts::default(),
+            lineage: OnceLock::new(),
+            stop: watch::Sender::new(false),
+            trace_key: blake3::derive_key("agora-api 2026 trace ids", &seed),
+            trace_count: AtomicU64::new(0),
+            tables: Follower::new(shop.clone()),
+            shop,
+            config,
+        }))
+    }
+
+    /// Returns who may use an endpoint, for responses that offer the caller's next steps.
+    pub fn access_rules(&self, method: &Method, path: &str) -> AccessRules {
+        let route = self.routes.iter().find(|route| route.0 == method && route.1 == path);
+        route.map(|(.., rules)| *rules).unwrap_or_default()
+    }
+
+    /// Returns the state of a subject.
+    pub fn part<T: Part>(&self) -> &T {
+        self.parts.get(&self.config)
+    }
+
+    pub fn new_trace(&self) -> u128 {
+        let count = self.trace_count.fetch_add(1, Ordering::Relaxed);
+        let hash = blake3::keyed_hash(&self.trace_key, &count.to_le_bytes());
+        let mut bytes = [0u8; 16];
+        bytes.copy_from_slice(&hash.as_bytes()[..16]);
+        u128::from_be_bytes(bytes)
+    }
+
+    /// The status of the cluster, as far as this node knows.
+    pub fn status(&self) -> Status {
+        consistent(self.shop.cluster().status())
+    }
+
+    /// Identity of the cluster's history. `None` on a joining node that does not know it yet.
+    pub fn lineage(&self) -> Option<u128> {
+        if let Some(known) = self.lineage.get() {
+            return Some(*known);
+        }
+        let lineage = self.shop.cluster().status().lineage;
+        // The lineage never changes while a node runs.
+        (lineage != 0).then(|| *self.lineage.get_or_init(|| lineage))
+    }
+
+    /// The leader, as far as this node knows. Read for every response, so it must be cheap.
+    pub fn leader(&self) -> Option<u64> {
+        self.shop.cluster().leader()
+    }
+}
+
+/// Corrects a status whose fields were read one after the other while entries were applied. Applied
+/// entries are committed, and committed entries are in the log, so the smaller indexes are raised
+/// until no field contradicts another.
+fn consistent(mut status: Status) -> Status {
+    status.commit = status.commit.max(status.applied);
+    status.last_log = status.last_log.max(status.commit);
+    for member in &mut status.members {
+        member.commit = member.commit.max(member.applied);
+        member.last_log = member.last_log.max(member.commit);
+    }
+    status
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_applied_is_committed_and_in_the_log_in_every_answer() {
+        let status = consistent(Status { last_log: 13, commit: 13, applied: 14, ..Status::default() });
+        assert_eq!((status.last_log, status.commit, status.applied), (14, 14, 14));
+        let status = consistent(Status { last_log: 13, commit: 11, applied: 9, ..Status::default() });
+        assert_eq!((status.last_log, status.commit, status.applied), (13, 11, 9));
+    }
+}

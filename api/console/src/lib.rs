@@ -1,0 +1,58 @@
+//! `/console/`: the web interface for staff. Its files are embedded in the program, so every node
+//! serves it, also without a leader or a majority.
+//!
+//! The files contain no data of the shop and need no key. Whatever the console shows comes from
+//! `/api/v2`.
+
+use std::{sync::LazyLock, time::Duration};
+
+use agora_api_base::{
+    state::ApiState,
+    web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
+};
+use axum::{Router, extract::Request, response::Response, routing::any};
+use http::{HeaderValue, StatusCode, header::LOCATION};
+use tokio::time::Instant;
+
+/// Method and path under which the metrics count the files of the console.
+pub const ROUTE: (&str, &str) = ("GET", "/console/{file}");
+
+static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
+
+static BY_PATH: LazyLock<EmbeddedFiles> = LazyLock::new(|| by_path(FILES));
+
+/// Returns the routes of the console. `number` is the place of [`ROUTE`] in the metrics.
+pub fn router(api: &ApiState, number: usize) -> Router {
+    let measured = |answer: fn(&Request) -> Response| {
+        let api = api.clone();
+        any(move |request: Request| {
+            let started = Instant::now();
+            let response = answer(&request);
+            let took: Duration = started.elapsed();
+            api.metrics.observe(Some(number), response.status(), took);
+            std::future::ready(response)
+        })
+    };
+    Router::new()
+        .route("/console", measured(redirect))
+        .route("/console/", measured(serve))
+        .route("/console/{*file}", measured(serve))
+}
+
+/// The target is relative, so that it is also right behind a proxy that adds a prefix.
+fn redirect(_: &Request) -> Response {
+    let mut response = respond(StatusCode::PERMANENT_REDIRECT, "the console is at /console/\n".into());
+    response.headers_mut().insert(LOCATION, HeaderValue::from_static("console/"));
+    response
+}
+
+fn serve(request: &Request) -> Response {
+    if let Some(refusal) = refuse_writing(request.method(), "the console's files can only be read\n") {
+        return refusal;
+    }
+    let path = request.uri().path().strip_prefix("/console/").unwrap_or_default();
+    match BY_PATH.get(if path.is_empty() { "index.html" } else { path }) {
+        Some((file, tag)) => serve_file(request, file, tag),
+        None => respond(StatusCode::NOT_FOUND, "the console has no such file: open /console/\n".into()),
+    }
+}

@@ -1,0 +1,95 @@
+//! Lets a build script embed the files that a browser loads: lists and compresses them.
+//!
+//! Compressing at compile time costs
+//! no processor time on a node. Comments are left out: they are a seventh of what a browser would
+//! load.
+
+use std::{
+    env,
+    fmt::Write as _,
+    fs, io,
+    io::Write as _,
+    path::{Path, PathBuf},
+};
+
+use flate2::{Compression, write::GzEncoder};
+
+/// Writes the list `name.rs` of the files in some folders, which are relative to the crate.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn embed(name: &str, folders: &[(&str, &[&str])]) -> io::Result<()> {
+    let root = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").ok_or(io::ErrorKind::NotFound)?);
+    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
+    let mut list = String::from("&[\n");
+    for (group, (folder, served)) in folders.iter().enumerate() {
+        let base = root.join(folder);
+        let mut files = Vec::new();
+        for one in *served {
+            println!("cargo::rerun-if-changed={folder}/{one}");
+            walk(&base.join(one), &mut files)?;
+        }
+        files.sort();
+        for (number, file) in files.iter().enumerate() {
+            let path = file.strip_prefix(&base).map_err(io::Error::other)?.to_string_lossy().replace('\\', "/");
+            // Type declarations serve the checks of developers only.
+            if path.ends_with(".d.ts") {
+                continue;
+            }
+            let plain = out.join(format!("{name}-{group}-{number}"));
+            let packed = plain.with_added_extension("gz");
+            let mut content = fs::read(file)?;
+            // The comments of third-party code contain its licences.
+            let is_own_code = path.ends_with(".js") || path.ends_with(".css");
+            if is_own_code && !path.contains("vendor/") {
+                content = without_comments(&String::from_utf8(content).map_err(io::Error::other)?).into_bytes();
+            }
+            fs::write(&plain, &content)?;
+            let mut encoder = GzEncoder::new(fs::File::create(&packed)?, Compression::best());
+            encoder.write_all(&content)?;
+            encoder.finish()?;
+            writeln!(
+                list,
+                "    EmbeddedFile {{ path: {path:?}, plain: include_bytes!({plain:?}), gzip: include_bytes!({packed:?}) }},"
+            )
+            .map_err(io::Error::other)?;
+        }
+    }
+    list.push(']');
+    fs::write(out.join(format!("{name}.rs")), list)
+}
+
+/// Removes comments that have lines of their own, from JavaScript or CSS. The formatter never begins a
+/// line of code with them.
+fn without_comments(code: &str) -> String {
+    let mut kept = String::with_capacity(code.len());
+    let mut is_comment = false;
+    for line in code.lines() {
+        let text = line.trim();
+        let begins = !is_comment && text.starts_with("/*");
+        if begins || is_comment {
+            is_comment = !text.ends_with("*/");
+            // Code after a comment, such as a cast.
+            if begins && is_comment && text.contains("*/") {
+                is_comment = false;
+                kept.push_str(line);
+                kept.push('\n');
+            }
+        } else if !text.starts_with("//") && !text.is_empty() {
+            kept.push_str(line);
+            kept.push('\n');
+        }
+    }
+    kept
+}
+
+fn walk(path: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    if path.is_file() {
+        files.push(path.to_owned());
+        return Ok(());
+    }
+    for entry in fs::read_dir(path)? {
+        walk(&entry?.path(), files)?;
+    }
+    Ok(())
+}

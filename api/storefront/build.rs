@@ -1,0 +1,32 @@
+//! Embeds the style sheets and scripts of the storefront.
+
+const OF_STOREFRONT: &[&str] = &["buying.css", "shop.css", "shop.js", "shop.svg"];
+/// Files of the console that the storefront needs too.
+const SHARED: &[&str] = &["style/agora.css", "vendor/figtree.woff2"];
+/// The scripts of cart, checkout and account, and those of the console that they import.
+const MODULES: &[&str] = &[
+    "storefront/buying",
+    "console/components/basic.js",
+    "console/components/fields.js",
+    "console/components/timeline.js",
+    "console/components/toast.js",
+    "console/lib/browser.js",
+    "console/lib/format.js",
+    "console/lib/fulfilment.js",
+    "console/lib/i18n.js",
+    "console/lib/orders.js",
+    "console/lib/regions.js",
+    "console/lib/ui.js",
+    "console/vendor/htm.js",
+    "console/vendor/icons.js",
+    "console/vendor/preact-hooks.js",
+    "console/vendor/preact.js",
+    "console/vendor/signals-core.js",
+    "console/vendor/signals.js",
+    "console/vendor/uqr.js",
+];
+
+fn main() -> std::io::Result<()> {
+    agora_embed::embed("modules", &[("..", MODULES)])?;
+    agora_embed::embed("storefront", &[(".", OF_STOREFRONT), ("../console", SHARED)])
+}

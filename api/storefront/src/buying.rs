@@ -1,0 +1,81 @@
+//! The elements that the modules in `storefront/buying/` fill. They are the same for every visitor:
+//! carts, orders and accounts come from the API, so no cache can show them to somebody else.
+
+use std::collections::BTreeSet;
+
+use agora_actors::ShopRules;
+use agora_api_base::response::problem::ApiResult;
+use agora_domain::pricing::RuleSet;
+use maud::{Markup, html};
+
+use crate::{
+    assets::module_address,
+    layout::PageHead,
+    rows::{ShownVariant, StoreRows},
+    tiles::is_scarce,
+    visit::Visit,
+};
+
+/// Maximum quantity that the page of a product offers.
+const QUANTITY_MAX: u64 = 999;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BuyingPage {
+    Cart,
+    Checkout,
+    Order,
+    Account,
+}
+
+pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(PageHead, Markup)> {
+    let (module, title) = match which {
+        BuyingPage::Cart => ("cart-page", visit.say("Cart", "购物车")),
+        BuyingPage::Checkout => ("checkout", visit.say("Checkout", "结算")),
+        BuyingPage::Order => ("order", visit.say("Your order", "您的订单")),
+        BuyingPage::Account => ("account", visit.say("Your account", "我的账户")),
+    };
+    let rules = &rows.offers.rules;
+    let is_order = which == BuyingPage::Order;
+    let methods = if is_order { Some(rows.instant_payment_methods()?.join(" ")) } else { None };
+    let has_payment = is_order || which == BuyingPage::Checkout;
+    let options = if has_payment { Some(rows.payment_options()?.to_string()) } else { None };
+    let set = rules.pricing.set();
+    let main = html! {
+        div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
+            data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
+            data-methods=[methods] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
+            noscript { h1.big { (title) } (needs_scripts(visit)) }
+        }
+    };
+    let head = PageHead {
+        title: Some(title.to_owned()),
+        is_listed: false,
+        style_sheet: Some("buying.css"),
+        ..PageHead::new("/", title)
+    };
+    Ok((head, main))
+}
+
+pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules) -> Markup {
+    // Pages do not disclose a large stock.
+    let units = if is_scarce(variant.available_units) { variant.available_units } else { QUANTITY_MAX };
+    let cap = rules.policies.get(&variant.sku_id).and_then(|policy| policy.purchase_cap_per_user);
+    let most = cap.into_iter().chain(rules.checkout.line_quantity_max.map(u64::from)).fold(units, u64::min);
+    html! {
+        div.add data-module=(module_address("add-to-cart")) data-sku=(variant.sku_id) data-most=(most) {
+            noscript { (needs_scripts(visit)) }
+        }
+    }
+}
+
+fn needs_scripts(visit: &Visit) -> Markup {
+    html! { p.banner { (visit.say("Turn on JavaScript to order.", "请启用 JavaScript 后下单。")) } }
+}
+
+/// Returns the codes of the places that have a tax rate or a shipping fee of their own.
+fn regions(set: &RuleSet) -> String {
+    let taxed = set.tax.classes.iter().flat_map(|class| &class.rates).filter_map(|rate| rate.region.as_ref());
+    let zones = set.shipping_templates.values().flat_map(|template| &template.zones);
+    let codes: BTreeSet<&str> = zones.flat_map(|zone| &zone.regions).chain(taxed).map(String::as_str).collect();
+    Vec::from_iter(codes).join(" ")
+}

@@ -1,0 +1,272 @@
+//! What all pages have in common: head, header with menu, search and cart, and footer.
+
+use agora_api_base::{request::language::Language, response::problem::ApiResult};
+use agora_domain::Currency;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use serde_json::Value;
+
+use crate::{
+    assets,
+    rows::{CategoryId, CategoryLink, StoreRows},
+    visit::Visit,
+};
+
+/// Number of categories in the menu. The home page shows all.
+pub const MENU_MAX: usize = 6;
+/// Maximum number of characters in the description of a page for search engines.
+const DESCRIPTION_CHARS_MAX: usize = 160;
+
+/// What every page shows of the shop.
+pub struct ShopFrame {
+    pub name: String,
+    pub currency: Option<Currency>,
+    pub time_zone: Option<String>,
+    pub takes_orders: bool,
+    /// The visible categories at the top.
+    pub categories: Vec<CategoryLink>,
+}
+
+impl ShopFrame {
+    pub fn read(rows: &StoreRows) -> ApiResult<Self> {
+        Ok(Self {
+            name: rows.settings.name.clone().unwrap_or_default(),
+            currency: rows.settings.currency,
+            time_zone: rows.settings.time_zone.clone(),
+            takes_orders: rows.takes_orders,
+            categories: rows.categories_below(None)?,
+        })
+    }
+}
+
+/// What search engines, browsers and other sites show of a page.
+pub struct PageHead {
+    /// Without the name of the shop.
+    pub title: Option<String>,
+    pub description: String,
+    /// Path and parameters of the page's only address, whatever address was requested.
+    pub path: String,
+    pub parameters: Vec<(&'static str, String)>,
+    /// Path of a picture of the page's subject.
+    pub picture: Option<String>,
+    /// The subject for search engines, as JSON-LD.
+    pub subject: Option<Value>,
+    /// Whether search engines may list the page.
+    pub is_listed: bool,
+    /// The category that is marked in the menu.
+    pub category: Option<CategoryId>,
+    pub search_text: String,
+    /// What a screen reader says when the page replaces another one without being loaded.
+    pub news: String,
+    /// A style sheet that only some pages need.
+    pub style_sheet: Option<&'static str>,
+}
+
+impl PageHead {
+    pub fn new(path: impl Into<String>, description: impl Into<String>) -> Self {
+        Self {
+            title: None,
+            description: description.into(),
+            path: path.into(),
+            parameters: Vec::new(),
+            picture: None,
+            subject: None,
+            is_listed: true,
+            category: None,
+            search_text: String::new(),
+            news: String::new(),
+            style_sheet: None,
+        }
+    }
+}
+
+/// Returns a complete page.
+pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> String {
+    let page = html! {
+        (DOCTYPE)
+        html lang=(tag(visit.language)) {
+            (meta(visit, shop, head))
+            body.store data-currency=[shop.currency] {
+                a.skip href="#main" { (visit.say("Skip to content", "跳到内容")) }
+                (header(visit, shop, head))
+                main #main.wrap tabindex="-1" data-news=(head.news) { (main) }
+                p #news.unseen role="status" {}
+                (footer(visit, shop))
+            }
+        }
+    };
+    page.into_string()
+}
+
+/// Returns the name of a language in HTML.
+pub fn tag(language: Language) -> &'static str {
+    match language {
+        Language::English => "en",
+        Language::Chinese => "zh-CN",
+    }
+}
+
+fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
+    let title = match &head.title {
+        Some(title) => format!("{title} · {}", shop.name),
+        None => shop.name.clone(),
+    };
+    let description = one_line(&head.description);
+    let parameters: Vec<_> = head.parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let address = |language| visit.complete(&head.path, &parameters, language);
+    let kind = if head.subject.is_some() { "product" } else { "website" };
+    html! {
+        head {
+            meta charset="utf-8";
+            meta name="viewport" content="width=device-width, initial-scale=1, viewport-fit=cover";
+            meta name="theme-color" content="#faf8f4" media="(prefers-color-scheme: light)";
+            meta name="theme-color" content="#141311" media="(prefers-color-scheme: dark)";
+            title { (title) }
+            meta name="description" content=(description);
+            @if head.is_listed {
+                link rel="canonical" href=(address(Some(visit.language)));
+                @for language in [Language::English, Language::Chinese] {
+                    link rel="alternate" hreflang=(tag(language)) href=(address(Some(language)));
+                }
+                link rel="alternate" hreflang="x-default" href=(address(None));
+            } @else {
+                meta name="robots" content="noindex";
+            }
+            meta property="og:type" content=(kind);
+            meta property="og:site_name" content=(shop.name);
+            meta property="og:title" content=(head.title.as_ref().unwrap_or(&shop.name));
+            meta property="og:description" content=(description);
+            meta property="og:url" content=(address(Some(visit.language)));
+            @if let Some(picture) = &head.picture {
+                meta property="og:image" content=(visit.complete(picture, &[], None));
+            }
+            link rel="icon" type="image/svg+xml" href=(assets::address("shop.svg"));
+            link rel="preload" href="/assets/vendor/figtree.woff2" as="font" type="font/woff2" crossorigin;
+            link rel="stylesheet" href=(assets::address("style/agora.css"));
+            link rel="stylesheet" href=(assets::address("shop.css"));
+            @if let Some(sheet) = head.style_sheet { link rel="stylesheet" href=(assets::address(sheet)); }
+            script type="module" src=(assets::address("shop.js")) {}
+            @if let Some(subject) = &head.subject {
+                script type="application/ld+json" { (PreEscaped(json_in_html(subject))) }
+            }
+        }
+    }
+}
+
+fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
+    let other = if visit.language == Language::English { Language::Chinese } else { Language::English };
+    html! {
+        header.store-head {
+            div.wrap {
+                a.name href=(visit.link("/", &[])) {
+                    (icon("shopping-bag"))
+                    span dir="auto" { (shop.name) }
+                }
+                nav aria-label=(visit.say("Categories", "分类")) {
+                    @for category in shop.categories.iter().take(MENU_MAX) {
+                        a href=(visit.link(&category.path(), &[])) dir="auto"
+                            aria-current=[(head.category == Some(category.id)).then_some("page")] { (category.name) }
+                    }
+                }
+                form role="search" action="/search" {
+                    @if let Some(language) = visit.given_language() {
+                        input type="hidden" name="lang" value=(language);
+                    }
+                    div.joined {
+                        (icon("search"))
+                        @let search = visit.say("Search", "搜索");
+                        input.input type="search" name="q" value=(head.search_text) maxlength="200" dir="auto"
+                            autocomplete="off" aria-label=(search) placeholder=(search);
+                    }
+                }
+                a.btn.language data-kind="quiet" href=(visit.translated(other)) hreflang=(tag(other)) lang=(tag(other))
+                    rel="alternate" { (if other == Language::English { "English" } else { "中文" }) }
+                @if shop.takes_orders {
+                    a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account", "我的账户")) {
+                        (icon("user"))
+                    }
+                    a.tool href=(visit.link("/cart", &[])) {
+                        (icon("shopping-cart"))
+                        span.unseen { (visit.say("Cart", "购物车")) }
+                        span #units.count {}
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn footer(visit: &Visit, shop: &ShopFrame) -> Markup {
+    html! {
+        footer.wrap.foot {
+            p dir="auto" { b { (shop.name) } }
+            p.end { a href=(visit.link("/", &[])) { (visit.say("All products", "全部商品")) } }
+        }
+    }
+}
+
+/// Returns one of the icons of Lucide, which are under the ISC licence.
+pub fn icon(name: &str) -> Markup {
+    let path = match name {
+        "chevron-right" => r#"<path d="m9 18 6-6-6-6"/>"#,
+        "package" => {
+            r#"<path d="M11 21.73a2 2 0 0 0 2 0l7-4A2 2 0 0 0 21 16V8a2 2 0 0 0-1-1.73l-7-4a2 2 0 0 0-2 0l-7 4A2 2 0 0 0 3 8v8a2 2 0 0 0 1 1.73z"/><path d="M12 22V12"/><path d="M3.29 7 12 12l8.71-5"/><path d="m7.5 4.27 9 5.15"/>"#
+        }
+        "search" => r#"<path d="m21 21-4.34-4.34"/><circle cx="11" cy="11" r="8"/>"#,
+        "shopping-bag" => {
+            r#"<path d="M16 10a4 4 0 0 1-8 0"/><path d="M3.103 6.034h17.794"/><path d="M3.4 5.467a2 2 0 0 0-.4 1.2V20a2 2 0 0 0 2 2h14a2 2 0 0 0 2-2V6.667a2 2 0 0 0-.4-1.2l-2-2.667A2 2 0 0 0 17 2H7a2 2 0 0 0-1.6.8z"/>"#
+        }
+        "shopping-cart" => {
+            r#"<path d="m2.05 2.05 1.099-.028a1 1 0 0 1 1.008.815l2.69 14.347A1 1 0 0 0 7.83 18H18"/><path d="M4.563 5h16.435a1 1 0 0 1 .981 1.204l-1.026 6.226A2 2 0 0 1 18.962 14H6.25"/><circle cx="18" cy="20" r="2"/><circle cx="8" cy="20" r="2"/>"#
+        }
+        "tag" => {
+            r#"<path d="M12.586 2.586A2 2 0 0 0 11.172 2H4a2 2 0 0 0-2 2v7.172a2 2 0 0 0 .586 1.414l8.704 8.704a2.426 2.426 0 0 0 3.42 0l6.58-6.58a2.426 2.426 0 0 0 0-3.42z"/><circle cx="7.5" cy="7.5" r=".5" fill="currentColor"/>"#
+        }
+        "truck" => {
+            r#"<path d="M14 18V6a2 2 0 0 0-2-2H4a2 2 0 0 0-2 2v11a1 1 0 0 0 1 1h2"/><path d="M15 18H9"/><path d="M19 18h2a1 1 0 0 0 1-1v-3.65a1 1 0 0 0-.22-.624l-3.48-4.35A1 1 0 0 0 17.52 8H14"/><circle cx="17" cy="18" r="2"/><circle cx="7" cy="18" r="2"/>"#
+        }
+        "user" => r#"<path d="M19 21v-2a4 4 0 0 0-4-4H9a4 4 0 0 0-4 4v2"/><circle cx="12" cy="7" r="4"/>"#,
+        "zap" => {
+            r#"<path d="M15.914 4a1.5 1.5 0 0 0-2.474-1.561l-9 9A1.5 1.5 0 0 0 5.5 14h4.002a.5.5 0 0 1 .471.666L8.086 20a1.5 1.5 0 0 0 2.475 1.56l9-9A1.5 1.5 0 0 0 18.5 10h-3.997a.5.5 0 0 1-.472-.667z"/>"#
+        }
+        _ => "",
+    };
+    html! {
+        svg.icon viewBox="0 0 24 24" aria-hidden="true" { (PreEscaped(path)) }
+    }
+}
+
+/// Returns the beginning of a text on one line.
+fn one_line(text: &str) -> String {
+    let mut words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some((end, _)) = words.char_indices().nth(DESCRIPTION_CHARS_MAX) {
+        words.truncate(end);
+        words.push('…');
+    }
+    words
+}
+
+/// Returns JSON that no text in it can end early, inside a `script` element.
+fn json_in_html(value: &Value) -> String {
+    value.to_string().replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn no_text_ends_the_script_element_around_it() {
+        let value = json!({"name": "</script><!--<script>&amp;"});
+        let text = json_in_html(&value);
+        assert!(!text.contains(['<', '>', '&']), "{text}");
+        assert_eq!(serde_json::from_str::<Value>(&text).unwrap(), value);
+    }
+
+    #[test]
+    fn descriptions_are_short_and_on_one_line() {
+        assert_eq!(one_line("Green\n\n tea "), "Green tea");
+        assert_eq!(one_line(&"茶".repeat(500)).chars().count(), DESCRIPTION_CHARS_MAX + 1);
+    }
+}

@@ -1,0 +1,358 @@
+//! The storefront: the pages that buyers see at `/`, rendered as HTML by every node.
+//!
+//! The catalogue is complete without JavaScript; buying is done by scripts that use the API.
+//!
+//! Pages need no key, contain only what all buyers may see, and are made from this node's rows,
+//! which are at most a few seconds old. The work for a page is limited, as is the number of pages
+//! that are made at the same time, so that orders are not delayed.
+//!
+//! | module | subject |
+//! |---|---|
+//! | [`visit`] | the request: address, parameters, language |
+//! | [`rows`], [`offers`] | what pages show |
+//! | [`layout`], [`tiles`], [`price`] | what pages have in common |
+//! | [`lists`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
+//! | [`assets`] | style sheets, scripts, typeface |
+
+mod assets;
+mod buying;
+mod layout;
+mod lists;
+mod offers;
+mod price;
+mod product;
+mod rows;
+mod sitemap;
+mod terms;
+mod tiles;
+mod visit;
+
+use std::{sync::Arc, time::Duration};
+
+use agora_api_base::{
+    access::auth::Principal,
+    request::query::SEARCH_CHARS_MAX,
+    response::{
+        problem::{ApiResult, Code, Problem},
+        reply::retry_after,
+        tables::catch_up,
+    },
+    state::ApiState,
+    web,
+};
+use agora_domain::{Uid, catalogue::slug_of, id::PrefixedId};
+use agora_views::products::{ProductQuery, ProductSorting};
+use axum::{
+    Router,
+    extract::{FromRequestParts, RawPathParams, Request},
+    response::Response,
+    routing::any,
+};
+use http::{
+    HeaderValue, StatusCode,
+    header::{CACHE_CONTROL, CONTENT_LANGUAGE, LOCATION, RETRY_AFTER, VARY},
+};
+use maud::Markup;
+use tokio::{sync::Semaphore, time::Instant};
+
+use self::{
+    buying::BuyingPage,
+    layout::{PageHead, ShopFrame},
+    lists::TilePage,
+    product::ProductPageContent,
+    rows::{CategoryLink, ProductId, StoreRows, TILES_MAX, product_path},
+    visit::Visit,
+};
+
+/// Maximum number of pages that a node makes at the same time. The others wait, so that visitors leave
+/// processors for orders.
+const PAGES_AT_ONCE_MAX: usize = 2;
+/// Maximum time that a page waits for others.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// Number of products that are shown below another one.
+const RELATED_MAX: usize = 4;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum StorePage {
+    Home,
+    Category,
+    Product,
+    Search,
+    Buying(BuyingPage),
+    Sitemap,
+    Robots,
+    Asset,
+    /// Any other path with one part. Longer ones belong to the API.
+    Nowhere,
+}
+
+/// Path templates of the storefront. The metrics count requests under them.
+const PAGES: [(&str, StorePage); 12] = [
+    ("/", StorePage::Home),
+    ("/c/{category}", StorePage::Category),
+    ("/p/{slug}", StorePage::Product),
+    ("/search", StorePage::Search),
+    ("/cart", StorePage::Buying(BuyingPage::Cart)),
+    ("/checkout", StorePage::Buying(BuyingPage::Checkout)),
+    ("/o/{order_no}", StorePage::Buying(BuyingPage::Order)),
+    ("/account", StorePage::Buying(BuyingPage::Account)),
+    ("/sitemap.xml", StorePage::Sitemap),
+    ("/robots.txt", StorePage::Robots),
+    ("/assets/{*file}", StorePage::Asset),
+    ("/{page}", StorePage::Nowhere),
+];
+
+/// Returns methods and paths for the metrics.
+pub fn routes() -> impl Iterator<Item = (&'static str, &'static str)> {
+    PAGES.iter().map(|(path, _)| ("GET", *path))
+}
+
+/// Returns the routes of the storefront. `first` is the place of the first one in the metrics.
+pub fn router(api: &ApiState, first: usize) -> Router {
+    let at_once = Arc::new(Semaphore::new(PAGES_AT_ONCE_MAX));
+    let mut router = Router::new();
+    for (number, (path, kind)) in PAGES.into_iter().enumerate() {
+        let (api, at_once) = (api.clone(), Arc::clone(&at_once));
+        let answer = move |request: Request| {
+            let (api, at_once) = (api.clone(), Arc::clone(&at_once));
+            async move {
+                let started = Instant::now();
+                let response = answer(&api, at_once, kind, request).await;
+                api.metrics.observe(Some(first + number), response.status(), started.elapsed());
+                response
+            }
+        };
+        router = router.route(path, any(answer));
+    }
+    router
+}
+
+/// What a request leads to.
+enum Shown {
+    Page(StatusCode, Box<PageHead>, Markup),
+    /// The page has another address.
+    Moved(String),
+    Sitemap(String),
+}
+
+async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, request: Request) -> Response {
+    if let Some(refusal) = web::refuse_writing(request.method(), "the pages of the shop can only be read\n") {
+        return refusal;
+    }
+    if kind == StorePage::Asset {
+        return assets::serve(&request);
+    }
+    let (mut parts, _) = request.into_parts();
+    let name = match RawPathParams::from_request_parts(&mut parts, &()).await {
+        Ok(params) => params.iter().next().map(|(_, value)| value.to_owned()).unwrap_or_default(),
+        // No page has a name that is not UTF-8.
+        Err(_) => String::new(),
+    };
+    let counted = api.limits.count(Principal::Anyone, &parts.headers, &parts.extensions);
+    let visit = Visit::new(parts);
+    if kind == StorePage::Robots {
+        return web::serve_text(&visit.headers, StatusCode::OK, "text/plain; charset=utf-8", sitemap::robots(&visit));
+    }
+    if visit.address_bytes() > api.config.uri_bytes_max {
+        let problem = Problem::new(Code::UriTooLong, "the address of a page of the shop is too long");
+        return failed(api, &visit, &problem);
+    }
+    if let Err(problem) = counted {
+        return failed(api, &visit, &problem);
+    }
+    if kind == StorePage::Search {
+        catch_up(api, api.status().applied, 0).await;
+    }
+    let Ok(Ok(permit)) = tokio::time::timeout(PATIENCE, at_once.acquire_owned()).await else {
+        return failed(api, &visit, &Problem::new(Code::Overloaded, "too many pages are being made"));
+    };
+    let rows = match StoreRows::open(api).await {
+        Ok(rows) => rows,
+        Err(problem) => return failed(api, &visit, &problem),
+    };
+    let shared = api.clone();
+    let made = tokio::task::spawn_blocking(move || {
+        // Held until the page is made, also if the client has gone.
+        let _permit = permit;
+        let response = make(&shared, kind, &name, &visit, &rows);
+        response.unwrap_or_else(|problem| failed(&shared, &visit, &problem))
+    });
+    made.await.unwrap_or_else(|error| {
+        tracing::error!(%error, "a page of the storefront failed");
+        web::respond(StatusCode::INTERNAL_SERVER_ERROR, "this page failed: try again later\n".into())
+    })
+}
+
+fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &StoreRows) -> ApiResult<Response> {
+    let shop = ShopFrame::read(rows)?;
+    let after = visit.parameter("after").and_then(|id| ProductId::parse_prefixed(&id).ok());
+    let shown = match kind {
+        StorePage::Home => {
+            let (tiles, has_more) = rows.newest(None, after, TILES_MAX)?;
+            page(lists::home(visit, &shop, &TilePage { tiles, has_more, is_continued: after.is_some() }))
+        }
+        StorePage::Category => category(visit, &shop, rows, name, after)?,
+        StorePage::Product => product(visit, &shop, rows, name)?,
+        StorePage::Search => search(api, visit, &shop, rows, after)?,
+        StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
+        StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
+        StorePage::Robots | StorePage::Asset | StorePage::Nowhere => missing(visit, &shop, rows, name)?,
+    };
+    Ok(match shown {
+        Shown::Page(status, head, main) => respond(visit, status, layout::page(visit, &shop, &head, &main)),
+        Shown::Moved(address) => moved(&address),
+        Shown::Sitemap(text) => cached(web::serve_text(&visit.headers, StatusCode::OK, "application/xml", text)),
+    })
+}
+
+fn page((head, main): (PageHead, Markup)) -> Shown {
+    Shown::Page(StatusCode::OK, Box::new(head), main)
+}
+
+fn category(
+    visit: &Visit,
+    shop: &ShopFrame,
+    rows: &StoreRows,
+    name: &str,
+    after: Option<ProductId>,
+) -> ApiResult<Shown> {
+    let Some(id) = CategoryLink::id_in(name) else { return missing(visit, shop, rows, name) };
+    let Some(path) = rows.category_path(id)? else { return missing(visit, shop, rows, "") };
+    let address = path.last().map(CategoryLink::path).unwrap_or_default();
+    if address != format!("/c/{}", visit::encoded(name)) {
+        return Ok(Shown::Moved(visit.link(&address, &[])));
+    }
+    let below = rows.categories_below(Some(id))?;
+    let (tiles, has_more) = rows.newest(Some(id), after, TILES_MAX)?;
+    let tiles = TilePage { tiles, has_more, is_continued: after.is_some() };
+    Ok(page(lists::category(visit, shop, &path, &below, &tiles)))
+}
+
+fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> ApiResult<Shown> {
+    let Some(product) = rows.product(name)? else {
+        // Addresses are also typed by hand and changed by other programs.
+        let written = slug_of(name);
+        let is_known = written != name && rows.product(&written)?.is_some();
+        let is_id = ProductId::parse_prefixed(name).is_ok();
+        return if is_known {
+            Ok(Shown::Moved(visit.link(&product_path(&written), &[])))
+        } else {
+            missing(visit, shop, rows, if is_id { "" } else { name })
+        };
+    };
+    if product.content.slug != name {
+        return Ok(Shown::Moved(visit.link(&product_path(&product.content.slug), &[])));
+    }
+    let mut categories = Vec::new();
+    for id in &product.content.category_ids {
+        if let Some(path) = rows.category_path(*id)? {
+            categories = path;
+            break;
+        }
+    }
+    let related = match categories.last() {
+        Some(category) => rows.newest(Some(category.id), None, RELATED_MAX + 1)?.0,
+        None => Vec::new(),
+    };
+    let related: Vec<_> = related.into_iter().filter(|tile| tile.id != product.id).take(RELATED_MAX).collect();
+    let view =
+        ProductPageContent { product: &product, categories: &categories, related: &related, rules: &rows.offers.rules };
+    Ok(page(product::product_page(visit, shop, &view)))
+}
+
+fn search(
+    api: &ApiState,
+    visit: &Visit,
+    shop: &ShopFrame,
+    rows: &StoreRows,
+    after: Option<ProductId>,
+) -> ApiResult<Shown> {
+    let text: String = visit.parameter("q").unwrap_or_default().trim().chars().take(SEARCH_CHARS_MAX).collect();
+    let query =
+        ProductQuery { text: text.clone(), category: None, price_minor: i64::MIN..=i64::MAX, is_available: false };
+    let (sorting, after_id) = ((ProductSorting::Relevance, true), after.map(PrefixedId::uid));
+    let found = api.tables.read(|tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]).0);
+    let Some(found) = found else {
+        return Err(Problem::new(Code::Syncing, "the search is still being prepared"));
+    };
+    let tiles = rows.tiles(found.ids.into_iter().map(Uid))?;
+    let tiles = TilePage { tiles, has_more: found.more, is_continued: after.is_some() };
+    Ok(page(lists::search(visit, shop, &text, found.count, &tiles)))
+}
+
+/// `name` is the last part of the address.
+fn missing(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> ApiResult<Shown> {
+    let text: String = slug_of(name).replace('-', " ");
+    let (tiles, _) = rows.newest(None, None, RELATED_MAX)?;
+    let tiles = TilePage { tiles, has_more: false, is_continued: false };
+    let (head, main) = lists::missing(visit, shop, Some(text.as_str()).filter(|text| !text.is_empty()), &tiles);
+    Ok(Shown::Page(StatusCode::NOT_FOUND, Box::new(head), main))
+}
+
+/// Returns an error page. Reads no rows.
+fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
+    let status = problem.code.status();
+    let (title, advice) = match status {
+        StatusCode::URI_TOO_LONG => (
+            visit.say("This address is too long", "地址过长"),
+            visit.say("Search for fewer words.", "请缩短搜索内容。"),
+        ),
+        StatusCode::TOO_MANY_REQUESTS => (
+            visit.say("Too many pages in a short time", "访问过于频繁"),
+            visit.say("Please wait a moment, then load this page again.", "请稍候片刻，再刷新页面。"),
+        ),
+        StatusCode::INTERNAL_SERVER_ERROR => (
+            visit.say("Something went wrong", "出错了"),
+            visit.say("This is our fault. Please try again later.", "这是我们的问题，请稍后再试。"),
+        ),
+        _ => (
+            visit.say("The shop is busy", "商店暂时繁忙"),
+            visit.say("Please load this page again in a moment.", "请稍后刷新页面。"),
+        ),
+    };
+    if status == StatusCode::INTERNAL_SERVER_ERROR {
+        tracing::error!(detail = %problem.detail, "a page of the storefront failed");
+    }
+    let settings = api.shop.default_settings();
+    let shop = ShopFrame {
+        name: settings.name.unwrap_or_default(),
+        currency: settings.currency,
+        time_zone: None,
+        takes_orders: false,
+        categories: Vec::new(),
+    };
+    let (head, main) = lists::failure(title, advice);
+    let mut response = respond(visit, status, layout::page(visit, &shop, &head, &main));
+    let headers = response.headers_mut();
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    if status == StatusCode::SERVICE_UNAVAILABLE {
+        headers.insert(RETRY_AFTER, HeaderValue::from_static("5"));
+    } else if let Some(delay) = problem.retry_after {
+        headers.insert(RETRY_AFTER, retry_after(delay));
+    }
+    response
+}
+
+fn respond(visit: &Visit, status: StatusCode, page: String) -> Response {
+    let mut response = cached(web::serve_text(&visit.headers, status, "text/html; charset=utf-8", page));
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(layout::tag(visit.language)));
+    headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language"));
+    response
+}
+
+/// Lets browsers and proxies use a response again for a few seconds, then ask whether it has changed.
+fn cached(mut response: Response) -> Response {
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=5"));
+    response
+}
+
+/// Redirects to the current address. A category may get its old name back, so this is not kept for
+/// long.
+fn moved(address: &str) -> Response {
+    let mut response = cached(web::respond(StatusCode::MOVED_PERMANENTLY, "this page has another address\n".into()));
+    if let Ok(address) = HeaderValue::try_from(address) {
+        response.headers_mut().insert(LOCATION, address);
+    }
+    response
+}

@@ -1,0 +1,238 @@
+//! Pages with lists of products: home, category, search, and what is shown instead of a page that does
+//! not exist.
+
+use agora_api_base::request::language::Language;
+use maud::{Markup, html};
+
+use crate::{
+    layout::{MENU_MAX, PageHead, ShopFrame, icon},
+    rows::{CategoryLink, ProductTile},
+    tiles::{picture_path, shelf},
+    visit::Visit,
+};
+
+/// Number of pictures at the top of the home page.
+const HERO_PICTURES: usize = 3;
+
+/// A part of a list of products.
+pub struct TilePage {
+    pub tiles: Vec<ProductTile>,
+    pub has_more: bool,
+    /// Whether the list began on another page.
+    pub is_continued: bool,
+}
+
+pub fn home(visit: &Visit, shop: &ShopFrame, page: &TilePage) -> (PageHead, Markup) {
+    let main = html! {
+        @if !page.is_continued { (hero(visit, shop, &page.tiles)) }
+        @if shop.categories.len() > MENU_MAX || page.is_continued { (chips(visit, &shop.categories)) }
+        section {
+            div.shelf-head {
+                @if page.is_continued { h1 { (visit.say("All products", "全部商品")) } }
+                @else { h2 { (visit.say("New in the shop", "新品上架")) } }
+            }
+            (tile_page(visit, shop, page, "/"))
+        }
+    };
+    let description = match visit.language {
+        Language::English => format!("{}: all products with prices and stock.", shop.name),
+        Language::Chinese => format!("{}：全部商品、价格与库存。", shop.name),
+    };
+    let title = page.is_continued.then(|| visit.say("All products", "全部商品").to_owned());
+    (PageHead { title, parameters: after(visit), ..PageHead::new("/", description) }, main)
+}
+
+/// The name of the shop beside pictures of new products.
+fn hero(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
+    let pictures = tiles.iter().filter_map(|tile| Some((tile, tile.picture.as_ref()?)));
+    let pictures: Vec<_> = pictures.take(HERO_PICTURES).collect();
+    html! {
+        section.hero data-bare[pictures.len() < HERO_PICTURES] {
+            div {
+                h1 dir="auto" { (shop.name) }
+                p {
+                    (visit.say(
+                        "Have a look at what is new. Prices and stock are always up to date.",
+                        "看看有什么新品。价格与库存实时更新。",
+                    ))
+                }
+                @if !shop.categories.is_empty() {
+                    div.btn-row {
+                        @for (number, category) in shop.categories.iter().take(3).enumerate() {
+                            a.btn data-size="l" data-kind=[(number == 0).then_some("main")] dir="auto"
+                                href=(visit.link(&category.path(), &[])) { (category.name) }
+                        }
+                    }
+                }
+            }
+            @if pictures.len() == HERO_PICTURES {
+                div.pictures {
+                    @for (number, (tile, picture)) in pictures.iter().enumerate() {
+                        a href=(visit.link(&tile.path, &[])) aria-label=(tile.title) {
+                            @let width = if number == 0 { 1_200 } else { 480 };
+                            img src=(picture_path(&picture.hash, width)) alt=(picture.alt) width="800" height="800";
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// `path` is the category with those above it, `below` are those directly below it.
+pub fn category(
+    visit: &Visit,
+    shop: &ShopFrame,
+    path: &[CategoryLink],
+    below: &[CategoryLink],
+    page: &TilePage,
+) -> (PageHead, Markup) {
+    let Some((category, above)) = path.split_last() else { return missing(visit, shop, None, page) };
+    let main = html! {
+        nav.crumbs.small aria-label=(visit.say("Breadcrumbs", "位置")) {
+            a href=(visit.link("/", &[])) { (visit.say("Shop", "商店")) }
+            @for category in above {
+                (icon("chevron-right"))
+                a href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) }
+            }
+        }
+        h1.big dir="auto" { (category.name) }
+        (chips(visit, below))
+        section { (tile_page(visit, shop, page, &category.path())) }
+    };
+    let description = match visit.language {
+        Language::English => format!("{} at {}: products with prices and stock.", category.name, shop.name),
+        Language::Chinese => format!("{}的{}：商品、价格与库存。", shop.name, category.name),
+    };
+    let head = PageHead {
+        title: Some(category.name.clone()),
+        parameters: after(visit),
+        category: path.first().map(|topmost| topmost.id),
+        ..PageHead::new(category.path(), description)
+    };
+    (head, main)
+}
+
+/// `count` is the number of all products that were found.
+pub fn search(visit: &Visit, shop: &ShopFrame, text: &str, count: usize, page: &TilePage) -> (PageHead, Markup) {
+    let counted = match (visit.language, count) {
+        (Language::English, 1) => "1 product".to_owned(),
+        (Language::English, _) => format!("{count} products"),
+        (Language::Chinese, _) => format!("{count} 件商品"),
+    };
+    let heading =
+        if text.is_empty() { visit.say("All products", "全部商品").to_owned() } else { format!("“{text}”") };
+    let main = html! {
+        section {
+            div.shelf-head {
+                h1 dir="auto" { (heading) }
+                span.faint { (counted) }
+            }
+            @if page.tiles.is_empty() {
+                div.empty {
+                    (icon("search"))
+                    h2 { (visit.say("No products found", "没有找到商品")) }
+                    p { (visit.say("Try fewer letters, or another word.", "请缩短关键词，或换一个词。")) }
+                    a.btn href=(visit.link("/", &[])) { (visit.say("See all products", "查看全部商品")) }
+                }
+            } @else {
+                (tile_page(visit, shop, page, "/search"))
+            }
+        }
+    };
+    let head = PageHead {
+        title: Some(heading.clone()),
+        parameters: Vec::from([("q", text.to_owned())]),
+        // Search engines prefer the pages that are found to lists of them.
+        is_listed: false,
+        search_text: text.to_owned(),
+        news: counted,
+        ..PageHead::new("/search", heading)
+    };
+    (head, main)
+}
+
+/// Shown instead of a page that does not exist. `text` is what its address seems to be about.
+pub fn missing(visit: &Visit, shop: &ShopFrame, text: Option<&str>, page: &TilePage) -> (PageHead, Markup) {
+    let title = visit.say("This page does not exist", "页面不存在");
+    let main = html! {
+        div.empty {
+            (icon("package"))
+            h1 { (title) }
+            p {
+                (visit.say(
+                    "The product may have sold out for good, or the address has changed.",
+                    "商品可能已下架，或地址已更改。",
+                ))
+            }
+            div.btn-row {
+                @if let Some(text) = text {
+                    a.btn data-kind="main" href=(visit.link("/search", &[("q", text)])) dir="auto" {
+                        (visit.say("Search for ", "搜索")) "“" (text) "”"
+                    }
+                }
+                a.btn href=(visit.link("/", &[])) { (visit.say("See all products", "查看全部商品")) }
+            }
+        }
+        @if !page.tiles.is_empty() {
+            section {
+                div.shelf-head { h2 { (visit.say("New in the shop", "新品上架")) } }
+                (shelf(visit, shop, &page.tiles))
+            }
+        }
+    };
+    (PageHead { title: Some(title.to_owned()), is_listed: false, ..PageHead::new("/", title) }, main)
+}
+
+/// Shown when a page cannot be made: `title` says why, `advice` what to do.
+pub fn failure(title: &str, advice: &str) -> (PageHead, Markup) {
+    let main = html! {
+        div.empty {
+            (icon("package"))
+            h1 { (title) }
+            p { (advice) }
+        }
+    };
+    (PageHead { title: Some(title.to_owned()), is_listed: false, ..PageHead::new("/", advice) }, main)
+}
+
+fn chips(visit: &Visit, categories: &[CategoryLink]) -> Markup {
+    html! {
+        @if !categories.is_empty() {
+            ul.chips aria-label=(visit.say("Categories", "分类")) {
+                @for category in categories {
+                    li { a.btn href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) } }
+                }
+            }
+        }
+    }
+}
+
+/// A list with a link to its next part.
+fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str) -> Markup {
+    let last = page.tiles.last().filter(|_| page.has_more).map(|last| last.id.to_string());
+    let text = visit.parameter("q");
+    html! {
+        @if page.tiles.is_empty() {
+            div.empty {
+                (icon("package"))
+                h2 { (visit.say("There are no products here yet", "这里还没有商品")) }
+            }
+        }
+        (shelf(visit, shop, &page.tiles))
+        @if let Some(last) = last {
+            @let parameters: Vec<(&str, &str)> =
+                text.as_deref().map(|text| ("q", text)).into_iter().chain([("after", last.as_str())]).collect();
+            p.more {
+                a.btn data-size="l" rel="next" href=(visit.link(path, &parameters)) {
+                    (visit.say("More products", "更多商品"))
+                }
+            }
+        }
+    }
+}
+
+/// The parameter of a later part of a list.
+fn after(visit: &Visit) -> Vec<(&'static str, String)> {
+    visit.parameter("after").map(|after| ("after", after)).into_iter().collect()
+}

@@ -1,0 +1,258 @@
+//! The page of a product: pictures, variants with price and stock, description and properties.
+//!
+//! Choosing a variant or a picture is a link to the same page with a parameter. `shop.js` replaces the
+//! page's content without loading the rest again, so the page works the same with and without it.
+
+use agora_actors::ShopRules;
+use agora_domain::id::PrefixedId;
+use maud::{Markup, html};
+use serde_json::{Value, json};
+
+use crate::{
+    buying::add_to_cart,
+    layout::{PageHead, ShopFrame, icon},
+    price::price_text,
+    rows::{CategoryLink, ProductTile, ShownProduct, ShownVariant, product_path},
+    terms::{facts, price_note, regular_price},
+    tiles::{blank_picture, is_scarce, picture_path, shelf, stock_text},
+    visit::Visit,
+};
+
+/// Everything that the page of a product shows.
+pub struct ProductPageContent<'a> {
+    pub product: &'a ShownProduct,
+    /// A category of the product and those above it, the topmost first. Empty if it is in none.
+    pub categories: &'a [CategoryLink],
+    /// Other products of the same category.
+    pub related: &'a [ProductTile],
+    pub rules: &'a ShopRules,
+}
+
+/// Returns the variant that the address names, or else an available one, preferably in a flash sale.
+fn chosen_variant(visit: &Visit, product: &ShownProduct) -> Option<usize> {
+    let named = visit.parameter("sku");
+    let variants = &product.variants;
+    let named = variants.iter().position(|variant| named.as_ref() == Some(&variant.sku_id.to_string()));
+    let is_in_flash_sale = |variant: &ShownVariant| variant.available_units > 0 && variant.offer.flash_sale.is_some();
+    let named = named.or_else(|| variants.iter().position(is_in_flash_sale));
+    let named = named.or_else(|| variants.iter().position(|variant| variant.available_units > 0));
+    named.or((!variants.is_empty()).then_some(0))
+}
+
+pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
+    let ProductPageContent { product, categories, related, rules } = *view;
+    let content = &product.content;
+    let chosen = chosen_variant(visit, product).map(|at| &product.variants[at]);
+    let price = chosen.map(|variant| price_text(variant.price, shop.currency)).unwrap_or_default();
+    let orderable = chosen.filter(|variant| shop.takes_orders && variant.available_units > 0);
+    let stock = match chosen {
+        Some(variant) if variant.is_awaited && variant.available_units > 0 => {
+            visit.say("Order now, ships when it arrives", "可预订，到货后发出").to_owned()
+        }
+        Some(variant) if variant.is_for_sale => stock_text(visit, variant.available_units),
+        _ => visit.say("Not for sale at the moment", "暂不出售").to_owned(),
+    };
+    let path = product_path(&content.slug);
+    let main = html! {
+        nav.crumbs.small aria-label=(visit.say("Breadcrumbs", "位置")) {
+            a href=(visit.link("/", &[])) { (visit.say("Shop", "商店")) }
+            @for category in categories {
+                (icon("chevron-right"))
+                a href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) }
+            }
+        }
+        div.one {
+            (gallery(visit, product, chosen, &path))
+            div.buy {
+                h1 dir="auto" { (content.title) }
+                @if let Some(ShownVariant { offer, .. }) = chosen {
+                    p.price { (price) (regular_price(visit, shop, offer)) (price_note(visit, offer)) }
+                }
+                (options(visit, product, chosen, &path))
+                @if let Some(variant) = orderable { (add_to_cart(visit, variant, rules)) }
+                p.stock data-tone=[chosen.filter(|one| is_scarce(one.available_units)).map(|_| "warn")] {
+                    (icon("package")) (stock)
+                }
+                @if let Some(variant) = orderable { (facts(visit, shop, variant, rules)) }
+                @if !content.description.is_empty() {
+                    div.description dir="auto" { (content.description) }
+                }
+                @if !content.attributes.is_empty() {
+                    dl.properties {
+                        @for (name, value) in &content.attributes {
+                            div { dt dir="auto" { (name) } dd dir="auto" { (value) } }
+                        }
+                    }
+                }
+            }
+        }
+        @if !related.is_empty() {
+            section {
+                div.shelf-head { h2 { (visit.say("More like this", "相关商品")) } }
+                (shelf(visit, shop, related))
+            }
+        }
+    };
+    let description = if content.description.is_empty() { &content.title } else { &content.description };
+    let head = PageHead {
+        title: Some(content.title.clone()),
+        picture: content.media.first().map(|picture| picture_path(&picture.hash, 1_200)),
+        subject: Some(subject(visit, shop, product, &path)),
+        category: categories.first().map(|category| category.id),
+        news: format!("{price}, {stock}"),
+        ..PageHead::new(path, description)
+    };
+    (head, main)
+}
+
+/// The chosen picture, and small ones to choose another.
+fn gallery(visit: &Visit, product: &ShownProduct, variant: Option<&ShownVariant>, path: &str) -> Markup {
+    let media = &product.content.media;
+    let named = visit.parameter("picture").and_then(|number| number.parse::<usize>().ok());
+    let named = named.and_then(|number| number.checked_sub(1)).filter(|at| *at < media.len());
+    let of_variant =
+        variant.and_then(|variant| media.iter().position(|one| Some(&one.hash) == variant.picture.as_ref()));
+    let shown = named.or(of_variant).unwrap_or(0);
+    let sku = variant.map(|variant| variant.sku_id.to_string()).unwrap_or_default();
+    html! {
+        div.gallery {
+            @match media.get(shown) {
+                Some(picture) => {
+                    @let [small, large] = [480, 1_200].map(|width| picture_path(&picture.hash, width));
+                    img src=(large) width="1200" height="1200" fetchpriority="high"
+                        srcset={ (small) " 480w, " (large) " 1200w" }
+                        sizes="(max-width: 52rem) 100vw, 42rem"
+                        alt=(if picture.alt.is_empty() { &product.content.title } else { &picture.alt });
+                }
+                None => (blank_picture(&product.content.title, product.id.uid())),
+            }
+            @if media.len() > 1 {
+                div.few {
+                    @for (at, picture) in media.iter().enumerate() {
+                        @let number = (at + 1).to_string();
+                        a id={ "picture-" (number) } data-live aria-current=[(at == shown).then_some("true")]
+                            aria-label={ (visit.say("Picture ", "图片 ")) (number) }
+                            href=(visit.link(path, &[("sku", &sku), ("picture", &number)])) {
+                            img src=(picture_path(&picture.hash, 160)) alt="" width="80" height="80" loading="lazy";
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// One row of links for each option, such as size. A link keeps the other options if there is such a
+/// variant.
+fn options(visit: &Visit, product: &ShownProduct, chosen: Option<&ShownVariant>, path: &str) -> Markup {
+    let Some(chosen) = chosen.filter(|_| product.variants.len() > 1) else { return html! {} };
+    html! {
+        @for (option, name) in product.content.options.iter().enumerate() {
+            div.option {
+                p id={ "option-" (option) } dir="auto" { (name) }
+                ul.options aria-labelledby={ "option-" (option) } {
+                    @for (number, target) in targets(&product.variants, chosen, option).into_iter().enumerate() {
+                        li {
+                            a id={ "option-" (option) "-" (number) } data-live dir="auto"
+                                href=(visit.link(path, &[("sku", &target.sku_id.to_string())]))
+                                aria-current=[(target.value(option) == chosen.value(option)).then_some("true")]
+                                data-sold-out[target.available_units == 0] {
+                                (target.value(option))
+                                @if target.available_units == 0 {
+                                    span.unseen { ", " (stock_text(visit, 0)) }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns one variant for each value of an option, in the order of the variants.
+fn targets<'a>(variants: &'a [ShownVariant], chosen: &ShownVariant, option: usize) -> Vec<&'a ShownVariant> {
+    let mut targets: Vec<&ShownVariant> = Vec::new();
+    let is_nearest = |variant: &ShownVariant| {
+        let pairs = variant.options.iter().zip(&chosen.options).enumerate();
+        pairs.filter(|(at, _)| *at != option).all(|(_, (own, wanted))| own == wanted)
+    };
+    for variant in variants {
+        match targets.iter_mut().find(|known| known.value(option) == variant.value(option)) {
+            Some(known) if !is_nearest(known) && is_nearest(variant) => *known = variant,
+            Some(_) => {}
+            None => targets.push(variant),
+        }
+    }
+    targets
+}
+
+/// The product for search engines, see <https://schema.org/Product>.
+fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str) -> Value {
+    let content = &product.content;
+    let pictures = content.media.iter().map(|one| visit.complete(&picture_path(&one.hash, 1_200), &[], None));
+    let mut subject = json!({
+        "@context": "https://schema.org",
+        "@type": "Product",
+        "name": content.title,
+        "description": content.description,
+        "image": pictures.collect::<Vec<_>>(),
+        "url": visit.complete(path, &[], Some(visit.language)),
+    });
+    let prices = product.prices(shop.currency);
+    if let (Some(low), Some(high)) = (prices.first(), prices.last()) {
+        let availability = if product.available_units() > 0 { "InStock" } else { "OutOfStock" };
+        let mut offers = json!({
+            "@type": "Offer",
+            "priceCurrency": low.currency.as_str(),
+            "availability": format!("https://schema.org/{availability}"),
+        });
+        if prices.len() > 1 {
+            offers["@type"] = "AggregateOffer".into();
+            offers["lowPrice"] = low.major().to_string().into();
+            offers["highPrice"] = high.major().to_string().into();
+            offers["offerCount"] = prices.len().into();
+        } else {
+            offers["price"] = low.major().to_string().into();
+        }
+        subject["offers"] = offers;
+    }
+    subject
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_domain::{Currency, Money, SkuId, Uid};
+
+    use super::{super::offers::GuestOffer, *};
+
+    fn variant(id: u128, options: &[&str], available_units: u64) -> ShownVariant {
+        ShownVariant {
+            sku_id: SkuId(Uid(id)),
+            options: options.iter().map(|&option| option.to_owned()).collect(),
+            picture: None,
+            price: Money::new(100, Currency::CNY),
+            offer: GuestOffer::default(),
+            available_units,
+            is_awaited: false,
+            is_for_sale: true,
+        }
+    }
+
+    #[test]
+    fn another_value_of_an_option_keeps_the_others_if_it_can() {
+        let variants = [
+            variant(1, &["S", "red"], 1),
+            variant(2, &["S", "blue"], 1),
+            variant(3, &["M", "blue"], 1),
+            variant(4, &["L", "red"], 1),
+        ];
+        let ids = |chosen: usize, option| {
+            targets(&variants, &variants[chosen], option).iter().map(|target| target.sku_id.0.0).collect::<Vec<_>>()
+        };
+        assert_eq!(ids(1, 0), [2, 3, 4], "S, M and L, in blue where there is blue");
+        assert_eq!(ids(0, 0), [1, 3, 4]);
+        assert_eq!(ids(0, 1), [1, 2], "red and blue in S");
+        assert_eq!(ids(2, 1), [1, 3], "there is no red M");
+    }
+}

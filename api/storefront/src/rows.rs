@@ -1,0 +1,360 @@
+//! What pages show, read from this node's rows. Only this file knows how products are stored.
+//!
+//! Customers see products that are active and categories that are neither hidden nor below a hidden
+//! one. A product stays visible when all its categories are hidden.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    response::problem::{ApiResult, Problem},
+    shared::settings::settings_in,
+    state::ApiState,
+};
+use agora_api_providers::registry::{active_account, is_connected};
+use agora_domain::{
+    Currency, Document, Money, SELLING_LEVEL, SkuId, Uid,
+    catalogue::{Category, CategoryStatus, Product, ProductPicture, ProductStatus, slug_of},
+    document::{DocumentId, state::TREE_LEVELS_MAX},
+    id::PrefixedId,
+    money::comparable_prices,
+    order::PaymentMethod,
+    payments::ProviderAccount,
+    shop::GeneralSettings,
+};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use crate::{
+    offers::{GuestOffer, GuestOffers},
+    visit::encoded,
+};
+
+pub type CategoryId = DocumentId<Category>;
+pub type ProductId = DocumentId<Product>;
+
+/// Maximum age of the rows that a page is made from.
+const ROWS_AGE_MAX: Duration = Duration::from_secs(3);
+/// Number of products on one page.
+pub const TILES_MAX: usize = 24;
+/// Maximum number of categories that are shown directly below another one, or at the top.
+const SIBLINGS_MAX: usize = 100;
+/// Maximum number of categories that are read to find the visible ones among them.
+const SIBLINGS_READ_MAX: usize = 1_000;
+/// Maximum number of categories whose products are shown together.
+const SUBTREE_MAX: usize = 200;
+/// Maximum number of variants of a product in a list to which the pricing rules are applied.
+const TILE_QUOTES_MAX: usize = 8;
+
+/// One consistent view of the catalogue.
+pub struct StoreRows {
+    rows: ReadView,
+    pub settings: GeneralSettings,
+    pub offers: GuestOffers,
+    /// Without this, the storefront is only a catalogue.
+    pub takes_orders: bool,
+}
+
+/// A category that customers can see.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CategoryLink {
+    pub id: CategoryId,
+    pub name: String,
+}
+
+impl CategoryLink {
+    /// Returns the path of the category. It begins with the name for people and ends with the id, by
+    /// which the category is found even after it was renamed.
+    pub fn path(&self) -> String {
+        let slug = slug_of(&self.name);
+        let hyphen = if slug.is_empty() { "" } else { "-" };
+        format!("/c/{}{hyphen}{}", encoded(&slug), self.id.uid())
+    }
+
+    /// Returns the id at the end of a path, or an id as the API writes it.
+    pub fn id_in(path: &str) -> Option<CategoryId> {
+        let end = path.rsplit('-').next().unwrap_or_default();
+        end.parse::<Uid>().map(CategoryId::from).or_else(|_| CategoryId::parse_prefixed(end)).ok()
+    }
+}
+
+/// A product in a list.
+#[derive(Clone, Debug)]
+pub struct ProductTile {
+    pub id: ProductId,
+    pub title: String,
+    pub path: String,
+    pub picture: Option<ProductPicture>,
+    /// The lowest price of a variant that is for sale.
+    pub price: Option<Money>,
+    /// The offer of the variant with this price.
+    pub offer: GuestOffer,
+    pub has_several_prices: bool,
+    /// Units of all variants that are for sale.
+    pub available_units: u64,
+}
+
+/// A product with its variants.
+pub struct ShownProduct {
+    pub id: ProductId,
+    pub content: Product,
+    pub variants: Vec<ShownVariant>,
+}
+
+/// A SKU of a product. It has one value for each option of the product.
+pub struct ShownVariant {
+    pub sku_id: SkuId,
+    pub options: Vec<String>,
+    /// Hash of the picture that shows this variant.
+    pub picture: Option<String>,
+    /// Price of one unit for a guest.
+    pub price: Money,
+    pub offer: GuestOffer,
+    /// 0 if the SKU is not for sale.
+    pub available_units: u64,
+    /// Whether an order would have to wait for stock.
+    pub is_awaited: bool,
+    pub is_for_sale: bool,
+}
+
+impl ShownVariant {
+    /// Returns the value of an option of the product, given by its position.
+    pub fn value(&self, option: usize) -> &str {
+        self.options.get(option).map_or("", String::as_str)
+    }
+}
+
+/// Returns the path of a product.
+pub fn product_path(slug: &str) -> String {
+    format!("/p/{}", encoded(slug))
+}
+
+impl StoreRows {
+    /// # Errors
+    /// 503 if this node cannot reach the others, so that its rows may be old.
+    pub async fn open(api: &ApiState) -> ApiResult<Self> {
+        let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
+        let consistency = Consistency::Bounded { max_staleness: ROWS_AGE_MAX };
+        let rows = api.shop.read(consistency, None, deadline).await?;
+        let settings = settings_in(&rows, &api.shop)?;
+        let offers = GuestOffers::new(&api.shop)?;
+        let takes_orders =
+            offers.rules.checkout.public_checkout && api.shop.cluster().journal().feature_level() >= SELLING_LEVEL;
+        Ok(Self { rows, settings, offers, takes_orders })
+    }
+
+    /// Returns the names of the methods with which a buyer can pay on the page of an order.
+    pub fn instant_payment_methods(&self) -> ApiResult<Vec<&'static str>> {
+        let mut names = Vec::new();
+        for &method in &self.offers.rules.checkout.payment_methods {
+            if (method == PaymentMethod::Balance || method.lane().is_some()) && is_connected(&self.rows, method)? {
+                names.push(method.as_str());
+            }
+        }
+        Ok(names)
+    }
+
+    /// Returns the options of the active accounts, by provider.
+    pub fn payment_options(&self) -> ApiResult<Value> {
+        let mut options = json!({});
+        for method in PaymentMethod::ALL.into_iter().filter(|method| method.needs_account()) {
+            let Some(document) = active_account(&self.rows, method)? else { continue };
+            options[method.as_str()] = json!(document.read::<ProviderAccount>().map_err(Problem::storage)?.options);
+        }
+        Ok(options)
+    }
+
+    fn category(&self, id: CategoryId) -> ApiResult<Option<Category>> {
+        let document = self.rows.document(id).map_err(Problem::storage)?;
+        document.map(|document| document.read()).transpose().map_err(Problem::storage)
+    }
+
+    /// Returns a category and those above it, the topmost first. `None` if customers cannot see it.
+    pub fn category_path(&self, id: CategoryId) -> ApiResult<Option<Vec<CategoryLink>>> {
+        let (mut path, mut next) = (Vec::new(), Some(id));
+        while let Some(id) = next {
+            let category = self.category(id)?.filter(|category| category.status == CategoryStatus::Active);
+            let Some(category) = category.filter(|_| path.len() < TREE_LEVELS_MAX) else { return Ok(None) };
+            path.push(CategoryLink { id, name: category.name });
+            next = category.parent_id;
+        }
+        path.reverse();
+        Ok(Some(path))
+    }
+
+    /// Returns the visible categories directly below another one, or at the top.
+    pub fn categories_below(&self, parent: Option<CategoryId>) -> ApiResult<Vec<CategoryLink>> {
+        let ids = self.rows.document_ids::<Category>(Category::below(parent), None, false);
+        let mut links = Vec::new();
+        for id in ids.take(SIBLINGS_READ_MAX) {
+            let id = id.map_err(Problem::storage)?;
+            if links.len() == SIBLINGS_MAX {
+                break;
+            }
+            let category = self.category(id)?.filter(|category| category.status == CategoryStatus::Active);
+            links.extend(category.map(|category| CategoryLink { id, name: category.name }));
+        }
+        Ok(links)
+    }
+
+    /// Returns a category and the visible ones below it.
+    fn subtree(&self, root: CategoryId) -> ApiResult<Vec<CategoryId>> {
+        let (mut all, mut at) = (vec![root], 0);
+        while at < all.len() && all.len() < SUBTREE_MAX {
+            all.extend(self.categories_below(Some(all[at]))?.iter().map(|link| link.id));
+            at += 1;
+        }
+        Ok(all)
+    }
+
+    /// Returns the newest products, or those in a category and below it, after the product `after`;
+    /// and whether there are more.
+    pub fn newest(
+        &self,
+        category: Option<CategoryId>,
+        after: Option<ProductId>,
+        limit: usize,
+    ) -> ApiResult<(Vec<ProductTile>, bool)> {
+        let lists = match category {
+            Some(category) => self.subtree(category)?.into_iter().map(Some).collect(),
+            None => vec![None],
+        };
+        let mut ids = BTreeSet::new();
+        for category in lists {
+            let key = Product::listed(Some(ProductStatus::Active), category);
+            for id in self.rows.document_ids::<Product>(key, after, true).take(limit + 1) {
+                ids.insert(id.map_err(Problem::storage)?.uid());
+            }
+            while ids.len() > limit + 1 {
+                ids.pop_first();
+            }
+        }
+        let has_more = ids.len() > limit;
+        Ok((self.tiles(ids.into_iter().rev().take(limit))?, has_more))
+    }
+
+    /// Returns the products with these ids, without those that are not active any more.
+    pub fn tiles(&self, ids: impl Iterator<Item = Uid>) -> ApiResult<Vec<ProductTile>> {
+        let mut tiles = Vec::new();
+        for id in ids {
+            let document = self.rows.document::<Product>(id.into()).map_err(Problem::storage)?;
+            if let Some(product) =
+                document.map(|document| self.shown(&document, TILE_QUOTES_MAX)).transpose()?.flatten()
+            {
+                tiles.push(ProductTile::new(product, self.settings.currency));
+            }
+        }
+        Ok(tiles)
+    }
+
+    /// Returns an active product by the name or the id in its address, or by a name that it once had.
+    pub fn product(&self, name: &str) -> ApiResult<Option<ShownProduct>> {
+        let document = match ProductId::parse_prefixed(name) {
+            Ok(id) => self.rows.document::<Product>(id),
+            Err(_) => self.rows.document_by_code::<Product>(name),
+        };
+        let mut document = document.map_err(Problem::storage)?;
+        if document.is_none()
+            && let Some(id) = self.rows.product_by_old_slug(name).map_err(Problem::storage)?
+        {
+            document = self.rows.document::<Product>(id).map_err(Problem::storage)?;
+        }
+        Ok(document.map(|document| self.shown(&document, usize::MAX)).transpose()?.flatten())
+    }
+
+    fn shown(&self, document: &Document, quotes_max: usize) -> ApiResult<Option<ShownProduct>> {
+        let content: Product = document.read().map_err(Problem::storage)?;
+        if content.status != ProductStatus::Active {
+            return Ok(None);
+        }
+        let mut variants = Vec::with_capacity(content.variants.len());
+        for variant in &content.variants {
+            let Some(sku) = self.rows.sku(variant.sku_id).map_err(Problem::storage)? else { continue };
+            variants.push(ShownVariant {
+                sku_id: sku.id,
+                options: variant.options.clone(),
+                picture: variant.picture.clone(),
+                price: sku.terms.price,
+                offer: GuestOffer::default(),
+                available_units: self.offers.orderable_units(&self.rows, &sku)?,
+                is_awaited: sku.available_units() == 0 && !self.offers.is_bundle(sku.id),
+                is_for_sale: sku.terms.sellable,
+            });
+        }
+        // Flash sales and low prices come first, because a list shows the lowest price.
+        let mut for_sale: Vec<_> = variants.iter_mut().filter(|variant| variant.is_for_sale).collect();
+        for_sale.sort_by_key(|variant| (!self.offers.has_flash_sale(variant.sku_id), variant.price.minor));
+        for variant in for_sale.into_iter().take(quotes_max) {
+            if let Some((price, offer)) = self.offers.quote(&self.rows, variant.sku_id)? {
+                variant.available_units = offer.presale_units.unwrap_or(variant.available_units);
+                (variant.price, variant.offer) = (price, offer);
+            }
+        }
+        Ok(Some(ShownProduct { id: document.id.into(), content, variants }))
+    }
+
+    /// Returns the ids of active products after the product `after`, newest first.
+    pub fn product_ids(&self, after: Option<ProductId>, limit: usize) -> ApiResult<Vec<ProductId>> {
+        let key = Product::listed(Some(ProductStatus::Active), None);
+        let ids = self.rows.document_ids::<Product>(key, after, true).take(limit);
+        ids.collect::<Result<_, _>>().map_err(Problem::storage)
+    }
+
+    /// Returns the path of a product, and the time of its last change in milliseconds since the Unix
+    /// epoch.
+    pub fn product_address(&self, id: ProductId) -> ApiResult<Option<(String, i64)>> {
+        let Some(document) = self.rows.document(id).map_err(Problem::storage)? else { return Ok(None) };
+        let product: Product = document.read().map_err(Problem::storage)?;
+        Ok(Some((product_path(&product.slug), document.updated_ms)))
+    }
+}
+
+impl ShownProduct {
+    /// Returns the prices of the variants that are for sale, the lowest first. If they are in several
+    /// currencies, only those in the currency of the shop count.
+    pub fn prices(&self, of_shop: Option<Currency>) -> Vec<Money> {
+        let for_sale = self.variants.iter().filter(|variant| variant.is_for_sale);
+        comparable_prices(for_sale.map(|variant| variant.price), of_shop)
+    }
+
+    /// Returns the available units of all variants.
+    pub fn available_units(&self) -> u64 {
+        self.variants.iter().fold(0, |sum, variant| variant.available_units.saturating_add(sum))
+    }
+}
+
+impl ProductTile {
+    fn new(product: ShownProduct, of_shop: Option<Currency>) -> Self {
+        let prices = product.prices(of_shop);
+        let cheapest = product.variants.iter().find(|one| one.is_for_sale && Some(&one.price) == prices.first());
+        Self {
+            id: product.id,
+            path: product_path(&product.content.slug),
+            price: prices.first().copied(),
+            offer: cheapest.map(|variant| variant.offer.clone()).unwrap_or_default(),
+            has_several_prices: prices.first() != prices.last(),
+            available_units: product.available_units(),
+            picture: product.content.media.into_iter().next(),
+            title: product.content.title,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_category_is_found_by_the_end_of_its_path_whatever_its_name_is() {
+        let id = CategoryId::from(Uid::new(1_763_600_000_000, 7, 42));
+        for (name, start) in [("Green tea", "/c/green-tea-"), ("茶", "/c/%E8%8C%B6-"), ("🍵", "/c/")] {
+            let path = CategoryLink { id, name: name.to_owned() }.path();
+            assert_eq!(path, format!("{start}{}", id.uid()));
+            assert_eq!(CategoryLink::id_in(path.trim_start_matches("/c/")), Some(id));
+        }
+        assert_eq!(CategoryLink::id_in(&id.to_string()), Some(id));
+        for bad in ["", "tea", "green-tea", "prd_01m7vzb9ad0000000100000005"] {
+            assert_eq!(CategoryLink::id_in(bad), None, "{bad}");
+        }
+    }
+}

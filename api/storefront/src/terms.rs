@@ -1,0 +1,127 @@
+//! The terms of an offer in words: savings, flash sale, presale, limits and delivery.
+
+use agora_actors::ShopRules;
+use agora_api_base::response::time::ShopZone;
+use agora_domain::{
+    Money,
+    id::PrefixedId,
+    pricing::{BillPresale, FlashSale, MissedBalance, RuleSet, RuleStatus, ShippingMethod},
+};
+use maud::{Markup, html};
+
+use crate::{
+    layout::{ShopFrame, icon},
+    offers::GuestOffer,
+    price::price_text,
+    rows::ShownVariant,
+    visit::Visit,
+};
+
+/// Maximum number of promotions, and of shipping methods, that the page of a product lists.
+const LISTED_MAX: usize = 3;
+
+pub fn offer_label(visit: &Visit, offer: &GuestOffer) -> Option<&'static str> {
+    if offer.flash_sale.is_some() {
+        Some(visit.say("Flash sale", "秒杀"))
+    } else if offer.presale.is_some() {
+        Some(visit.say("Presale", "预售"))
+    } else {
+        offer.regular_price.map(|_| visit.say("Sale", "特价"))
+    }
+}
+
+pub fn regular_price(visit: &Visit, shop: &ShopFrame, offer: &GuestOffer) -> Markup {
+    html! {
+        @if let Some(price) = offer.regular_price {
+            " " s { span.unseen { (visit.say("instead of ", "原价 ")) } (price_text(price, shop.currency)) }
+        }
+    }
+}
+
+/// Says which promotions the price includes, and whether tax is added to it.
+pub fn price_note(visit: &Visit, offer: &GuestOffer) -> Markup {
+    html! {
+        @if !offer.included.is_empty() { small.good.strong dir="auto" { (offer.included.join(" · ")) } }
+        @if offer.is_before_tax { small { (visit.say("Any tax is added at checkout", "不含税，税费在结算时计算")) } }
+    }
+}
+
+/// Returns the list below "Add to cart".
+pub fn facts(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, rules: &ShopRules) -> Markup {
+    let (offer, set) = (&variant.offer, rules.pricing.set());
+    let mut facts = Vec::new();
+    facts.extend(offer.flash_sale.as_ref().map(|(sale, units)| flash_sale(visit, shop, sale, *units)));
+    facts.extend(offer.presale.map(|payments| presale(visit, shop, variant, payments)));
+    let cap = rules.policies.get(&variant.sku_id).and_then(|policy| policy.purchase_cap_per_user);
+    facts.extend(cap.map(|cap| fact("user", &limit_text(visit, cap), "")));
+    let note = visit.say("applied in your cart when it qualifies", "满足条件时在购物车中自动生效");
+    facts.extend(offer.further.iter().take(LISTED_MAX).map(|name| fact("tag", name, note)));
+    let methods = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
+    facts.extend(methods.filter_map(|method| delivery(visit, shop, set, method)).take(LISTED_MAX));
+    html! {
+        @if !facts.is_empty() { ul.facts { @for fact in facts { (fact) } } }
+    }
+}
+
+fn fact(symbol: &str, title: &str, note: &str) -> Markup {
+    html! { li { (icon(symbol)) p { b dir="auto" { (title) } span.dim { (note) } } } }
+}
+
+fn limit_text(visit: &Visit, units: u64) -> String {
+    visit.say(format!("Limit {units} per customer"), format!("每人限购 {units} 件"))
+}
+
+/// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.
+fn time_text(shop: &ShopFrame, time_ms: i64) -> String {
+    let zone = shop.time_zone.as_deref();
+    let text = ShopZone::named(zone).local_text(time_ms);
+    let minute = text.rsplit_once(':').map_or("", |(minute, _)| minute);
+    format!("{minute} ({})", zone.unwrap_or("UTC"))
+}
+
+fn flash_sale(visit: &Visit, shop: &ShopFrame, sale: &FlashSale, units: u64) -> Markup {
+    let title = visit.say(format!("Flash sale: {units} left at this price"), format!("秒杀：此价格仅剩 {units} 件"));
+    let end = sale.ends_at.map(|end| time_text(shop, end.ms()));
+    let notes = [
+        end.map(|end| visit.say(format!("Ends {end}"), format!("{end} 结束"))),
+        sale.per_user_cap.map(|cap| limit_text(visit, cap)),
+        sale.queue.then(|| visit.say("Sign in to join the queue at checkout", "需登录，下单时排队").to_owned()),
+    ];
+    fact("zap", &title, &notes.into_iter().flatten().collect::<Vec<_>>().join(" · "))
+}
+
+fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: BillPresale) -> Markup {
+    let [deposit, balance] = [payments.deposit_minor, payments.balance_minor]
+        .map(|minor| price_text(Money::new(minor, variant.price.currency), shop.currency));
+    let [from, until] = [payments.balance_from_ms, payments.balance_until_ms].map(|time| time_text(shop, time));
+    let missed = match payments.missed {
+        MissedBalance::Forfeit => visit.say("you lose the deposit", "定金不退"),
+        MissedBalance::ForfeitAlways => {
+            visit.say("you lose the deposit, as you do if you cancel later", "定金不退，付清尾款后取消订单也不退定金")
+        }
+        MissedBalance::Refund => visit.say("the deposit is refunded", "退还定金"),
+    };
+    let title =
+        visit.say(format!("Presale: {deposit} now, {balance} later"), format!("预售：定金 {deposit}，尾款 {balance}"));
+    let note = visit.say(
+        format!("Pay the balance between {from} and {until}; otherwise {missed}."),
+        format!("请于 {from} 至 {until} 支付尾款，逾期{missed}。"),
+    );
+    fact("tag", &title, &note)
+}
+
+/// Describes the fee in the shop's own country, if the method delivers to all of it.
+fn delivery(visit: &Visit, shop: &ShopFrame, set: &RuleSet, method: &ShippingMethod) -> Option<Markup> {
+    let template = set.shipping_templates.get(&method.template_id.uid())?;
+    let zone = template.zone(&set.trade.country, None)?;
+    let text = |minor| price_text(Money::new(minor, template.currency), shop.currency);
+    let fee = text(zone.first_fee_minor);
+    let note = match zone.free_over_minor.filter(|_| !zone.never_free).map(text) {
+        Some(free) => visit.say(
+            format!("from {fee}; free for orders of {free} or more, depending on the address"),
+            format!("运费 {fee} 起，满 {free} 包邮（部分地区除外）"),
+        ),
+        None => visit.say(format!("from {fee}"), format!("运费 {fee} 起")),
+    };
+    Some(fact("truck", &method.name, &note))
+}

@@ -1,0 +1,96 @@
+//! Products in lists, their pictures, and their stock in words.
+
+use agora_api_base::request::language::Language;
+use agora_domain::{Uid, id::PrefixedId};
+use maud::{Markup, html};
+
+use crate::{
+    layout::ShopFrame,
+    price::price_text,
+    rows::ProductTile,
+    terms::{offer_label, regular_price},
+    visit::Visit,
+};
+
+/// Maximum number of available units that buyers see as a number.
+const FEW_UNITS_MAX: u64 = 10;
+/// Number of tiles whose pictures are loaded at once, because they are visible without scrolling.
+const FIRST_TILES: usize = 4;
+/// Number of colours that stand in for missing pictures.
+const TONES: u128 = 6;
+
+/// Returns a list of products.
+pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
+    html! {
+        ul.shelf {
+            @for (number, tile) in tiles.iter().enumerate() {
+                li {
+                    a.tile href=(visit.link(&tile.path, &[])) {
+                        span.picture {
+                            @match &tile.picture {
+                                Some(picture) => {
+                                    img src=(picture_path(&picture.hash, 480)) alt=(picture.alt) width="480"
+                                        height="480" loading=[(number >= FIRST_TILES).then_some("lazy")];
+                                }
+                                None => (blank_picture(&tile.title, tile.id.uid())),
+                            }
+                            @if tile.available_units <= FEW_UNITS_MAX {
+                                span.flag data-tone=[(tile.available_units > 0).then_some("warn")] {
+                                    (few_units(visit, tile.available_units))
+                                }
+                            }
+                            @if let Some(label) = offer_label(visit, &tile.offer).filter(|_| tile.available_units > 0) {
+                                span.flag data-tone="sale" { (label) }
+                            }
+                        }
+                        b dir="auto" { (tile.title) }
+                        @if let Some(price) = tile.price {
+                            span.price {
+                                @if tile.has_several_prices && visit.language == Language::English { small { "from " } }
+                                (price_text(price, shop.currency))
+                                @if tile.has_several_prices && visit.language == Language::Chinese { small { " 起" } }
+                                (regular_price(visit, shop, &tile.offer))
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the path of a picture with at most this width, in pixels: 160, 480 or 1200.
+pub fn picture_path(hash: &str, width: u32) -> String {
+    format!("/media/{hash}/{width}")
+}
+
+/// Returns what is shown instead of a missing picture: the first letter of the title on a colour that
+/// always belongs to the product.
+pub fn blank_picture(title: &str, id: Uid) -> Markup {
+    let letter = title.chars().find(|letter| letter.is_alphanumeric()).unwrap_or('·');
+    // Ids of neighbours are similar, so the letter has an influence too.
+    let tone = id.0.wrapping_add(u32::from(letter).into()) % TONES;
+    html! {
+        span.blank data-tone=(tone) aria-hidden="true" { span { (letter.to_uppercase()) } }
+    }
+}
+
+/// Returns the available units, such as `2 left`, or that there are none.
+fn few_units(visit: &Visit, units: u64) -> String {
+    match (visit.language, units) {
+        (Language::English, 0) => "Sold out".to_owned(),
+        (Language::Chinese, 0) => "已售罄".to_owned(),
+        (Language::English, _) => format!("{units} left"),
+        (Language::Chinese, _) => format!("仅剩 {units} 件"),
+    }
+}
+
+/// Returns the availability of a variant in words.
+pub fn stock_text(visit: &Visit, units: u64) -> String {
+    if units > FEW_UNITS_MAX { visit.say("In stock", "有货").to_owned() } else { few_units(visit, units) }
+}
+
+/// Whether buyers should hurry.
+pub fn is_scarce(units: u64) -> bool {
+    (1..=FEW_UNITS_MAX).contains(&units)
+}

@@ -1,0 +1,155 @@
+//! A request for a page: its address, its parameters and the language of the buyer.
+//!
+//! The language is that of `Accept-Language`, unless the address names one, as in `?lang=en`. Links
+//! then name it too, so no cookie is needed, and search engines find both languages.
+
+use std::fmt::Write;
+
+use agora_api_base::{
+    request::{language::Language, query::Query},
+    web::shop_address,
+};
+use http::{HeaderMap, Uri, request::Parts};
+
+/// Parameters that pages know. Others, which advertisers add to links, are ignored.
+const PARAMETERS: &[&str] = &["lang", "q", "after", "sku", "picture", "next"];
+
+pub struct Visit {
+    pub language: Language,
+    /// Whether the address names the language.
+    is_language_given: bool,
+    /// Scheme and host, such as `https://shop.example`. Empty if the client did not send a valid
+    /// host; addresses are then relative.
+    origin: String,
+    uri: Uri,
+    pub headers: HeaderMap,
+}
+
+impl Visit {
+    pub fn new(parts: Parts) -> Self {
+        let given = Query::of_probe(parts.uri.query(), PARAMETERS);
+        let given = match given.get("lang") {
+            Some("en") => Some(Language::English),
+            Some("zh") => Some(Language::Chinese),
+            _ => None,
+        };
+        Self {
+            language: given.unwrap_or_else(|| Language::of(&parts.headers)),
+            is_language_given: given.is_some(),
+            origin: shop_address(&parts.headers).unwrap_or_default(),
+            uri: parts.uri,
+            headers: parts.headers,
+        }
+    }
+
+    /// Returns the text in the language of the page.
+    pub fn say<T>(&self, english: T, chinese: T) -> T {
+        match self.language {
+            Language::English => english,
+            Language::Chinese => chinese,
+        }
+    }
+
+    /// Returns the language in the form of the parameter `lang`, if the address names it.
+    pub fn given_language(&self) -> Option<&'static str> {
+        self.is_language_given.then(|| code(self.language))
+    }
+
+    /// Returns the value of a parameter, unless it is empty.
+    pub fn parameter(&self, name: &str) -> Option<String> {
+        let query = Query::of_probe(self.uri.query(), PARAMETERS);
+        query.get(name).filter(|value| !value.is_empty()).map(str::to_owned)
+    }
+
+    /// Returns the length of path and query, in bytes.
+    pub fn address_bytes(&self) -> usize {
+        self.uri.path().len() + self.uri.query().map_or(0, str::len)
+    }
+
+    /// Returns the address of another page for a link. `path` must be [`encoded`].
+    pub fn link(&self, path: &str, parameters: &[(&str, &str)]) -> String {
+        address(path, parameters, self.is_language_given.then_some(self.language))
+    }
+
+    /// Returns the address of this page in another language.
+    pub fn translated(&self, language: Language) -> String {
+        let kept: Vec<_> = PARAMETERS[1..].iter().filter_map(|name| Some((*name, self.parameter(name)?))).collect();
+        let kept: Vec<_> = kept.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        address(self.uri.path(), &kept, Some(language))
+    }
+
+    /// Returns the complete address of a page, for search engines and other sites. `None` leaves the
+    /// choice of the language to the browser.
+    pub fn complete(&self, path: &str, parameters: &[(&str, &str)], language: Option<Language>) -> String {
+        format!("{}{}", self.origin, address(path, parameters, language))
+    }
+}
+
+/// Returns the name of a language in addresses.
+fn code(language: Language) -> &'static str {
+    match language {
+        Language::English => "en",
+        Language::Chinese => "zh",
+    }
+}
+
+fn address(path: &str, parameters: &[(&str, &str)], language: Option<Language>) -> String {
+    let mut address = path.to_owned();
+    let language = language.map(|language| ("lang", code(language)));
+    for (number, (name, value)) in parameters.iter().copied().chain(language).enumerate() {
+        let separator = if number == 0 { '?' } else { '&' };
+        // Writing to a string cannot fail.
+        let _ = write!(address, "{separator}{name}={}", encoded(value));
+    }
+    address
+}
+
+/// Returns a text as a part of a path or as the value of a parameter (RFC 3986).
+pub fn encoded(text: &str) -> String {
+    let mut encoded = String::with_capacity(text.len());
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            encoded.push(char::from(byte));
+        } else {
+            let _ = write!(encoded, "%{byte:02X}");
+        }
+    }
+    encoded
+}
+
+#[cfg(test)]
+mod tests {
+    use http::Request;
+
+    use super::*;
+
+    fn visit(address: &str, headers: &[(&str, &str)]) -> Visit {
+        let mut request = Request::builder().uri(address);
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
+        Visit::new(request.body(()).unwrap().into_parts().0)
+    }
+
+    #[test]
+    fn links_keep_a_language_that_the_address_names() {
+        let by_browser = visit("/", &[("accept-language", "en")]);
+        assert_eq!(by_browser.say("tea", "茶"), "tea");
+        assert_eq!(by_browser.link("/search", &[("q", "龙 &?")]), "/search?q=%E9%BE%99%20%26%3F");
+        let by_address = visit("/p/x?utm_source=mail&sku=1&lang=zh", &[("accept-language", "en")]);
+        assert_eq!(by_address.say("tea", "茶"), "茶");
+        assert_eq!(by_address.link("/", &[]), "/?lang=zh");
+        assert_eq!(by_address.translated(Language::English), "/p/x?sku=1&lang=en");
+        assert_eq!(visit("/?lang=fr", &[("accept-language", "en")]).link("/", &[]), "/");
+    }
+
+    #[test]
+    fn complete_addresses_begin_with_the_host_that_the_client_sent() {
+        let home = |headers: &[(&str, &str)]| visit("/", headers).complete("/", &[], Some(Language::English));
+        assert_eq!(home(&[("host", "shop.example:8081")]), "http://shop.example:8081/?lang=en");
+        assert_eq!(home(&[("host", "shop.example"), ("x-forwarded-proto", "https")]), "https://shop.example/?lang=en");
+        for host in ["", "a b", "x/<script>", "\u{e9}"] {
+            assert_eq!(home(&[("host", host)]), "/?lang=en", "{host}");
+        }
+    }
+}

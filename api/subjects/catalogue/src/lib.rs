@@ -1,0 +1,40 @@
+//! What the shop sells: SKUs, products, categories and price lists.
+
+mod categories;
+pub mod price_lists;
+pub mod prices;
+pub mod product_bodies;
+mod product_list;
+mod product_search;
+mod products;
+mod skus;
+
+use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use serde_json::Value;
+
+pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+
+fn endpoints() -> Vec<Endpoint> {
+    [
+        skus::endpoints(),
+        product_search::endpoints(),
+        products::endpoints(),
+        product_list::endpoints(),
+        price_lists::endpoints(),
+        prices::endpoints(),
+        categories::endpoints(),
+    ]
+    .concat()
+}
+
+fn schemas() -> Value {
+    union([
+        skus::schemas(),
+        product_search::schemas(),
+        products::schemas(),
+        product_list::schemas(),
+        price_lists::schemas(),
+        prices::schemas(),
+        categories::schemas(),
+    ])
+}

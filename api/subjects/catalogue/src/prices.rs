@@ -1,0 +1,121 @@
+//! `GET /prices/resolve`: the price of a SKU for a customer, and why it is that one.
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::{cursor::now_ms, headers::Reading},
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{count, list, object, of, one_of},
+        time::timestamp,
+    },
+};
+use agora_domain::{
+    AccountId, Currency, SkuId,
+    catalogue::{PRICE_CODE_CHARS_MAX, PriceQuery, PriceReason, price_candidates},
+    id::PrefixedId,
+    people::Permission,
+    sku::QUANTITY_UNITS_MAX,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// Maximum number of active price lists up to which an import creates more.
+pub const ACTIVE_LISTS_MAX: usize = 1_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/prices/resolve", Access::Shop, "resolvePrice", resolve)
+            .needs(Permission::CatalogRead)
+            .about("Returns the price of a SKU for a customer, with all other prices and why they do not apply.")
+            .reads(&["sku_id", "customer_id", "level", "tier", "qty", "at", "currency"])
+            .gives("ResolvedPrice"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "ResolvedPrice": object([("price", of("Money")), ("candidates", list("PriceCandidate"))]),
+        "PriceCandidate": object([
+            ("price_list", json!({"type": ["string", "null"], "description": "`null` for the SKU's own price."})),
+            ("min_quantity", count()),
+            ("price", of("Money")),
+            ("why", one_of(&PriceReason::NAMES)),
+        ]),
+    })
+}
+
+#[derive(Serialize)]
+struct ResolvedPriceView {
+    price: MoneyView,
+    candidates: Vec<CandidateView>,
+}
+
+#[derive(Serialize)]
+struct CandidateView {
+    price_list: Option<String>,
+    min_quantity: u32,
+    price: MoneyView,
+    why: PriceReason,
+}
+
+async fn resolve(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let sku_id = query.read("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
+    let sku_id =
+        sku_id.ok_or_else(|| Problem::invalid(FieldError::parameter("sku_id", "REQUIRED", "sku_id is required")))?;
+    let customer = query.read("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
+    let code = |name| {
+        query.read(name, &format!("a code of 1 to {PRICE_CODE_CHARS_MAX} characters"), |text| {
+            (1..=PRICE_CODE_CHARS_MAX).contains(&text.len()).then(|| text.to_owned())
+        })
+    };
+    let (level, tier) = (code("level")?, code("tier")?);
+    let quantity = query.read("qty", &format!("a whole number from 1 to {QUANTITY_UNITS_MAX}"), |text| {
+        text.parse().ok().filter(|quantity| (1..=QUANTITY_UNITS_MAX).contains(quantity))
+    })?;
+    let at = query.read("at", "a time such as 2026-11-10T16:00:00Z", timestamp)?;
+    let currency: Option<Currency> = query.read("currency", "a currency such as CNY", |text| text.parse().ok())?;
+
+    let view = call.view(Reading::One).await?;
+    let sku = view.sku(sku_id).map_err(Problem::storage)?;
+    let sku = sku.ok_or_else(|| Problem::not_found(SkuId::KIND, sku_id.to_string()))?;
+    if let Some(customer) = customer
+        && view.account(customer).map_err(Problem::storage)?.is_none()
+    {
+        return Err(Problem::not_found(AccountId::KIND, customer.to_string()));
+    }
+    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let level = match (level, customer) {
+        (None, Some(customer)) => view.customer_level(&rules, customer).map_err(Problem::storage)?,
+        (level, _) => level,
+    };
+    let rules = rules.pricing.set();
+    let query = PriceQuery {
+        sku: sku_id,
+        own_price: sku.terms.price,
+        currency: currency.unwrap_or(rules.currency),
+        quantity: quantity.unwrap_or(1),
+        customer_level: level.as_deref(),
+        agent_tier: tier.as_deref(),
+        at_ms: at.map_or_else(now_ms, |at| at.ms()),
+    };
+    let candidates = price_candidates(&query, rules.price_lists.values().map(|list| &**list));
+    let chosen = candidates.first().filter(|first| first.why == PriceReason::Chosen).map(|first| first.price);
+    let views = candidates.into_iter().map(|one| CandidateView {
+        price_list: one.price_list,
+        min_quantity: one.min_quantity,
+        price: one.price.into(),
+        why: one.why,
+    });
+    let candidates: Vec<CandidateView> = views.collect();
+    let Some(price) = chosen else {
+        let detail = format!("no price of {sku_id} applies in {}", query.currency);
+        let details = json!({"sku_ids": [sku_id.to_string()], "reason": "NO_PRICE", "candidates": candidates});
+        return Err(Problem::new(Code::SkuNotSellable, detail).with(Details::Coded(details)));
+    };
+    let body = ResolvedPriceView { price: price.into(), candidates };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}

@@ -1,0 +1,190 @@
+//! `GET /search/products`: the products that customers can see, by text, category, price and stock.
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
+    response::{
+        money::MoneyView,
+        page::{self, CountView, CountedPageView, PageView, is_counted},
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{count, id, list, object, of, one_of, string},
+        text::Text,
+    },
+};
+use agora_domain::{
+    Uid, catalogue::Category, document::DocumentId, id::PrefixedId, money::AMOUNT_MINOR_MAX, people::Permission,
+};
+use agora_views::{
+    ShopTables,
+    products::{Facet, FacetCounts, ProductEntry, ProductQuery, ProductSorting},
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+const FACETS: [(&str, Facet); 3] =
+    [("category_id", Facet::Category), ("tag", Facet::Tag), ("attribute", Facet::Attributes)];
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/search/products", Access::Shop, "searchProducts", search)
+            .needs(Permission::CatalogRead)
+            .for_one_account()
+            .about("Finds active products by the beginnings of words, or by Chinese text, the best matches first.")
+            .reads(&[
+                "q",
+                "category",
+                "price_gte",
+                "price_lte",
+                "available",
+                "facets",
+                "sort",
+                "count",
+                "limit",
+                "cursor",
+            ])
+            .gives("FoundProducts"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let mut found = page::counted_schema("FoundProduct");
+    found["properties"]["facets"] = list("Facet");
+    json!({
+        "FoundProducts": found,
+        "FoundProduct": object([
+            ("id", id("prd_")),
+            ("title", string()),
+            ("slug", string()),
+            ("category_ids", json!({"type": "array", "items": id("cat_")})),
+            ("tags", json!({"type": "array", "items": string()})),
+            ("picture?", string()),
+            ("price", json!({"oneOf": [of("Money"), {"type": "null"}]})),
+            ("available", count()),
+            ("skus", count()),
+        ]),
+        "Facet": object([
+            ("name", one_of(&FACETS.map(|(name, _)| name))),
+            ("attribute?", string()),
+            ("values", json!({"type": "array", "items": object([("value", string()), ("count", count())])})),
+        ]),
+    })
+}
+
+#[derive(Serialize)]
+struct FoundProductsView {
+    #[serde(flatten)]
+    page: CountedPageView<FoundProductView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    facets: Option<Vec<FacetView>>,
+}
+
+#[derive(Serialize)]
+struct FoundProductView {
+    id: String,
+    title: String,
+    slug: String,
+    category_ids: Vec<Text<DocumentId<Category>>>,
+    tags: Vec<String>,
+    /// Hash of the first picture.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    picture: Option<String>,
+    /// The lowest price of a SKU that is for sale.
+    price: Option<MoneyView>,
+    /// Available units of all SKUs together.
+    available: u64,
+    /// Number of SKUs.
+    skus: usize,
+}
+
+impl From<&ProductEntry> for FoundProductView {
+    fn from(product: &ProductEntry) -> Self {
+        Self {
+            id: product.id_text(),
+            title: product.title.clone(),
+            slug: product.slug.clone(),
+            category_ids: product.category_ids.iter().map(|id| Text((*id).into())).collect(),
+            tags: product.tags.clone(),
+            picture: product.picture.clone(),
+            price: product.price.map(MoneyView::from),
+            available: product.available_units,
+            skus: product.variants.len(),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct FacetView {
+    name: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attribute: Option<String>,
+    values: Vec<FacetValueView>,
+}
+
+#[derive(Serialize)]
+struct FacetValueView {
+    value: String,
+    count: u64,
+}
+
+impl From<FacetCounts> for FacetView {
+    fn from(counts: FacetCounts) -> Self {
+        let name = FACETS.iter().find(|(_, facet)| *facet == counts.facet).map_or("", |(name, _)| *name);
+        let values = counts.values.into_iter().map(|(value, count)| FacetValueView { value, count });
+        Self { name, attribute: counts.attribute, values: values.collect() }
+    }
+}
+
+async fn search(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
+    let category = query.read_given("category", "a category id such as cat_01…", |text| {
+        DocumentId::<Category>::parse_prefixed(text).ok().map(|category| category.uid())
+    })?;
+    let amount = |name| {
+        query.read_given(name, "an amount in minor units, such as 4900 for 49.00", |text| {
+            text.parse().ok().filter(|minor: &i64| (0..=AMOUNT_MINOR_MAX).contains(minor))
+        })
+    };
+    let price_minor = amount("price_gte")?.unwrap_or(i64::MIN)..=amount("price_lte")?.unwrap_or(i64::MAX);
+    let is_available = query.read_switch("available", "available products")?;
+    let names = FACETS.map(|(name, _)| name).join(", ");
+    let facets = query.read_list("facets", &format!("a comma-separated list of {names}"), |text| {
+        FACETS.iter().find(|(name, _)| *name == text).map(|(_, facet)| *facet)
+    })?;
+    let sorting = query.read_sorting([
+        ("relevance", (ProductSorting::Relevance, true)),
+        ("price", (ProductSorting::Price, false)),
+        ("-price", (ProductSorting::Price, true)),
+        ("-created_at", (ProductSorting::Created, true)),
+        ("title", (ProductSorting::Title, false)),
+    ])?;
+    let text = query.search_text()?.unwrap_or_default();
+    let selection = ProductQuery { text, category, price_minor, is_available };
+    let name = format!("products {selection:?} {sorting:?}");
+    let cursor = call.cursor(&query, &name)?;
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let after = cursor.map(|cursor| Uid(cursor.after));
+    let has_facets = !facets.is_empty();
+    let read = move |tables: &ShopTables| {
+        let (page, facets) = tables.products.search(&selection, sorting, after, limit, &facets);
+        let products = page.ids.iter().filter_map(|id| tables.products.get(Uid(*id)));
+        let data: Vec<FoundProductView> = products.map(FoundProductView::from).collect();
+        let facets: Vec<FacetView> = facets.into_iter().map(FacetView::from).collect();
+        (data, facets, page.ids.last().copied().filter(|_| page.more), page.count)
+    };
+    let ((data, facets, next, count), index) = call.tables(0, read).await?;
+    let page = PageView {
+        data,
+        has_more: next.is_some(),
+        next_cursor: next.map(|after| call.api.cursors.seal(&name, Cursor { after, index }, now_s())),
+        as_of_index: index,
+    };
+    let count = is_counted.then_some(CountView { value: count as u64, exact: true });
+    let body = FoundProductsView { page: CountedPageView { page, count }, facets: Some(facets).filter(|_| has_facets) };
+    Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
+}

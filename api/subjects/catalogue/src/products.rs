@@ -1,0 +1,272 @@
+//! `/products`: what customers see of SKUs. [`crate::product_list`] has the list of products.
+
+use agora_actors::{Consistency, ReadView, Written};
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, change, change_under, json_text, path_id, show_written},
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        headers::{self, Expected, NO_VERSION, Reading},
+    },
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{body, count, hex, id, label, list, object, of, one_of, or_null, string, text},
+    },
+    shared::opening_stock::check_opening_stock,
+};
+use agora_domain::{
+    Answer, Command, Document, KeyRef, Money,
+    catalogue::{
+        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, OmittedFields, PICTURES_MAX, PRICE_CODE_CHARS_MAX,
+        PRODUCT_CATEGORIES_MAX, Product, ProductAction, ProductFields, SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX,
+    },
+    command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
+    money::comparable_prices,
+    people::Permission,
+    sku::QUANTITY_UNITS_MAX,
+};
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::product_bodies::{PROPERTY_CHARS_MAX, ProductBody};
+
+pub const PATH: &str = "/api/v2/products";
+const ONE: &str = "/api/v2/products/{product_id}";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let action = |path: &'static str, operation: &'static str, action: fn() -> ProductAction| {
+        Endpoint::write(Method::POST, path, operation, move |call: Call| perform(call, action())).may_take("Nothing")
+    };
+    vec![
+        Endpoint::write(Method::POST, PATH, "createProduct", create)
+            .needs(Permission::CatalogWrite)
+            .about("Creates a product, and the SKUs of its variants that have a code instead of an id.")
+            .takes("NewProduct")
+            .makes("Product"),
+        Endpoint::get(ONE, Access::Shop, "getProduct", read)
+            .needs(Permission::CatalogRead)
+            .for_one_account()
+            .about("Returns a product by its id or its slug.")
+            .gives("Product"),
+        Endpoint::write(Method::PATCH, ONE, "changeProduct", patch)
+            .needs(Permission::CatalogWrite)
+            .about("Changes some fields of a product, and the prices of its SKUs, if `If-Match` names its version.")
+            .versioned()
+            .takes("ProductPatch")
+            .gives("Product"),
+        action("/api/v2/products/{product_id}/publish", "publishProduct", || ProductAction::Publish)
+            .needs(Permission::CatalogWrite)
+            .about("Shows a product to customers. Its SKUs that were for sale before it was archived are so again.")
+            .gives("Product"),
+        action("/api/v2/products/{product_id}/archive", "archiveProduct", || ProductAction::Archive {
+            paused_variants: Vec::new(),
+        })
+        .needs(Permission::CatalogWrite)
+        .about("Takes a product with all its SKUs off sale.")
+        .gives("Product"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let texts = |schema: Value, max: usize| json!({"type": "array", "items": schema, "maxItems": max});
+    let attributes = || json!({"type": "object", "additionalProperties": text(PROPERTY_CHARS_MAX)});
+    let slug = || json!({"type": ["string", "null"], "maxLength": SLUG_CHARS_MAX, "examples": ["longjing-green-tea"]});
+    let barcode = || or_null(label(CODE_CHARS_MAX));
+    let fields = |title: &'static str| {
+        body([
+            (title, label(NAME_CHARS_MAX)),
+            ("slug?", slug()),
+            ("description?", text(DESCRIPTION_CHARS_MAX)),
+            ("status?", of("ProductStatus")),
+            ("category_ids?", texts(id("cat_"), PRODUCT_CATEGORIES_MAX)),
+            ("tags?", texts(label(PROPERTY_CHARS_MAX), TAGS_MAX)),
+            (
+                "attributes?",
+                json!({"type": "object", "additionalProperties": text(PROPERTY_CHARS_MAX), "maxProperties": ATTRIBUTES_MAX}),
+            ),
+            ("options?", texts(label(PROPERTY_CHARS_MAX), OPTIONS_MAX)),
+            ("variants?", texts(of("RequestedVariant"), VARIANTS_MAX)),
+            ("media?", texts(of("ProductPicture"), PICTURES_MAX)),
+            ("tax_class?", or_null(label(PRICE_CODE_CHARS_MAX))),
+            ("external_id?", or_null(label(NAME_CHARS_MAX))),
+        ])
+    };
+    let mut patch = fields("title?");
+    patch["minProperties"] = 1.into();
+    let strings = || json!({"type": "array", "items": string()});
+    json!({
+        "NewProduct": fields("title"),
+        "ProductPatch": patch,
+        "ProductStatus": one_of(&["DRAFT", "ACTIVE", "ARCHIVED"]),
+        "RequestedVariant": body([
+            ("sku_id?", id("sku_")),
+            ("code?", label(CODE_CHARS_MAX)),
+            ("price?", of("Money")),
+            ("on_hand?", json!({"type": "integer", "minimum": 0, "maximum": QUANTITY_UNITS_MAX})),
+            ("options?", or_null(texts(text(PROPERTY_CHARS_MAX), OPTIONS_MAX))),
+            ("barcode?", barcode()),
+            ("weight_g?", or_null(count())),
+            ("picture?", or_null(hex(64))),
+        ]),
+        "ProductVariant": object([
+            ("sku_id", id("sku_")),
+            ("options", strings()),
+            ("barcode", or_null(string())),
+            ("weight_g", or_null(count())),
+            ("picture", or_null(hex(64))),
+        ]),
+        "ProductPicture": body([("hash", hex(64)), ("alt?", text(PROPERTY_CHARS_MAX))]),
+        "Product": documents::schema::<Product>(object([
+            ("title", string()),
+            ("slug", string()),
+            ("description", string()),
+            ("status", of("ProductStatus")),
+            ("category_ids", json!({"type": "array", "items": id("cat_")})),
+            ("tags", strings()),
+            ("attributes", attributes()),
+            ("options", strings()),
+            ("variants", list("ProductVariant")),
+            ("media", list("ProductPicture")),
+            ("tax_class?", string()),
+            ("external_id", or_null(string())),
+            ("paused_variants?", json!({"type": "array", "items": count()})),
+            ("available?", count()),
+            ("price?", or_null(of("Money"))),
+            ("skus?", count()),
+        ])),
+    })
+}
+
+/// The price and the stock of a product's SKUs.
+#[derive(Clone, Copy, Debug)]
+pub struct SkuFigures {
+    /// Available units of all SKUs together.
+    pub available_units: u64,
+    /// The lowest price, in the currency of the first SKU. `None` if there are no SKUs.
+    pub price: Option<Money>,
+}
+
+impl SkuFigures {
+    /// # Errors
+    /// 500 when a SKU cannot be read.
+    pub fn read(view: &ReadView, product: &Product) -> ApiResult<Self> {
+        let (mut available_units, mut prices) = (0u64, Vec::with_capacity(product.variants.len()));
+        for variant in &product.variants {
+            let Some(sku) = view.sku(variant.sku_id).map_err(Problem::storage)? else { continue };
+            available_units = available_units.saturating_add(sku.available_units());
+            prices.push(sku.terms.price);
+        }
+        Ok(Self { available_units, price: comparable_prices(prices, None).first().copied() })
+    }
+}
+
+/// A product with what is known of its SKUs.
+#[derive(Debug, Serialize)]
+pub struct ProductView {
+    #[serde(flatten)]
+    document: DocumentView<Product>,
+    available: u64,
+    price: Option<MoneyView>,
+    skus: usize,
+}
+
+impl ProductView {
+    /// # Errors
+    /// 500 when the product or a SKU cannot be read.
+    pub fn read(view: &ReadView, document: &Document) -> ApiResult<Self> {
+        let product: Product = document.read().map_err(Problem::storage)?;
+        let figures = SkuFigures::read(view, &product)?;
+        Ok(Self {
+            document: DocumentView::new(document, document.index)?,
+            available: figures.available_units,
+            price: figures.price.map(MoneyView::from),
+            skus: product.variants.len(),
+        })
+    }
+}
+
+fn show(written: &Written, success: Success) -> ApiResult<(Reply, DocumentId<Product>)> {
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(written)) };
+    Ok((show_written::<Product>(written, document, success)?, document.id.into()))
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let fields = parse::<ProductBody>(&body)?.into_new()?;
+    check_opening_stock(&call, &fields).await?;
+    let operation = DocumentOperation::Create(json_text(&fields));
+    let request = DocumentRequest { kind: Product::KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await?;
+    let (reply, id) = show(&written, Success::Created)?;
+    Ok(reply.at(format!("{PATH}/{id}")))
+}
+
+async fn patch(mut call: Call) -> ApiResult<Reply> {
+    let (id, expected) = (path_id::<Product>(&call)?, headers::if_match(&call.headers)?);
+    let body = call.body().await?;
+    let (fields, omitted) = parse::<ProductBody>(&body)?.into_changes()?;
+    check_opening_stock(&call, &fields).await?;
+    // The fingerprint is the same in every release, and only a leader of this one knows `omitted`.
+    let key = call.key(&patch_command(id, expected.fingerprint(), json_text(&fields)))?;
+    let is_complete = omitted.iter().all(|omitted| *omitted == OmittedFields::default());
+    let fields = if is_complete { fields } else { ProductFields { omitted, ..fields } };
+    let written = if is_complete || call.require_level(AUDIT_LEVEL).is_ok() {
+        change_under(&call, Some(key), id, Some(&expected), DocumentOperation::Patch(json_text(&fields))).await?
+    } else {
+        merge_variants(&call, key, id, &expected, fields).await?
+    };
+    Ok(show(&written, Success::Ok)?.0)
+}
+
+fn patch_command(id: DocumentId<Product>, version: u64, patch: String) -> Command {
+    let (kind, operation) = (Product::KIND.number, DocumentOperation::Patch(patch));
+    Command::Document(DocumentRequest { kind, id: Some(id.uid()), if_version: Some(version), operation })
+}
+
+/// Submits a change with omitted fields before the upgrade is finished. The leader receives complete
+/// variants, which a leader of every release reads alike, for exactly the version that was read here.
+async fn merge_variants(
+    call: &Call,
+    key: KeyRef,
+    id: DocumentId<Product>,
+    expected: &Expected,
+    mut fields: ProductFields,
+) -> ApiResult<Written> {
+    let stored = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?.document(id);
+    let stored = stored.map_err(Problem::storage)?;
+    let version = expected.choose(stored.as_ref().map_or(NO_VERSION, |stored| stored.version));
+    let Some(stored) = stored.filter(|stored| stored.version == version) else {
+        // The leader refuses it with 404 or 412, or has the response to an earlier attempt. If the
+        // product reaches the version in between, the invalid patch fails and can be retried.
+        return call.write_under(key, patch_command(id, version, "null".to_owned())).await;
+    };
+    fields.keep_omitted(&stored.read().map_err(Problem::storage)?);
+    call.write_under(key, patch_command(id, version, json_text(&fields))).await
+}
+
+async fn perform(mut call: Call, action: ProductAction) -> ApiResult<Reply> {
+    let id = path_id::<Product>(&call)?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let written = change::<Product>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
+    Ok(show(&written, Success::Ok)?.0)
+}
+
+/// The response depends on the stock, too, so it is never `304 Not Modified`.
+async fn read(call: Call) -> ApiResult<Reply> {
+    let name = call.param("product_id");
+    let view = call.view(Reading::One).await?;
+    let document = match DocumentId::<Product>::parse_prefixed(name) {
+        Ok(id) => view.document(id),
+        Err(_) => view.document_by_code::<Product>(name),
+    };
+    let missing = || Problem::not_found(Product::KIND.name, name.chars().take(80).collect::<String>());
+    let document = document.map_err(Problem::storage)?.ok_or_else(missing)?;
+    let reply = Reply::json(Success::Ok, &ProductView::read(&view, &document)?).version(document.version);
+    Ok(reply.read(view.index(), view.staleness()))
+}

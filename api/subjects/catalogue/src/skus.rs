@@ -1,0 +1,217 @@
+//! `/skus`: the products for sale and their prices.
+
+use std::borrow::Cow;
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::parse,
+        check::Check,
+        cursor::{Cursor, now_s},
+        fields::{Object, present},
+        headers::{self, Expected, NO_VERSION, Reading},
+    },
+    response::{
+        money::Amount,
+        page::{self, PageView},
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, label, of},
+    },
+    shared::sku_view::{self, SkuView},
+};
+use agora_domain::{
+    Answer, Command, Sku, SkuId,
+    command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
+    id::{PrefixedId, Uid},
+    people::Permission,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+const LIST: &str = "skus";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, "/api/v2/skus", "createSku", create).needs(Permission::CatalogWrite)
+            .about("Creates a SKU without stock. No other SKU may have the same code.")
+            .takes("NewSku")
+            .makes("Sku"),
+        Endpoint::get("/api/v2/skus", Access::Shop, "listSkus", list).needs(Permission::CatalogRead).for_one_account()
+            .about("Lists SKUs, oldest first.")
+            .reads(&["limit", "cursor"])
+            .gives("SkuPage"),
+        Endpoint::get("/api/v2/skus/{sku_id}", Access::Shop, "getSku", read).needs(Permission::CatalogRead).for_one_account().about("Returns a SKU.").gives("Sku"),
+        Endpoint::write(Method::PATCH, "/api/v2/skus/{sku_id}", "changeSku", change).needs(Permission::CatalogWrite)
+            .about("Changes the name, the price, `sellable` or `listed` of a SKU, if `If-Match` names its current version.")
+            .versioned()
+            .takes("SkuPatch")
+            .gives("Sku"),
+        Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code).needs(Permission::CatalogRead).for_one_account()
+            .about("Returns the SKU with the given code.")
+            .gives("Sku"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let mut patch = body([
+        ("name?", label(NAME_CHARS_MAX)),
+        ("price?", of("Money")),
+        ("sellable?", boolean()),
+        ("listed?", boolean()),
+    ]);
+    patch["minProperties"] = 1.into();
+    json!({
+        "NewSku": body([
+            ("sku_code", label(CODE_CHARS_MAX)),
+            ("name", label(NAME_CHARS_MAX)),
+            ("price", of("Money")),
+            ("sellable?", boolean()),
+        ]),
+        "SkuPatch": patch,
+        "Sku": sku_view::schema(),
+        "SkuPage": page::schema("Sku"),
+    })
+}
+
+/// `POST /skus`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewSku<'a> {
+    #[serde(borrow)]
+    sku_code: Cow<'a, str>,
+    #[serde(borrow)]
+    name: Cow<'a, str>,
+    #[serde(borrow)]
+    price: Object<Amount<'a>>,
+    sellable: Option<bool>,
+}
+
+/// `PATCH /skus/{id}`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SkuPatch<'a> {
+    #[serde(default, borrow, deserialize_with = "present")]
+    name: Option<Cow<'a, str>>,
+    #[serde(default, borrow, deserialize_with = "present")]
+    price: Option<Object<Amount<'a>>>,
+    #[serde(default, deserialize_with = "present")]
+    sellable: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    listed: Option<bool>,
+}
+
+impl NewSku<'_> {
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn into_command(self) -> ApiResult<Command> {
+        let mut check = Check::default();
+        let code = check.label(format_args!("/sku_code"), &self.sku_code, CODE_CHARS_MAX);
+        let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
+        let price = check.money(format_args!("/price"), &self.price.0, false);
+        let sellable = self.sellable.unwrap_or(true);
+        let parts = code.zip(name).zip(price);
+        check.done(parts.map(|((code, name), price)| Command::CreateSku { code, name, price, sellable }))
+    }
+}
+
+impl SkuPatch<'_> {
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn into_command(self, sku: SkuId, expected_version: u64) -> ApiResult<Command> {
+        let mut check = Check::default();
+        if self.name.is_none() && self.price.is_none() && self.sellable.is_none() && self.listed.is_none() {
+            check.wrong(format_args!(""), "REQUIRED", format_args!("must have name, price, sellable or listed"));
+        }
+        let name = self.name.and_then(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
+        let price = self.price.and_then(|price| check.money(format_args!("/price"), &price.0, false));
+        let sellable = self.sellable;
+        check.done(Some(match self.listed {
+            Some(listed) => Command::ListSku { sku, expected_version, price, name, sellable, listed },
+            None => Command::ChangeSku { sku, expected_version, price, name, sellable },
+        }))
+    }
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let written = call.write(parse::<NewSku>(&body)?.into_command()?).await?;
+    let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
+    let reply = Reply::json(Success::Created, &SkuView::new(sku, written.index).listed(Some(true)));
+    Ok(reply.version(sku.version).at(format!("/api/v2/skus/{}", sku.id)).written(written.index, written.replayed))
+}
+
+async fn change(mut call: Call) -> ApiResult<Reply> {
+    let sku = call.id::<SkuId>("sku_id")?;
+    let expected = headers::if_match(&call.headers)?;
+    let body = call.body().await?;
+    let given = parse::<SkuPatch>(&body)?;
+    let listed = given.listed;
+    let mut command = given.into_command(sku, expected.fingerprint())?;
+    let key = call.key(&command)?;
+    if let Command::ChangeSku { expected_version, .. } | Command::ListSku { expected_version, .. } = &mut command {
+        *expected_version = version_to_expect(&call, sku, &expected).await?;
+    }
+    let written = call.write_under(key, command).await?;
+    let Answer::Sku(sku) = &written.answer else { return Err(odd_answer(&written)) };
+    let reply = Reply::json(Success::Ok, &SkuView::new(sku, written.index).listed(listed));
+    Ok(reply.version(sku.version).written(written.index, written.replayed))
+}
+
+/// Returns the one version that the shop compares with the current one. For a list or `*` it is the
+/// current version if that is allowed. If another request changes the SKU between this read and the
+/// decision, the response is 412, as for every lost update.
+async fn version_to_expect(call: &Call, sku: SkuId, expected: &Expected) -> ApiResult<u64> {
+    if let Expected::Version(version) = expected {
+        return Ok(*version);
+    }
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    let current = view.sku(sku).map_err(Problem::storage)?.map_or(NO_VERSION, |sku| sku.version);
+    Ok(expected.choose(current))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = call.id::<SkuId>("sku_id")?;
+    let view = call.view(Reading::One).await?;
+    let sku = view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
+    Ok(show(&call, &view, &sku)?.read(view.index(), view.staleness()))
+}
+
+async fn by_code(call: Call) -> ApiResult<Reply> {
+    let code = call.param("code");
+    let view = call.view(Reading::One).await?;
+    let sku = view.sku_by_code(code).map_err(Problem::storage)?;
+    let sku = sku.ok_or_else(|| Problem::not_found("SKU with the code", code.chars().take(80).collect::<String>()))?;
+    Ok(show(&call, &view, &sku)?.read(view.index(), view.staleness()))
+}
+
+fn show(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<Reply> {
+    if headers::has_already(&call.headers, sku.version) {
+        return Ok(Reply::not_modified(sku.version));
+    }
+    Ok(Reply::json(Success::Ok, &stored(view, sku)?).version(sku.version))
+}
+
+fn stored(view: &ReadView, sku: &Sku) -> ApiResult<SkuView> {
+    Ok(SkuView::new(sku, sku.index).listed(Some(view.is_listed(sku.id).map_err(Problem::storage)?)))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let limit = query.limit()?;
+    let cursor = call.cursor(&query, LIST)?;
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let after = cursor.map(|cursor| SkuId(Uid(cursor.after)));
+    let page = view.skus(after, limit).map_err(Problem::storage)?;
+    let last = page.items.last().filter(|_| page.more).map(|sku| sku.id.0.0);
+    let body = PageView {
+        data: page.items.iter().map(|sku| stored(&view, sku)).collect::<ApiResult<_>>()?,
+        has_more: page.more,
+        next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() }, now_s())),
+        as_of_index: view.index(),
+    };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}

@@ -1,0 +1,304 @@
+//! Health probes, the only endpoints without a key. They report the state of the node, and nothing
+//! about the shop.
+//!
+//! `livez`: the process responds. `readyz`: the node can serve requests now. `healthz`: the state
+//! of the node in detail, always with status 200.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    response::{
+        problem::{ApiResult, Code, Details, Problem, Success},
+        reply::Reply,
+        schema::{boolean, count, maybe_count, object, one_of, string},
+    },
+};
+use agora_raft::{Health, Role, Status};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// Maximum number of committed entries that a ready node may not have applied yet.
+const LAG_ENTRIES_MAX: u64 = 10_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/livez", Access::Open, "livez", live)
+            .about("Returns 200 while the process is running.")
+            .gives("Alive"),
+        Endpoint::get("/readyz", Access::Open, "readyz", ready)
+            .about("Returns 200 if the node can serve requests, otherwise 503 with the reasons.")
+            .gives("Alive"),
+        Endpoint::get("/healthz", Access::Open, "healthz", health)
+            .about("Returns the state of the node in detail, always with status 200.")
+            .reads(&["verbose"])
+            .gives("Healthz"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "Alive": object([("status", string())]),
+        "Healthz": object([
+            ("status", one_of(&["ok", "degraded"])),
+            ("node", count()),
+            ("role", string()),
+            ("leader", maybe_count()),
+            ("health", string()),
+            ("reasons", json!({"type": "array", "items": string()})),
+            ("term?", count()),
+            ("last_log_index?", count()),
+            ("commit_index?", count()),
+            ("applied_index?", count()),
+            ("clock_trusted?", boolean()),
+            ("quorum_age_ms?", maybe_count()),
+        ]),
+    })
+}
+
+#[derive(Serialize)]
+struct Alive {
+    status: &'static str,
+}
+
+async fn live(_call: Call) -> ApiResult<Reply> {
+    Ok(Reply::json(Success::Ok, &Alive { status: "ok" }))
+}
+
+async fn ready(call: Call) -> ApiResult<Reply> {
+    let (code, reasons) = readiness(&call, &call.api.status());
+    if reasons.is_empty() {
+        return Ok(Reply::json(Success::Ok, &Alive { status: "ready" }));
+    }
+    let problem = Problem::new(code, format!("not ready: {}", reasons.join(", ")));
+    Err(problem.with(Details::Reasons { reasons }).after(Duration::from_secs(1)))
+}
+
+/// Returns the reasons why a node cannot serve requests now; empty if it can.
+pub fn readiness(call: &Call, status: &Status) -> (Code, Vec<String>) {
+    let cluster = call.api.shop.cluster();
+    let (code, mut reasons) = why_not_ready(status, cluster.serves_from());
+    // Such a node would refuse all but the requests of the first release.
+    if reasons.is_empty() && !cluster.journal().knows_feature_level() {
+        reasons.push("no log entry is applied yet".to_owned());
+    }
+    (code, reasons)
+}
+
+/// `serves_from` is the index up to which the node must rebuild its rows before it serves them.
+fn why_not_ready(status: &Status, serves_from: Option<u64>) -> (Code, Vec<String>) {
+    let mut code = Code::Syncing;
+    let mut reasons = Vec::new();
+    if let Some(reason) = why_no_leader(status) {
+        code = Code::NoLeader;
+        reasons.push(reason);
+    }
+    if let Some(reason) = why_no_quorum(status) {
+        code = Code::NoQuorum;
+        reasons.push(reason);
+    }
+    let lag = status.commit.saturating_sub(status.applied);
+    if lag > LAG_ENTRIES_MAX {
+        reasons.push(format!("{lag} committed entries are not applied yet, at most {LAG_ENTRIES_MAX} are allowed"));
+    }
+    if status.health != Health::Ok {
+        let detail = if status.health_detail.is_empty() { "no detail" } else { &status.health_detail };
+        reasons.push(format!("{}: {detail}", health_word(status.health)));
+    }
+    if status.members.iter().all(|member| member.id != status.node) {
+        reasons.push("not a member of the cluster".to_owned());
+    }
+    if let Some(needed) = serves_from {
+        reasons.push(format!("the data is being rebuilt up to index {needed}"));
+    }
+    if let Some(refused) = status.refused.as_ref().filter(|_| !reasons.is_empty()) {
+        reasons.push(refused.clone());
+    }
+    (code, reasons)
+}
+
+/// Returns the reason why this node cannot work with a leader. The two must reach each other:
+/// requests go to the leader, and entries come from it.
+fn why_no_leader(status: &Status) -> Option<String> {
+    let Some(id) = status.leader else { return Some("no leader is known".to_owned()) };
+    let leader = status.members.iter().find(|member| member.id == id && id != status.node)?;
+    if !leader.is_reached() {
+        return Some(format!("the leader, node {id}, cannot be reached{}", because(&leader.failure)));
+    }
+    let is_cut_off = leader.reaches_this == Some(false);
+    is_cut_off.then(|| format!("the leader, node {id}, cannot reach this node: check its peer address and port"))
+}
+
+/// Returns the reason why this node does not reach a majority, with the connection error of each
+/// missing voter.
+pub fn why_no_quorum(status: &Status) -> Option<String> {
+    let (all, reached, needed) = (status.voters().count(), status.voters_reached(), status.quorum());
+    if reached >= needed {
+        return None;
+    }
+    let missing = status.voters().filter(|voter| !voter.is_reached() && !voter.failure.is_empty());
+    let failures: Vec<String> = missing.map(|voter| format!("node {}: {}", voter.id, voter.failure)).collect();
+    Some(format!("{reached} of {all} voters can be reached, {needed} are needed{}", because(&failures.join("; "))))
+}
+
+fn because(failure: &str) -> String {
+    if failure.is_empty() { String::new() } else { format!(" ({failure})") }
+}
+
+/// The name of a health state in responses.
+pub fn health_word(health: Health) -> &'static str {
+    match health {
+        Health::Ok => "ok",
+        Health::Stalled => "stalled",
+        Health::ClockOff => "clock_off",
+        Health::Diverged => "diverged",
+        Health::HandingOver => "handing_over",
+        Health::Unreachable => "unreachable",
+        Health::Damaged => "damaged",
+    }
+}
+
+/// The name of a role in responses.
+pub fn role_word(role: Role) -> &'static str {
+    match role {
+        Role::Leader => "leader",
+        Role::Follower => "follower",
+        Role::Candidate => "candidate",
+        Role::Learner => "learner",
+    }
+}
+
+async fn health(call: Call) -> ApiResult<Reply> {
+    let status = call.api.status();
+    let (_, reasons) = readiness(&call, &status);
+    let mut body = json!({
+        "status": if reasons.is_empty() { "ok" } else { "degraded" },
+        "node": status.node,
+        "role": role_word(status.role),
+        "leader": status.leader,
+        "health": health_word(status.health),
+        "reasons": reasons,
+    });
+    if call.query()?.get("verbose").is_some()
+        && let Some(fields) = body.as_object_mut()
+    {
+        for (name, value) in [
+            ("term", json!(status.term)),
+            ("last_log_index", json!(status.last_log)),
+            ("commit_index", json!(status.commit)),
+            ("applied_index", json!(status.applied)),
+            ("clock_trusted", json!(status.clock_trusted)),
+            ("quorum_age_ms", status.quorum_age_ms.map_or(Value::Null, Value::from)),
+        ] {
+            fields.insert(name.to_owned(), value);
+        }
+    }
+    Ok(Reply::json(Success::Ok, &body))
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_raft::MemberStatus;
+
+    use super::*;
+
+    fn member(id: u64, role: Role) -> MemberStatus {
+        MemberStatus {
+            id,
+            role,
+            peer_addr: String::new(),
+            http_addr: String::new(),
+            term: 1,
+            last_log: 5,
+            commit: 5,
+            applied: 5,
+            lag: 0,
+            version: String::new(),
+            feature_level: 1,
+            health: Health::Ok,
+            failure: String::new(),
+            reaches_this: Some(true),
+            checkpoint: None,
+            heard_ms: Some(0),
+        }
+    }
+
+    /// Node 1 follows node 2, and both reach all members.
+    fn good() -> Status {
+        let members = vec![member(1, Role::Follower), member(2, Role::Leader), member(3, Role::Follower)];
+        Status { node: 1, leader: Some(2), commit: 5, applied: 5, members, ..Status::default() }
+    }
+
+    #[track_caller]
+    fn check(spoil: fn(&mut Status), expected: &[&str]) {
+        let mut status = good();
+        spoil(&mut status);
+        assert_eq!(why_not_ready(&status, None).1, expected);
+    }
+
+    #[test]
+    fn a_node_is_ready_when_it_has_a_leader_is_a_member_well_and_near_the_end() {
+        check(|_| (), &[]);
+        check(|status| status.leader = None, &["no leader is known"]);
+        check(
+            |status| status.commit = 20_000,
+            &["19995 committed entries are not applied yet, at most 10000 are allowed"],
+        );
+        check(|status| status.health = Health::ClockOff, &["clock_off: no detail"]);
+        check(
+            |status| status.members.clear(),
+            &["0 of 0 voters can be reached, 1 are needed", "not a member of the cluster"],
+        );
+        assert_eq!(why_not_ready(&good(), Some(9)).1, ["the data is being rebuilt up to index 9"]);
+    }
+
+    #[test]
+    fn a_follower_is_not_ready_unless_it_and_its_leader_reach_each_other() {
+        check(
+            |status| {
+                status.members[1].heard_ms = Some(2_001);
+                status.members[1].failure = "connection refused".to_owned();
+            },
+            &["the leader, node 2, cannot be reached (connection refused)"],
+        );
+        check(
+            |status| status.members[1].reaches_this = Some(false),
+            &["the leader, node 2, cannot reach this node: check its peer address and port"],
+        );
+        // Earlier releases do not report which members they reach.
+        check(|status| status.members[1].reaches_this = None, &[]);
+        // The connection to another follower does not matter.
+        check(|status| status.members[2].reaches_this = Some(false), &[]);
+        check(|status| status.members[2].heard_ms = None, &[]);
+    }
+
+    #[test]
+    fn a_node_that_is_refused_says_so_when_it_is_not_ready() {
+        check(|status| status.refused = Some("refused by node 2: its log is empty".to_owned()), &[]);
+        check(
+            |status| {
+                status.refused = Some("refused by node 2: its log is empty".to_owned());
+                status.leader = None;
+            },
+            &["no leader is known", "refused by node 2: its log is empty"],
+        );
+    }
+
+    #[test]
+    fn a_removed_node_is_not_ready_and_says_why() {
+        check(
+            |status| {
+                for member in &mut status.members[1..] {
+                    member.heard_ms = Some(9_000);
+                    member.failure = "refused: node 1 was removed".to_owned();
+                }
+            },
+            &[
+                "the leader, node 2, cannot be reached (refused: node 1 was removed)",
+                "1 of 3 voters can be reached, 2 are needed (node 2: refused: node 1 was removed; node 3: refused: \
+                 node 1 was removed)",
+            ],
+        );
+    }
+}

@@ -1,0 +1,250 @@
+//! The money that a change puts at stake, where its fields do not show it.
+
+use std::collections::BTreeMap;
+
+use agora_actors::{
+    ReadView,
+    read::{AuditEvent, AuditRecord, EarlierState},
+};
+use agora_api_base::{
+    request::cursor::now_ms,
+    response::{
+        money::MoneyView,
+        schema::{object, of},
+    },
+};
+use agora_domain::{
+    AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderStatus, SkuId, Uid,
+    aftersales::{Aftersale, InspectedUnits},
+    buyers::Customer,
+    document::{DocumentBody, state::parse_body},
+    payments::Refund,
+    pricing::{FlashSale, Promotion},
+    sku::{MoveKind, StockHolder, StockMovement},
+    stock::{SkuPolicy, Transfer},
+};
+use agora_storage::{Error, Result};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use AmountKind::{
+    BundleContents, BundlePrice, Damaged, Gifts, InWallet, Lost, LostInTransit, MarkedDamaged, Missing, PaidBack,
+    SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
+};
+
+/// Time for which a new password shows the wallet that it opens, in milliseconds.
+const PASSWORD_WATCH_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+enum AmountKind {
+    Unpaid,
+    Waived,
+    Lost,
+    Damaged,
+    BundleContents,
+    BundlePrice,
+    SpentSince,
+    InWallet,
+    PaidBack,
+    MarkedDamaged,
+    WrittenOff,
+    LostInTransit,
+    Missing,
+    TakenOut,
+    SalePrice,
+    UsualPrice,
+    Gifts,
+}
+
+#[derive(Serialize)]
+pub struct AuditAmountView {
+    kind: AmountKind,
+    amount: MoneyView,
+}
+
+type KindsAndAmounts = Vec<(AmountKind, Money)>;
+
+pub fn schema() -> Value {
+    let kinds = [
+        Unpaid,
+        Waived,
+        Lost,
+        Damaged,
+        BundleContents,
+        BundlePrice,
+        SpentSince,
+        InWallet,
+        PaidBack,
+        MarkedDamaged,
+        WrittenOff,
+        LostInTransit,
+        Missing,
+        TakenOut,
+        SalePrice,
+        UsualPrice,
+        Gifts,
+    ];
+    object([("kind", json!({"type": "string", "enum": kinds})), ("amount", of("Money"))])
+}
+
+/// Returns the amounts of one event of a record, at most one for each kind and currency.
+///
+/// # Errors
+/// Storage errors.
+pub fn amounts_of(
+    rows: &ReadView,
+    record: &AuditRecord,
+    AuditEvent { event, before }: &AuditEvent,
+) -> Result<Vec<AuditAmountView>> {
+    let amounts = match &event.change {
+        Change::Order(id, step) => rows
+            .order(*id)?
+            .map(|order| of_order(order.at_version(event.version), event.version, step))
+            .unwrap_or_default(),
+        Change::Document(id, change) => match change.as_ref() {
+            DocumentEvent::Written { kind, event_type, .. }
+                if *kind == Customer::KIND.number && event_type.ends_with(".password_changed") =>
+            {
+                of_password(rows, AccountId(*id), record)?
+            }
+            written @ DocumentEvent::Written { kind, body, .. } => match Aftersale::inspected_by(written) {
+                Some(case) => of_inspection(&case),
+                None => of_document(rows, *id, *kind, body, before)?,
+            },
+            DocumentEvent::Removed { .. } => Vec::new(),
+        },
+        Change::Sku(id, change) => {
+            let gone = change.movement().and_then(|movement| vanished(&movement));
+            at_present_prices(rows, gone.map(|(kind, units)| (kind, *id, units)))?
+        }
+        Change::Account(..) | Change::Claim(..) | Change::Quota(..) => Vec::new(),
+    };
+    let mut sums = BTreeMap::new();
+    for (kind, amount) in amounts {
+        let sum: &mut i64 = sums.entry((kind, amount.currency)).or_default();
+        *sum = sum.saturating_add(amount.minor);
+    }
+    let view = |((kind, currency), minor)| AuditAmountView { kind, amount: Money::new(minor, currency).into() };
+    Ok(sums.into_iter().map(view).collect())
+}
+
+/// `order` has just taken the step.
+fn of_order(order: Order, version: u64, step: &OrderEvent) -> KindsAndAmounts {
+    let reductions = step.parts().iter().filter_map(|part| part.as_reduction());
+    let waived = reductions.map(|one| (Waived, Money::new(one.shares.amount_minor(), order.total.currency)));
+    let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
+    let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
+    let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
+    if order.status() == OrderStatus::Cancelled {
+        let before = order.at_version(version - 1);
+        if before.status() == OrderStatus::Refunding {
+            amounts.extend(before.manual_refund().map(|paid| (PaidBack, paid)));
+        }
+    }
+    amounts
+}
+
+/// Returns the units that a movement takes from the sellable stock without an order.
+fn vanished(movement: &StockMovement) -> Option<(AmountKind, i64)> {
+    let units = movement.quantity;
+    match (movement.kind, movement.holder) {
+        // The order or the case tells the amount.
+        (_, Some(StockHolder::Order(_) | StockHolder::Case(_))) => None,
+        (MoveKind::Damaged | MoveKind::ArrivedDamaged | MoveKind::ReceivedDamaged, _) => Some((MarkedDamaged, units)),
+        (MoveKind::WrittenOff, _) => Some((WrittenOff, units)),
+        (MoveKind::Lost, _) => Some((LostInTransit, units)),
+        (MoveKind::Adjusted | MoveKind::Counted, _) => (units < 0).then_some((Missing, units.saturating_neg())),
+        (MoveKind::Shipped, _) => Some((TakenOut, units)),
+        (
+            MoveKind::Received
+            | MoveKind::Returned
+            | MoveKind::Reserved
+            | MoveKind::Released
+            | MoveKind::TakenOver { .. }
+            | MoveKind::Dispatched
+            | MoveKind::Expected
+            | MoveKind::NoLongerExpected
+            | MoveKind::Arrived
+            | MoveKind::Repaired
+            | MoveKind::SafetySet,
+            _,
+        ) => None,
+    }
+}
+
+fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &EarlierState) -> Result<KindsAndAmounts> {
+    if kind == SkuPolicy::KIND.number {
+        return of_bundle(rows, SkuId(id), &parse(id, body)?);
+    }
+    if kind == FlashSale::KIND.number {
+        let sale: FlashSale = parse(id, body)?;
+        let mut amounts = at_present_prices(rows, [(UsualPrice, sale.sku_id, 1)])?;
+        amounts.push((SalePrice, Money::new(sale.price_minor, sale.currency)));
+        return Ok(amounts);
+    }
+    if kind == Promotion::KIND.number {
+        let gifts = parse::<Promotion>(id, body)?.gifts;
+        return at_present_prices(rows, gifts.iter().map(|gift| (Gifts, gift.sku_id, gift.quantity.into())));
+    }
+    let EarlierState::Content(earlier) = before else { return Ok(Vec::new()) };
+    if kind == Refund::KIND.number {
+        let (old, new): (Refund, Refund) = (parse(id, earlier)?, parse(id, body)?);
+        let paid = old.payouts.iter().zip(&new.payouts).filter(|(was, is)| is.has_succeeded() && !was.has_succeeded());
+        return Ok(paid.map(|(_, payout)| (PaidBack, payout.amount)).collect());
+    }
+    if kind == Transfer::KIND.number {
+        let (old, new): (Transfer, Transfer) = (parse(id, earlier)?, parse(id, body)?);
+        // The lost units of a supplier were never stock, so no movement tells them.
+        let lines =
+            old.lines.iter().zip(&new.lines).filter(|(was, is)| new.from_location_id.is_none() && is.lost > was.lost);
+        return at_present_prices(rows, lines.map(|(was, is)| (LostInTransit, is.sku_id, (is.lost - was.lost).into())));
+    }
+    Ok(Vec::new())
+}
+
+fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
+    parse_body(id, body).map_err(|error| Error::corrupt(error.to_string()))
+}
+
+fn of_inspection(case: &Aftersale) -> KindsAndAmounts {
+    let mut amounts = Vec::new();
+    for line in &case.lines {
+        let InspectedUnits { lost, damaged, .. } = line.inspection.unwrap_or_default();
+        for (kind, units) in [(Lost, lost), (Damaged, damaged)].into_iter().filter(|(_, units)| *units > 0) {
+            let minor = i128::from(line.value.minor) * i128::from(units) / i128::from(line.quantity.max(1));
+            amounts.push((kind, Money::new(i64::try_from(minor).unwrap_or(i64::MAX), line.value.currency)));
+        }
+    }
+    amounts
+}
+
+fn of_bundle(rows: &ReadView, sku: SkuId, policy: &SkuPolicy) -> Result<KindsAndAmounts> {
+    let contents = policy.bundle.iter().map(|component| (BundleContents, component.sku_id, component.quantity));
+    let own = (!policy.bundle.is_empty()).then_some((BundlePrice, sku, 1));
+    at_present_prices(rows, contents.chain(own).map(|(kind, sku, quantity)| (kind, sku, quantity.into())))
+}
+
+fn at_present_prices(
+    rows: &ReadView,
+    units: impl IntoIterator<Item = (AmountKind, SkuId, i64)>,
+) -> Result<KindsAndAmounts> {
+    let mut amounts = Vec::new();
+    for (kind, sku, quantity) in units {
+        let Some(Money { minor, currency }) = rows.sku(sku)?.map(|sku| sku.terms.price) else { continue };
+        amounts.push((kind, Money::new(minor.saturating_mul(quantity), currency)));
+    }
+    Ok(amounts)
+}
+
+/// Staff who have reset a password can sign in as the customer, and spend the wallet under that name.
+fn of_password(rows: &ReadView, account: AccountId, record: &AuditRecord) -> Result<KindsAndAmounts> {
+    if !record.origin.is_some_and(|origin| origin.actor.works_for_shop()) {
+        return Ok(Vec::new());
+    }
+    let until_ms = record.time_ms + PASSWORD_WATCH_MS;
+    let spent = rows.own_wallet_payments(account, record.index, until_ms)?.into_iter().map(|paid| (SpentSince, paid));
+    let wallets = rows.account(account)?.filter(|_| now_ms() <= until_ms).into_iter().flat_map(|one| one.wallets);
+    let left = wallets.map(|(currency, wallet)| (InWallet, Money::new(wallet.balance_minor, currency)));
+    Ok(spent.chain(left).filter(|(_, amount)| amount.minor > 0).collect())
+}

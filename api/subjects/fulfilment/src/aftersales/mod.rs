@@ -1,0 +1,134 @@
+//! `/aftersales`: refunds without goods, returns, exchanges and claims.
+
+mod bodies;
+mod photos;
+mod reads;
+mod returnable;
+mod settings;
+mod step_bodies;
+mod views;
+mod writes;
+
+use agora_api_base::{
+    access::{auth::Access, permissions::OpenTo},
+    endpoint::Endpoint,
+    response::schema::merge,
+};
+use agora_domain::{aftersales::CaseStep, people::Permission};
+use http::Method;
+use serde_json::Value;
+
+use self::{
+    step_bodies::{
+        AppealBody, CaseDecision, CaseNote, CaseRejection, InspectionBody, ReplacementParcel, ReturnParcelBody,
+    },
+    views::PATH,
+    writes::step,
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let mut all = vec![
+        Endpoint::get("/api/v2/orders/{order_no}/returnable", Access::Shop, "getReturnable", returnable::respond)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Returns the units of an order that can be in a new after-sales case, and what they are worth.")
+            .gives("Returnable"),
+        Endpoint::write(Method::POST, "/api/v2/aftersales/photos", "uploadCasePhoto", photos::upload)
+            .needs(Permission::AftersalesWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .about("Stores a photo for a case of an order, scaled down and without metadata. The body is the picture.")
+            .reads(&["order_no"])
+            .takes_file()
+            .makes("CasePhoto"),
+        Endpoint::write(Method::POST, PATH, "createAftersale", writes::open)
+            .needs(Permission::AftersalesWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .about("Requests a refund, a return, an exchange or a compensation, or previews the request.")
+            .reads(&["dry_run"])
+            .takes("NewAftersale")
+            .makes("AftersaleOrPreview"),
+        Endpoint::get(PATH, Access::Shop, "listAftersales", reads::list)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Lists after-sales cases. Buyers see their own.")
+            .reads(&["order_no", "status_in", "type_in", "flagged", "overdue", "sort", "limit", "cursor"])
+            .gives("AftersalePage"),
+        Endpoint::get("/api/v2/aftersales/{aftersale_id}", Access::Shop, "getAftersale", reads::one)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Returns an after-sales case with its history.")
+            .gives("Aftersale"),
+    ];
+    all.extend(steps().into_iter().chain(settings::endpoints()));
+    all
+}
+
+fn steps() -> [Endpoint; 10] {
+    [
+        step("/api/v2/aftersales/{aftersale_id}/approve", "approveAftersale", |body| {
+            CaseDecision::read(body, CaseStep::Approve)
+        })
+        .needs(Permission::AftersalesWrite)
+        .about("Approves a request: refunds it, or waits for the goods. An exchange reserves its replacement.")
+        .may_take("CaseDecision"),
+        step("/api/v2/aftersales/{aftersale_id}/reject", "rejectAftersale", CaseRejection::read)
+            .needs(Permission::AftersalesWrite)
+            .about("Rejects a request, or inspected goods, which then leave the stock again.")
+            .takes("CaseRejection"),
+        step("/api/v2/aftersales/{aftersale_id}/appeal", "appealAftersale", AppealBody::read)
+            .needs(Permission::AftersalesWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .about("Requests a rejected case again. This is possible once.")
+            .takes("CaseAppeal"),
+        step("/api/v2/aftersales/{aftersale_id}/cancel", "cancelAftersale", |body| {
+            CaseNote::read(body, CaseStep::Cancel)
+        })
+        .needs(Permission::AftersalesWrite)
+        .open_to(OpenTo::AlsoOrderToken)
+        .about("Withdraws a request before any goods are sent.")
+        .may_take("CaseNote"),
+        step("/api/v2/aftersales/{aftersale_id}/buyer-ship", "sendReturn", ReturnParcelBody::read)
+            .needs(Permission::AftersalesWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .about("Records that the buyer has sent the goods.")
+            .takes("ReturnParcel"),
+        step("/api/v2/aftersales/{aftersale_id}/receive", "receiveReturn", |body| {
+            CaseNote::read(body, CaseStep::Receive)
+        })
+        .needs(Permission::ShipmentsWrite)
+        .about("Records that the returned goods have arrived. They are not in stock yet.")
+        .may_take("CaseNote"),
+        step("/api/v2/aftersales/{aftersale_id}/inspect", "inspectReturn", InspectionBody::read)
+            .needs(Permission::ShipmentsWrite)
+            .about("Counts returned units as good, damaged or lost, and adds them to the stock.")
+            .takes("Inspection"),
+        step("/api/v2/aftersales/{aftersale_id}/refund", "refundAftersale", |body| {
+            CaseDecision::read(body, CaseStep::Refund)
+        })
+        .needs(Permission::AftersalesWrite)
+        .about("Refunds inspected goods, also instead of exchanging them, or retries a failed refund.")
+        .may_take("CaseDecision"),
+        step("/api/v2/aftersales/{aftersale_id}/ship-replacement", "shipReplacement", ReplacementParcel::read)
+            .needs(Permission::ShipmentsWrite)
+            .about("Ships the replacement for inspected goods, and refunds a lower price.")
+            .takes("ReplacementParcel"),
+        step("/api/v2/aftersales/{aftersale_id}/close", "closeAftersale", |body| CaseNote::read(body, CaseStep::Close))
+            .needs(Permission::AftersalesWrite)
+            .about("Closes a finished case, or one whose goods will not arrive.")
+            .may_take("CaseNote"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    merge([
+        bodies::schemas(),
+        photos::schemas(),
+        returnable::schemas(),
+        settings::schemas(),
+        step_bodies::schemas(),
+        views::schemas(),
+    ])
+}

@@ -1,0 +1,84 @@
+//! `/aftersales/photos`: the only pictures that buyers can upload.
+//!
+//! The shop keeps a smaller copy and not the original, whose metadata may say where the buyer lives.
+
+use std::time::Duration;
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::identity::read,
+    endpoint::Call,
+    request::headers::idempotency_key,
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{hex, object, string},
+    },
+};
+use agora_api_pictures::{
+    intake::{receive, smaller_copy, store},
+    photo_links::PhotoLinks,
+};
+use agora_domain::{
+    FULFILMENT_LEVEL, KeyRef, OrderId, aftersales::ReturnWindow, document::CodedRefusal, media::MediaFile,
+};
+use serde_json::{Value, json};
+use tokio::sync::{Mutex, Semaphore};
+
+use super::reads::own_orders;
+
+/// Maximum number of photos of one order. Simultaneous uploads can add one more for each other node.
+const ORDER_PHOTOS_MAX: usize = 30;
+/// Received photos that may wait for the decoder. A slow upload holds no permit.
+static UPLOADS: Semaphore = Semaphore::const_new(16);
+/// Held from counting an order's photos until the new one is stored.
+static STORING: Mutex<()> = Mutex::const_new(());
+
+pub fn schemas() -> Value {
+    json!({"CasePhoto": object([("hash", hex(64)), ("url", string())])})
+}
+
+pub async fn upload(mut call: Call) -> ApiResult<Reply> {
+    let missing = || FieldError::parameter("order_no", "REQUIRED", "order_no must be the number of the photo's order");
+    let order = call.query()?.order_no()?.ok_or_else(|| Problem::invalid(missing()))?;
+    check_order(&call, order).await?;
+    let original = receive(&mut call).await?;
+    let _permit = UPLOADS.try_acquire().map_err(|_| {
+        Problem::new(Code::Overloaded, "too many photos are being uploaded: repeat the request")
+            .after(Duration::from_secs(2))
+    })?;
+    let photo = smaller_copy(&call.api, original).await?;
+    let hash = blake3::hash(&photo).to_hex().to_string();
+    let _turn = STORING.lock().await;
+    check_room(&call, order, &hash).await?;
+    // The hash makes the request idempotent. Under a reused key, the bytes would be stored without a
+    // file that counts towards the limit.
+    let key = |command: &_| Ok(KeyRef { hash: call.api.new_trace(), ..call.key(command)? });
+    let stored = store(&call.api, photo, String::new(), Some(order), call.trace, call.requester(), key).await?;
+    let body = json!({"url": PhotoLinks::of(&call.api).link(&hash, None), "hash": hash});
+    Ok(Reply::json(Success::Created, &body).written(stored.index, stored.is_replayed))
+}
+
+/// Checks that the order can have a case. An appeal may come after the deadline.
+async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
+    idempotency_key(&call.headers)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    call.require_level(FULFILMENT_LEVEL)?;
+    let (orders, rules) = (own_orders(call, &view, order)?, call.api.shop.rules().map_err(Problem::storage)?);
+    let settings = view.aftersale_settings().map_err(Problem::storage)?;
+    let window = ReturnWindow::of(&orders[0], &rules.checkout, &settings, call.api.shop.wall_ms());
+    let ignores_deadline = !call.caller.is_buyer() || !orders[0].cases().is_empty();
+    window.check(ignores_deadline).map_err(|refusal| Box::new(Problem::from(&refusal)))
+}
+
+async fn check_room(call: &Call, order: OrderId, hash: &str) -> ApiResult<()> {
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let photos =
+        view.documents::<MediaFile>(MediaFile::of_order(order), None, ORDER_PHOTOS_MAX).map_err(Problem::storage)?;
+    if photos.items.len() < ORDER_PHOTOS_MAX
+        || view.document_by_code::<MediaFile>(hash).map_err(Problem::storage)?.is_some()
+    {
+        return Ok(());
+    }
+    Err(Box::new(Problem::from(&CodedRefusal::limit("the photos of the order", ORDER_PHOTOS_MAX))))
+}

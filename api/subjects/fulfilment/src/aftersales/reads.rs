@@ -1,0 +1,94 @@
+//! Reading cases. To buyers, the cases of others do not exist.
+
+use std::sync::Arc;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Principal,
+    documents::{find, merged_page, path_id},
+    endpoint::Call,
+    request::{
+        cursor::now_ms,
+        headers::{self, Reading},
+    },
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+    },
+    shared::approvals::approval_rules,
+};
+use agora_domain::{
+    Document, Order, OrderId,
+    aftersales::{Aftersale, CaseStatus, CaseType},
+    document::{DocumentBody, DocumentId, ListKey},
+    id::PrefixedId,
+    people::Permission,
+};
+
+use super::views::CaseView;
+
+pub fn own_case(call: &Call, view: &ReadView, id: DocumentId<Aftersale>) -> ApiResult<(Aftersale, Document)> {
+    let document = find(view, id)?;
+    let case: Aftersale = document.read().map_err(Problem::storage)?;
+    if !call.may_use_order(case.order_id, case.customer_id) {
+        return Err(Problem::not_found(Aftersale::KIND.name, id.to_string()));
+    }
+    Ok((case, document))
+}
+
+/// Returns an order that the caller may use, followed by those that it replaces.
+pub fn own_orders(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Vec<Arc<Order>>> {
+    let orders = view.order_with_originals(id).map_err(Problem::storage)?;
+    let is_own = orders.first().is_some_and(|order| call.may_use_order(id, order.account));
+    if is_own { Ok(orders) } else { Err(Problem::not_found(OrderId::KIND, id.number())) }
+}
+
+pub async fn one(call: Call) -> ApiResult<Reply> {
+    let id = path_id(&call)?;
+    let view = call.view(Reading::One).await?;
+    let (case, document) = own_case(&call, &view, id)?;
+    let reply = if headers::has_already(&call.headers, document.version) {
+        Reply::not_modified(document.version)
+    } else {
+        Reply::json(Success::Ok, &show(&call, &view, case, &document)?).version(document.version)
+    };
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let statuses = query.read_choices("status_in", &CaseStatus::ALL, CaseStatus::as_str)?;
+    let types = query.read_choices("type_in", &CaseType::ALL, CaseType::as_str)?;
+    // The filter would reveal the flags to a buyer.
+    let only_flagged = query.read_switch("flagged", "flagged cases")? && call.caller.account.is_none();
+    let only_overdue = query.read_switch("overdue", "cases whose parcel is late")?;
+    let newest_first = query.read_sorting([("-created_at", true), ("created_at", false)])?;
+    let keys = match (query.order_no()?, call.principal(), call.caller.account) {
+        (Some(order), ..) | (None, Principal::GuestOrder(order), _) => vec![Aftersale::of_order(order)],
+        (.., Some(customer)) => vec![Aftersale::of_customer(customer)],
+        _ if only_overdue => vec![Aftersale::with_status(CaseStatus::InTransit)],
+        _ if statuses.is_empty() => vec![ListKey::ALL],
+        _ => statuses.iter().copied().map(Aftersale::with_status).collect(),
+    };
+    merged_page::<Aftersale, _>(&call, &keys, newest_first, |view, document| {
+        let case: Aftersale = document.read().map_err(Problem::storage)?;
+        let is_selected = call.may_use_order(case.order_id, case.customer_id)
+            && (statuses.is_empty() || statuses.contains(&case.status))
+            && (types.is_empty() || types.contains(&case.kind))
+            && !(only_flagged && case.flags.is_empty())
+            && (!only_overdue || case.is_overdue(&view.aftersale_settings().map_err(Problem::storage)?, now_ms()));
+        is_selected.then(|| show(&call, view, case, document)).transpose()
+    })
+    .await
+}
+
+fn show(call: &Call, view: &ReadView, case: Aftersale, document: &Document) -> ApiResult<CaseView> {
+    let customer = case.customer_id;
+    let expected_by = case.expected_by(&view.aftersale_settings().map_err(Problem::storage)?);
+    let mut shown = CaseView::new(call, &approval_rules(call, view)?, case, document, document.index);
+    shown.expected_by = expected_by;
+    if call.may(Permission::CustomersRead) {
+        shown.customer_name = view.account(customer).map_err(Problem::storage)?.map(|account| account.name);
+    }
+    Ok(shown)
+}

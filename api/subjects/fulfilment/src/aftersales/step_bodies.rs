@@ -1,0 +1,195 @@
+//! The bodies of a case's steps, and their schemas.
+
+use agora_api_base::{
+    request::{
+        body::parse_or_empty,
+        check::Check,
+        fields::{Object, Whole},
+    },
+    response::{
+        money::Amount,
+        problem::ApiResult,
+        schema::{body, boolean, count, list, location_id, of, one_of, string, text},
+    },
+};
+use agora_domain::{
+    aftersales::{CaseStep, Disposition, Findings, InspectedUnits, RefundTerms, ReturnParcel},
+    command::TEXT_CHARS_MAX,
+    sku::QUANTITY_UNITS_MAX,
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::bodies::{check_case_lines, check_case_reason, check_evidence};
+
+/// A step with its note or reason.
+pub type NotedStep = ApiResult<(CaseStep, String)>;
+
+pub fn schemas() -> Value {
+    let (note, reason) = (|| ("note?", text(TEXT_CHARS_MAX)), || ("reason", text(TEXT_CHARS_MAX)));
+    json!({
+        "CaseNote": body([note()]),
+        "CaseDecision": body([("amount?", of("Money")), ("shipping?", boolean()), note()]),
+        "CaseRejection": body([reason()]),
+        "CaseAppeal": body([reason(), ("evidence?", of("Evidence"))]),
+        "ReturnParcel": body([("carrier", string()), ("tracking_no", string())]),
+        "Inspection": body([
+            ("disposition?", one_of(&["GOOD", "DAMAGED", "LOST"])),
+            ("lines?", list("InspectedLine")),
+            ("location_id?", location_id()),
+            note(),
+        ]),
+        "InspectedLine": body([("line_id", count()), ("good?", count()), ("damaged?", count()), ("lost?", count())]),
+        "ReplacementParcel": body([
+            ("carrier", string()),
+            ("tracking_no?", string()),
+            ("location_id?", location_id()),
+            note(),
+        ]),
+    })
+}
+
+fn noted(mut check: Check, step: Option<CaseStep>, note: Option<String>) -> NotedStep {
+    let note = check.text(format_args!("/note"), note);
+    check.done(step.zip(note))
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CaseNote {
+    note: Option<String>,
+}
+
+impl CaseNote {
+    pub fn read(body: &[u8], step: CaseStep) -> NotedStep {
+        noted(Check::default(), Some(step), parse_or_empty::<Self>(body)?.note)
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CaseDecision<'a> {
+    #[serde(borrow)]
+    amount: Option<Object<Amount<'a>>>,
+    shipping: Option<bool>,
+    note: Option<String>,
+}
+
+impl<'a> CaseDecision<'a> {
+    pub fn read(body: &'a [u8], step: fn(RefundTerms) -> CaseStep) -> NotedStep {
+        let (mut check, Self { amount, shipping, note }) = (Check::default(), parse_or_empty(body)?);
+        let amount = amount.and_then(|Object(given)| check.refund_amount(&given));
+        noted(check, Some(step(RefundTerms { amount, shipping })), note)
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CaseRejection {
+    reason: Option<String>,
+}
+
+impl CaseRejection {
+    pub fn read(body: &[u8]) -> NotedStep {
+        let mut check = Check::default();
+        let reason = check_case_reason(&mut check, parse_or_empty::<Self>(body)?.reason);
+        Ok((CaseStep::Reject, check.done(reason)?))
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AppealBody {
+    reason: Option<String>,
+    evidence: Option<Vec<String>>,
+}
+
+impl AppealBody {
+    pub fn read(body: &[u8]) -> NotedStep {
+        let (mut check, Self { reason, evidence }) = (Check::default(), parse_or_empty(body)?);
+        let (reason, evidence) = (check_case_reason(&mut check, reason), check_evidence(&mut check, evidence));
+        Ok((CaseStep::Appeal { evidence }, check.done(reason)?))
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReturnParcelBody {
+    carrier: String,
+    tracking_no: String,
+}
+
+impl ReturnParcelBody {
+    pub fn read(body: &[u8]) -> NotedStep {
+        let (mut check, Self { carrier, tracking_no }) = (Check::default(), parse_or_empty(body)?);
+        let carrier = check.parsed(format_args!("/carrier"), &carrier);
+        let tracking_no = check.parsed(format_args!("/tracking_no"), &tracking_no);
+        let (carrier, tracking_no) = check.done(carrier.zip(tracking_no))?;
+        Ok((CaseStep::BuyerShip(ReturnParcel { carrier, tracking_no }), String::new()))
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct InspectionBody {
+    disposition: Option<Disposition>,
+    lines: Option<Vec<Object<InspectedLine>>>,
+    location_id: Option<String>,
+    note: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct InspectedLine {
+    line_id: Whole,
+    good: Option<Whole>,
+    damaged: Option<Whole>,
+    lost: Option<Whole>,
+}
+
+impl InspectionBody {
+    pub fn read(body: &[u8]) -> NotedStep {
+        let (mut check, Self { disposition, lines, location_id, note }) = (Check::default(), parse_or_empty(body)?);
+        let findings = match (disposition, lines) {
+            (Some(all), None) => Some(Findings::All(all)),
+            (None, Some(lines)) => {
+                Some(Findings::Lines(check_case_lines(&mut check, &lines, |line| line.line_id, inspected_units)))
+            }
+            _ => {
+                check.wrong(format_args!(""), "INVALID", format_args!("must have exactly one of: disposition, lines"));
+                None
+            }
+        };
+        let location = location_id.and_then(|text| check.location(format_args!("/location_id"), &text));
+        noted(check, findings.map(|findings| CaseStep::Inspect { findings, location }), note)
+    }
+}
+
+fn inspected_units(check: &mut Check, row: usize, line: &InspectedLine) -> Option<InspectedUnits> {
+    let [good, damaged, lost] =
+        [("good", line.good), ("damaged", line.damaged), ("lost", line.lost)].map(|(name, units)| {
+            units.map_or(Some(0), |units| {
+                check.whole(format_args!("/lines/{row}/{name}"), units, 0, QUANTITY_UNITS_MAX.into())
+            })
+        });
+    Some(InspectedUnits { good: good? as u32, damaged: damaged? as u32, lost: lost? as u32 })
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReplacementParcel {
+    carrier: String,
+    tracking_no: Option<String>,
+    location_id: Option<String>,
+    note: Option<String>,
+}
+
+impl ReplacementParcel {
+    pub fn read(body: &[u8]) -> NotedStep {
+        let (mut check, Self { carrier, tracking_no, location_id, note }) = (Check::default(), parse_or_empty(body)?);
+        let carrier = check.parsed(format_args!("/carrier"), &carrier);
+        let tracking_no = tracking_no.and_then(|text| check.parsed(format_args!("/tracking_no"), &text));
+        let location = location_id.and_then(|text| check.location(format_args!("/location_id"), &text));
+        noted(check, carrier.map(|carrier| CaseStep::ShipReplacement { carrier, tracking_no, location }), note)
+    }
+}

@@ -1,0 +1,128 @@
+//! Opening a case, its preview, and its steps.
+
+use agora_actors::{CaseError, Consistency};
+use agora_api_base::{
+    access::identity,
+    documents::path_id,
+    endpoint::{Call, Endpoint, written_document},
+    request::{body::parse, headers::Reading},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+    },
+    shared::approvals::{approval_rules, local_approval_rules, own_approval},
+};
+use agora_domain::{
+    Command, FULFILMENT_LEVEL, Uid,
+    aftersales::{Aftersale, AftersaleRequest, BUYER, CaseCommand, CaseStep, NewCase},
+    document::DocumentId,
+    id::PrefixedId,
+    people::Permission,
+};
+use http::Method;
+use serde::Serialize;
+
+use super::{
+    bodies::CaseBody,
+    reads::{own_case, own_orders},
+    step_bodies::NotedStep,
+    views::{CaseView, PATH, visible},
+};
+
+#[derive(Serialize)]
+struct CasePreview {
+    #[serde(flatten)]
+    case: Aftersale,
+    order_no: String,
+    dry_run: bool,
+    at_index: u64,
+}
+
+pub async fn open(mut call: Call) -> ApiResult<Reply> {
+    let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
+    let request = parse::<CaseBody<'_>>(&call.body().await?)?.into_request(is_dry_run)?;
+    if request.ignore_window && !is_manager(&call) {
+        return Err(Problem::new(Code::Forbidden, "ignore_window needs the permission refunds:write"));
+    }
+    if is_dry_run {
+        return preview(&call, &request).await;
+    }
+    call.check_order(request.order).await?;
+    call.check_guest_enabled().await?;
+    let (id, reply) = write(&call, CaseCommand::Open(request), Success::Created).await?;
+    Ok(reply.at(format!("{PATH}/{id}")))
+}
+
+async fn preview(call: &Call, request: &NewCase) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    call.require_level(FULFILMENT_LEVEL)?;
+    let (orders, rules) = (own_orders(call, &view, request.order)?, call.api.shop.rules().map_err(Problem::storage)?);
+    let context = view.case_context(&sender(call), call.api.shop.wall_ms()).map_err(Problem::storage)?;
+    let case = view.new_case(Uid(0), request, &orders, &rules, &context).map_err(|error| match error {
+        CaseError::Refused(refusal) => Box::new(Problem::from(&refusal)),
+        CaseError::Storage(error) => Problem::storage(error),
+    })?;
+    let preview = CasePreview {
+        case: visible(call, case),
+        order_no: request.order.number(),
+        dry_run: true,
+        at_index: view.index(),
+    };
+    Ok(Reply::json(Success::Created, &preview).read(view.index(), view.staleness()))
+}
+
+/// Returns the endpoint of the step that `read` finds in a body.
+pub fn step(path: &'static str, operation: &'static str, read: fn(&[u8]) -> NotedStep) -> Endpoint {
+    let endpoint = Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
+        let id = path_id::<Aftersale>(&call)?;
+        let (step, note) = read(&call.body().await?)?;
+        check_caller(&call, id, &step).await?;
+        Ok(write(&call, CaseCommand::Step { case: id.uid(), step, note }, Success::Ok).await?.1)
+    });
+    endpoint.gives("Aftersale")
+}
+
+/// Checks that the case is a buyer's own, not the approver's, and within the limit for support. The
+/// leader checks the last two again, but a stored refusal cannot have the status 403.
+async fn check_caller(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -> ApiResult<()> {
+    if is_manager(call) && !matches!(step, CaseStep::Approve(_)) {
+        return Ok(());
+    }
+    let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    let rules = approval_rules(call, &view)?;
+    if is_manager(call) && rules.may_approve_own_case() {
+        return Ok(());
+    }
+    let (mut case, _) = own_case(call, &view, id)?;
+    if case.is_own_approval(step, &sender(call)) && !rules.may_approve_own_case() {
+        return Err(own_approval("case"));
+    }
+    let (orders, settings) =
+        (own_orders(call, &view, case.order_id)?, view.aftersale_settings().map_err(Problem::storage)?);
+    // The leader refuses an impossible step, or repeats the response that it has stored for it.
+    if is_manager(call) || case.prepare(id.uid(), step, &orders).is_err() {
+        return Ok(());
+    }
+    let settings = settings.in_currency(case.amount.currency, &rules);
+    case.check_limit(step, &settings, &orders).map_err(|refusal| Problem::new(Code::Forbidden, refusal.detail))
+}
+
+fn is_manager(call: &Call) -> bool {
+    call.may(Permission::RefundsWrite)
+}
+
+fn sender(call: &Call) -> String {
+    if call.caller.is_buyer() { BUYER.to_owned() } else { call.principal().public_name() }
+}
+
+async fn write(call: &Call, command: CaseCommand, success: Success) -> ApiResult<(DocumentId<Aftersale>, Reply)> {
+    let request = AftersaleRequest { by: sender(call), is_manager: is_manager(call), command };
+    let rules = local_approval_rules(call).await?;
+    let written = call.write(Command::Aftersale(Box::new(request))).await?;
+    let document = written_document(&written)?;
+    let view = CaseView::new(call, &rules, document.read().map_err(Problem::storage)?, document, written.index);
+    Ok((
+        document.id.into(),
+        Reply::json(success, &view).version(document.version).written(written.index, written.replayed),
+    ))
+}

@@ -1,0 +1,83 @@
+//! Collects the facts for a parcel's label, packing slip and waybill from its order and location.
+
+use agora_actors::{ReadView, Shop};
+use agora_api_base::{
+    response::{
+        problem::{ApiResult, Problem},
+        time::ShopZone,
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{
+    Document, Money, Order,
+    address::Address,
+    fulfilment::Shipment,
+    order::{LineUnits, PaymentMethod},
+    stock::{Location, LocationPlace},
+};
+use agora_files::papers::{PackedLine, ParcelPapers};
+
+/// # Errors
+/// Storage errors.
+pub fn papers_of(shop: &Shop, view: &ReadView, document: &Document) -> ApiResult<ParcelPapers> {
+    let shipment: Shipment = document.read().map_err(Problem::storage)?;
+    let order_no = shipment.order_id.number();
+    let order = view.order(shipment.order_id).map_err(Problem::storage)?;
+    let order = order.ok_or_else(|| Problem::not_found("order", &order_no))?;
+    let settings = settings_in(view, shop)?;
+    let location = shop.rules().map_err(Problem::storage)?.location(shipment.location_id);
+    let sender = Address { name: settings.name.unwrap_or_default(), ..location.map(address_of).unwrap_or_default() };
+    let packed = |units: &LineUnits| {
+        let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;
+        Some(PackedLine { code: line.code.clone(), name: line.name.clone(), quantity: units.quantity })
+    };
+    let position = 1 + order.parcels().take_while(|parcel| parcel.shipment != document.id).count();
+    Ok(ParcelPapers {
+        order_no,
+        position,
+        date: format!("{:.10}", ShopZone::named(settings.time_zone.as_deref()).local_text(document.created_ms)),
+        sender,
+        recipient: order.address().cloned().unwrap_or_default(),
+        lines: shipment.lines.iter().filter_map(packed).collect(),
+        cash_on_delivery: cash_to_collect(&order, position),
+        tracking: shipment.tracking,
+    })
+}
+
+/// Returns the cash on delivery for the parcel at a position, from 1. Each parcel collects for its own
+/// goods, so that refusing one does not make another free. The first also collects the shipping fee.
+fn cash_to_collect(order: &Order, position: usize) -> Option<Money> {
+    order.amount_due().filter(|_| order.payment_method() == Some(PaymentMethod::CashOnDelivery))?;
+    let mut parcels = order.parts.iter().filter_map(|(step, part)| Some((*step, part.as_parcel()?)));
+    let (step, parcel) = parcels.nth(position - 1)?;
+    // A label that is printed again must ask for the same amount.
+    let then = order.clone().at_version(step.into());
+    let (due, mut units): (_, Vec<u32>) =
+        (then.amount_due()?, then.line_progress().iter().map(|line| line.unshipped).collect());
+    let waiting = price_of(order, &units);
+    for sent in &parcel.lines {
+        units[sent.line_id as usize - 1] += sent.quantity;
+    }
+    let own = if position == 1 { i128::MAX } else { price_of(order, &units) - waiting };
+    let minor = i64::try_from(own.min(i128::from(due.minor) - waiting)).ok()?;
+    (minor > 0).then(|| Money::new(minor, due.currency))
+}
+
+/// Returns the price of some units of each line, in minor units.
+fn price_of(order: &Order, units: &[u32]) -> i128 {
+    let prices = order.lines.iter().enumerate().map(|(at, line)| {
+        let payable = order.bill().map_or(line.total.minor, |bill| bill.lines[at].payable_minor);
+        i128::from(payable) * i128::from(units[at]) / i128::from(line.quantity)
+    });
+    prices.sum()
+}
+
+/// The free text may be a whole address, or only the street.
+fn address_of(location: Location) -> Address {
+    let text = Address { line1: location.address, ..Address::default() };
+    match location.place {
+        Some(LocationPlace { city, phone, .. }) if text.line1.contains(&city) => Address { phone, ..text },
+        Some(LocationPlace { country, region, city, phone, .. }) => Address { country, region, city, phone, ..text },
+        None => text,
+    }
+}

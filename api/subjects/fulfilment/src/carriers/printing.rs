@@ -1,0 +1,155 @@
+//! Labels and packing slips of one or many shipments, as PDF.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, path_id},
+    endpoint::{Call, Endpoint},
+    request::{headers::Reading, language::Language},
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    document::DocumentId,
+    fulfilment::{Shipment, Tracking, TrackingReport},
+    id::PrefixedId,
+    people::Permission,
+};
+use agora_files::papers::{labels, packing_slips};
+use http::Method;
+use tokio::{task::spawn_blocking, time::timeout};
+
+use super::{
+    own_labels::own_labels,
+    papers::papers_of,
+    tracking::{current, track},
+};
+
+const LABEL: &str = "/api/v2/shipments/{shipment_id}/label";
+/// Maximum number of shipments in one file.
+const SHIPMENTS_MAX: usize = 100;
+/// Maximum time for which a request waits for waybills.
+const WAYBILL_WAIT: Duration = Duration::from_secs(8);
+
+#[derive(Clone, Copy, PartialEq)]
+enum PaperKind {
+    Label,
+    PackingSlip,
+}
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let one = |path, operation, kind| {
+        let query: &[&str] = if kind == PaperKind::Label { &["language", "layout"] } else { &["language"] };
+        Endpoint::get(path, Access::Shop, operation, move |call| print_one(call, kind)).reads(query)
+    };
+    let many = |path, operation, kind| {
+        let query: &[&str] =
+            if kind == PaperKind::Label { &["ids", "language", "layout"] } else { &["ids", "language"] };
+        Endpoint::get(path, Access::Shop, operation, move |call| print_many(call, kind)).reads(query)
+    };
+    [
+        one(LABEL, "printLabel", PaperKind::Label)
+            .needs(Permission::ShipmentsWrite)
+            .about("Returns the label of a parcel as PDF."),
+        one("/api/v2/shipments/{shipment_id}/packing-slip", "printPackingSlip", PaperKind::PackingSlip)
+            .needs(Permission::ShipmentsWrite)
+            .about("Returns the packing slip of a parcel as PDF."),
+        many("/api/v2/shipments/labels", "printLabels", PaperKind::Label)
+            .needs(Permission::ShipmentsWrite)
+            .about("Returns the labels of up to 100 parcels as one PDF, in the order of `ids`."),
+        many("/api/v2/shipments/packing-slips", "printPackingSlips", PaperKind::PackingSlip)
+            .needs(Permission::ShipmentsWrite)
+            .about("Returns the packing slips of up to 100 parcels as one PDF, in the order of `ids`."),
+        Endpoint::act(Method::POST, LABEL, "printNewLabel", order_label)
+            .needs(Permission::ShipmentsWrite)
+            .requires(Access::Shop)
+            .about("Orders the waybill if the parcel lacks one, and returns the label as PDF. Can be repeated.")
+            .reads(&["language", "layout"]),
+    ]
+    .map(|endpoint| endpoint.gives_pdf().may_fail_with(&[Code::NotFound, Code::InvalidTransition, Code::ProviderError]))
+    .into()
+}
+
+async fn order_label(call: Call) -> ApiResult<Reply> {
+    let id = path_id(&call)?;
+    let (tracking, service) = current(&call, id).await?;
+    if let (None, Some(service)) = (tracking.tracking_no, service.or(tracking.service)) {
+        call.write_once(track(id.uid(), TrackingReport::CallNow(service))).await?;
+    }
+    print(call, vec![id], PaperKind::Label).await
+}
+
+async fn print_one(call: Call, kind: PaperKind) -> ApiResult<Reply> {
+    let id = path_id(&call)?;
+    print(call, vec![id], kind).await
+}
+
+async fn print_many(call: Call, kind: PaperKind) -> ApiResult<Reply> {
+    let must_be = format!("1 to {SHIPMENTS_MAX} ids of shipments, separated by commas");
+    let ids = call.query()?.read_list("ids", &must_be, |text| DocumentId::parse_prefixed(text).ok())?;
+    if !(1..=SHIPMENTS_MAX).contains(&ids.len()) {
+        return Err(Problem::invalid(FieldError::parameter("ids", "INVALID", format!("ids must be {must_be}"))));
+    }
+    print(call, ids, kind).await
+}
+
+async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> ApiResult<Reply> {
+    let language = call.query()?.read_choice("language", &["en", "zh-CN"], |tag| tag)?;
+    let in_chinese = language.map_or(call.language == Language::Chinese, |tag| tag != "en");
+    let layout = call.query()?.read_choice("layout", &["carrier", "shop"], |name| name)?;
+    if kind == PaperKind::Label {
+        // After the timeout, `check_waybill` names the shipment that is not ready.
+        timeout(WAYBILL_WAIT, wait_for_waybills(&call, &ids)).await.unwrap_or(Ok(()))?;
+    }
+    let view = call.view(Reading::One).await?;
+    let (api, index, staleness) = (call.api.clone(), view.index(), view.staleness());
+    let collect = move || {
+        let papers = |id| Ok((id, papers_of(&api.shop, &view, &documents::find(&view, id)?)?));
+        ids.into_iter().map(papers).collect::<ApiResult<Vec<_>>>()
+    };
+    let parcels = spawn_blocking(collect).await.map_err(Problem::storage)??;
+    let mut file = None;
+    if kind == PaperKind::Label {
+        parcels.iter().try_for_each(|(id, parcel)| check_waybill(*id, &parcel.tracking))?;
+        if layout != Some("shop") {
+            file = own_labels(&call, &parcels, layout.is_some()).await?;
+        }
+    }
+    let parcels: Vec<_> = parcels.into_iter().map(|(_, parcel)| parcel).collect();
+    let render = move || match kind {
+        PaperKind::Label => (file.unwrap_or_else(|| labels(&parcels, in_chinese)), "labels.pdf"),
+        PaperKind::PackingSlip => (packing_slips(&parcels, in_chinese), "packing-slips.pdf"),
+    };
+    let (file, name) = spawn_blocking(render).await.map_err(Problem::storage)?;
+    Ok(Reply::stream(file.into(), "application/pdf").saved_as(name).read(index, staleness))
+}
+
+async fn wait_for_waybills(call: &Call, ids: &[DocumentId<Shipment>]) -> ApiResult<()> {
+    let shop = &call.api.shop;
+    // Lets this node catch up with a shipment that was just written on another one.
+    drop(call.view(Reading::One).await?);
+    let is_pending = |id| -> ApiResult<bool> {
+        let Shipment { tracking, .. } = documents::find(&shop.read_local()?, id)?.read().map_err(Problem::storage)?;
+        Ok(tracking.tracking_no.is_none() && tracking.due().is_some())
+    };
+    for id in ids {
+        let mut watch = shop.watch_document(id.uid());
+        while is_pending(*id)? {
+            watch.changed().await;
+        }
+    }
+    Ok(())
+}
+
+/// The carrier would not accept a label without the number that it is to issue.
+fn check_waybill(id: DocumentId<Shipment>, Tracking { tracking_no, calls, .. }: &Tracking) -> ApiResult<()> {
+    if tracking_no.is_some() || calls.is_idle() {
+        return Ok(());
+    }
+    let code = if calls.is_dead() { Code::ProviderError } else { Code::ProviderUnavailable };
+    let reason = calls.last_error.as_deref().unwrap_or("the carrier has not responded yet; try again");
+    Err(Problem::new(code, format!("{id} has no waybill: {reason}")))
+}

@@ -1,0 +1,137 @@
+//! `/shipments/{shipment_id}/tracking` and `/events`.
+
+use agora_actors::{Consistency, Written};
+use agora_api_base::{
+    access::{auth::Access, permissions::OpenTo},
+    documents::{self, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{body::parse, check::Check, headers::Reading},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, of, text, time},
+    },
+};
+use agora_api_providers::registry::connected_carriers;
+use agora_domain::{
+    Command, Document, Uid,
+    document::DocumentId,
+    fulfilment::{CarrierService, Shipment, ShipmentRequest, Tracking, TrackingEvent, TrackingReport, TrackingStatus},
+    id::PrefixedId,
+    people::Permission,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::shipments::{TrackingView, own_shipment};
+
+const PATH: &str = "/api/v2/shipments/{shipment_id}/tracking";
+/// Time by which a client's clock may be ahead, in milliseconds.
+const CLOCK_TOLERANCE_MS: i64 = 5 * 60_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(PATH, Access::Shop, "getTracking", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Returns the status of a parcel and its events, oldest first.")
+            .gives("Tracking"),
+        Endpoint::write(Method::POST, PATH, "refreshTracking", refresh)
+            .needs(Permission::ShipmentsWrite)
+            .about("Makes the next call to the parcel's tracking service now. Its result follows.")
+            .gives("Tracking"),
+        Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/events", "addTrackingEvent", add_event)
+            .needs(Permission::ShipmentsWrite)
+            .about("Adds a tracking event by hand. The delivery of its last parcel delivers the order.")
+            .takes("NewTrackingEvent")
+            .gives("Tracking"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "NewTrackingEvent": body([
+            ("status", of("TrackingStatus")),
+            ("at?", time()),
+            ("description?", text(TrackingEvent::DESCRIPTION_CHARS_MAX)),
+            ("place?", text(TrackingEvent::PLACE_CHARS_MAX)),
+        ]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewTrackingEvent {
+    status: TrackingStatus,
+    at: Option<String>,
+    description: Option<String>,
+    place: Option<String>,
+}
+
+impl NewTrackingEvent {
+    fn check(self, now_ms: i64) -> ApiResult<TrackingReport> {
+        let mut check = Check::default();
+        let at = self.at.and_then(|text| check.timestamp(format_args!("/at"), &text));
+        if at.is_some_and(|at| at.ms() > now_ms + CLOCK_TOLERANCE_MS) {
+            check.wrong(format_args!("/at"), "INVALID", format_args!("must not be in the future: check its time zone"));
+        }
+        let mut text = |name, given: Option<String>, chars_max| {
+            check.long_text(format_args!("/{name}"), given.unwrap_or_default(), chars_max).unwrap_or_default()
+        };
+        let description = text("description", self.description, TrackingEvent::DESCRIPTION_CHARS_MAX);
+        let place = text("place", self.place, TrackingEvent::PLACE_CHARS_MAX);
+        check.done(Some(TrackingReport::Entered { at, status: self.status, description, place }))
+    }
+}
+
+pub fn track(shipment: Uid, report: TrackingReport) -> Command {
+    Command::Shipment(Box::new(ShipmentRequest::Track { shipment, report }))
+}
+
+/// Returns the tracking of a shipment, and the service that can be called about it now.
+pub(super) async fn current(call: &Call, id: DocumentId<Shipment>) -> ApiResult<(Tracking, Option<CarrierService>)> {
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    let Shipment { tracking, .. } = documents::find(&view, id)?.read().map_err(Problem::storage)?;
+    let service =
+        CarrierService::choose(&connected_carriers(&view)?, &tracking.carrier, tracking.tracking_no.is_some());
+    Ok((tracking, service))
+}
+
+/// Returns the command that makes the next call about a shipment due.
+///
+/// # Errors
+/// 404, and 409 if no service can track it.
+pub async fn call_now(call: &Call, id: DocumentId<Shipment>) -> ApiResult<Command> {
+    let (tracking, service) = current(call, id).await?;
+    let detail = "no connected service tracks this parcel: check its carrier and number, or add events by hand";
+    // The lane of a service that was disconnected ends the tracking, which also clears a dead letter.
+    let service = service.or(tracking.service).ok_or_else(|| Problem::new(Code::InvalidTransition, detail))?;
+    Ok(track(id.uid(), TrackingReport::CallNow(service)))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    Ok(show(&call, &own_shipment(&call, &view)?.0)?.read(view.index(), view.staleness()))
+}
+
+async fn refresh(call: Call) -> ApiResult<Reply> {
+    let command = call_now(&call, path_id(&call)?).await?;
+    show_written(&call, &call.write(command).await?)
+}
+
+async fn add_event(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Shipment>(&call)?;
+    let report = parse::<NewTrackingEvent>(&call.body().await?)?.check(call.api.shop.wall_ms())?;
+    show_written(&call, &call.write(track(id.uid(), report)).await?)
+}
+
+fn show(call: &Call, document: &Document) -> ApiResult<Reply> {
+    let Shipment { tracking, .. } = document.read().map_err(Problem::storage)?;
+    Ok(Reply::json(Success::Ok, &TrackingView::new(document.id, tracking, call.caller)))
+}
+
+fn show_written(call: &Call, written: &Written) -> ApiResult<Reply> {
+    Ok(show(call, written_document(written)?)?.written(written.index, written.replayed))
+}

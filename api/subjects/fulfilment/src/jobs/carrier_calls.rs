@@ -1,0 +1,134 @@
+//! Turns shipments that are due into calls to their tracking service.
+
+use std::time::Duration;
+
+use agora_actors::external::{CallFailure, Connector, LaneConfig};
+use agora_api_base::{
+    response::problem::{ApiResult, Code},
+    state::ApiState,
+};
+use agora_api_providers::registry::ProviderRegistry;
+use agora_connectors::{CarrierClient, ProviderError, TrackedParcel, WaybillRequest};
+use agora_domain::{
+    Command, Document,
+    document::{AUDIT_LEVEL, DocumentId, ListKey},
+    fulfilment::{CarrierAccount, CarrierCall, CarrierResult, CarrierService, Shipment},
+};
+use agora_files::papers::ParcelPapers;
+use futures_util::future::BoxFuture;
+use tokio::time::timeout;
+
+use crate::carriers::{papers::papers_of, tracking::track};
+
+/// Maximum number of concurrent calls to a service. At 300 ms per call, these are under 30 a second.
+const CALLS_MAX: usize = 8;
+/// Maximum time for a call, which can consist of two requests.
+const CALL_TIMEOUT: Duration = Duration::from_secs(15);
+/// Interval between checks for the first account.
+const ACCOUNT_CHECK_PAUSE: Duration = Duration::from_secs(1);
+
+/// Starts the lanes once the shop has an account, so that other shops neither see nor run them.
+pub async fn start_when_used(api: ApiState) {
+    let mut stop = api.stop.subscribe();
+    let has_account = || {
+        let view = api.shop.read_local();
+        view.is_ok_and(|view| view.document_ids::<CarrierAccount>(ListKey::ALL, None, false).next().is_some())
+    };
+    while !has_account() {
+        if timeout(ACCOUNT_CHECK_PAUSE, stop.wait_for(|stop| *stop)).await.is_ok() {
+            return;
+        }
+    }
+    for service in CarrierService::ALL {
+        let config =
+            LaneConfig { number: service.lane(), name: service.as_str(), calls_max: CALLS_MAX, timeout: CALL_TIMEOUT };
+        api.shop.start_lane(config, CarrierConnector { api: api.clone(), service });
+    }
+}
+
+struct CarrierConnector {
+    api: ApiState,
+    service: CarrierService,
+}
+
+impl Connector for CarrierConnector {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+        Box::pin(async move {
+            let read = || -> ApiResult<_> {
+                let view = self.api.shop.read_local()?;
+                Ok((
+                    self.api.part::<ProviderRegistry>().carrier(&view, self.service)?,
+                    papers_of(&self.api.shop, &view, document)?,
+                ))
+            };
+            let (client, parcel) = read().map_err(|problem| CallFailure {
+                is_outage: problem.code == Code::ProviderUnavailable,
+                message: problem.detail.into_owned(),
+            })?;
+            let result = match client {
+                None => CarrierResult::Disconnected,
+                Some(client) => match call(&*client, document.id.into(), &parcel, now_ms).await {
+                    Ok(CarrierResult::Queried(events))
+                        if parcel.tracking.has_missed(&events, now_ms)
+                            && self.api.shop.cluster().journal().feature_level() >= AUDIT_LEVEL =>
+                    {
+                        tracing::warn!(
+                            event = "carrier_callbacks_missing",
+                            shipment = %DocumentId::<Shipment>::from(document.id),
+                            "a query has found events that no callback has brought; tracking is up to a day late"
+                        );
+                        CarrierResult::Missed(events)
+                    }
+                    Ok(result) => result,
+                    Err(ProviderError::Refused(reason)) => CarrierResult::Refused(reason),
+                    // Bad keys count as an outage, so that all calls resume when they are corrected.
+                    Err(error) => return Err(CallFailure { message: error.to_string(), is_outage: true }),
+                },
+            };
+            Ok(track(document.id, parcel.tracking.report(result)))
+        })
+    }
+
+    fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
+        let Shipment { tracking, .. } = document.read().ok()?;
+        let counts = !failure.is_outage || tracking.calls.counts_outage(now_ms);
+        counts.then(|| track(document.id, tracking.report(CarrierResult::CallFailed(failure.message))))
+    }
+}
+
+async fn call(
+    client: &dyn CarrierClient,
+    id: DocumentId<Shipment>,
+    parcel: &ParcelPapers,
+    now_ms: i64,
+) -> Result<CarrierResult, ProviderError> {
+    let ParcelPapers { tracking, sender, recipient, .. } = parcel;
+    let phone = if recipient.phone.is_empty() { &sender.phone } else { &recipient.phone };
+    let tracked = |tracking_no| TrackedParcel { carrier: &tracking.carrier, tracking_no, phone };
+    match tracking.next_call() {
+        CarrierCall::Waybill => client.order_waybill(&waybill_request(id, parcel)?, now_ms).await,
+        CarrierCall::Subscribe(number) => client.subscribe(tracked(number)).await.map(|()| CarrierResult::Subscribed),
+        CarrierCall::Query(number) => client.query(tracked(number), now_ms).await.map(CarrierResult::Queried),
+    }
+}
+
+fn waybill_request(id: DocumentId<Shipment>, parcel: &ParcelPapers) -> Result<WaybillRequest, ProviderError> {
+    for (address, advice) in [
+        (&parcel.sender, "the location lacks an address or a phone number: add them and order the label again"),
+        (
+            &parcel.recipient,
+            "the order lacks an address or a phone number: book the parcel by hand and enter its number",
+        ),
+    ] {
+        if address.line1.is_empty() || address.phone.is_empty() {
+            return Err(ProviderError::Refused(advice.into()));
+        }
+    }
+    Ok(WaybillRequest {
+        shipment_id: id.to_string(),
+        sender: parcel.sender.clone(),
+        recipient: parcel.recipient.clone(),
+        goods: parcel.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect(),
+        cash_on_delivery: parcel.cash_on_delivery,
+    })
+}

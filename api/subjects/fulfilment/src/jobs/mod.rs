@@ -1,0 +1,3 @@
+//! Work of the leader: the calls to carriers and tracking services.
+
+pub mod carrier_calls;

@@ -1,0 +1,111 @@
+//! The orders that wait for parcels. A request scans a limited number of orders, so a page can have
+//! fewer than requested although more follow.
+
+use agora_actors::{OrderFilter, ReadView};
+use agora_api_base::{
+    endpoint::Call,
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+        query::LIMIT_MAX,
+    },
+    response::{
+        page::{self, PageView},
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{list, location_id, object, of, time},
+        time::Time,
+    },
+};
+use agora_api_orders::orders::OrderView;
+use agora_domain::{Order, OrderId, OrderStatus, Uid, order::LineUnits, sku::LocationId};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+const LATE_HOURS_DEFAULT: u16 = 48;
+
+pub fn schemas() -> Value {
+    json!({
+        "PendingOrder": object([
+            ("order", of("Order")),
+            ("waiting_since", time()),
+            ("parcels", list("ProposedParcel")),
+        ]),
+        "PendingOrderPage": page::schema("PendingOrder"),
+        "ProposedParcel": object([("location_id", location_id()), ("lines", list("LineUnits"))]),
+    })
+}
+
+#[derive(Serialize)]
+struct PendingOrderView<'a> {
+    order: OrderView<'a>,
+    waiting_since: Time,
+    parcels: Vec<ProposedParcelView>,
+}
+
+#[derive(Serialize)]
+struct ProposedParcelView {
+    location_id: LocationId,
+    lines: Vec<LineUnits>,
+}
+
+pub async fn all(call: Call) -> ApiResult<Reply> {
+    respond(&call, 0).await
+}
+
+pub async fn late(call: Call) -> ApiResult<Reply> {
+    let hours = call.query()?.read_given("hours", "a whole number from 0 to 65535", |text| text.parse().ok())?;
+    respond(&call, hours.unwrap_or(LATE_HOURS_DEFAULT)).await
+}
+
+/// Lists the orders that have waited for at least `hours`.
+async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, location, cursor) = (query.limit()?, query.location()?, call.cursor(&query, call.route())?);
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let latest_ms = call.api.shop.wall_ms().max(rows.state().log_time_ms) - i64::from(hours) * 3_600_000;
+    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let (orders, mut has_more) = match query.order_no()? {
+        Some(order) => (Vec::from_iter(rows.order(order).map_err(Problem::storage)?), false),
+        None => oldest_to_ship(&rows, cursor.map(|cursor| OrderId(Uid(cursor.after))))?,
+    };
+    let (mut data, mut last) = (Vec::new(), None);
+    for order in &orders {
+        let is_old_enough = order.created_ms() <= latest_ms;
+        if !is_old_enough || data.len() == limit {
+            has_more = is_old_enough;
+            break;
+        }
+        last = Some(Cursor { after: order.id.0.0, index: rows.index() });
+        let Some(since_ms) = order.shippable_since_ms().filter(|since_ms| *since_ms <= latest_ms) else { continue };
+        let mut parcels = order.proposed_parcels(&rules.policies);
+        parcels.retain(|(from, _)| location.is_none_or(|location| location == *from));
+        if !parcels.is_empty() && order.replaces().is_none() {
+            data.push(PendingOrderView {
+                order: OrderView::for_buyer(order, call.language).seen_by(order, call.caller),
+                waiting_since: Time(since_ms),
+                parcels: parcels
+                    .into_iter()
+                    .map(|(location_id, lines)| ProposedParcelView { location_id, lines })
+                    .collect(),
+            });
+        }
+    }
+    let next_cursor = last.filter(|_| has_more).map(|last| call.api.cursors.seal(call.route(), last, now_s()));
+    let body = PageView { data, has_more, next_cursor, as_of_index: rows.index() };
+    Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+}
+
+/// Returns the next orders whose status allows a shipment, and whether there are more.
+fn oldest_to_ship(rows: &ReadView, after: Option<OrderId>) -> ApiResult<(Vec<Order>, bool)> {
+    let (mut orders, mut has_more) = (Vec::new(), false);
+    for status in OrderStatus::TO_SHIP {
+        let filter = OrderFilter { account: None, status: Some(status) };
+        let (page, _) = rows.orders(filter, after, false, LIMIT_MAX).map_err(Problem::storage)?;
+        orders.extend(page.items);
+        has_more |= page.more || orders.len() > LIMIT_MAX;
+    }
+    orders.sort_unstable_by_key(|order| order.id);
+    orders.truncate(LIMIT_MAX);
+    Ok((orders, has_more))
+}

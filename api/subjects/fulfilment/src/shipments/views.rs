@@ -1,0 +1,111 @@
+//! A shipment in responses.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    documents,
+    endpoint::Call,
+    request::language::Language,
+    response::{
+        page,
+        problem::{ApiResult, Problem},
+        schema::{count, id, list, location_id, object, of, or_null, string},
+        text::Text,
+        time::Time,
+    },
+};
+use agora_domain::{
+    AccountId, Document, OrderId, Uid,
+    document::DocumentId,
+    fulfilment::{CarrierCode, Shipment, TrackingNo},
+    order::LineUnits,
+    sku::LocationId,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::tracking_view::TrackingView;
+
+pub fn schemas() -> Value {
+    json!({
+        "Parcel": documents::schema::<Shipment>(object([
+            ("order_id", id("ord_")),
+            ("order_no", id("")),
+            ("customer_id", id("acc_")),
+            ("recipient?", string()),
+            ("lines", list("LineUnits")),
+            ("carrier", string()),
+            ("carrier_name", string()),
+            ("tracking_no", or_null(string())),
+            ("tracking", of("Tracking")),
+            ("location_id?", location_id()),
+            ("note?", string()),
+            ("created_by?", string()),
+        ])),
+        "ParcelPage": page::schema("Parcel"),
+        "ShipmentResult": object([("status", count()), ("shipment?", of("Parcel")), ("problem?", of("Problem"))]),
+        "ShipmentResults": object([("results", list("ShipmentResult")), ("log_index", count())]),
+    })
+}
+
+#[derive(Serialize)]
+pub struct ParcelView {
+    id: DocumentId<Shipment>,
+    order_id: Text<OrderId>,
+    order_no: Text<Uid>,
+    customer_id: Text<AccountId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recipient: Option<String>,
+    lines: Vec<LineUnits>,
+    carrier: CarrierCode,
+    carrier_name: String,
+    tracking_no: Option<TrackingNo>,
+    tracking: TrackingView,
+    #[serde(flatten)]
+    packing: Option<PackingView>,
+    version: u64,
+    log_index: u64,
+    created_at: Time,
+    updated_at: Time,
+}
+
+/// The fields that buyers do not see.
+#[derive(Serialize)]
+struct PackingView {
+    location_id: LocationId,
+    note: String,
+    created_by: String,
+}
+
+impl ParcelView {
+    pub fn new(call: &Call, shipment: Shipment, document: &Document, log_index: u64) -> Self {
+        let Shipment { order_id, customer_id, location_id, lines, note, created_by, tracking } = shipment;
+        Self {
+            id: document.id.into(),
+            order_id: Text(order_id),
+            order_no: Text(order_id.0),
+            customer_id: Text(customer_id),
+            recipient: None,
+            lines,
+            carrier: tracking.carrier.clone(),
+            carrier_name: tracking.carrier.name(call.language == Language::Chinese).to_owned(),
+            tracking_no: tracking.tracking_no.clone(),
+            tracking: TrackingView::new(document.id, tracking, call.caller),
+            packing: call.caller.account.is_none().then_some(PackingView { location_id, note, created_by }),
+            version: document.version,
+            log_index,
+            created_at: Time(document.created_ms),
+            updated_at: Time(document.updated_ms),
+        }
+    }
+
+    /// Shows a shipment that was read, with the name in its order's address if the caller may see it.
+    pub fn read(call: &Call, rows: &ReadView, shipment: Shipment, document: &Document) -> ApiResult<Self> {
+        let address =
+            rows.order(shipment.order_id).map_err(Problem::storage)?.and_then(|order| order.address().cloned());
+        let name = address.map(|address| call.caller.shown_order_address(address).name);
+        Ok(Self {
+            recipient: name.filter(|name| !name.is_empty()),
+            ..Self::new(call, shipment, document, document.index)
+        })
+    }
+}

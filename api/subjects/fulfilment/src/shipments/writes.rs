@@ -1,0 +1,73 @@
+//! Creating and correcting shipments.
+
+use agora_actors::Written;
+use agora_api_base::{
+    documents::path_id,
+    endpoint::{Call, written_document},
+    request::{body::parse, check::Check, fingerprint::fingerprint_of_all},
+    response::{
+        problem::{ApiResult, Problem, Success, WasApplied},
+        reply::Reply,
+    },
+};
+use agora_domain::{Command, KeyRef, document::DocumentId, fulfilment::Shipment, id::PrefixedId};
+use serde_json::json;
+
+use super::{
+    bodies::{ParcelBatchBody, ParcelBody, ShipmentCorrection},
+    views::ParcelView,
+};
+
+pub const PATH: &str = "/api/v2/shipments";
+
+pub async fn create(mut call: Call) -> ApiResult<Reply> {
+    let mut check = Check::default();
+    let request = parse::<ParcelBody>(&call.body().await?)?.read(&mut check, "", &call.principal().public_name());
+    let written = call.write(Command::Shipment(Box::new(check.done(request)?))).await?;
+    let id = DocumentId::<Shipment>::from(written_document(&written)?.id);
+    Ok(show(&call, &written, Success::Created)?.at(format!("{PATH}/{id}")))
+}
+
+pub async fn correct(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Shipment>(&call)?.uid();
+    let request = parse::<ShipmentCorrection>(&call.body().await?)?.into_request(id)?;
+    show(&call, &call.write(Command::Shipment(Box::new(request))).await?, Success::Ok)
+}
+
+/// Each parcel is a transaction with a key of its own, so a retry continues where the batch stopped.
+pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
+    let requests = parse::<ParcelBatchBody>(&call.body().await?)?.into_requests(&call.principal().public_name())?;
+    let commands: Vec<Command> = requests.into_iter().map(Box::new).map(Command::Shipment).collect();
+    let (hash, fingerprint) = (call.key(&commands[0])?.hash, fingerprint_of_all(&commands));
+    let (mut results, mut index, mut replayed) = (Vec::new(), 0, false);
+    for (command, row) in commands.into_iter().zip(0..) {
+        results.push(match call.write_under(KeyRef { hash: hash.wrapping_add(row), fingerprint }, command).await {
+            Ok(written) => {
+                (index, replayed) = (written.index, written.replayed);
+                json!({"status": Success::Created.status().as_u16(), "shipment": view(&call, &written)?})
+            }
+            Err(mut problem) => {
+                let Some(rejected_at) = problem.log_index else {
+                    if row > 0 {
+                        problem.applied = WasApplied::Unknown;
+                    }
+                    return Err(problem);
+                };
+                (index, replayed) = (rejected_at, problem.replayed);
+                let status = problem.code.status().as_u16();
+                json!({"status": status, "problem": problem.view(PATH, call.trace, call.language)})
+            }
+        });
+    }
+    Ok(Reply::json(Success::Ok, &json!({"results": results, "log_index": index})).written(index, replayed))
+}
+
+fn view(call: &Call, written: &Written) -> ApiResult<ParcelView> {
+    let document = written_document(written)?;
+    Ok(ParcelView::new(call, document.read().map_err(Problem::storage)?, document, written.index))
+}
+
+fn show(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+    let reply = Reply::json(success, &view(call, written)?).version(written_document(written)?.version);
+    Ok(reply.written(written.index, written.replayed))
+}

@@ -1,0 +1,192 @@
+//! Files of products, stock and prices.
+
+use std::{collections::BTreeMap, io};
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        download::{download, table_format},
+        problem::ApiResult,
+        reply::Reply,
+    },
+    shared::settings::settings_in,
+    web::shop_address,
+};
+use agora_domain::{
+    Document, Money, Uid,
+    catalogue::{Category, PriceList, Product, ProductStatus},
+    document::{DocumentId, ListKey},
+    id::PrefixedId,
+    people::Permission,
+};
+use agora_files::{
+    ImportedProduct, ImportedVariant, PriceTag, Visibility,
+    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, TableFormat},
+};
+
+/// Number of SKUs that are read at once.
+const PAGE: usize = 200;
+/// Maximum number of levels of a category, as a limit for damaged data.
+const LEVELS_MAX: usize = 32;
+
+type CategoryId = DocumentId<Category>;
+
+/// `GET /exports/products`
+pub async fn products(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let is_shopify = query.get("format") == Some("shopify");
+    let format = if is_shopify { TableFormat::Csv { has_mark: false } } else { table_format(&query)? };
+    let rows = call.view(Reading::Many).await?;
+    let layout = match is_shopify {
+        true => ProductLayout::Shopify { currency: settings_in(&rows, &call.api.shop)?.currency },
+        false => ProductLayout::Agora,
+    };
+    let has_stock = call.may(Permission::StockRead);
+    let address = shop_address(&call.headers).unwrap_or_default();
+    download(&call, rows, "products", format, move |rows, output| {
+        let mut file = ProductFile::begin(output, format, layout)?;
+        let mut shop = ExportedShop { rows, categories: BTreeMap::new(), has_stock, address };
+        for id in rows.document_ids::<Product>(ListKey::ALL, None, false) {
+            let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
+            if let Some(document) = document {
+                file.write(&shop.product(&document)?)?;
+            }
+        }
+        file.finish()
+    })
+}
+
+/// Reads products in the form in which files contain them.
+struct ExportedShop<'a> {
+    rows: &'a ReadView,
+    /// Paths such as `Tea > Green`.
+    categories: BTreeMap<Uid, String>,
+    has_stock: bool,
+    /// Scheme and host, for the addresses of pictures.
+    address: String,
+}
+
+impl ExportedShop<'_> {
+    fn category(&mut self, id: CategoryId) -> io::Result<String> {
+        if let Some(path) = self.categories.get(&id.uid()) {
+            return Ok(path.clone());
+        }
+        let (mut names, mut next) = (Vec::new(), Some(id));
+        while let Some(at) = next.filter(|_| names.len() < LEVELS_MAX) {
+            let document = self.rows.document(at).map_err(io::Error::other)?;
+            let Some(document) = document else { break };
+            let category: Category = document.read().map_err(io::Error::other)?;
+            names.push(category.name);
+            next = category.parent_id;
+        }
+        names.reverse();
+        let path = names.join(" > ");
+        self.categories.insert(id.uid(), path.clone());
+        Ok(path)
+    }
+
+    fn product(&mut self, document: &Document) -> io::Result<ImportedProduct> {
+        let product: Product = document.read().map_err(io::Error::other)?;
+        let mut variants = Vec::with_capacity(product.variants.len());
+        for variant in product.variants {
+            let Some(sku) = self.rows.sku(variant.sku_id).map_err(io::Error::other)? else { continue };
+            variants.push(ImportedVariant {
+                row: 0,
+                line: 0,
+                sku_code: sku.terms.code.clone(),
+                options: variant.options,
+                price: PriceTag(sku.terms.price),
+                on_hand: self.has_stock.then_some(sku.on_hand_units),
+                is_tracked: true,
+                can_backorder: false,
+                barcode: variant.barcode,
+                weight_g: variant.weight_g.map(u64::from),
+                compare_at: None,
+                sale: None,
+            });
+        }
+        let categories = product.category_ids.iter().map(|id| self.category(*id)).collect::<io::Result<_>>()?;
+        let picture = |hash: &String| format!("{}/media/{hash}", self.address);
+        Ok(ImportedProduct {
+            row: 0,
+            line: 0,
+            external_id: DocumentId::<Product>::from(document.id).to_string(),
+            slug: Some(product.slug),
+            title: product.title,
+            description: product.description,
+            is_plain_text: true,
+            status: match product.status {
+                ProductStatus::Draft => Visibility::Draft,
+                ProductStatus::Active => Visibility::Active,
+                ProductStatus::Archived => Visibility::Archived,
+            },
+            categories,
+            tags: product.tags,
+            attributes: product.attributes,
+            options: product.options,
+            pictures: product.media.iter().map(|media| picture(&media.hash)).collect(),
+            variants,
+        })
+    }
+}
+
+/// Calls `visit` with every SKU, oldest first.
+fn each_sku(rows: &ReadView, mut visit: impl FnMut(&agora_domain::Sku) -> io::Result<()>) -> io::Result<()> {
+    let mut after = None;
+    loop {
+        let page = rows.skus(after, PAGE).map_err(io::Error::other)?;
+        page.items.iter().try_for_each(&mut visit)?;
+        after = page.items.last().map(|sku| sku.id);
+        if !page.more {
+            return Ok(());
+        }
+    }
+}
+
+/// `GET /exports/stock`
+pub async fn stock(call: Call) -> ApiResult<Reply> {
+    let format = table_format(&call.query()?)?;
+    let rows = call.view(Reading::Many).await?;
+    download(&call, rows, "stock", format, move |rows, output| {
+        let mut file = StockFile::begin(output, format)?;
+        each_sku(rows, |sku| {
+            file.write(&StockRow {
+                sku_code: &sku.terms.code,
+                name: &sku.terms.name,
+                on_hand: sku.on_hand_units,
+                reserved: sku.reserved_units,
+            })
+        })?;
+        file.finish()
+    })
+}
+
+/// `GET /exports/prices`
+pub async fn prices(call: Call) -> ApiResult<Reply> {
+    let format = table_format(&call.query()?)?;
+    let rows = call.view(Reading::Many).await?;
+    download(&call, rows, "prices", format, move |rows, output| {
+        let mut file = PriceFile::begin(output, format)?;
+        each_sku(rows, |sku| {
+            let (sku_code, name) = (&sku.terms.code, &sku.terms.name);
+            file.write(&PriceRow { sku_code, name, list: None, price: sku.terms.price })
+        })?;
+        for id in rows.document_ids::<PriceList>(ListKey::ALL, None, false) {
+            let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
+            let Some(document) = document else { continue };
+            let list: PriceList = document.read().map_err(io::Error::other)?;
+            for entry in &list.prices {
+                let Some(sku) = rows.sku(entry.sku_id).map_err(io::Error::other)? else { continue };
+                file.write(&PriceRow {
+                    sku_code: &sku.terms.code,
+                    name: &sku.terms.name,
+                    list: Some((&list.code, entry.min_quantity)),
+                    price: Money::new(entry.price_minor, list.currency),
+                })?;
+            }
+        }
+        file.finish()
+    })
+}

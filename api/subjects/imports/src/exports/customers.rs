@@ -1,0 +1,75 @@
+//! Files of customers.
+
+use std::{io, time::Duration};
+
+use agora_api_base::{
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        download::{download, table_format},
+        problem::ApiResult,
+        reply::Reply,
+        time::ShopZone,
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{AccountKind, Currency, Money};
+use agora_files::export::{TableColumn, TableWriter};
+use agora_views::ShopTables;
+use tokio::runtime::Handle;
+
+/// Number of accounts that are read at once.
+const PAGE: usize = 200;
+
+const COLUMNS: &[TableColumn] = &[
+    TableColumn::code("customer_id"),
+    TableColumn::text("name"),
+    TableColumn::code("created_at"),
+    TableColumn::number("orders"),
+    TableColumn::number("spent"),
+    TableColumn::number("wallet"),
+    TableColumn::code("currency"),
+    TableColumn::code("last_order_at"),
+];
+
+/// `GET /exports/customers`
+pub async fn export(call: Call) -> ApiResult<Reply> {
+    let format = table_format(&call.query()?)?;
+    let rows = call.view(Reading::Many).await?;
+    let settings = settings_in(&rows, &call.api.shop)?;
+    let (currency, zone) = (settings.currency.unwrap_or(Currency::CNY), ShopZone::named(settings.time_zone.as_deref()));
+    // The figures are there from now on.
+    call.tables(rows.index(), |_| ()).await?;
+    let api = call.api.clone();
+    download(&call, rows, "customers", format, move |rows, output| {
+        let mut file = TableWriter::begin(output, format, "Customers", COLUMNS)?;
+        let mut after = None;
+        loop {
+            let page = rows.accounts(after, PAGE).map_err(io::Error::other)?;
+            // Keeps the figures, which are discarded after some time without use.
+            Handle::current().block_on(api.tables.reach(0, Duration::ZERO));
+            let customers = page.items.iter().filter(|account| account.kind == AccountKind::Customer);
+            let figures = api.tables.read(|tables: &ShopTables, _| {
+                customers.clone().map(|account| tables.customers.get(account.id).cloned()).collect::<Vec<_>>()
+            });
+            let figures = figures.ok_or_else(|| io::Error::other("this node prepares its lists again"))?;
+            for (account, figures) in customers.zip(figures) {
+                let figures = figures.as_ref();
+                file.row(&[
+                    account.id.to_string(),
+                    account.name.clone(),
+                    zone.local_text(account.created_ms),
+                    figures.map_or(0, |figures| figures.orders).to_string(),
+                    figures.map_or_else(|| "0".to_owned(), |figures| figures.spent(currency).major().to_string()),
+                    Money::new(account.wallet(currency).balance_minor, currency).major().to_string(),
+                    currency.to_string(),
+                    figures.and_then(|figures| figures.last_order_ms).map(|at| zone.local_text(at)).unwrap_or_default(),
+                ])?;
+            }
+            after = page.items.last().map(|account| account.id);
+            if !page.more {
+                return file.finish();
+            }
+        }
+    })
+}

@@ -1,0 +1,119 @@
+//! The categories of imported products. Those that are missing in the shop are created first.
+
+use std::collections::{BTreeSet, HashMap};
+
+use agora_actors::{ReadView, Written};
+use agora_api_base::{
+    documents::json_text,
+    request::fingerprint::fingerprint,
+    response::problem::{ApiResult, Problem},
+};
+use agora_domain::{
+    Answer, Command, KeyRef,
+    catalogue::{Category, CategoryStatus, PRODUCT_CATEGORIES_MAX},
+    command::NAME_CHARS_MAX,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
+};
+use agora_files::ImportedProduct;
+
+use super::{
+    parts::step_key,
+    writer::{ImportWriter, StoppedImport},
+};
+
+/// Number of categories that are read at a time.
+const PAGE: usize = 200;
+
+type CategoryId = DocumentId<Category>;
+
+/// Ids of categories by their path in the file.
+#[derive(Default)]
+pub struct Categories(HashMap<String, CategoryId>);
+
+fn levels(path: &str) -> impl Iterator<Item = &str> {
+    path.split('>').map(str::trim).filter(|name| !name.is_empty())
+}
+
+impl Categories {
+    /// Finds or creates the categories that products need. If one cannot be created, its products are
+    /// in the category above it.
+    ///
+    /// # Errors
+    /// [`StoppedImport`]
+    pub async fn make(writer: &ImportWriter, products: &[ImportedProduct]) -> Result<Self, StoppedImport> {
+        let paths = products.iter().flat_map(|product| product.categories.iter().take(PRODUCT_CATEGORIES_MAX));
+        let paths: BTreeSet<&String> = paths.collect();
+        let mut found: HashMap<String, CategoryId> = HashMap::new();
+        // Subcategories by the id of their parent, which is 0 at the top.
+        let mut below: HashMap<u128, HashMap<String, CategoryId>> = HashMap::new();
+        for (number, path) in (0..).zip(paths) {
+            let mut parent: Option<CategoryId> = None;
+            for (level, name) in (0..).zip(levels(path)) {
+                let siblings = match below.entry(parent.map_or(0, |parent| parent.uid().0)) {
+                    std::collections::hash_map::Entry::Occupied(known) => known.into_mut(),
+                    std::collections::hash_map::Entry::Vacant(place) => {
+                        let view = writer.api.shop.read_local()?;
+                        place.insert(subcategories(&view, parent)?)
+                    }
+                };
+                let name: String = name.chars().take(NAME_CHARS_MAX).collect();
+                let id = match siblings.get(&name) {
+                    Some(id) => *id,
+                    None => {
+                        let Some(id) = create(writer, [number, level], &name, parent).await? else { break };
+                        siblings.insert(name, id);
+                        id
+                    }
+                };
+                parent = Some(id);
+            }
+            found.extend(parent.map(|id| (path.clone(), id)));
+        }
+        Ok(Self(found))
+    }
+
+    /// Returns the ids of a product's categories.
+    pub fn of(&self, product: &ImportedProduct) -> Vec<String> {
+        let paths = product.categories.iter().take(PRODUCT_CATEGORIES_MAX);
+        paths.filter_map(|path| self.0.get(path)).map(CategoryId::to_string).collect()
+    }
+}
+
+fn subcategories(view: &ReadView, parent: Option<CategoryId>) -> ApiResult<HashMap<String, CategoryId>> {
+    let (mut found, mut after) = (HashMap::new(), None);
+    loop {
+        let page = view.documents::<Category>(Category::below(parent), after, PAGE).map_err(Problem::storage)?;
+        for document in &page.items {
+            let category: Category = document.read().map_err(Problem::storage)?;
+            found.entry(category.name).or_insert(document.id.into());
+            after = Some(document.id);
+        }
+        if !page.more {
+            return Ok(found);
+        }
+    }
+}
+
+/// Returns `None` if the shop rejects the category.
+async fn create(
+    writer: &ImportWriter,
+    numbers: [u64; 2],
+    name: &str,
+    parent_id: Option<CategoryId>,
+) -> Result<Option<CategoryId>, StoppedImport> {
+    let category = Category { name: name.to_owned(), parent_id, status: CategoryStatus::Active, schedule: Vec::new() };
+    let operation = DocumentOperation::Create(json_text(&category));
+    let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
+    let command = Command::Document(request);
+    let hash = step_key(writer.import, "category", numbers);
+    let key = KeyRef { hash, fingerprint: fingerprint(&command) };
+    match writer.submit(key, command).await? {
+        Ok(Written { answer: Answer::Document(document), .. }) => Ok(Some(document.id.into())),
+        Ok(written) => {
+            tracing::warn!(name, answer = ?written.answer, "the shop rejects a category of an import");
+            Ok(None)
+        }
+        Err(error) => Err(StoppedImport::Failed(format!("the category {name} cannot be created: {error}"))),
+    }
+}

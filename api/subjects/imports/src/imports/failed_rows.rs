@@ -1,0 +1,67 @@
+//! `GET /imports/{import_id}/failed-rows`: the rows of a file that were not imported, as a new file that
+//! can be corrected and imported.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use agora_api_base::{
+    documents::path_id,
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Code, Problem},
+        reply::Reply,
+    },
+};
+use agora_domain::{catalogue::Import, document::DocumentBody, id::PrefixedId};
+use agora_files::{FileError, PickedRows, ReadFile, pick_rows};
+
+use super::{
+    issues::errors_by_row,
+    packed::{self, PackedFile},
+    parts::stored_file,
+};
+use crate::{csv::Sheet, jobs::worker::answers_of};
+
+/// Name of the additional column. It is ignored when the file is imported.
+const COLUMN: &str = "Problem";
+
+pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Import>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let missing = || Problem::not_found(Import::KIND.name, id.to_string());
+    let import: Import =
+        view.document(id).map_err(Problem::storage)?.ok_or_else(missing)?.read().map_err(Problem::storage)?;
+    // There can be thousands.
+    let errors =
+        tokio::task::spawn_blocking(move || errors_by_row(&view, id.uid())).await.map_err(Problem::storage)??;
+    if errors.is_empty() {
+        return Err(Problem::new(Code::NotFound, "no row of this import has failed"));
+    }
+    let _permit = packed::permit()?;
+    let file = stored_file(&call.api, &import).await?;
+    let gone = || Problem::new(Code::NotFound, "the file of this import was deleted: its problems are still listed");
+    let (file, answers) = file.zip(answers_of(&import.answers)).ok_or_else(gone)?;
+    let (_, table) = file.read(answers, move |packed, file| table(packed, &file, &errors)).await?;
+    let table = table.map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
+    Ok(Reply::text(table, "text/csv; charset=utf-8").saved_as("failed-rows.csv"))
+}
+
+fn table(packed: &PackedFile, file: &ReadFile, errors: &BTreeMap<u64, String>) -> Result<String, FileError> {
+    let mut wanted: BTreeSet<u64> = errors.keys().copied().collect();
+    for product in &file.catalogue.products {
+        // The rows of a product only make sense together.
+        let rows = || product.variants.iter().map(|variant| variant.row).chain([product.row]);
+        if rows().any(|row| errors.contains_key(&row)) {
+            wanted.extend(rows());
+        }
+    }
+    let PickedRows { header, rows } = pick_rows(&|| Ok(packed.open()), file.encoding, &wanted)?;
+    let names: Vec<&str> = header.iter().map(String::as_str).chain([COLUMN]).collect();
+    let mut sheet = Sheet::new(&names);
+    for (row, mut cells) in rows {
+        cells.resize(header.len(), String::new());
+        cells.push(errors.get(&row).cloned().unwrap_or_default());
+        sheet.row(cells);
+    }
+    Ok(sheet.into_text())
+}

@@ -1,0 +1,188 @@
+//! What was wrong with the rows of an import: when the file was read, and when its contents were
+//! written. Stored as lines of JSON, in the form in which the API returns them.
+
+use std::collections::BTreeMap;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+        path_id,
+    },
+    endpoint::Call,
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
+    response::{
+        page::PageView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
+use agora_files::RowProblem;
+use serde_json::Value;
+
+use super::{
+    parts::{new_part, parts},
+    row_issue::RowIssue,
+    writer::{ImportWriter, StoppedImport},
+};
+
+/// Maximum number of issues of one import that are stored. Further ones are only counted.
+const ISSUES_MAX: u64 = 20_000;
+/// Maximum size of the issues in one document as JSON, in bytes.
+const PART_BYTES: usize = 56_000;
+/// Time for which they are kept, in seconds.
+const KEPT_S: u64 = 90 * 24 * 3_600;
+
+/// Collects issues and stores them.
+#[derive(Default)]
+pub struct IssueLog {
+    stored: u64,
+    pending: Vec<String>,
+}
+
+impl IssueLog {
+    /// Continues the list of an import of which `done` steps were reported. Removes what was stored
+    /// after that report, because these steps are tried again.
+    ///
+    /// # Errors
+    /// [`StoppedImport`]
+    pub async fn resume(writer: &ImportWriter, done: u64) -> Result<Self, StoppedImport> {
+        let (mut stored, mut outdated) = (0, Vec::new());
+        {
+            let view = writer.api.shop.read_local()?;
+            for part in parts(&view, writer.import) {
+                let (id, part) = part?;
+                if part.number < done {
+                    stored += part.data.lines().count() as u64;
+                } else {
+                    outdated.push(id);
+                }
+            }
+        }
+        writer.remove_parts(outdated).await?;
+        Ok(Self { stored, pending: Vec::new() })
+    }
+
+    pub fn add_problem(&mut self, problem: &RowProblem) {
+        self.add(json_text(problem));
+    }
+
+    pub fn add_issue(&mut self, issue: &RowIssue) {
+        self.add(json_text(issue));
+    }
+
+    fn add(&mut self, line: String) {
+        if self.stored + (self.pending.len() as u64) < ISSUES_MAX {
+            self.pending.push(line);
+        }
+    }
+
+    /// Stores all issues since the last time. `done` is the number of steps in the last report.
+    ///
+    /// # Errors
+    /// [`StoppedImport`]
+    pub async fn store(&mut self, writer: &ImportWriter, done: u64) -> Result<(), StoppedImport> {
+        self.stored += self.pending.len() as u64;
+        for data in chunks(std::mem::take(&mut self.pending), PART_BYTES) {
+            let request = write_once(&writer.api, new_part(writer.import, done, data, KEPT_S));
+            let written = writer.submit(request.key, request.command).await?;
+            accepted(written?)?;
+        }
+        Ok(())
+    }
+}
+
+/// Joins lines to texts that have at most `bytes_max` bytes as JSON.
+fn chunks(lines: Vec<String>, bytes_max: usize) -> Vec<String> {
+    let (mut chunks, mut bytes) = (Vec::<String>::new(), 0);
+    for line in lines {
+        let line_bytes = json_text(&line).len();
+        match chunks.last_mut().filter(|_| bytes + line_bytes <= bytes_max) {
+            Some(chunk) => {
+                chunk.push('\n');
+                chunk.push_str(&line);
+                bytes += line_bytes;
+            }
+            None => {
+                chunks.push(line);
+                bytes = line_bytes;
+            }
+        }
+    }
+    chunks
+}
+
+/// Returns up to `limit` issues of an import after the first `skip` ones, and whether there are more.
+fn page(view: &ReadView, import: Uid, skip: usize, limit: usize) -> ApiResult<(Vec<Value>, bool)> {
+    let (mut skip, mut found) = (skip, Vec::new());
+    for part in parts(view, import) {
+        let (_, part) = part?;
+        let lines = part.data.lines().count();
+        if lines <= skip {
+            skip -= lines;
+            continue;
+        }
+        for line in part.data.lines().skip(std::mem::take(&mut skip)) {
+            if found.len() == limit {
+                return Ok((found, true));
+            }
+            found.push(serde_json::from_str(line).map_err(Problem::storage)?);
+        }
+    }
+    Ok((found, false))
+}
+
+/// Returns the messages of all stored errors, by row.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn errors_by_row(view: &ReadView, import: Uid) -> ApiResult<BTreeMap<u64, String>> {
+    let mut errors: BTreeMap<u64, String> = BTreeMap::new();
+    for part in parts(view, import) {
+        for line in part?.1.data.lines() {
+            let issue: Value = serde_json::from_str(line).map_err(Problem::storage)?;
+            let (Some(row @ 1..), Some(message)) = (issue["row"].as_u64(), issue["message"].as_str()) else { continue };
+            if issue["severity"] == "error" {
+                let text = errors.entry(row).or_default();
+                text.push_str(if text.is_empty() { "" } else { "; " });
+                text.push_str(message);
+            }
+        }
+    }
+    Ok(errors)
+}
+
+/// `GET /imports/{import_id}/problems`
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let (id, query) = (path_id::<Import>(&call)?, call.query()?);
+    let (limit, name) = (query.limit()?, format!("problems of {id}"));
+    let cursor = call.cursor(&query, &name)?;
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    if view.document(id).map_err(Problem::storage)?.is_none() {
+        return Err(Problem::not_found(Import::KIND.name, id.to_string()));
+    }
+    let skip = cursor.map_or(0, |cursor| cursor.after);
+    let (data, has_more) = page(&view, id.uid(), usize::try_from(skip).unwrap_or(usize::MAX), limit)?;
+    let after = skip + data.len() as u128;
+    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, Cursor { after, index: view.index() }, now_s()));
+    let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn issues_are_divided_into_documents_that_are_not_too_large() {
+        let lines: Vec<String> = (0..100).map(|row| json_text(&RowIssue::of("X", "\"茶\"").at(row + 1, 1))).collect();
+        let chunks = chunks(lines.clone(), 1_000);
+        assert!(chunks.len() > 10 && chunks.iter().all(|chunk| json_text(chunk).len() <= 1_000));
+        assert_eq!(chunks.join("\n"), lines.join("\n"));
+    }
+}

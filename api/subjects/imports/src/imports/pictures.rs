@@ -1,0 +1,196 @@
+//! The pictures of new products, which are downloaded from the addresses in the file.
+
+use std::{collections::HashMap, time::Duration};
+
+use agora_api_base::{
+    documents::json_text,
+    request::cursor::now_s,
+    response::problem::{Code, Problem},
+};
+use agora_api_pictures::intake::store_from_url;
+use agora_domain::{
+    Answer, Command, KeyRef, Uid,
+    catalogue::{PICTURES_MAX, Product, ProductFields, ProductPicture},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
+    media::MediaFile,
+};
+use agora_files::ImportedProduct;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep};
+
+use super::{
+    parts::step_key,
+    row_issue::RowIssue,
+    writer::{ATTEMPTS_MAX, Done, ImportWriter, StepPlan, StoppedImport},
+};
+
+/// Products whose pictures are downloaded at the same time.
+pub const PRODUCTS_AT_ONCE: usize = 4;
+/// Number of times that a picture is downloaded again when the shop was too busy.
+const RETRIES_MAX: u32 = 5;
+/// Pause before that.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Time for which the outcome of every step is kept, in seconds.
+const OUTCOMES_KEPT_S: u64 = 24 * 3_600;
+/// Time that failed downloads from one server may take in a row. After that, its other pictures are
+/// not tried, because the next import waits for this one.
+const FAILING_MAX: Duration = Duration::from_secs(300);
+
+/// The time that failed downloads took since the last picture of each server.
+#[derive(Default)]
+pub struct PictureServers(Mutex<HashMap<String, Duration>>);
+
+impl PictureServers {
+    fn name(url: &str) -> &str {
+        url.split('/').nth(2).unwrap_or_default()
+    }
+
+    fn is_failing(&self, url: &str) -> bool {
+        self.0.lock().get(Self::name(url)).is_some_and(|lost| *lost > FAILING_MAX)
+    }
+
+    fn record(&self, url: &str, took: Duration, has_picture: bool) {
+        let mut lost = self.0.lock();
+        if has_picture {
+            lost.remove(Self::name(url));
+        } else {
+            *lost.entry(Self::name(url).to_owned()).or_default() += took;
+        }
+    }
+}
+
+/// Adds the pictures of the product `number` of the file, if this import has created it. Returns what
+/// became of it, and a warning for each picture that is missing.
+///
+/// # Errors
+/// [`StoppedImport`]
+pub async fn add(
+    writer: &ImportWriter,
+    servers: &PictureServers,
+    number: u64,
+    product: &ImportedProduct,
+) -> Result<(Result<Done, RowIssue>, Vec<RowIssue>), StoppedImport> {
+    let Some(id) = created(writer, number, product)? else { return Ok((Ok(Done::Unchanged), Vec::new())) };
+    let (mut media, mut warnings) = (Vec::<ProductPicture>::new(), Vec::new());
+    for (at, url) in (0..).zip(product.pictures.iter().take(PICTURES_MAX)) {
+        let result = if servers.is_failing(url) {
+            Err("the server has not sent any of many pictures: the others were not tried".to_owned())
+        } else {
+            download(writer, servers, [number, at], url).await?
+        };
+        match result {
+            Ok(hash) if media.iter().any(|picture| picture.hash == hash) => {}
+            Ok(hash) => media.push(ProductPicture { hash, alt: String::new() }),
+            Err(why) => {
+                let warning = RowIssue::warning("PICTURE_MISSING", why);
+                warnings.push(warning.at(product.row, product.line).for_value("", url));
+            }
+        }
+    }
+    if media.is_empty() {
+        return Ok((Ok(Done::Unchanged), warnings));
+    }
+    let done = writer.write("pictures", number, |view| {
+        let document = view.document(id).map_err(Problem::storage)?;
+        let Some(document) = document else { return Ok(Ok(StepPlan::Nothing)) };
+        // Somebody may have added others in the meantime.
+        if !document.read::<Product>().map_err(Problem::storage)?.media.is_empty() {
+            return Ok(Ok(StepPlan::Nothing));
+        }
+        let change = ProductFields { media: Some(media.clone()), ..ProductFields::default() };
+        let request = DocumentRequest {
+            kind: Product::KIND.number,
+            id: Some(document.id),
+            if_version: Some(document.version),
+            operation: DocumentOperation::Patch(json_text(&change)),
+        };
+        Ok(Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)))
+    });
+    Ok((done.await?, warnings))
+}
+
+/// Returns the id of a product, if this import has created it.
+fn created(
+    writer: &ImportWriter,
+    number: u64,
+    product: &ImportedProduct,
+) -> Result<Option<DocumentId<Product>>, StoppedImport> {
+    let view = writer.api.shop.read_local()?;
+    for attempt in 0..=ATTEMPTS_MAX {
+        let outcome = view.outcome(step_key(writer.import, "product", [number, attempt])).map_err(Problem::storage)?;
+        match outcome {
+            Some((_, Answer::Document(document))) => {
+                return Ok(Some(document.id.into()).filter(|_| document.version == 1));
+            }
+            Some(_) => {}
+            None => break,
+        }
+    }
+    // Of an import that takes longer, the first outcomes are deleted. Its products are newer than it.
+    let started_s = u64::try_from(writer.import.time_ms()).unwrap_or(0) / 1_000;
+    let first = product.variants.first().filter(|_| now_s().saturating_sub(started_s) > OUTCOMES_KEPT_S);
+    let sku = first.map(|variant| view.sku_by_code(&variant.sku_code)).transpose().map_err(Problem::storage)?.flatten();
+    let owner = sku.map(|sku| view.product_of(sku.id)).transpose().map_err(Problem::storage)?.flatten();
+    Ok(owner.filter(|id| id.uid().0 > writer.import.0))
+}
+
+/// Downloads a picture, and returns its hash or the reason why there is none.
+async fn download(
+    writer: &ImportWriter,
+    servers: &PictureServers,
+    [product, at]: [u64; 2],
+    url: &str,
+) -> Result<Result<String, String>, StoppedImport> {
+    let mut retries = 0;
+    loop {
+        writer.check_leader()?;
+        // The fingerprint stands for the address, because the server may send another picture later.
+        let hash = step_key(writer.import, "picture", [product, at]);
+        let address = blake3::hash(url.as_bytes());
+        let fingerprint = step_key(Uid(hash), &address.to_hex(), [0, 0]);
+        let key = KeyRef { hash, fingerprint };
+        let begun = Instant::now();
+        let trace = writer.api.new_trace();
+        let problem = match store_from_url(&writer.api, url, String::new(), key, trace, writer.requester).await {
+            Ok(stored) => {
+                servers.record(url, begun.elapsed(), true);
+                let file: MediaFile = stored.document.read().map_err(Problem::storage)?;
+                return Ok(Ok(file.hash));
+            }
+            Err(problem) => problem,
+        };
+        let is_busy = matches!(problem.code, Code::Overloaded | Code::NoLeader | Code::NoQuorum | Code::OutcomeUnknown);
+        if !is_busy {
+            servers.record(url, begun.elapsed(), false);
+        }
+        if retries == RETRIES_MAX && matches!(problem.code, Code::NoLeader | Code::NoQuorum) {
+            return Err(problem.into());
+        }
+        if !is_busy || retries == RETRIES_MAX {
+            return Ok(Err(problem
+                .errors
+                .first()
+                .map_or_else(|| problem.detail.to_string(), |error| error.message.clone())));
+        }
+        retries += 1;
+        sleep(PAUSE).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_sends_no_pictures_is_not_tried_for_days() {
+        let servers = PictureServers::default();
+        let (tea, cup, other) = ("https://a.example/tea.png", "https://a.example/cup.png", "https://b.example/tea.png");
+        servers.record(tea, FAILING_MAX, false);
+        servers.record(tea, Duration::from_secs(1), true);
+        servers.record(tea, FAILING_MAX, false);
+        assert!(!servers.is_failing(cup));
+        servers.record(cup, Duration::from_secs(1), false);
+        assert_eq!([tea, cup, other].map(|url| servers.is_failing(url)), [true, true, false]);
+    }
+}

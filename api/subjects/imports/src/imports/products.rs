@@ -1,0 +1,149 @@
+//! Products: new ones are created. Those that the shop has already stay as they are; they only get
+//! new variants, and new prices if the import changes them.
+
+use std::collections::HashMap;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    documents::json_text,
+    request::body::parse,
+    response::problem::{ApiResult, Problem},
+};
+use agora_api_catalogue::product_bodies::ProductBody;
+use agora_domain::{
+    Command, Sku, SkuId, Uid,
+    catalogue::{Product, ProductFields, RequestedSku, RequestedVariant},
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+};
+use agora_files::{CODE_OPTION, ImportedProduct};
+
+use super::{
+    categories::Categories,
+    row_issue::RowIssue,
+    writer::{Done, StepPlan},
+};
+
+/// Returns what a request for a new product would contain.
+///
+/// # Errors
+/// The first value that no product can have.
+pub fn fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
+    let body = product.request(&categories.of(product)).body.to_string();
+    let fields = parse::<ProductBody>(body.as_bytes()).and_then(ProductBody::into_new);
+    fields.map_err(|problem| {
+        let Some(error) = problem.errors.first() else {
+            return Box::new(RowIssue::of("INVALID", problem.detail.into_owned()));
+        };
+        let column = error.pointer.rsplit('/').find(|part| part.parse::<usize>().is_err()).unwrap_or_default();
+        let variant = error.pointer.strip_prefix("/variants/").and_then(|rest| rest.split('/').next());
+        let variant = variant.and_then(|at| product.variants.get(at.parse::<usize>().ok()?));
+        let issue = RowIssue::of(error.code, error.message.clone()).in_column(column);
+        Box::new(match variant {
+            Some(variant) => issue.at(variant.row, variant.line),
+            None => issue,
+        })
+    })
+}
+
+/// Returns what has to be done for a product. `fields` are those of a new one.
+pub fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiResult<Result<StepPlan, RowIssue>> {
+    let variants = fields.variants.as_deref().unwrap_or_default();
+    let mut known: HashMap<&str, Sku> = HashMap::new();
+    for variant in variants {
+        let RequestedSku::New { code, .. } = &variant.sku else { continue };
+        known.extend(view.sku_by_code(code).map_err(Problem::storage)?.map(|sku| (code.as_str(), sku)));
+    }
+    // Some of the SKUs may have been removed from the product.
+    let mut owner = None;
+    for sku in variants.iter().filter_map(|variant| sku_of(&known, variant)) {
+        owner = view.product_of(sku.id).map_err(Problem::storage)?;
+        if owner.is_some() {
+            break;
+        }
+    }
+    let owner = owner.map(|id| view.document(id)).transpose().map_err(Problem::storage)?.flatten();
+    let Some(owner) = owner else {
+        return create(view, fields, &known, changes_prices).map(Ok);
+    };
+    let mut before: Product = owner.read().map_err(Problem::storage)?;
+
+    let mut prices: HashMap<SkuId, _> = HashMap::new();
+    let mut new = Vec::new();
+    for variant in variants {
+        let RequestedSku::New { price, .. } = &variant.sku else { continue };
+        match sku_of(&known, variant) {
+            Some(sku) if changes_prices && sku.terms.price != *price => {
+                if !before.variants.iter().any(|own| own.sku_id == sku.id) {
+                    let message = format!("the SKU {} belongs to another product", sku.terms.code);
+                    return Ok(Err(RowIssue::of("IN_USE", message)));
+                }
+                prices.insert(sku.id, *price);
+            }
+            Some(_) => {}
+            None => new.push(variant.clone()),
+        }
+    }
+    if prices.is_empty() && new.is_empty() {
+        return Ok(Ok(StepPlan::Nothing));
+    }
+    // The file has no options either, so its variants differ by their codes.
+    let gets_codes = !new.is_empty() && before.options.is_empty() && fields.options.iter().flatten().eq([CODE_OPTION]);
+    if !new.is_empty() && !gets_codes && Some(&before.options) != fields.options.as_ref() {
+        let message = "the product exists with other options: add its new variants in the console";
+        return Ok(Err(RowIssue::of("OPTIONS_DIFFER", message)));
+    }
+    for own in before.variants.iter_mut().filter(|_| gets_codes) {
+        own.options =
+            view.sku(own.sku_id).map_err(Problem::storage)?.into_iter().map(|sku| sku.terms.code.clone()).collect();
+    }
+    // Variants that are only in the shop stay.
+    let own = before.variants.into_iter().map(|own| RequestedVariant {
+        sku: RequestedSku::Existing { id: own.sku_id, price: prices.get(&own.sku_id).copied() },
+        options: own.options,
+        barcode: own.barcode,
+        weight_g: own.weight_g,
+        picture: own.picture,
+    });
+    let change = ProductFields {
+        options: fields.options.clone().filter(|_| gets_codes),
+        variants: Some(own.chain(new).collect()),
+        ..ProductFields::default()
+    };
+    let operation = DocumentOperation::Patch(json_text(&change));
+    Ok(Ok(StepPlan::Write(Box::new(request(Some(owner.id), Some(owner.version), operation)), Done::Changed)))
+}
+
+fn sku_of<'a>(known: &'a HashMap<&str, Sku>, variant: &RequestedVariant) -> Option<&'a Sku> {
+    match &variant.sku {
+        RequestedSku::New { code, .. } => known.get(code.as_str()),
+        RequestedSku::Existing { .. } => None,
+    }
+}
+
+/// Creates a product. Its SKUs may exist without one.
+fn create(
+    view: &ReadView,
+    fields: &ProductFields,
+    known: &HashMap<&str, Sku>,
+    changes_prices: bool,
+) -> ApiResult<StepPlan> {
+    let mut fields = fields.clone();
+    for variant in fields.variants.iter_mut().flatten() {
+        if let (Some(sku), RequestedSku::New { price, .. }) = (sku_of(known, variant), &variant.sku) {
+            let price = Some(*price).filter(|price| changes_prices && *price != sku.terms.price);
+            variant.sku = RequestedSku::Existing { id: sku.id, price };
+        }
+    }
+    if let Some(slug) = fields.slug.as_mut().filter(|slug| !slug.is_empty())
+        && view.document_by_code::<Product>(slug).map_err(Problem::storage)?.is_some()
+    {
+        // Another product has it, so the shop makes a new one from the title.
+        slug.clear();
+    }
+    let operation = DocumentOperation::Create(json_text(&fields));
+    Ok(StepPlan::Write(Box::new(request(None, None, operation)), Done::Created))
+}
+
+fn request(id: Option<Uid>, if_version: Option<u64>, operation: DocumentOperation) -> Command {
+    Command::Document(DocumentRequest { kind: Product::KIND.number, id, if_version, operation })
+}

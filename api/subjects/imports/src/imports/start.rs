@@ -1,0 +1,175 @@
+//! `POST /imports`: checks and stores a file. [`crate::jobs::worker`] imports it, unless it is cancelled.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, Written};
+use agora_api_base::{
+    access::{
+        auth::{Principal, key_hash},
+        identity::read,
+    },
+    documents::{change, json_text, path_id, show_written},
+    endpoint::{Call, odd_answer},
+    request::{
+        as_sent::SentRequest,
+        body::{Nothing, parse_or_empty},
+        headers,
+        query::Query,
+    },
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    Answer, Command, Uid,
+    catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportResults, ImportStatus},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    media::FILE_NAME_CHARS_MAX,
+    people::Permission,
+};
+use agora_files::{AmountUnit, ImportKind, ReadFile};
+use serde_json::json;
+use tokio::time::Instant;
+
+use super::{packed, parts, preview};
+use crate::jobs::worker::steps;
+
+pub const PATH: &str = "/api/v2/imports";
+
+/// Maximum number of imports that have not ended. Their files are on every node.
+const OPEN_MAX: usize = 50;
+
+/// What an import does, and what it cannot begin without.
+struct FilePlan {
+    kind: String,
+    format_name: String,
+    answers: ImportReading,
+    total: u64,
+    changes_stock: bool,
+    /// Whether its products have stock, which new variants begin with.
+    has_opening_stock: bool,
+    open: Vec<FieldError>,
+}
+
+impl FilePlan {
+    fn of(file: &ReadFile, pictures: bool) -> Self {
+        let open = file.questions.iter().filter(|question| question.is_open);
+        Self {
+            kind: match file.kind {
+                ImportKind::Products => "PRODUCTS",
+                ImportKind::Stock => "STOCK",
+                ImportKind::Prices => "PRICES",
+            }
+            .to_owned(),
+            format_name: file.format_title.to_owned(),
+            // All answers are stored, so that the file is read in the same way whatever changes in the
+            // shop in the meantime.
+            answers: ImportReading {
+                encoding: file.encoding.name(),
+                decimal: file.terms.mark.name().to_owned(),
+                currency: file.terms.currency.map(|currency| currency.as_str().to_owned()),
+                unit: if file.terms.unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned(),
+            },
+            total: steps(&file.catalogue, pictures),
+            changes_stock: !file.catalogue.stock.is_empty(),
+            has_opening_stock: file
+                .catalogue
+                .products
+                .iter()
+                .flat_map(|product| &product.variants)
+                .any(|variant| variant.on_hand > Some(0)),
+            open: open
+                .map(|question| {
+                    let name = question.id.name();
+                    let message = format!("{} For example {name}={}", question.text, question.answer);
+                    FieldError::parameter(name, "REQUIRED", message)
+                })
+                .collect(),
+        }
+    }
+}
+
+fn switch(query: &Query<'_>, name: &'static str) -> ApiResult<bool> {
+    let given = query.read_given(name, "true or false", |text| text.parse().ok())?;
+    Ok(given.unwrap_or(false))
+}
+
+pub async fn start(mut call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let mut answers = preview::answers(&query)?;
+    let (update_prices, pictures) = (switch(&query, "update_prices")?, switch(&query, "pictures")?);
+    let file_name: String = query.get("name").unwrap_or_default().trim().chars().take(FILE_NAME_CHARS_MAX).collect();
+    let _permit = packed::permit()?;
+    if call.api.shop.read_local()?.document_ids::<Import>(Import::OPEN, None, false).take(OPEN_MAX).count() == OPEN_MAX
+    {
+        let detail = format!("{OPEN_MAX} imports are waiting already: repeat the request when some have ended");
+        return Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(30)));
+    }
+    answers.shop_currency = preview::shop_currency(&call).await?;
+    let file = packed::receive(&mut call).await?;
+    let rows = read(&call.api, Consistency::Linearizable, None).await?;
+    let sent = SentRequest::find(&call, &rows, None, &json!([call.uri.query(), file.hash.to_hex().as_str()]))?;
+    drop(rows);
+    if let Some(written) = sent.answer()? {
+        return show(&written);
+    }
+    let (file, plan) = file.read(answers, move |_, file| FilePlan::of(&file, pictures)).await?;
+    if !plan.open.is_empty() {
+        return Err(Problem::invalid_all(plan.open));
+    }
+    let is_protected = call.api.shop.rules().map_err(Problem::storage)?.stock.opening_stock_needs_permission;
+    if (plan.changes_stock || plan.has_opening_stock && is_protected) && !call.may(Permission::StockWrite) {
+        let detail = format!("a file with stock requires the permission {}", Permission::StockWrite.as_str());
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    // A repeated request finds the parts that the first one has stored.
+    let key =
+        key_hash(call.principal(), call.method().as_str(), call.route(), headers::idempotency_key(&call.headers)?);
+    let owner = Uid(parts::file_owner(key, &file.hash));
+    parts::store_file(&call.api, owner, &file, call.trace, call.requester()).await?;
+    let import = Import {
+        file_name,
+        bytes: file.size,
+        kind: plan.kind,
+        format_name: plan.format_name,
+        answers: plan.answers,
+        update_prices,
+        pictures,
+        created_by: match call.principal() {
+            Principal::Staff(id) => Some(id.into()),
+            _ => None,
+        },
+        parts: owner.to_string(),
+        status: ImportStatus::Waiting,
+        done: 0,
+        total: plan.total,
+        counts: ImportCounts::default(),
+        results: ImportResults::default(),
+        errors: 0,
+        warnings: 0,
+        took_ms: 0,
+        error: None,
+    };
+    // Receiving and storing the file have time limits of their own.
+    call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);
+    let operation = DocumentOperation::Create(json_text(&import));
+    let request = DocumentRequest { kind: Import::KIND.number, id: None, if_version: None, operation };
+    show(&sent.write(&call, Command::Document(request)).await?)
+}
+
+fn show(written: &Written) -> ApiResult<Reply> {
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(written)) };
+    let location = format!("{PATH}/{}", DocumentId::<Import>::from(document.id));
+    Ok(show_written::<Import>(written, document, Success::Accepted)?.at(location))
+}
+
+/// `POST /imports/{import_id}/cancel`
+pub async fn cancel(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Import>(&call)?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let cancel = DocumentOperation::Perform(json_text(&ImportAction::Cancel));
+    let written = change::<Import>(&call, id, None, cancel).await?;
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    show_written::<Import>(&written, document, Success::Ok)
+}

@@ -1,0 +1,408 @@
+//! Works on imports, in the background of the leader: the oldest one first, and one at a time.
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use agora_api_base::{
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+    },
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{
+    Answer, Command, Uid,
+    catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus},
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
+    people::{Actor, Origin, Requester},
+};
+use agora_files::{Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, ReadFile, StockTarget};
+use futures_util::{StreamExt, stream::FuturesOrdered};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+
+use crate::imports::{
+    categories::Categories,
+    issues::IssueLog,
+    levels,
+    pace::Pace,
+    parts::{part_ids, stored_file},
+    pictures::{self, PictureServers},
+    price_lists::{self, PriceRules},
+    products,
+    row_issue::RowIssue,
+    writer::{Done, ImportWriter, StoppedImport},
+};
+
+/// Interval at which the leader searches for new imports.
+const SEARCH_INTERVAL: Duration = Duration::from_millis(250);
+/// Pause before an import that could not continue is tried again.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Interval between two reports.
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Works on the imports of the shop while this node leads, until the node stops.
+pub async fn work_on_imports(api: ApiState) {
+    let mut stop = api.stop.subscribe();
+    let work = async {
+        let mut unreadable = BTreeSet::new();
+        loop {
+            sleep(SEARCH_INTERVAL).await;
+            let result = match next(&api, &mut unreadable) {
+                Ok(Some((id, import))) => work(&api, id, import).await,
+                Ok(None) => continue,
+                Err(problem) => Err(StoppedImport::from(problem)),
+            };
+            if let Err(StoppedImport::Paused(reason) | StoppedImport::Failed(reason)) = result {
+                tracing::info!(event = "import_paused", reason, "an import pauses; its next attempt continues it");
+                sleep(PAUSE).await;
+            }
+        }
+    };
+    tokio::select! {
+        () = work => {}
+        _ = stop.wait_for(|is_stopping| *is_stopping) => {}
+    }
+}
+
+/// Returns the oldest import that has not ended, if this node leads. One that this release cannot read
+/// does not delay the others; it is added to `unreadable`.
+fn next(api: &ApiState, unreadable: &mut BTreeSet<Uid>) -> ApiResult<Option<(Uid, Import)>> {
+    if api.leader() != Some(api.node) {
+        return Ok(None);
+    }
+    let view = api.shop.read_local()?;
+    for id in view.document_ids::<Import>(Import::OPEN, None, false) {
+        let Some(document) = view.document(id.map_err(Problem::storage)?).map_err(Problem::storage)? else { continue };
+        match document.read() {
+            Ok(import) => return Ok(Some((document.id, import))),
+            Err(error) if unreadable.insert(document.id) => {
+                let import = document.id.to_string();
+                tracing::error!(event = "import_unreadable", import, %error, "an import cannot be read; it is left out");
+            }
+            Err(_) => {}
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the number of steps of an import: products, changes of stock, changes of prices, price
+/// lists, and products with pictures.
+pub fn steps(catalogue: &Catalogue, with_pictures: bool) -> u64 {
+    let pictured = if with_pictures { pictured(catalogue).count() } else { 0 };
+    let prices = own_prices(catalogue).count() + catalogue.price_lists().len();
+    (catalogue.products.len() + catalogue.stock_targets().len() + prices + pictured) as u64
+}
+
+/// Returns the positions of the products with pictures.
+fn pictured(catalogue: &Catalogue) -> impl Iterator<Item = usize> {
+    let products = catalogue.products.iter().enumerate();
+    products.filter(|(_, product)| !product.pictures.is_empty()).map(|(at, _)| at)
+}
+
+/// Returns the prices that no price list contains.
+fn own_prices(catalogue: &Catalogue) -> impl Iterator<Item = &ImportedPrice> {
+    catalogue.prices.iter().filter(|price| price.list.is_none())
+}
+
+async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImport> {
+    let is_resumed = import.status == ImportStatus::Running;
+    let origin = api.shop.read_local()?.creator_of(id).map_err(Problem::storage)?;
+    // An import from before feature level 8 has no origin.
+    let actor = import.created_by.map_or(Actor::Shop, |staff| Actor::Staff(staff.uid()));
+    let Origin { actor, address } = origin.unwrap_or(Origin { actor, address: None });
+    let requester = Requester { address, ..Requester::of(actor) };
+    let mut writer = ImportWriter { api: api.clone(), import: id, requester, pace: Pace::default(), is_resumed };
+    // From now on, another node knows that some steps may have been done. A new leader can have read
+    // an old version of the import: the response has the latest one, and so have the rows after it.
+    let import = ImportProgress::after(&import, IssueLog::default()).report(&writer, None).await?;
+    if !import.status.is_open() {
+        return Ok(());
+    }
+    writer.is_resumed |= import.done > 0;
+    let mut progress = ImportProgress::after(&import, IssueLog::resume(&writer, import.done).await?);
+    let result = match load(api, &import).await {
+        Ok(file) => steps_of(&writer, &mut progress, &file, &import).await,
+        Err(halt) => Err(halt),
+    };
+    let end = match result {
+        Ok(()) => End { error: None },
+        Err(StoppedImport::Failed(error)) => End { error: Some(error) },
+        Err(paused) => return Err(paused),
+    };
+    let import = progress.report(&writer, Some(end)).await?;
+    if import.errors > 0 {
+        return Ok(());
+    }
+    // Only the rows that failed are read again. Without this, regular imports would fill the disks.
+    let owner = import.parts.parse().map_err(Problem::storage)?;
+    let file = part_ids(&api.shop.read_local()?, owner)?;
+    writer.remove_parts(file).await
+}
+
+/// Reads the file of an import again, with the same answers.
+async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport> {
+    let unreadable = || StoppedImport::Failed("the answers of the import cannot be read: start it again".to_owned());
+    let answers = answers_of(&import.answers).ok_or_else(unreadable)?;
+    let file = stored_file(api, import).await?;
+    let file = file.ok_or_else(|| StoppedImport::Failed("the file has expired: start the import again".to_owned()))?;
+    match file.read(answers, |_, file| file).await {
+        Ok((_, file)) => Ok(file),
+        Err(problem) if problem.code == Code::Internal => Err(problem.into()),
+        Err(problem) => Err(StoppedImport::Failed(problem.detail.into_owned())),
+    }
+}
+
+/// Returns the answers with which a file was read first.
+pub fn answers_of(reading: &ImportReading) -> Option<ImportAnswers> {
+    Some(ImportAnswers {
+        encoding: Some(reading.encoding.parse().ok()?),
+        decimal: Some(reading.decimal.parse().ok()?),
+        currency: reading.currency.as_ref().map(|currency| currency.parse()).transpose().ok()?,
+        unit: Some(reading.unit.parse().ok()?),
+        shop_currency: None,
+    })
+}
+
+/// Does all steps that were not reported yet. Returns early if the import is cancelled.
+async fn steps_of(
+    writer: &ImportWriter,
+    progress: &mut ImportProgress,
+    file: &ReadFile,
+    import: &Import,
+) -> Result<(), StoppedImport> {
+    if progress.done == 0 {
+        file.problems.kept.iter().for_each(|problem| progress.issues.add_problem(problem));
+        (progress.errors, progress.warnings) = (file.problems.errors, file.problems.warnings);
+    }
+    let Catalogue { products, .. } = &file.catalogue;
+    let is_over = progress.done >= products.len() as u64;
+    let categories = if is_over { Categories::default() } else { Categories::make(writer, products).await? };
+    let contents = Contents {
+        file,
+        categories,
+        stock: file.catalogue.stock_targets(),
+        prices: own_prices(&file.catalogue).collect(),
+        price_lists: file.catalogue.price_lists().into_iter().map(Arc::new).collect(),
+        pictured: if import.pictures { pictured(&file.catalogue).collect() } else { Vec::new() },
+        servers: PictureServers::default(),
+        changes_prices: import.update_prices,
+    };
+    let total = contents.total();
+    let (mut next, mut is_open, mut pending) = (progress.done, true, FuturesOrdered::new());
+    let mut reports = interval(REPORT_INTERVAL);
+    reports.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    reports.tick().await;
+    loop {
+        // Stock and prices may be those of SKUs that the products before them create.
+        while is_open
+            && next < total
+            && pending.len() < contents.at_once(next, writer.pace.writes())
+            && (pending.is_empty() || contents.subject(next) == contents.subject(next - 1))
+        {
+            pending.push_back(contents.step(writer, next));
+            next += 1;
+        }
+        if pending.is_empty() {
+            return Ok(());
+        }
+        tokio::select! {
+            Some(done) = pending.next() => progress.count(contents.subject(progress.done), done?),
+            _ = reports.tick() => is_open = progress.report(writer, None).await?.status.is_open(),
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Product,
+    Stock,
+    Price,
+    PriceList,
+    Picture,
+}
+
+/// The contents of a file, as numbered steps.
+struct Contents<'a> {
+    file: &'a ReadFile,
+    categories: Categories,
+    stock: Vec<StockTarget<'a>>,
+    prices: Vec<&'a ImportedPrice>,
+    price_lists: Vec<Arc<ImportedPriceList>>,
+    /// Positions of the products that get pictures.
+    pictured: Vec<usize>,
+    servers: PictureServers,
+    changes_prices: bool,
+}
+
+impl Contents<'_> {
+    fn total(&self) -> u64 {
+        self.sizes().iter().map(|(_, size)| *size as u64).sum()
+    }
+
+    /// Returns the number of steps of each subject, in the order in which they are done.
+    fn sizes(&self) -> [(Subject, usize); 5] {
+        [
+            (Subject::Product, self.file.catalogue.products.len()),
+            (Subject::Stock, self.stock.len()),
+            (Subject::Price, self.prices.len()),
+            (Subject::PriceList, self.price_lists.len()),
+            (Subject::Picture, self.pictured.len()),
+        ]
+    }
+
+    /// Returns the subject of a step, and its position among those with the same subject.
+    fn place(&self, number: u64) -> (Subject, usize) {
+        let mut number = usize::try_from(number).unwrap_or(usize::MAX);
+        for (subject, size) in self.sizes() {
+            if number < size {
+                return (subject, number);
+            }
+            number -= size;
+        }
+        (Subject::Picture, number)
+    }
+
+    /// Returns how many steps like this one may be in progress, of `writes` that the shop allows.
+    fn at_once(&self, number: u64, writes: usize) -> usize {
+        match self.subject(number) {
+            Subject::Product | Subject::Stock | Subject::Price => writes,
+            // Each counts the lists of the shop before it creates another one.
+            Subject::PriceList => 1,
+            Subject::Picture => pictures::PRODUCTS_AT_ONCE,
+        }
+    }
+
+    fn subject(&self, number: u64) -> Subject {
+        self.place(number).0
+    }
+
+    async fn step(&self, writer: &ImportWriter, number: u64) -> Result<StepResult, StoppedImport> {
+        let done = match self.place(number) {
+            (Subject::Picture, at) => {
+                let at = self.pictured[at];
+                return pictures::add(writer, &self.servers, at as u64, &self.file.catalogue.products[at]).await;
+            }
+            (Subject::PriceList, at) => {
+                let (list, is_catalogue) = (&self.price_lists[at], self.file.kind == ImportKind::Products);
+                let changes_prices = self.changes_prices || !is_catalogue;
+                let rules = PriceRules { changes_prices, needs_skus: !is_catalogue };
+                let (done, issues) = price_lists::write(writer, list, rules).await?;
+                let (row, line) = list.prices.first().map_or((0, 0), |first| (first.row, first.line));
+                let place = |issue: RowIssue| issue.at(row, line).for_value("", &list.name());
+                return Ok((done.map_err(place), issues.into_iter().map(place).collect()));
+            }
+            (Subject::Product, at) => {
+                let product = &self.file.catalogue.products[at];
+                let done = match products::fields(product, &self.categories) {
+                    Ok(fields) => {
+                        let plan = |view: &_| products::plan(view, &fields, self.changes_prices);
+                        writer.write("product", number, plan).await?
+                    }
+                    Err(issue) => Err(*issue),
+                };
+                done.map_err(|issue| issue.at(product.row, product.line).for_value("", &product.title))
+            }
+            (Subject::Stock, at) => {
+                let (target, row) = (&self.stock[at], self.stock[at].first);
+                let done = writer.write("stock", number, |view| levels::stock(view, target)).await?;
+                done.map_err(|issue| issue.at(row.row, row.line).for_value("SKU", &row.sku_code))
+            }
+            (Subject::Price, at) => {
+                let row = self.prices[at];
+                let done = writer.write("price", number, |view| levels::price(view, row)).await?;
+                done.map_err(|issue| issue.at(row.row, row.line).for_value("SKU", &row.sku_code))
+            }
+        };
+        Ok((done, Vec::new()))
+    }
+}
+
+/// What became of a step, and the problems of its parts.
+type StepResult = (Result<Done, RowIssue>, Vec<RowIssue>);
+
+/// The end of an import.
+struct End {
+    /// Why it has ended early.
+    error: Option<String>,
+}
+
+struct ImportProgress {
+    /// Number of steps that were tried, from the first one on without a gap.
+    done: u64,
+    /// `done` in the last report.
+    reported: u64,
+    results: ImportResults,
+    errors: u64,
+    warnings: u64,
+    /// Time until this node began.
+    took: Duration,
+    started: Instant,
+    issues: IssueLog,
+}
+
+impl ImportProgress {
+    /// Continues after the last report of an import.
+    fn after(import: &Import, issues: IssueLog) -> Self {
+        Self {
+            done: import.done,
+            reported: import.done,
+            results: import.results,
+            errors: import.errors,
+            warnings: import.warnings,
+            took: Duration::from_millis(import.took_ms),
+            started: Instant::now(),
+            issues,
+        }
+    }
+
+    fn count(&mut self, subject: Subject, (done, issues): StepResult) {
+        let counts: &mut ImportCounts = match subject {
+            Subject::Product => &mut self.results.products,
+            Subject::Stock => &mut self.results.stock,
+            // Each list counts as one price.
+            Subject::Price | Subject::PriceList => &mut self.results.prices,
+            Subject::Picture => &mut self.results.pictures,
+        };
+        match done {
+            Ok(Done::Created) => counts.created += 1,
+            Ok(Done::Changed) => counts.changed += 1,
+            Ok(Done::Unchanged) => counts.unchanged += 1,
+            Err(issue) => {
+                counts.failed += 1;
+                self.errors += 1;
+                self.issues.add_issue(&issue);
+            }
+        }
+        for issue in &issues {
+            *(if issue.is_error() { &mut self.errors } else { &mut self.warnings }) += 1;
+            self.issues.add_issue(issue);
+        }
+        self.done += 1;
+    }
+
+    /// Stores the progress. Returns the import as it is now.
+    async fn report(&mut self, writer: &ImportWriter, end: Option<End>) -> Result<Import, StoppedImport> {
+        self.issues.store(writer, self.reported).await?;
+        let took = self.took + self.started.elapsed();
+        let report = ImportReport {
+            done: self.done,
+            results: self.results,
+            errors: self.errors,
+            warnings: self.warnings,
+            took_ms: u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
+            is_last: end.is_some(),
+            error: end.and_then(|end| end.error),
+        };
+        let operation = DocumentOperation::Perform(json_text(&ImportAction::Report(Box::new(report))));
+        let (kind, id) = (Import::KIND.number, Some(writer.import));
+        let command = Command::Document(DocumentRequest { kind, id, if_version: None, operation });
+        let request = write_once(&writer.api, command);
+        let written = accepted(writer.submit(request.key, request.command).await??)?;
+        self.reported = self.done;
+        let Answer::Document(document) = &written.answer else {
+            return Err(StoppedImport::Paused("a report of an import has another answer".to_owned()));
+        };
+        Ok(document.read().map_err(Problem::storage)?)
+    }
+}

@@ -1,0 +1,281 @@
+//! `/carts`: creating, changing and merging carts.
+
+use agora_actors::{Consistency, ReadView, Written};
+use agora_api_base::{
+    access::{
+        auth::{Access, Principal},
+        identity,
+        permissions::OpenTo,
+    },
+    documents::{json_text, write_unkeyed},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{parse, parse_or_empty},
+        check::Check,
+        cursor::{now_ms, now_s},
+        fields::{Object, Whole, nullable},
+        headers::Reading,
+    },
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{body, id, of, or_null, string},
+    },
+    shared::{buyers::cart_access::StoredCart, postal_address::AddressBody},
+};
+use agora_domain::{
+    AccountId, Command, SkuId, Uid,
+    buyers::{BuyerRequest, Cart, CartAction, CartArea, CartChoice, CartLine},
+    command::COUPONS_MAX,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
+    people::Permission,
+    pricing::Coupon,
+    sku::QUANTITY_UNITS_MAX,
+    time::Timestamp,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    cart_quote::{CartQuote, find_sku, is_for_sale},
+    cart_view::show_cart,
+};
+
+const ONE: &str = "/api/v2/carts/{cart_id}";
+const LINE: &str = "/api/v2/carts/{cart_id}/lines/{sku_id}";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        // Without an idempotency key: anonymous clients cannot be told apart, so two with the same
+        // key would get the same cart.
+        Endpoint::act(Method::POST, "/api/v2/carts", "openCart", open)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
+            .requires(Access::Visitor)
+            .about("Creates a guest's cart with its token. For an account, returns its open cart or creates one.")
+            .may_take("NewCart")
+            .makes("Cart"),
+        Endpoint::get(ONE, Access::Shop, "getCart", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Returns a cart with current prices and warnings.")
+            .gives("Cart"),
+        Endpoint::write(Method::PATCH, ONE, "changeCart", patch)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Sets the coupon codes, the destination, the shipping method or a guest's e-mail address.")
+            .takes("CartPatch")
+            .gives("Cart"),
+        Endpoint::write(Method::PUT, LINE, "setCartLine", put_line)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Sets the quantity of a SKU and accepts its current price. 0 removes the line.")
+            .takes("CartQuantity")
+            .gives("Cart"),
+        Endpoint::write(Method::DELETE, LINE, "deleteCartLine", async |call: Call| set_line(&call, 0).await)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Removes a SKU from a cart.")
+            .gives("Cart"),
+        Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/merge", "mergeCarts", merge)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
+            .about("Moves a guest's cart into this one. A SKU that is in both gets the larger quantity.")
+            .takes("CartMerge")
+            .gives("Cart"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "NewCart": body([("user_id?", id("acc_"))]),
+        "CartQuantity": body([("quantity", json!({"type": "integer", "minimum": 0, "maximum": QUANTITY_UNITS_MAX}))]),
+        "CartMerge": body([("cart_token", string())]),
+        "CartPatch": body([
+            ("coupon_codes?", json!({"type": ["array", "null"], "items": string(), "maxItems": COUPONS_MAX})),
+            ("destination?", or_null(of("NewAddress"))),
+            ("shipping_method_id?", or_null(string())),
+            ("email?", or_null(string())),
+        ]),
+    })
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewCart {
+    user_id: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CartQuantity {
+    quantity: Whole,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CartMerge {
+    cart_token: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CartPatch {
+    #[serde(default, deserialize_with = "nullable")]
+    coupon_codes: Option<Option<Vec<String>>>,
+    #[serde(default, deserialize_with = "nullable")]
+    destination: Option<Option<Object<AddressBody>>>,
+    #[serde(default, deserialize_with = "nullable")]
+    shipping_method_id: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable")]
+    email: Option<Option<String>>,
+}
+
+impl CartPatch {
+    fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
+        let (mut check, mut choices) = (Check::default(), Vec::new());
+        if let Some(typed) = self.coupon_codes {
+            let mut codes = Vec::new();
+            for code in check.coupon_codes("", typed.unwrap_or_default()).iter().map(|code| Coupon::normal_code(code)) {
+                if !codes.contains(&code) {
+                    codes.push(code);
+                }
+            }
+            choices.push(CartChoice::CouponCodes(codes));
+        }
+        if let Some(given) = self.destination {
+            let address = given.and_then(|given| check.address("/destination", given.0));
+            choices
+                .push(CartChoice::Destination(address.map(|to| CartArea { country: to.country, region: to.region })));
+        }
+        if let Some(id) = self.shipping_method_id {
+            choices.push(CartChoice::ShippingMethod(check.shipping_method("", id).map(Into::into)));
+        }
+        if let Some(email) = self.email {
+            choices.push(CartChoice::Email(email.and_then(|email| check.buyer_email(&email))));
+        }
+        check.done(Some(choices))
+    }
+}
+
+async fn open(mut call: Call) -> ApiResult<Reply> {
+    call.check_public()?;
+    let given = parse_or_empty::<NewCart>(&call.body().await?)?;
+    let mut check = Check::default();
+    let named = given.user_id.and_then(|id| check.id::<AccountId>(format_args!("/user_id"), &id));
+    let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };
+    let Some(account) = check.done(Some(named))?.or(own) else { return create(&call, None).await };
+    call.check_account(account)?;
+    if let Some(reply) = open_cart_of(&call, account).await? {
+        return Ok(reply);
+    }
+    match create(&call, Some(account)).await {
+        // Another request has created the account's cart at the same time.
+        Err(problem) if problem.code == Code::DuplicateExternalId => open_cart_of(&call, account).await?.ok_or(problem),
+        created => created,
+    }
+}
+
+async fn open_cart_of(call: &Call, account: AccountId) -> ApiResult<Option<Reply>> {
+    let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    let id = account.to_string();
+    view.account(account).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(AccountId::KIND, &id))?;
+    let Some(document) = view.document_by_code::<Cart>(&id).map_err(Problem::storage)? else { return Ok(None) };
+    let reply = show_cart(call, &view, StoredCart::new(&document)?, Success::Created)?;
+    Ok(Some(reply.read(view.index(), view.staleness())))
+}
+
+async fn create(call: &Call, account: Option<AccountId>) -> ApiResult<Reply> {
+    call.count_write()?;
+    let cart = Cart::new(account, Timestamp::from_s(now_s()));
+    count_size(call, &cart)?;
+    let operation = DocumentOperation::Create(json_text(&cart));
+    let view = call.api.shop.read_local()?;
+    show_written(call, &view, &write_unkeyed::<Cart>(call, None, None, operation).await?, Success::Created)
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let view = call.view(Reading::One).await?;
+    let reply = show_cart(&call, &view, StoredCart::in_view(&call, &view)?, Success::Ok)?;
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+async fn patch(mut call: Call) -> ApiResult<Reply> {
+    let choices = parse::<CartPatch>(&call.body().await?)?.into_choices()?;
+    let (StoredCart { id, cart, .. }, view) = StoredCart::latest(&call).await?;
+    for choice in &choices {
+        if let CartChoice::CouponCodes(codes) = choice {
+            let added: Vec<String> = codes.iter().filter(|code| !cart.coupon_codes.contains(code)).cloned().collect();
+            call.check_guesses(&added).await?;
+        }
+    }
+    count_size(&call, &cart)?;
+    let action = CartAction::Choose(choices);
+    perform(&call, &view, id, &action, &action).await
+}
+
+async fn put_line(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<CartQuantity>(&call.body().await?)?;
+    let mut check = Check::default();
+    let quantity = check.whole(format_args!("/quantity"), given.quantity, 0, QUANTITY_UNITS_MAX.into());
+    set_line(&call, check.done(quantity.and_then(|units| u32::try_from(units).ok()))?).await
+}
+
+async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
+    let sku_id = call.id::<SkuId>("sku_id")?;
+    let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
+    let sku = find_sku(&view, sku_id)?;
+    let terms = &sku.terms;
+    let mut price = None;
+    if quantity > 0 && is_for_sale(call, &view, &sku)? {
+        cart.set_line(CartLine { sku_id, quantity, seen_price: terms.price.into() });
+        price = Some(CartQuote::new(call, &view, &cart)?.unit_price(sku_id).unwrap_or(terms.price).into());
+    }
+    count_size(call, &cart)?;
+    let action = |price| CartAction::SetLine { sku_id, quantity, price };
+    perform(call, &view, id, &action(None), &action(price)).await
+}
+
+/// A checkout is not counted, so a buyer who has reached the limit can still order.
+fn count_size(call: &Call, cart: &Cart) -> ApiResult<()> {
+    if !call.api.shop.read_local()?.is_set_up().map_err(Problem::storage)? {
+        return Ok(());
+    }
+    call.api.limits.count_cart(call.principal(), call.network.filter(|_| call.caller.is_buyer()), json_text(cart).len())
+}
+
+/// Performs an action. The fingerprint contains only its `requested` part, because a retry has
+/// another time and may find another price.
+async fn perform(
+    call: &Call,
+    view: &ReadView,
+    id: Uid,
+    requested: &CartAction,
+    action: &CartAction,
+) -> ApiResult<Reply> {
+    let command = |action: &CartAction, now_ms: i64| {
+        let operation = DocumentOperation::Perform(json_text(&(action, now_ms)));
+        Command::Document(DocumentRequest { kind: Cart::KIND.number, id: Some(id), if_version: None, operation })
+    };
+    let written = call.write_under(call.key(&command(requested, 0))?, command(action, now_ms())).await?;
+    show_written(call, view, &written, Success::Ok)
+}
+
+async fn merge(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<CartMerge>(&call.body().await?)?;
+    let (StoredCart { id: into, cart, .. }, view) = StoredCart::latest(&call).await?;
+    let invalid = || Problem::invalid(FieldError::body("/cart_token", "INVALID", "must be the token of another cart"));
+    let from = call.api.tokens.carts.open(&given.cart_token).filter(|from| *from != into).ok_or_else(invalid)?;
+    count_size(&call, &cart)?;
+    let written = call.write(Command::Buyer(BuyerRequest::MergeCarts { from, into })).await?;
+    show_written(&call, &view, &written, Success::Ok)
+}
+
+/// `view` is from before the write: waiting for a later one could fail a request that has succeeded.
+fn show_written(call: &Call, view: &ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
+    let reply = show_cart(call, view, StoredCart::new(written_document(written)?)?, success)?;
+    Ok(reply.written(written.index, written.replayed))
+}

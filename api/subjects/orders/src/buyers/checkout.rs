@@ -1,0 +1,200 @@
+//! `/carts/{cart_id}/checkout`: orders the contents of a cart.
+//!
+//! This node reads the cart and makes a purchase of it. The leader places the order and closes the
+//! cart in one transaction, and only if the cart still has the version that was read.
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::{identity::read, permissions::OpenTo},
+    documents::json_text,
+    endpoint::{Call, Endpoint, odd_answer, written_document},
+    request::{
+        body::parse,
+        check::Check,
+        fields::{Object, Whole},
+    },
+    response::{
+        money::Amount,
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{body, count, of, string, text},
+    },
+    shared::{
+        buyers::cart_access::{StoredCart, check_not_disabled, guest_with},
+        postal_address::AddressBody,
+    },
+};
+use agora_domain::{
+    AccountId, Answer, Command,
+    buyers::{BuyerRequest, Cart},
+    command::TEXT_CHARS_MAX,
+    people::Permission,
+    purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::cart_quote::purchase_of;
+use crate::orders::{self, OrderView, replies::ORDERS};
+
+/// A version that no cart has.
+const NO_VERSION: u64 = 0;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/checkout", "checkOutCart", check_out)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoCartToken)
+            .about("Orders the contents of a cart and closes it. A guest also gets the token of the order.")
+            .takes("CartCheckout")
+            .makes("CartOrder"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let mut order = orders::schemas()["Order"].take();
+    order["properties"]["order_token"] = string();
+    json!({
+        "CartOrder": order,
+        "CartCheckout": body([
+            ("cart_version?", count()),
+            ("expected_total?", of("Money")),
+            ("email?", string()),
+            ("address?", of("NewAddress")),
+            ("address_id?", string()),
+            ("shipping_method_id?", string()),
+            ("payment_provider?", of("PaymentMethod")),
+            ("queue_tokens?", json!({"type": "array", "items": string(), "maxItems": QUEUE_PASSES_MAX})),
+            ("note?", text(TEXT_CHARS_MAX)),
+        ]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CartCheckout<'a> {
+    cart_version: Option<Whole>,
+    #[serde(borrow)]
+    expected_total: Option<Object<Amount<'a>>>,
+    email: Option<String>,
+    address: Option<Object<AddressBody>>,
+    address_id: Option<String>,
+    shipping_method_id: Option<String>,
+    payment_provider: Option<String>,
+    queue_tokens: Option<Vec<String>>,
+    note: Option<String>,
+}
+
+/// A valid [`CartCheckout`].
+struct CheckoutChoices {
+    seen_version: Option<u64>,
+    email: Option<String>,
+    /// Without anything that the cart provides.
+    purchase: Purchase,
+}
+
+#[derive(Serialize)]
+struct CartOrderView<'a> {
+    #[serde(flatten)]
+    order: OrderView<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    order_token: Option<String>,
+}
+
+impl CartCheckout<'_> {
+    fn into_choices(self, call: &Call) -> ApiResult<CheckoutChoices> {
+        let mut check = Check::default();
+        let version =
+            self.cart_version.and_then(|given| check.whole(format_args!("/cart_version"), given, 1, i64::MAX));
+        let email = self.email.and_then(|email| check.buyer_email(&email));
+        let purchase = Purchase {
+            destination: check.destination("", self.address.map(|address| address.0), self.address_id),
+            shipping_method: check.shipping_method("", self.shipping_method_id),
+            expected_total: check.expected_total("", self.expected_total),
+            payment_method: self
+                .payment_provider
+                .and_then(|text| check.payment_method(format_args!("/payment_provider"), &text)),
+            queue_passes: call.queue_passes(&mut check, "", &self.queue_tokens.unwrap_or_default()),
+            note: check.text(format_args!("/note"), self.note).unwrap_or_default(),
+            ..Purchase::default()
+        };
+        check.done(Some(CheckoutChoices { seen_version: version.map(i64::unsigned_abs), email, purchase }))
+    }
+}
+
+async fn check_out(mut call: Call) -> ApiResult<Reply> {
+    let bytes = call.body().await?;
+    let chosen = parse::<CartCheckout<'_>>(&bytes)?.into_choices(&call)?;
+    let (StoredCart { id, version, cart }, view) = StoredCart::latest(&call).await?;
+    let command =
+        |version, purchase| Command::Buyer(BuyerRequest::CheckOut { cart: id, version, purchase: Box::new(purchase) });
+    // The fingerprint contains the whole request and nothing of the cart, which a retry finds closed.
+    let requested = Purchase { note: json_text(&(&chosen.purchase.note, &chosen.email)), ..chosen.purchase.clone() };
+    let key = call.key(&command(chosen.seen_version.unwrap_or(NO_VERSION), requested))?;
+    let is_as_seen = chosen.seen_version.is_none_or(|seen| seen == version);
+    let command = if call.is_retry(&view)? {
+        command(NO_VERSION, Purchase::default())
+    } else if cart.check_orderable(is_as_seen).is_ok() {
+        command(version, complete(&call, &view, &cart, chosen).await?)
+    } else {
+        // The leader rejects this command, unless it has the outcome of an earlier attempt.
+        command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
+    };
+    let written = call.write_under(key, command).await?;
+    let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
+    let order_token = cart.account().is_none().then(|| call.api.tokens.orders.token(order.id.0));
+    let body = CartOrderView { order: OrderView::for_buyer(order, call.language), order_token };
+    let reply = Reply::json(Success::Created, &body).at(format!("{ORDERS}/{}", order.id.number()));
+    Ok(reply.version(order.version()).written(written.index, written.replayed))
+}
+
+/// Combines the request with the cart, and checks the result.
+async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutChoices) -> ApiResult<Purchase> {
+    call.check_public()?;
+    let in_cart = purchase_of(cart);
+    let mut purchase = Purchase {
+        account: in_cart.account,
+        items: in_cart.items,
+        coupon_codes: in_cart.coupon_codes,
+        destination: chosen.purchase.destination.or(in_cart.destination),
+        shipping_method: chosen.purchase.shipping_method.or(in_cart.shipping_method),
+        ..chosen.purchase
+    };
+    call.check_delivery(view, &purchase)?;
+    purchase.payment_method.map_or(Ok(()), |method| call.check_payment(method))?;
+    if purchase.account.is_none() {
+        let missing = |at: &str| Problem::invalid(FieldError::body(at, "REQUIRED", "is required for a guest"));
+        let email = chosen.email.as_ref().or(cart.email.as_ref()).ok_or_else(|| missing("/email"))?;
+        // The leader rejects the order if it is not free after all.
+        if purchase.expected_total.is_none_or(|total| total.minor != 0) {
+            purchase.payment_method.ok_or_else(|| missing("/payment_provider"))?;
+        }
+        purchase.account = Some(guest_account(call, view, email, purchase.destination.as_ref()).await?);
+    }
+    purchase.account.map_or(Ok(()), |account| call.check_unpaid(view, account))?;
+    Ok(purchase)
+}
+
+/// Returns the account of the guests with an e-mail address. The first checkout creates it, and it
+/// remains if the order is then rejected.
+async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&Destination>) -> ApiResult<AccountId> {
+    check_not_disabled(view, email)?;
+    if let Some(account) = guest_with(view, email)? {
+        return Ok(account);
+    }
+    call.api.limits.count_new_account(call.network)?;
+    let name = match to {
+        Some(Destination::Address(address)) if !address.name.is_empty() => address.name.clone(),
+        _ => "Guest".to_owned(),
+    };
+    let request = BuyerRequest::Register { email: email.to_owned(), name, phone: String::new(), password_hash: None };
+    match call.write_once(Command::Buyer(request)).await {
+        // Another checkout has created it at the same time.
+        Err(problem) if problem.code == Code::DuplicateExternalId => {
+            let view = read(&call.api, Consistency::Linearizable, None).await?;
+            guest_with(&view, email)?.ok_or(problem)
+        }
+        written => Ok(AccountId(written_document(&written?)?.id)),
+    }
+}

@@ -1,0 +1,195 @@
+//! Orders as a file for spreadsheets, with one row per line item.
+
+use std::io;
+
+use agora_api_base::{
+    access::auth::Caller,
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        download::{download, table_format},
+        problem::ApiResult,
+        reply::Reply,
+        time::ShopZone,
+    },
+    shared::{order_status::payment_and_refund_status, settings::settings_in},
+};
+use agora_domain::{
+    Money, Order,
+    order::Line,
+    people::Permission,
+    pricing::{Bill, BillLine},
+};
+use agora_files::export::{TableColumn, TableWriter};
+use agora_views::{OrderQuery, orders::OrderEntry};
+
+use super::list::{Selection, with_selection};
+
+/// Query parameters of the export: those of the list that select and sort orders, and the format.
+pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<18>(&["format", "bom", "details", "refunds", "reductions"]);
+/// Maximum number of orders that are read at once.
+const PAGE: usize = 200;
+
+const COLUMNS: &[TableColumn] = &[
+    TableColumn::code("order_no"),
+    TableColumn::code("created_at"),
+    TableColumn::code("status"),
+    TableColumn::code("customer_id"),
+    TableColumn::text("customer"),
+    TableColumn::code("sku_code"),
+    TableColumn::text("name"),
+    TableColumn::number("quantity"),
+    TableColumn::number("unit_price"),
+    TableColumn::number("line_total"),
+    TableColumn::number("order_total"),
+    TableColumn::code("currency"),
+    TableColumn::text("note"),
+    TableColumn::number("line_discount"),
+    TableColumn::number("line_tax"),
+    TableColumn::number("line_payable"),
+    TableColumn::number("order_shipping"),
+    TableColumn::number("order_tax"),
+    TableColumn::code("payment_status"),
+    TableColumn::code("payment_provider"),
+    TableColumn::text("recipient"),
+    TableColumn::text("phone"),
+    TableColumn::text("country"),
+    TableColumn::text("region"),
+    TableColumn::text("city"),
+    TableColumn::text("district"),
+    TableColumn::text("line1"),
+    TableColumn::text("line2"),
+    TableColumn::text("postal_code"),
+    TableColumn::number("refunded_quantity"),
+    TableColumn::number("line_refunded"),
+    TableColumn::number("line_refunded_tax"),
+    TableColumn::number("order_refunded"),
+    TableColumn::number("removed_quantity"),
+    TableColumn::number("line_reduced"),
+    TableColumn::number("line_reduced_tax"),
+    TableColumn::number("order_reduced"),
+];
+
+/// Number of [`COLUMNS`] that `details=1` adds, for accounting and shipping labels.
+const DETAIL_COLUMNS: usize = 16;
+/// Number of [`COLUMNS`] that `refunds=1` adds after the details.
+const REFUND_COLUMNS: usize = 4;
+/// Number of [`COLUMNS`] that `reductions=1` adds after the refunds.
+const REDUCTION_COLUMNS: usize = 4;
+
+/// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
+fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
+    let money = |minor| Money::new(minor, order.total.currency).major().to_string();
+    let (bill, address) = (order.bill(), caller.shown_order_address(order.address().cloned().unwrap_or_default()));
+    let billed = bill.and_then(|bill| bill.lines.get(at));
+    [
+        money(billed.map_or(0, BillLine::discount_minor)),
+        money(billed.map_or(0, |billed| billed.tax_minor)),
+        money(billed.map_or(line.total.minor, |billed| billed.payable_minor)),
+        money(bill.map_or(0, Bill::shipping_minor)),
+        money(bill.map_or(0, Bill::tax_minor)),
+        payment_and_refund_status(order).0.to_owned(),
+        order
+            .payment_method()
+            .or(order.receipts().last().map(|(_, paid)| paid.method))
+            .map_or("", |method| method.as_str())
+            .to_owned(),
+        address.name,
+        address.phone,
+        address.country,
+        address.region.unwrap_or_default(),
+        address.city,
+        address.district,
+        address.line1,
+        address.line2,
+        address.postal_code,
+    ]
+}
+
+/// Returns the cells of the [`REFUND_COLUMNS`].
+fn refunds(order: &Order, line_id: u32) -> [String; REFUND_COLUMNS] {
+    let money = |minor| Money::new(minor, order.total.currency).major().to_string();
+    let lines = || order.refunds().flat_map(|refund| &refund.shares.lines).filter(|line| line.line_id == line_id);
+    [
+        order.refunded_quantity(line_id).to_string(),
+        money(lines().map(|line| line.share.amount_minor).sum()),
+        money(lines().map(|line| line.share.tax_minor).sum()),
+        money(order.refunded_minor()),
+    ]
+}
+
+/// Returns the cells of the [`REDUCTION_COLUMNS`].
+fn reductions(order: &Order, line_id: u32) -> [String; REDUCTION_COLUMNS] {
+    let money = |minor| Money::new(minor, order.total.currency).major().to_string();
+    let lines = || order.reductions().flat_map(|less| &less.shares.lines).filter(|line| line.line_id == line_id);
+    [
+        order.removed_quantity(line_id).to_string(),
+        money(lines().map(|line| line.share.amount_minor).sum()),
+        money(lines().map(|line| line.share.tax_minor).sum()),
+        money(order.total.minor - order.payable().minor),
+    ]
+}
+
+/// `GET /exports/orders`, and `GET /orders/export`, its older name.
+pub async fn export_orders(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let format = table_format(&query)?;
+    let has_reductions = query.read_switch("reductions", "removed units and amounts")?;
+    let has_refunds = query.read_switch("refunds", "refunded units and amounts")? || has_reductions;
+    let has_details = query.read_switch("details", "discounts, taxes and addresses")? || has_refunds;
+    let rows = call.view(Reading::Many).await?;
+    let settings = settings_in(&rows, &call.api.shop)?;
+    let zone = ShopZone::named(settings.time_zone.as_deref());
+    let has_names = call.may(Permission::CustomersRead);
+    let Selection { mut query, text, newest_first, .. } = Selection::read(&query, &settings, call.caller)?;
+    if let Some(text) = text {
+        query.text = Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names)).await?.0);
+    }
+    let caller = call.caller;
+    download(&call, rows, "orders", format, move |rows, output| {
+        let omitted = usize::from(!has_details) * DETAIL_COLUMNS
+            + usize::from(!has_refunds) * REFUND_COLUMNS
+            + usize::from(!has_reductions) * REDUCTION_COLUMNS;
+        let mut file = TableWriter::begin(output, format, "Orders", &COLUMNS[..COLUMNS.len() - omitted])?;
+        let mut after = None;
+        loop {
+            let OrderQuery { ids, .. } = query.clone().after(after, newest_first);
+            let matches = |order: &_| query.matches(&OrderEntry::from(order));
+            let (page, last) = rows.find_orders(ids, newest_first, PAGE, matches).map_err(io::Error::other)?;
+            for order in &page.items {
+                let customer = if has_names { rows.account(order.account).map_err(io::Error::other)? } else { None };
+                for (at, line) in order.lines.iter().enumerate() {
+                    let mut cells = vec![
+                        order.id.number(),
+                        zone.local_text(order.created_ms()),
+                        order.status().as_str().to_owned(),
+                        order.account.to_string(),
+                        customer.as_ref().map(|customer| customer.name.clone()).unwrap_or_default(),
+                        line.code.clone(),
+                        line.name.clone(),
+                        line.quantity.to_string(),
+                        line.unit_price.major().to_string(),
+                        line.total.major().to_string(),
+                        order.total.major().to_string(),
+                        order.total.currency.to_string(),
+                        order.note.clone(),
+                    ];
+                    if has_details {
+                        cells.extend(details(caller, order, at, line));
+                    }
+                    if has_refunds {
+                        cells.extend(refunds(order, at as u32 + 1));
+                    }
+                    if has_reductions {
+                        cells.extend(reductions(order, at as u32 + 1));
+                    }
+                    file.row(&cells)?;
+                }
+            }
+            after = last;
+            if !page.more {
+                return file.finish();
+            }
+        }
+    })
+}

@@ -1,0 +1,287 @@
+//! `GET /orders`: orders that match any combination of filters.
+//!
+//! Lists by customer and by a single status are read from the rows. All other conditions are
+//! checked in the table of the newest million orders, and for older orders in their rows. There, a
+//! request scans a limited number of orders, so a page can have fewer orders than requested, or
+//! none, although more follow.
+
+use std::sync::Arc;
+
+use agora_actors::{OrderFilter, ReadView};
+use agora_api_base::{
+    access::auth::Caller,
+    endpoint::Call,
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+        query::Query,
+    },
+    response::{
+        page::{CountedPageView, PageView, is_counted},
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        time::ShopZone,
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{
+    AccountId, Order, OrderId, OrderStatus, SkuId, Uid, id::PrefixedId, money::AMOUNT_MINOR_MAX, people::Permission,
+    shop::GeneralSettings,
+};
+use agora_views::{
+    OrderQuery,
+    orders::{OrderEntry, first_id_at},
+};
+
+use super::views::{OrderView, sees_remarks};
+
+/// Query parameters that [`Selection`] reads.
+const SELECTION_PARAMETERS: &[&str] = &[
+    "user_id",
+    "status",
+    "status_in",
+    "q",
+    "tag",
+    "uncollected",
+    "sku_id",
+    "created_gte",
+    "created_lt",
+    "created_lte",
+    "total_gte",
+    "total_lte",
+    "sort",
+];
+pub const LIST_PARAMETERS: &[&str] = &with_selection::<17>(&["limit", "cursor", "count", "expand"]);
+
+/// Returns [`SELECTION_PARAMETERS`] followed by `others`. A constant with a wrong `N` does not compile.
+pub const fn with_selection<const N: usize>(others: &[&'static str]) -> [&'static str; N] {
+    let mut all = [""; N];
+    let (first, rest) = all.split_at_mut(SELECTION_PARAMETERS.len());
+    first.copy_from_slice(SELECTION_PARAMETERS);
+    rest.copy_from_slice(others);
+    all
+}
+
+/// The filters and the sorting of a request.
+pub struct Selection {
+    pub query: OrderQuery,
+    /// The search text. The tables say what it stands for.
+    pub text: Option<String>,
+    /// Whether the caller may read the names of customers.
+    has_names: bool,
+    pub newest_first: bool,
+    /// Identifies the list in its cursors.
+    name: String,
+}
+
+/// Orders in the order of the list.
+struct FoundOrders {
+    orders: Vec<Order>,
+    /// The last order scanned, if more may follow.
+    next: Option<OrderId>,
+    /// Log index of the data from which they were selected.
+    index: u64,
+}
+
+impl Selection {
+    /// Reads the filters and the sorting. They select only orders that the caller may read.
+    ///
+    /// # Errors
+    /// 400 for an invalid parameter, 403 for the orders of another customer than the caller's own.
+    pub fn read(query: &Query<'_>, settings: &GeneralSettings, caller: Caller) -> ApiResult<Self> {
+        let account =
+            query.read("user_id", "an account id such as acc_01…", |text| AccountId::parse_prefixed(text).ok())?;
+        if account.is_some_and(|account| !caller.may_use(account)) {
+            return Err(Problem::new(Code::RowScope, "you may only list the orders of one customer"));
+        }
+        let (account, has_names) = (account.or(caller.account), caller.permissions.has(Permission::CustomersRead));
+        let parse_status = |text: &str| OrderStatus::ALL.into_iter().find(|status| status.as_str() == text);
+        let names = OrderStatus::ALL.map(OrderStatus::as_str).join(", ");
+        let status = query.read("status", &format!("one of {names}"), parse_status)?;
+        let mut statuses = query.read_list("status_in", &format!("a comma-separated list of {names}"), parse_status)?;
+        if let Some(status) = status {
+            let is_possible = statuses.is_empty() || statuses.contains(&status);
+            if !is_possible {
+                let message = "status must be one of status_in, or one of them must be left out";
+                return Err(Problem::invalid(FieldError::parameter("status", "INVALID", message)));
+            }
+            statuses = vec![status];
+        }
+        statuses.sort_unstable();
+        statuses.dedup();
+        let newest_first = query.read("sort", "created_at or -created_at", |text| match text {
+            "created_at" => Some(false),
+            "-created_at" => Some(true),
+            _ => None,
+        })?;
+        let newest_first = newest_first.unwrap_or(true);
+        let sku = query.read_given("sku_id", "a SKU id such as sku_01…", |text| SkuId::parse_prefixed(text).ok())?;
+        let zone = ShopZone::named(settings.time_zone.as_deref());
+        let period =
+            |name| query.read_given(name, "a date such as 2026-11-20, or a time in RFC 3339", |text| zone.period(text));
+        let from = period("created_gte")?.map_or(0, |(first, _)| first_id_at(first));
+        let ends = [period("created_lt")?.map(|(first, _)| first), period("created_lte")?.map(|(_, after)| after)];
+        let end = ends.into_iter().flatten().map(first_id_at).min().unwrap_or(u128::MAX);
+        let amount = |name| {
+            query.read_given(name, "an amount in minor units, such as 4900 for 49.00", |text| {
+                text.parse().ok().filter(|minor: &i64| (0..=AMOUNT_MINOR_MAX).contains(minor))
+            })
+        };
+        let total_minor = amount("total_gte")?.unwrap_or(i64::MIN)..=amount("total_lte")?.unwrap_or(i64::MAX);
+        let text = query.search_text()?;
+        let tag = query.given("tag").map(str::to_owned);
+        if tag.is_some() && !sees_remarks(caller) {
+            return Err(Problem::new(Code::Forbidden, "only the shop's staff can filter orders by tag"));
+        }
+        let is_uncollected = query.read_switch("uncollected", "shipped orders that wait for their cash")?;
+        let query = OrderQuery { ids: from..end, statuses, account, sku, total_minor, text: None, tag, is_uncollected };
+        // Cursors of older releases have the first part alone.
+        let mut name = format!("orders {account:?} {:?} {newest_first}", query.single_status());
+        if text.is_some() || !query.is_by_account_and_status() {
+            // Cursors of releases without these filters stay valid.
+            let filters =
+                format!("{query:?}").replace(", is_uncollected: false }", " }").replace(", tag: None }", " }");
+            name = format!("{name} {filters} {text:?}");
+        }
+        Ok(Self { query, text, has_names, newest_first, name })
+    }
+
+    /// Whether an index of the rows lists exactly these orders.
+    fn is_in_rows(&self) -> bool {
+        self.text.is_none() && self.query.is_by_account_and_status()
+    }
+
+    async fn find(
+        self: &Arc<Self>,
+        call: &Call,
+        rows: ReadView,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> ApiResult<FoundOrders> {
+        if self.is_in_rows() {
+            let filter = OrderFilter { account: self.query.account, status: self.query.single_status() };
+            let page = rows.orders(filter, after, self.newest_first, limit).map_err(Problem::storage)?;
+            return Ok(FoundOrders { next: page.1.filter(|_| page.0.more), orders: page.0.items, index: rows.index() });
+        }
+        let selection = Arc::clone(self);
+        let selected = call.tables(rows.index(), move |tables| {
+            let text = selection.text.as_ref().map(|text| tables.order_text(text, selection.has_names));
+            let query = OrderQuery { text, ..selection.query.clone() }.after(after, selection.newest_first);
+            let ids = tables.orders.find(&query, selection.newest_first, limit.saturating_add(1));
+            (query, ids, tables.orders.complete_from())
+        });
+        let ((query, ids, complete_from), index) = selected.await?;
+        // The rows must not be older than the tables, or the newest orders would be missing.
+        let rows = call.api.shop.read_local()?;
+        let old = query.ids.start..query.ids.end.min(complete_from);
+        let mut found = FoundOrders { orders: Vec::new(), next: None, index };
+        if self.newest_first {
+            found.take(&rows, &query, &ids, limit)?;
+            if found.next.is_none() {
+                found.scan(&rows, &query, old, true, limit)?;
+            }
+        } else {
+            found.scan(&rows, &query, old, false, limit)?;
+            if found.next.is_none() {
+                found.take(&rows, &query, &ids, limit)?;
+            }
+        }
+        Ok(found)
+    }
+}
+
+impl FoundOrders {
+    /// Adds the orders with these ids.
+    fn take(&mut self, rows: &ReadView, query: &OrderQuery, ids: &[OrderId], limit: usize) -> ApiResult<()> {
+        let mut last = self.orders.last().map(|order| order.id);
+        for id in ids {
+            if self.orders.len() >= limit {
+                self.next = last;
+                return Ok(());
+            }
+            last = Some(*id);
+            let order = rows.order(*id).map_err(Problem::storage)?;
+            // An order may have changed since the tables were read.
+            self.orders.extend(order.filter(|order| query.matches(&OrderEntry::from(order))));
+        }
+        if ids.len() > limit {
+            self.next = last;
+        }
+        Ok(())
+    }
+
+    /// Adds orders that are too old for the tables.
+    fn scan(
+        &mut self,
+        rows: &ReadView,
+        query: &OrderQuery,
+        ids: std::ops::Range<u128>,
+        newest_first: bool,
+        limit: usize,
+    ) -> ApiResult<()> {
+        if ids.is_empty() {
+            return Ok(());
+        }
+        let room = limit.saturating_sub(self.orders.len());
+        if room == 0 {
+            self.next = self.orders.last().map(|order| order.id);
+            return Ok(());
+        }
+        let matches = |order: &Order| query.matches(&OrderEntry::from(order));
+        let (page, last) = rows.find_orders(ids, newest_first, room, matches).map_err(Problem::storage)?;
+        self.next = last.filter(|_| page.more);
+        self.orders.extend(page.items);
+        Ok(())
+    }
+}
+
+/// Whether the request asks for the customer of each order, with `expand=customer`, and the client may
+/// read customers.
+///
+/// # Errors
+/// 400 for another value.
+pub fn expands_customer(call: &Call, query: &Query<'_>) -> ApiResult<bool> {
+    let is_asked = query.read_given("expand", "customer", |text| (text == "customer").then_some(true))?;
+    Ok(is_asked.unwrap_or(false) && call.caller.permissions.has(Permission::CustomersRead))
+}
+
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, is_counted, expands_customer) = (query.limit()?, is_counted(&query)?, expands_customer(&call, &query)?);
+    // The settings are only needed for dates, but the rows also decide how fresh the list is.
+    let settings = settings_in(&call.api.shop.read_local()?, &call.api.shop)?;
+    let selection = Arc::new(Selection::read(&query, &settings, call.caller)?);
+    let cursor = call.cursor(&query, &selection.name)?;
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let (index, staleness) = (rows.index(), rows.staleness());
+    let after = cursor.map(|cursor| OrderId(Uid(cursor.after)));
+    let found = selection.find(&call, rows, after, limit).await?;
+    let count = if is_counted {
+        let selection = Arc::clone(&selection);
+        let counted = call.tables(index, move |tables| {
+            let text = selection.text.as_ref().map(|text| tables.order_text(text, selection.has_names));
+            tables.orders.count_matches(&OrderQuery { text, ..selection.query.clone() })
+        });
+        Some(counted.await?.0.into())
+    } else {
+        None
+    };
+    let mut data: Vec<OrderView<'_>> = found
+        .orders
+        .iter()
+        .map(|order| OrderView::for_buyer(order, call.language).seen_by(order, call.caller))
+        .collect();
+    if expands_customer {
+        let rows = call.api.shop.read_local()?;
+        for (view, order) in data.iter_mut().zip(&found.orders) {
+            view.add_customer(order, &rows)?;
+        }
+    }
+    let seal = |after: OrderId| {
+        let cursor = Cursor { after: after.0.0, index: found.index };
+        call.api.cursors.seal(&selection.name, cursor, now_s())
+    };
+    let page =
+        PageView { data, has_more: found.next.is_some(), next_cursor: found.next.map(seal), as_of_index: found.index };
+    Ok(Reply::json(Success::Ok, &CountedPageView { page, count }).read(found.index, staleness))
+}

@@ -1,0 +1,158 @@
+//! `/orders`: placing and reading orders, and changing their status.
+
+mod bodies;
+mod checkout_settings;
+mod events;
+mod export;
+mod goods_views;
+mod history;
+pub mod list;
+pub mod place;
+mod progress_views;
+mod removals;
+pub mod replies;
+mod schemas;
+mod staff_bodies;
+mod steps;
+mod views;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::{
+        auth::{Access, Principal, key_hash},
+        permissions::OpenTo,
+    },
+    endpoint::{Call, Endpoint},
+    request::headers::{self, Reading},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::merge,
+    },
+};
+use agora_domain::{Answer, Order, OrderId, id::PrefixedId, people::Permission};
+use http::Method;
+use serde_json::{Value, json};
+
+use list::{LIST_PARAMETERS, expands_customer, list};
+use replies::{ORDERS, order_of};
+use views::sees_remarks;
+
+pub use events::{describe_order, order_event_types};
+pub use export::{EXPORT_PARAMETERS, export_orders};
+pub use views::OrderView;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let reads = [
+        Endpoint::get(ORDERS, Access::Shop, "listOrders", list)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
+            .about("Lists orders, by default the newest first.")
+            .reads(LIST_PARAMETERS)
+            .gives("OrderPage"),
+        Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
+            .about("Lists the customer's orders, by default the newest first.")
+            .reads(LIST_PARAMETERS)
+            .gives("OrderPage"),
+        Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
+            .needs(Permission::OrdersRead)
+            .for_one_account()
+            .about("The older name of `GET /exports/orders`.")
+            .reads(EXPORT_PARAMETERS),
+        Endpoint::get("/api/v2/orders/{order_no}", Access::Shop, "getOrder", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Returns an order by its number or id.")
+            .reads(&["expand", "actors"])
+            .describes(|name| {
+                let description = "1 adds the actors to `history`, which staff always get.";
+                (name == "actors").then(|| json!({"type": "string", "enum": ["0", "1"], "description": description}))
+            })
+            .gives("Order"),
+        Endpoint::get("/api/v2/orders/by-idempotency-key/{key}", Access::Shop, "getOrderByKey", by_key)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
+            .about("Returns the order that was placed under an idempotency key, or the rejection of the request.")
+            .gives("Order"),
+    ];
+    reads
+        .into_iter()
+        .chain(steps::endpoints())
+        .chain([removals::endpoint()])
+        .chain(checkout_settings::endpoints())
+        .collect()
+}
+
+pub fn schemas() -> Value {
+    merge([
+        bodies::schemas(),
+        checkout_settings::schemas(),
+        removals::schemas(),
+        staff_bodies::schemas(),
+        schemas::schemas(),
+    ])
+}
+
+/// The optional parts of an order in a response.
+#[derive(Clone, Copy, Default)]
+struct OrderExtras {
+    has_customer: bool,
+    has_actors: bool,
+}
+
+fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<Reply> {
+    if headers::has_already(&call.headers, order.version()) {
+        return Ok(Reply::not_modified(order.version()));
+    }
+    let mut body = OrderView::for_buyer(order, call.language).seen_by(order, call.caller);
+    if extras.has_customer {
+        body.add_customer(order, rows)?;
+    }
+    if extras.has_actors {
+        body.add_actors(rows, call.caller)?;
+    }
+    Ok(Reply::json(Success::Ok, &body).version(order.version()))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = order_of(&call)?;
+    let query = call.query()?;
+    let has_customer = expands_customer(&call, &query)?;
+    let is_asked = query.read_switch("actors", "the actors of the steps")?;
+    if is_asked && !sees_remarks(call.caller) {
+        return Err(Problem::new(Code::Forbidden, "only the shop's staff can see who changed an order"));
+    }
+    let has_actors = is_asked || matches!(call.principal(), Principal::Staff(_)) && sees_remarks(call.caller);
+    let view = call.view(Reading::One).await?;
+    let order = view.order(id).map_err(Problem::storage)?;
+    let order = call.own_order(order).ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
+    Ok(show(&call, &order, &view, OrderExtras { has_customer, has_actors })?.read(view.index(), view.staleness()))
+}
+
+async fn by_key(call: Call) -> ApiResult<Reply> {
+    let hash = key_hash(call.principal(), Method::POST.as_str(), ORDERS, call.param("key"));
+    let view = call.view(Reading::One).await?;
+    let shown = || call.param("key").chars().take(80).collect::<String>();
+    let unknown = || {
+        let mut problem = Problem::not_found("order under the key", shown());
+        // A missing outcome does not mean that there will be none: the request may be in flight.
+        problem.detail =
+            "no outcome is stored under this idempotency key: the request has not been decided yet, did not place a \
+             single order, or was decided more than 24 hours ago; to find out, repeat it with the same key"
+                .into();
+        problem
+    };
+    let (row, answer) = view.outcome(hash).map_err(Problem::storage)?.ok_or_else(unknown)?;
+    match answer {
+        Answer::Order { order, .. } => {
+            let now = view.order(order.id).map_err(Problem::storage)?.unwrap_or(*order);
+            let now = call.own_order(Some(now)).ok_or_else(unknown)?;
+            Ok(show(&call, &now, &view, OrderExtras::default())?.read(view.index(), view.staleness()))
+        }
+        Answer::Refused(rejection) => Err(Problem::rejected(&rejection, row.index, row.trace, true)),
+        _ => Err(unknown()),
+    }
+}

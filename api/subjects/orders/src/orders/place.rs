@@ -1,0 +1,230 @@
+//! Placing orders, and changing what an unpaid order contains.
+
+use std::borrow::Cow;
+
+use agora_actors::Written;
+use agora_api_base::{
+    access::permissions::OpenTo,
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{body::parse, check::Check, fields::Object},
+    response::{
+        money::Amount,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, id, of},
+    },
+    shared::{
+        items::Item,
+        postal_address::AddressBody,
+        purchase_body::{PurchaseBody, purchase_fields},
+    },
+};
+use agora_domain::{
+    Answer, Command, ItemAnswer,
+    command::BATCH_ORDERS_MAX,
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    people::Permission,
+    purchase::{OrderEdit, PurchaseRequest},
+    stock::Reservation,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    replies::{ORDERS, order_of, show_written},
+    views::{BatchItemView, BatchView, OrderView},
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, ORDERS, "placeOrder", place)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
+            .about("Places an order and reserves its stock. A rejection lists every SKU without enough stock.")
+            .takes("NewOrder")
+            .makes("Order"),
+        Endpoint::write(Method::POST, "/api/v2/orders/batch", "placeOrders", place_many)
+            .needs(Permission::OrdersWrite)
+            .for_one_account()
+            .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently.")
+            .takes("NewOrders")
+            .gives("OrderResults"),
+        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:edit", "editOrder", edit)
+            .needs(Permission::OrdersWrite)
+            .about("Replaces the items of an unpaid order, and prices it by the current rules.")
+            .takes("OrderEdit")
+            .gives("Order"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let mut order = purchase_fields();
+    order["required"] = json!(["user_id", "items"]);
+    order["properties"]["reservation_id"] = id(Reservation::KIND.id_prefix);
+    let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
+    let editable = ["items", "coupon_codes?", "address?", "address_id?", "shipping_method_id?", "expected_total?"];
+    json!({
+        "OrderEdit": body(editable.map(|name| (name, order["properties"][name.trim_end_matches('?')].clone()))),
+        "NewOrder": order,
+        "NewOrders": body([("orders", orders)]),
+    })
+}
+
+/// `POST /orders`
+pub type NewOrder<'a> = PurchaseBody<'a, Cow<'a, str>>;
+
+/// `POST /orders/batch`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewOrders<'a> {
+    #[serde(borrow)]
+    orders: Vec<Object<NewOrder<'a>>>,
+}
+
+/// `POST /orders/{no}/lines:edit`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EditBody<'a> {
+    #[serde(borrow)]
+    items: Vec<Object<Item<'a>>>,
+    coupon_codes: Option<Vec<String>>,
+    address: Option<Object<AddressBody>>,
+    address_id: Option<String>,
+    shipping_method_id: Option<String>,
+    #[serde(borrow)]
+    expected_total: Option<Object<Amount<'a>>>,
+}
+
+async fn place(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let mut check = Check::default();
+    let mut given = parse::<NewOrder>(&body)?;
+    let reservation = given.reservation_id.take();
+    let reservation =
+        reservation.and_then(|id| check.id::<DocumentId<Reservation>>(format_args!("/reservation_id"), &id));
+    let purchase = call.purchase(&mut check, "", given);
+    let purchase = check.done(purchase)?;
+    call.check_purchase(&purchase).await?;
+    let command = match reservation {
+        None => Command::place(purchase),
+        // Ids can be guessed, so buyers could take each other's units.
+        Some(_) if call.caller.account.is_some() || !call.may(Permission::StockWrite) => {
+            let detail = "reservation_id needs the permission stock:write: omit it to use the buyer's own reservation";
+            return Err(Problem::new(Code::Forbidden, detail));
+        }
+        Some(id) => {
+            Command::Purchase(PurchaseRequest::PlaceReserved { reservation: id.uid(), purchase: Box::new(purchase) })
+        }
+    };
+    let written = call.write(command).await?;
+    let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
+    let reply = show_written(&call, Success::Created, &written)?;
+    Ok(reply.at(format!("{ORDERS}/{}", order.id.0)))
+}
+
+async fn place_many(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let NewOrders { orders } = parse(&body)?;
+    let mut check = Check::default();
+    if !(1..=BATCH_ORDERS_MAX).contains(&orders.len()) {
+        check.wrong(
+            format_args!("/orders"),
+            "WRONG_LENGTH",
+            format_args!("must have 1 to {BATCH_ORDERS_MAX} orders, has {}", orders.len()),
+        );
+        return check.done(None);
+    }
+    let mut purchases = Vec::with_capacity(orders.len());
+    for (row, Object(order)) in orders.into_iter().enumerate() {
+        purchases.extend(call.purchase(&mut check, &format!("/orders/{row}"), order));
+    }
+    // One invalid order makes the whole batch invalid.
+    let purchases = check.done(Some(purchases))?;
+    for purchase in &purchases {
+        call.check_purchase(purchase).await?;
+    }
+    let written = call.write(Command::place_many(purchases)).await?;
+    let Answer::Orders(items) = &written.answer else { return Err(odd_answer(&written)) };
+    let reply = batch(&call, items, &written);
+    Ok(reply.written(written.index, written.replayed))
+}
+
+fn batch(call: &Call, items: &[ItemAnswer], written: &Written) -> Reply {
+    let problems: Vec<Option<Problem>> = items.iter().map(|item| item.as_ref().err().map(Problem::from)).collect();
+    let results = items.iter().zip(&problems).map(|(item, problem)| BatchItemView {
+        status: problem.as_ref().map_or(Success::Created.status(), |problem| problem.code.status()).as_u16(),
+        order: item.as_ref().ok().map(|order| OrderView::new(order, false, written.index, call.language)),
+        problem: problem.as_ref().map(|problem| problem.view(ORDERS, written.trace, call.language)),
+    });
+    Reply::json(Success::Ok, &BatchView { results: results.collect(), log_index: written.index })
+}
+
+async fn edit(mut call: Call) -> ApiResult<Reply> {
+    let order = order_of(&call)?;
+    let body = call.body().await?;
+    let given = parse::<EditBody>(&body)?;
+    let mut check = Check::default();
+    let edit = OrderEdit {
+        order,
+        items: check.items(format_args!("/items"), &given.items).unwrap_or_default(),
+        coupon_codes: given.coupon_codes.map(|codes| check.coupon_codes("", codes)),
+        destination: check.destination("", given.address.map(|address| address.0), given.address_id),
+        shipping_method: check.shipping_method("", given.shipping_method_id),
+        expected_total: check.expected_total("", given.expected_total),
+    };
+    let written = call.write(Command::Purchase(PurchaseRequest::Edit(Box::new(check.done(Some(edit))?)))).await?;
+    show_written(&call, Success::Ok, &written)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use agora_api_base::response::problem::Code;
+
+    #[track_caller]
+    fn check(body: &[u8], code: Code, at: &str, error: &str) {
+        let problem = parse::<NewOrder>(body).map(|_| ()).unwrap_err();
+        let body = String::from_utf8_lossy(body);
+        assert_eq!(problem.code, code, "{body}: {}", problem.detail);
+        assert_eq!(problem.errors[0].pointer, at, "{body}: {}", problem.detail);
+        assert_eq!(problem.errors[0].code, error, "{body}: {}", problem.detail);
+    }
+
+    #[test]
+    fn a_body_that_does_not_fit_is_told_where() {
+        let malformed = Code::MalformedJson;
+        for body in [&b""[..], b"{", b"nonsense", b"{\"user_id\":\"a\",}", b"{\"user_id\":\"\xff\"}", b"{} {}", b"[1"] {
+            let problem = parse::<NewOrder>(body).map(|_| ()).unwrap_err();
+            assert!(matches!(problem.code, Code::MalformedJson | Code::ValidationFailed), "{problem:?}");
+        }
+        check(b"{", malformed, "", "MALFORMED_JSON");
+        check(b"{\"user_id\":\"\xff\"}", malformed, "", "MALFORMED_JSON");
+        let deep = [b"{\"items\":".to_vec(), b"[".repeat(100_000)].concat();
+        assert!(parse::<NewOrder>(&deep).is_err());
+
+        let bad = Code::ValidationFailed;
+        check(b"[]", bad, "", "WRONG_TYPE");
+        check(br#"["a",[],null,null,null]"#, bad, "", "WRONG_TYPE");
+        check(br#"{"user_id":"a","items":[["s",1]]}"#, bad, "/items/0", "WRONG_TYPE");
+        check(b"3", bad, "", "WRONG_TYPE");
+        check(br#"{"user_id":"a"}"#, bad, "/items", "REQUIRED");
+        check(br#"{"user_id":7,"items":[]}"#, bad, "/user_id", "WRONG_TYPE");
+        check(br#"{"user_id":"a","items":[{"sku_id":"s","quantity":"2"}]}"#, bad, "/items/0/quantity", "WRONG_TYPE");
+        check(br#"{"user_id":"a","items":[{"sku_id":"s"},{"quantity":1}]}"#, bad, "/items/0/quantity", "REQUIRED");
+        check(
+            br#"{"user_id":"a","items":[{"sku_id":"s","quantity":1e999}]}"#,
+            bad,
+            "/items/0/quantity",
+            "OUT_OF_RANGE",
+        );
+        check(br#"{"user_id":"a","user_id":"b","items":[]}"#, bad, "/user_id", "DUPLICATE");
+
+        let unknown = Code::UnknownField;
+        check(br#"{"user_id":"a","item":[]}"#, unknown, "/item", "UNKNOWN_FIELD");
+        check(br#"{"user_id":"a","items":[{"sku_id":"s","qty":1}]}"#, unknown, "/items/0/qty", "UNKNOWN_FIELD");
+        check(br#"{"user_id":"a","a/b~c":[]}"#, unknown, "/a~1b~0c", "UNKNOWN_FIELD");
+    }
+}

@@ -1,0 +1,105 @@
+//! `POST /orders/{no}/lines:remove`: takes units out of an order that is not paid in full.
+
+use std::sync::Arc;
+
+use agora_api_base::{
+    endpoint::{Call, Endpoint},
+    request::{body::parse, check::Check, fields::Object, headers::Reading},
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, of, text},
+    },
+    shared::{
+        items::ITEMS_MAX,
+        order_lines::{LineUnitsBody, merged_lines},
+    },
+};
+use agora_domain::{
+    At, Command, Entity, Order, OrderCommand, OrderId, Uid,
+    command::TEXT_CHARS_MAX,
+    document::AUDIT_LEVEL,
+    id::PrefixedId,
+    order::{OrderAction, OrderCorrection, OrderRefusal, Removal},
+    people::Permission,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    replies::{order_of, show_written},
+    views::OrderView,
+};
+
+pub fn endpoint() -> Endpoint {
+    Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:remove", "removeOrderLines", remove)
+        .needs(Permission::OrdersWrite)
+        .about(
+            "Removes unshipped units or the shipping fee from an order that is not paid in full, and lowers the \
+             amount due. With `dry_run=true`, only returns the order as it would be.",
+        )
+        .reads(&["dry_run"])
+        .takes("LineRemoval")
+        .gives("Order")
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "LineRemoval": body([
+            ("lines?", json!({"type": "array", "items": of("ReturnedLine"), "maxItems": ITEMS_MAX})),
+            ("shipping?", boolean()),
+            ("reason?", text(TEXT_CHARS_MAX)),
+        ]),
+    })
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RemovalBody {
+    lines: Option<Vec<Object<LineUnitsBody>>>,
+    shipping: Option<bool>,
+    reason: Option<String>,
+}
+
+impl RemovalBody {
+    fn into_removal(self) -> ApiResult<Box<Removal>> {
+        let mut check = Check::default();
+        let (lines, shipping) = (self.lines.unwrap_or_default(), self.shipping == Some(true));
+        if lines.is_empty() && !shipping {
+            check.wrong(format_args!("/lines"), "REQUIRED", format_args!("must have a line, unless shipping is true"));
+        }
+        let lines = merged_lines(check.line_units(format_args!("/lines"), &lines));
+        let reason = check.text(format_args!("/reason"), self.reason);
+        Ok(Box::new(Removal { lines, is_shipped: false, shipping, reason: check.done(reason)? }))
+    }
+}
+
+async fn remove(mut call: Call) -> ApiResult<Reply> {
+    let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
+    let order = order_of(&call)?;
+    let removal = parse::<RemovalBody>(&call.body().await?)?.into_removal()?;
+    if is_dry_run {
+        return preview(&call, order, removal).await;
+    }
+    let action = OrderAction::Correct(OrderCorrection::Remove(removal));
+    show_written(&call, Success::Ok, &call.write(Command::OrderAction { order, action }).await?)
+}
+
+async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    call.require_level(AUDIT_LEVEL)?;
+    let order = view.order(id).map_err(Problem::storage)?;
+    let mut order = order.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
+    let policies = Arc::clone(&call.api.shop.rules().map_err(Problem::storage)?.policies);
+    let command = OrderCommand::Remove { removal, policies, levels: Default::default() };
+    let events = match Order::decide(Some(&order), &OrderCommand::WithRefundId(Uid(0), Box::new(command))) {
+        Ok(events) => events,
+        Err(OrderRefusal::Coded(refusal)) => return Err(Box::new(Problem::from(&refusal))),
+        Err(other) => return Err(Problem::storage(format!("a removal was refused with {other:?}"))),
+    };
+    let at = At { time_ms: call.api.shop.wall_ms(), index: view.index() };
+    events.iter().try_for_each(|event| order.advance(event, at)).map_err(Problem::storage)?;
+    let body = OrderView::for_buyer(&order, call.language).seen_by(&order, call.caller);
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}

@@ -1,0 +1,131 @@
+//! `POST /orders/{no}/…`: the steps of an order that has been placed.
+
+use agora_api_base::{
+    access::{auth::Principal, permissions::OpenTo},
+    endpoint::{Call, Endpoint},
+    request::body::{Nothing, parse, parse_or_empty},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    Command, OrderId,
+    order::{OrderAction, PaymentMethod, StaffOrderAction},
+    people::{Permission, Staff},
+};
+use http::Method;
+use serde::de::DeserializeOwned;
+
+use super::{
+    bodies::{AddressChange, Cancellation, Payment, Shipment},
+    replies::{order_of, show_written},
+    staff_bodies::{HoldReason, NewStaffNote, OrderTags, PaymentConfirmation, RefundConfirmation, staff_command},
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let endpoints = [
+        step("/api/v2/orders/{order_no}/cancel", "cancelOrder", Cancellation::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
+            .about("Cancels an order and releases its stock and money. Repeating this has no further effect.")
+            .may_take("Cancellation"),
+        raw_step("/api/v2/orders/{order_no}/pay", "payOrder", |body, order| {
+            parse::<Payment>(body)?.into_command(order)
+        }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
+        .about("Pays the amount that is due, or chooses cash on delivery.")
+        .takes("Payment"),
+        raw_step("/api/v2/orders/{order_no}/confirm-payment", "confirmPayment", |body, order| {
+            parse::<PaymentConfirmation>(body)?.into_command(order)
+        }).needs(Permission::WalletsWrite)
+        .about("Confirms that the amount that is due, or a part of it, has arrived in cash or by bank transfer.")
+        .takes("PaymentConfirmation"),
+        step("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", RefundConfirmation::into_command).needs(Permission::WalletsWrite)
+            .about("Confirms that the cash or bank transfer of a cancelled order has been paid back.")
+            .may_take("RefundConfirmation"),
+        step("/api/v2/orders/{order_no}/ship", "shipOrder", Shipment::into_command).needs(Permission::ShipmentsWrite)
+            .about("Marks an order as shipped. It must be paid, or to be paid on delivery.")
+            .may_take("Shipment"),
+        staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffOrderAction::Deliver).needs(Permission::ShipmentsWrite)
+            .about("Records that the carrier has delivered an order."),
+        step("/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", |Nothing {}, order| {
+            Ok(Command::ConfirmReceipt { order })
+        }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
+        .about("Confirms that a shipped order has arrived, and completes it.")
+        .may_take("Nothing"),
+        staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffOrderAction::Close).needs(Permission::OrdersWrite)
+            .about("Closes a completed order, or a shipped one whose cash on delivery will not arrive."),
+        step("/api/v2/orders/{order_no}/hold", "holdOrder", HoldReason::into_command).needs(Permission::OrdersWrite)
+            .about("Blocks the shipment of an order. The reason becomes a staff note.")
+            .may_take("HoldReason"),
+        staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffOrderAction::Release).needs(Permission::OrdersWrite)
+            .about("Allows the shipment of an order that is on hold."),
+        step("/api/v2/orders/{order_no}/address", "changeOrderAddress", AddressChange::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken)
+            .about("Replaces the address of an order before its shipment, if fee and tax stay the same or staff keep the price.")
+            .takes("AddressChange"),
+        step("/api/v2/orders/{order_no}/notes", "addOrderNote", NewStaffNote::into_command).needs(Permission::OrdersWrite)
+            .about("Adds a note that the buyer does not see.")
+            .takes("NewStaffNote"),
+        step("/api/v2/orders/{order_no}/tags", "setOrderTags", OrderTags::into_command).needs(Permission::OrdersWrite)
+            .about("Replaces the tags of an order. The buyer does not see them.")
+            .takes("OrderTags"),
+    ];
+    endpoints.map(|endpoint| endpoint.gives("Order")).into()
+}
+
+/// An action of staff that has no parameters.
+fn staff_step(path: &'static str, operation: &'static str, action: StaffOrderAction) -> Endpoint {
+    step(path, operation, move |Nothing {}, order| Ok(staff_command(order, action.clone()))).may_take("Nothing")
+}
+
+/// A step whose body counts as `{}` if it is missing.
+fn step<B: DeserializeOwned + 'static>(
+    path: &'static str,
+    operation: &'static str,
+    read: impl Fn(B, OrderId) -> ApiResult<Command> + Clone + Send + Sync + 'static,
+) -> Endpoint {
+    raw_step(path, operation, move |body, order| read(parse_or_empty(body)?, order))
+}
+
+fn raw_step(
+    path: &'static str,
+    operation: &'static str,
+    read: impl Fn(&[u8], OrderId) -> ApiResult<Command> + Clone + Send + Sync + 'static,
+) -> Endpoint {
+    Endpoint::write(Method::POST, path, operation, move |mut call: Call| {
+        let read = read.clone();
+        async move {
+            let order = order_of(&call)?;
+            let command = read(&call.body().await?, order)?;
+            submit(&call, order, command).await
+        }
+    })
+}
+
+async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<Reply> {
+    call.check_order(order).await?;
+    // The author is not part of the fingerprint, because a name can change before a retry.
+    let key = call.key(&command)?;
+    match &mut command {
+        Command::PayOrder { .. } => call.check_payment(PaymentMethod::Balance)?,
+        Command::OrderAction { action, .. } => match action {
+            OrderAction::Pay(payment) => call.check_payment(payment.method)?,
+            OrderAction::PayOnDelivery { .. } => call.check_guest_enabled().await?,
+            OrderAction::ChangeAddress(address) if call.caller.is_buyer() => call.check_address(address).await?,
+            OrderAction::Staff(_) | OrderAction::Correct(_) if call.caller.account.is_some() => {
+                return Err(Problem::new(Code::Forbidden, "only the shop's staff can do this: ask the shop"));
+            }
+            OrderAction::Staff(StaffOrderAction::Note(note) | StaffOrderAction::Hold(Some(note))) => {
+                note.author = author(call)?
+            }
+            _ => {}
+        },
+        _ => {}
+    }
+    show_written(call, Success::Ok, &call.write_under(key, command).await?)
+}
+
+/// Returns the name of the member of staff who sends the request; empty for a program.
+fn author(call: &Call) -> ApiResult<String> {
+    let Principal::Staff(id) = call.caller.principal else { return Ok(String::new()) };
+    let staff = call.api.shop.read_local()?.content::<Staff>(id).map_err(Problem::storage)?;
+    Ok(staff.map(|staff| staff.name).unwrap_or_default())
+}

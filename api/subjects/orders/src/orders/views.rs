@@ -1,0 +1,314 @@
+//! JSON views of orders. A plain order has exactly the fields that it had before there were bills.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Caller,
+    request::language::Language,
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem, ProblemView},
+        text::Text,
+        time::Time,
+    },
+    shared::{
+        actor_view::ActorNames,
+        bill_views::{BillLineView, BillView},
+        order_status::{Transitions, fulfilment_status, payment_and_refund_status, status_text},
+    },
+};
+use agora_domain::{
+    AccountId, Order, OrderId, SkuId, Uid, media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
+};
+use serde::{Serialize, Serializer};
+
+use super::{
+    history::History,
+    progress_views::{OrderProgressView, StaffRemarksView},
+};
+
+#[derive(Serialize)]
+pub struct OrderView<'a> {
+    id: Text<OrderId>,
+    order_no: Text<Uid>,
+    user_id: Text<AccountId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer: Option<OrderCustomerView>,
+    status: &'static str,
+    status_text: &'static str,
+    payment_status: &'static str,
+    fulfilment_status: &'static str,
+    refund_status: &'static str,
+    allowed_transitions: Transitions,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    payment_provider: Option<PaymentMethod>,
+    expire_time: Time,
+    /// A bill has totals of its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    totals: Option<TotalsView>,
+    #[serde(flatten)]
+    bill: Option<BillView<'a>>,
+    lines: Lines<'a>,
+    note: &'a str,
+    #[serde(flatten)]
+    progress: Option<OrderProgressView>,
+    #[serde(flatten)]
+    remarks: Option<StaffRemarksView<'a>>,
+    history: History<'a>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    no_change: bool,
+    version: u64,
+    log_index: u64,
+    created_at: Time,
+    updated_at: Time,
+}
+
+/// The customer of an order, as named in the customer's account.
+#[derive(Debug, Serialize)]
+struct OrderCustomerView {
+    id: Text<AccountId>,
+    name: String,
+}
+
+#[derive(Debug, Serialize)]
+struct TotalsView {
+    items: MoneyView,
+    grand_total: MoneyView,
+}
+
+#[derive(Debug)]
+struct Lines<'a>(&'a Order, Option<&'a Bill>);
+
+impl Serialize for Lines<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct View<'a> {
+            sku_id: Text<SkuId>,
+            sku_code: &'a str,
+            name: &'a str,
+            quantity: u32,
+            unit_price: MoneyView,
+            total: MoneyView,
+            picture: Option<Text<PictureHash>>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            refunded_quantity: Option<u32>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            removed_quantity: Option<u32>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            shipped_quantity: Option<u32>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            unshipped_quantity: Option<u32>,
+        }
+        #[derive(Serialize)]
+        struct Billed<'a> {
+            #[serde(flatten)]
+            amounts: BillLineView<'a>,
+            sku_code: &'a str,
+            name: &'a str,
+            picture: Option<Text<PictureHash>>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            refunded_quantity: Option<u32>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            removed_quantity: Option<u32>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            shipped_quantity: Option<u32>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            unshipped_quantity: Option<u32>,
+        }
+        let refunded = |at: usize| Some(self.0.refunded_quantity(at as u32 + 1)).filter(|units| *units > 0);
+        let removed = |at: usize| Some(self.0.removed_quantity(at as u32 + 1)).filter(|units| *units > 0);
+        let progress = if self.0.parcels().next().is_some() { self.0.line_progress() } else { Vec::new() };
+        if let Some(bill) = self.1 {
+            return serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| {
+                Billed {
+                    amounts: BillLineView::of(bill, at),
+                    sku_code: &line.code,
+                    name: &line.name,
+                    picture: picture.map(Text),
+                    refunded_quantity: refunded(at),
+                    removed_quantity: removed(at),
+                    shipped_quantity: progress.get(at).map(|line| line.shipped),
+                    unshipped_quantity: progress.get(at).map(|line| line.unshipped),
+                }
+            }));
+        }
+        serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| View {
+            sku_id: Text(line.sku),
+            sku_code: &line.code,
+            name: &line.name,
+            quantity: line.quantity,
+            unit_price: MoneyView::from(line.unit_price),
+            total: MoneyView::from(line.total),
+            picture: picture.map(Text),
+            refunded_quantity: refunded(at),
+            removed_quantity: removed(at),
+            shipped_quantity: progress.get(at).map(|line| line.shipped),
+            unshipped_quantity: progress.get(at).map(|line| line.unshipped),
+        }))
+    }
+}
+
+impl<'a> OrderView<'a> {
+    /// `log_index` is the index of the write's entry, or for a read, of the entry that last changed
+    /// the order.
+    pub fn new(order: &'a Order, no_change: bool, log_index: u64, language: Language) -> Self {
+        let status = order.status();
+        let (payment_status, refund_status) = payment_and_refund_status(order);
+        let detailed = Some(order).filter(|order| !order.is_plain());
+        let bill = detailed.and_then(Order::bill);
+        let total = MoneyView::from(order.total);
+        Self {
+            id: Text(order.id),
+            order_no: Text(order.id.0),
+            user_id: Text(order.account),
+            customer: None,
+            status: status.as_str(),
+            status_text: status_text(status, language),
+            payment_status,
+            fulfilment_status: fulfilment_status(order),
+            refund_status,
+            allowed_transitions: Transitions(order.allowed_transitions()),
+            payment_provider: order.payment_method(),
+            expire_time: Time(order.expires_ms()),
+            totals: bill.is_none().then_some(TotalsView { items: total, grand_total: total }),
+            bill: bill.map(BillView::of),
+            lines: Lines(order, bill),
+            note: &order.note,
+            progress: detailed.map(OrderProgressView::from),
+            remarks: None,
+            history: History(order, Vec::new()),
+            no_change,
+            version: order.version(),
+            log_index,
+            created_at: Time(order.created_ms()),
+            updated_at: Time(order.steps.last().map_or(0, |step| step.at_ms)),
+        }
+    }
+
+    /// Shows an order that was read, without the notes and tags of staff.
+    pub fn for_buyer(order: &'a Order, language: Language) -> Self {
+        Self::new(order, false, last_index(order), language)
+    }
+
+    /// Shows as much of the address, and of the notes and tags of staff, as the caller may see.
+    pub fn seen_by(mut self, order: &'a Order, caller: Caller) -> Self {
+        if let Some(progress) = &mut self.progress {
+            progress.address = progress.address.take().map(|address| caller.shown_order_address(address));
+        }
+        Self { remarks: sees_remarks(caller).then(|| order.into()), ..self }
+    }
+
+    /// Adds the actor of each step.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn add_actors(&mut self, rows: &ReadView, caller: Caller) -> ApiResult<()> {
+        let mut names = ActorNames::new(rows, caller);
+        let actors = rows.actors_of(self.history.0).map_err(Problem::storage)?;
+        self.history.1 = actors.into_iter().map(|actor| names.view(actor)).collect::<ApiResult<_>>()?;
+        Ok(())
+    }
+
+    /// Adds the name of the customer.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn add_customer(&mut self, order: &Order, rows: &ReadView) -> ApiResult<()> {
+        let account = rows.account(order.account).map_err(Problem::storage)?;
+        self.customer = account.map(|account| OrderCustomerView { id: Text(account.id), name: account.name });
+        Ok(())
+    }
+}
+
+/// Whether a client sees the notes and tags of staff. One that is restricted to an account acts for
+/// its buyer.
+pub fn sees_remarks(caller: Caller) -> bool {
+    caller.account.is_none() && caller.permissions.has(Permission::OrdersRead)
+}
+
+/// Returns the index of the entry that last changed an order.
+fn last_index(order: &Order) -> u64 {
+    order.steps.last().map_or(0, |step| step.index)
+}
+
+/// The result of one order of a batch.
+#[derive(Serialize)]
+pub struct BatchItemView<'a> {
+    /// HTTP status that the order would have had as a single request, such as 201 or 409.
+    pub status: u16,
+    /// The order, if it was placed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub order: Option<OrderView<'a>>,
+    /// The reason, if it was not placed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<ProblemView<'a>>,
+}
+
+/// The results of a batch, in the order of the request.
+#[derive(Serialize)]
+pub struct BatchView<'a> {
+    pub results: Vec<BatchItemView<'a>>,
+    /// Index of the log entry that contains the results.
+    pub log_index: u64,
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_domain::{
+        Currency, Money, OrderStatus, ShippingDetails,
+        order::{Cause, Line, Part, Step},
+    };
+
+    use super::*;
+
+    #[test]
+    fn an_order_tells_all_of_itself() {
+        let line = Line {
+            sku: SkuId(Uid(1)),
+            code: "T-1".into(),
+            name: "shirt".into(),
+            quantity: 2,
+            unit_price: Money::new(500, Currency::CNY),
+            total: Money::new(1_000, Currency::CNY),
+        };
+        let step = |status, index| Step { status, at_ms: 1, index, cause: Cause::Request, note: String::new() };
+        let order = Order {
+            id: OrderId(Uid(2)),
+            account: AccountId(Uid(3)),
+            lines: [line].into(),
+            total: Money::new(1_000, Currency::CNY),
+            held: true,
+            expire_ms: 900_001,
+            note: "leave at the door".into(),
+            steps: vec![step(OrderStatus::Created, 7), step(OrderStatus::Paid, 9)],
+            parts: Vec::new(),
+        };
+        let json = serde_json::to_string(&OrderView::new(&order, false, 9, Language::Chinese)).unwrap();
+        assert_eq!(
+            json,
+            concat!(
+                r#"{"id":"ord_00000000000000000000000002","order_no":"00000000000000000000000002","#,
+                r#""user_id":"acc_00000000000000000000000003","status":"PAID","status_text":"待发货","#,
+                r#""payment_status":"PAID","fulfilment_status":"UNFULFILLED","refund_status":"NONE","#,
+                r#""allowed_transitions":["SHIPPED","CANCELLED"],"payment_provider":"balance","#,
+                r#""expire_time":"1970-01-01T00:15:00.001Z","#,
+                r#""totals":{"items":{"amount":1000,"currency":"CNY"},"grand_total":{"amount":1000,"currency":"CNY"}},"#,
+                r#""lines":[{"sku_id":"sku_00000000000000000000000001","sku_code":"T-1","name":"shirt","quantity":2,"#,
+                r#""unit_price":{"amount":500,"currency":"CNY"},"total":{"amount":1000,"currency":"CNY"},"picture":null}],"#,
+                r#""note":"leave at the door","#,
+                r#""history":[{"status":"CREATED","time":"1970-01-01T00:00:00.001Z","log_index":7,"cause":"REQUEST"},"#,
+                r#"{"status":"PAID","time":"1970-01-01T00:00:00.001Z","log_index":9,"cause":"REQUEST"}],"#,
+                r#""version":2,"log_index":9,"created_at":"1970-01-01T00:00:00.001Z","#,
+                r#""updated_at":"1970-01-01T00:00:00.001Z"}"#
+            )
+        );
+        // The history shows the shipment in addition to the note, which older clients read.
+        let details = ShippingDetails { carrier: "SF".into(), tracking_no: "123".into(), note: String::new() };
+        let sent = Step { note: details.text(), ..step(OrderStatus::Shipped, 11) };
+        let steps = [order.steps, vec![sent]].concat();
+        let order = Order { steps, parts: vec![(3, Part::ShippingDetails(details))], ..order };
+        let json = serde_json::to_value(OrderView::new(&order, false, 11, Language::Chinese)).unwrap();
+        assert_eq!(json["history"][2]["note"], "SF 123");
+        assert_eq!(json["history"][2]["shipment"], serde_json::json!({"carrier": "SF", "tracking_no": "123"}));
+        assert!(json["history"][1].get("shipment").is_none());
+    }
+}

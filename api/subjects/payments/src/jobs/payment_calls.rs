@@ -1,0 +1,193 @@
+//! Turns payments and refunds that are due into calls to their provider.
+
+use std::{fmt::Display, sync::Arc, time::Duration};
+
+use agora_actors::{
+    ReadView,
+    external::{CallFailure, Connector, LaneConfig},
+};
+use agora_api_base::state::ApiState;
+use agora_api_providers::registry::ProviderRegistry;
+use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment, ProviderRefund};
+use agora_domain::{
+    Command, Document,
+    calls::CallAttempts,
+    document::{AUDIT_LEVEL, DocumentBody},
+    external_account::ProviderStatus,
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{
+        Payment, PaymentCall, PaymentCommand, PaymentReport, PayoutCall, ProviderAccount, Refund, RefundReport,
+        RefundRequest, Reversal, ReversalRequest,
+    },
+};
+use futures_util::future::BoxFuture;
+use tokio::time::Instant;
+
+use super::mock_callbacks::MockCallbacks;
+use crate::reversals::{query_reversals, record_reversals};
+
+/// Maximum number of concurrent calls to a provider. At 300 ms per call, these are about the 100
+/// per second that providers allow a merchant.
+const CALLS_MAX: usize = 32;
+/// Maximum number of concurrent calls to the mock. They only wait for their commit.
+const MOCK_CALLS_MAX: usize = 512;
+/// Maximum time for a call, which can consist of several requests.
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Starts the lane of each payment provider.
+pub fn start(api: &ApiState) {
+    for method in PaymentMethod::ALL {
+        let Some(number) = method.lane() else { continue };
+        let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { CALLS_MAX };
+        let config = LaneConfig { number, name: method.as_str(), calls_max, timeout: CALL_TIMEOUT };
+        api.shop.start_lane(config, PaymentConnector { api: api.clone(), mock_callbacks: MockCallbacks::default() });
+    }
+}
+
+struct PaymentConnector {
+    api: ApiState,
+    mock_callbacks: MockCallbacks,
+}
+
+impl Connector for PaymentConnector {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+        if document.kind == Payment::KIND.number {
+            Box::pin(self.call_for_payment(document, now_ms))
+        } else {
+            Box::pin(self.call_for_refund(document, now_ms))
+        }
+    }
+
+    fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
+        let CallFailure { message: error, is_outage } = failure;
+        let counts = |calls: &CallAttempts| !is_outage || calls.counts_outage(now_ms);
+        if let Ok(payment) = document.read::<Payment>() {
+            let report = PaymentCommand::Report { payment: document.id, report: PaymentReport::CallFailed { error } };
+            return counts(&payment.calls).then_some(Command::Payment(report));
+        }
+        let refund: Refund = document.read().ok()?;
+        let (_, payout) = refund.next_call()?;
+        let report =
+            RefundRequest::Report { refund_no: payout.refund_no.clone(), report: RefundReport::CallFailed { error } };
+        counts(&refund.calls).then_some(Command::Refund(report))
+    }
+}
+
+impl PaymentConnector {
+    async fn call_for_payment(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
+        let payment: Payment = document.read().map_err(single_failure)?;
+        let provider = self.provider(&payment)?;
+        let is_order_code = self.account(&payment).is_some_and(|account| account.options.order_codes);
+        let request = ProviderPayment { is_order_code, ..ProviderPayment::new(document.id, &payment) };
+        let call = match payment.next_call() {
+            PaymentCall::Create => provider.create(&request, now_ms),
+            PaymentCall::Query => provider.query(&request, now_ms),
+            PaymentCall::Close => provider.close(&request, now_ms),
+        };
+        let report = match call.await.map_err(|error| self.failure(&payment, &error))? {
+            PaymentReport::Processing if self.api.shop.cluster().journal().feature_level() < AUDIT_LEVEL => {
+                PaymentReport::StillOpen
+            }
+            report => report,
+        };
+        let reversals = query_reversals(provider.as_ref(), (document.id, &payment), &report, now_ms).await;
+        let reversals = reversals.map_err(|error| self.failure(&payment, &error))?;
+        if payment.status.is_captured() || !reversals.is_empty() {
+            let capture = Some(report).filter(|_| !payment.status.is_captured());
+            let recorded = record_reversals(&self.api, document.id, capture, reversals, Instant::now() + CALL_TIMEOUT);
+            Box::pin(recorded).await.map_err(|problem| single_failure(problem.detail))?;
+            return Ok(Command::Reversal(Box::new(ReversalRequest::Queried {
+                payment: document.id,
+                scheduled: payment.calls.next_at,
+            })));
+        }
+        let report = match report {
+            // The buyer's bank has refused the debit. The attempt could be paid again, so it is closed.
+            PaymentReport::StillOpen if payment.in_transit && payment.status.is_open() => {
+                return Ok(Command::Payment(PaymentCommand::Close { payment: document.id }));
+            }
+            PaymentReport::StillOpen if payment.next_call() == PaymentCall::Close => PaymentReport::NotClosed,
+            report => report,
+        };
+        if payment.provider == PaymentMethod::Mock && payment.next_call() == PaymentCall::Create {
+            self.mock_callbacks.schedule(
+                &self.api,
+                self.api.part::<ProviderRegistry>().mock.callbacks(&request),
+                now_ms,
+            );
+        }
+        Ok(Command::Payment(PaymentCommand::Report { payment: document.id, report }))
+    }
+
+    async fn call_for_refund(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
+        let refund: Refund = document.read().map_err(single_failure)?;
+        let no_payment = || single_failure("the refund is due, but names no payment to refund");
+        let (next_call, payout) = refund.next_call().ok_or_else(no_payment)?;
+        let payment_id = payout.payment_id.ok_or_else(no_payment)?.uid();
+        let payment: Payment = self.view()?.content(payment_id).map_err(single_failure)?.ok_or_else(no_payment)?;
+        if refund.unsent_payout().is_some() && payout.check(&payment, self.is_disputed(&payment)?).is_some() {
+            return Ok(Command::Reversal(Box::new(ReversalRequest::CheckPayout { refund: document.id })));
+        }
+        let reported = |report| Command::Refund(RefundRequest::Report { refund_no: payout.refund_no.clone(), report });
+        // Rounding or a reversal has left nothing of it.
+        if payout.sent().minor == 0 {
+            return Ok(reported(RefundReport::Succeeded { provider_ref: None, at_ms: now_ms }));
+        }
+        let provider = self.provider(&payment)?;
+        let request = ProviderRefund::new(ProviderPayment::new(payment_id, &payment), payout);
+        let call = match next_call {
+            PayoutCall::Create => provider.refund(&request, now_ms),
+            PayoutCall::Query => provider.query_refund(&request, now_ms),
+        };
+        let report = call.await.map_err(|error| self.failure(&payment, &error))?;
+        Ok(reported(report.at_level(self.api.shop.cluster().journal().feature_level())))
+    }
+
+    fn is_disputed(&self, payment: &Payment) -> Result<bool, CallFailure> {
+        for id in &payment.reversal_ids {
+            let reversal = self.view()?.content::<Reversal>(id.uid()).map_err(single_failure)?;
+            if reversal.is_some_and(|reversal| reversal.blocks_refunds()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    fn view(&self) -> Result<ReadView, CallFailure> {
+        self.api.shop.read_local().map_err(single_failure)
+    }
+
+    fn provider(&self, payment: &Payment) -> Result<Arc<dyn PaymentProvider>, CallFailure> {
+        let account = payment.provider_account_id.map(PrefixedId::uid);
+        let provider = self.api.part::<ProviderRegistry>().get(&self.view()?, payment.provider, account);
+        provider.map_err(|problem| CallFailure {
+            message: problem.detail.into_owned(),
+            is_outage: self.has_active_account(payment),
+        })
+    }
+
+    fn failure(&self, payment: &Payment, error: &ProviderError) -> CallFailure {
+        let is_outage = match error {
+            ProviderError::Unavailable(_) => true,
+            ProviderError::Keys(_) => self.has_active_account(payment),
+            ProviderError::Refused(_) => false,
+        };
+        CallFailure { message: error.to_string(), is_outage }
+    }
+
+    /// Bad keys of the active account are an outage, so all calls resume when they are corrected.
+    /// Those of a disabled account must not stop the lane.
+    fn has_active_account(&self, payment: &Payment) -> bool {
+        self.account(payment).is_some_and(|account| account.status == ProviderStatus::Active)
+    }
+
+    fn account(&self, payment: &Payment) -> Option<ProviderAccount> {
+        let id = payment.provider_account_id?.uid();
+        self.view().ok()?.content(id).ok()?
+    }
+}
+
+fn single_failure(error: impl Display) -> CallFailure {
+    CallFailure { message: error.to_string(), is_outage: false }
+}

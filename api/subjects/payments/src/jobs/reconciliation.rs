@@ -1,0 +1,135 @@
+//! The leader's background work: it creates a reconciliation for every day that has ended, and
+//! compares those that are due.
+//!
+//! This is no lane, because one download may take minutes, and a file that is not ready yet is no
+//! failure of the provider.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    documents::json_text,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{
+    Command, Document,
+    command::TEXT_CHARS_MAX,
+    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    external_account::ProviderStatus,
+    order::PaymentMethod,
+    payments::{ProviderAccount, ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest},
+};
+use futures_util::future::{join, join_all};
+use tokio::time::sleep;
+
+use crate::reconciliations::{
+    backlog,
+    books::PeriodBooks,
+    comparer::{Comparer, submit},
+    periods::ProviderDays,
+    sources,
+};
+
+/// Interval between searches for reconciliations that are due.
+const DUE_INTERVAL: Duration = Duration::from_millis(500);
+/// Interval between searches for days that have ended.
+const DAYS_INTERVAL: Duration = Duration::from_secs(60);
+/// Pause after the cluster has not accepted a result.
+const PAUSE: Duration = Duration::from_secs(5);
+/// Number of past days that are made up for after the shop was stopped.
+const MISSED_DAYS_MAX: i32 = 7;
+/// Number of accounts, newest first, whose days are created.
+const ACCOUNTS_MAX: usize = 200;
+
+/// Runs until the node stops. Each provider has its own loop, so one that is down delays no other.
+pub async fn reconcile_daily(api: ApiState) {
+    let (api, mut stop) = (&api, api.stop.subscribe());
+    let providers = PaymentMethod::providers();
+    let comparisons =
+        join_all(providers.map(|provider| repeat(api, DUE_INTERVAL, move || compare_next(api, provider))));
+    tokio::select! {
+        _ = join(comparisons, repeat(api, DAYS_INTERVAL, || start_ended_days(api))) => {}
+        _ = stop.wait_for(|is_stopping| *is_stopping) => {}
+    }
+}
+
+async fn repeat<F: Future<Output = ApiResult<()>>>(api: &ApiState, interval: Duration, step: impl Fn() -> F) {
+    loop {
+        sleep(interval).await;
+        if api.leader() == Some(api.node)
+            && let Err(problem) = step().await
+        {
+            tracing::info!(event = "reconciliation_paused", reason = %problem.detail, "a reconciliation was interrupted; trying again");
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+pub async fn start_ended_days(api: &ApiState) -> ApiResult<()> {
+    let state = api.clone();
+    for period in tokio::task::spawn_blocking(move || ended_days(&state)).await.map_err(Problem::storage)?? {
+        submit(api, Command::Reconciliation(ReconciliationRequest::Start(period))).await?;
+    }
+    Ok(())
+}
+
+/// Returns the days without a reconciliation, oldest first: all of active accounts, and those on which
+/// the mock or a disabled account has moved money.
+fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
+    let (view, now_ms) = (api.shop.read_local()?, api.shop.wall_ms());
+    let mut accounts = vec![(ProviderDays::new(api, &view, PaymentMethod::Mock, None)?, None)];
+    for id in view.document_ids::<ProviderAccount>(ListKey::ALL, None, true).take(ACCOUNTS_MAX) {
+        let id = id.map_err(Problem::storage)?;
+        let Some(document) = view.document(id).map_err(Problem::storage)? else { continue };
+        let account: ProviderAccount = document.read().map_err(Problem::storage)?;
+        let active_from_ms = (account.status == ProviderStatus::Active).then_some(document.created_ms);
+        accounts.push((ProviderDays::new(api, &view, account.provider, Some(id))?, active_from_ms));
+    }
+    let mut ended = Vec::new();
+    for (days, active_from_ms) in accounts {
+        for period in (-MISSED_DAYS_MAX..0).filter_map(|back| days.day(now_ms, back)) {
+            let books = PeriodBooks { view: &view, period: &period, now: period.to, has_reversals: true };
+            if now_ms < period.settled_ms() || books.content::<Reconciliation>(period.day_id(0))?.is_some() {
+                continue;
+            }
+            if active_from_ms.is_some_and(|from_ms| from_ms < period.to.ms())
+                || books.paid().next().is_some()
+                || !books.payouts()?.is_empty()
+                || !books.reversed()?.is_empty()
+            {
+                ended.push(period);
+            }
+        }
+    }
+    Ok(ended)
+}
+
+async fn compare_next(api: &ApiState, provider: PaymentMethod) -> ApiResult<()> {
+    let Some((document, reconciliation)) = next_due(api, provider)? else { return Ok(()) };
+    let (id, if_version) = (document.id, Some(document.version));
+    let problem = match sources::compare(&Comparer::new(api, reconciliation.period)).await {
+        Ok(Some(comparison)) => {
+            let record = ReconciliationRequest::Record { id, if_version, comparison: Box::new(comparison) };
+            let Err(problem) = submit(api, Command::Reconciliation(record)).await else { return Ok(()) };
+            Some(problem)
+        }
+        other => other.err(),
+    };
+    if problem.as_ref().is_some_and(|problem| problem.code == Code::VersionMismatch) {
+        return Ok(());
+    }
+    let error = problem.map(|problem| problem.detail.chars().take(TEXT_CHARS_MAX).collect());
+    let postpone = ReconciliationAction::Postpone { error, now_ms: api.shop.wall_ms() };
+    let operation = DocumentOperation::Perform(json_text(&postpone));
+    let request = DocumentRequest { kind: Reconciliation::KIND.number, id: Some(id), if_version, operation };
+    submit(api, Command::Document(request)).await
+}
+
+fn next_due(api: &ApiState, provider: PaymentMethod) -> ApiResult<Option<(Document, Reconciliation)>> {
+    let view = api.shop.read_local()?;
+    // A new reconciliation is due at its log time, which may be ahead of this node's clock.
+    let now_ms = api.shop.wall_ms().max(view.state().log_time_ms);
+    let [from, to] = [0, now_ms + 1].map(|ms| Reconciliation::scheduled_key(provider, ms));
+    let id = view.document_ids_between::<Reconciliation>(from, to).next();
+    id.map(|id| backlog::read(&view, id.map_err(Problem::storage)?)).transpose()
+}

@@ -1,0 +1,132 @@
+//! `GET /ledger/entries`: the postings of the whole ledger, of one account or of one order.
+
+use agora_actors::{ReadView, read::PlacedPosting};
+use agora_api_base::{
+    endpoint::Call,
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
+    response::{
+        page::PageView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        text::Text,
+        time::Time,
+    },
+    shared::actor_view::{ActorNames, ActorView},
+};
+use agora_domain::{
+    AccountId, Currency, OrderId, Uid,
+    document::DocumentRules,
+    ledger::{LedgerAccount, Leg},
+    payments::{Payment, Refund},
+};
+use serde::Serialize;
+
+use super::chart;
+
+/// Number of postings after which a filtered page ends, even if it is not full.
+const PAGE_READS_MAX: usize = 20_000;
+
+#[derive(Serialize)]
+struct PostingView {
+    id: String,
+    log_index: u64,
+    time: Time,
+    #[serde(flatten)]
+    actor: ActorView,
+    order_no: Option<String>,
+    documents: Vec<String>,
+    legs: Vec<LegView>,
+}
+
+#[derive(Serialize)]
+struct LegView {
+    account: String,
+    /// The holder of a wallet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    account_id: Option<Text<AccountId>>,
+    currency: Text<Currency>,
+    debit: i64,
+    credit: i64,
+}
+
+impl PostingView {
+    fn new(((log_index, position), posting): PlacedPosting, actor: ActorView) -> Self {
+        let documents =
+            posting.documents.iter().filter_map(|(kind, id)| Some(DocumentRules::find(*kind)?.id_text(*id)));
+        Self {
+            id: format!("{log_index}.{position}"),
+            log_index,
+            time: Time(posting.time_ms),
+            actor,
+            order_no: posting.order.map(OrderId::number),
+            documents: documents.collect(),
+            legs: posting.legs.iter().map(LegView::from).collect(),
+        }
+    }
+}
+
+impl From<&Leg> for LegView {
+    fn from(leg: &Leg) -> Self {
+        Self {
+            account: chart::describe(leg.account).0,
+            account_id: if let LedgerAccount::Wallet(holder) = leg.account { Some(Text(holder)) } else { None },
+            currency: Text(leg.amount.currency),
+            debit: leg.amount.minor.max(0),
+            credit: (-leg.amount.minor).max(0),
+        }
+    }
+}
+
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
+    let account = query.read_given("account", "a ledger account such as sales_revenue", |name| {
+        chart::is_account(name).then(|| name.to_owned())
+    })?;
+    let (limit, name) = (query.limit()?, format!("ledger entries {order:?} {account:?}"));
+    let cursor = call.cursor(&query, &name)?;
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let before = cursor.map_or((u64::MAX, u32::MAX), |cursor| ((cursor.after >> 32) as u64, cursor.after as u32));
+    let postings: Box<dyn Iterator<Item = _>> = match order {
+        None => Box::new(view.postings(0..=before.0)),
+        Some(id) => {
+            let postings =
+                view.order(id).and_then(|order| order.map_or(Ok(Vec::new()), |order| view.postings_of(&order)));
+            Box::new(postings.map_err(Problem::storage)?.into_iter().map(Ok))
+        }
+    };
+    let mut names = ActorNames::new(&view, call.caller);
+    let (mut data, mut last, mut has_more) = (Vec::new(), before, false);
+    for (read, posting) in
+        postings.skip_while(|posting| posting.as_ref().is_ok_and(|(place, _)| *place >= before)).enumerate()
+    {
+        has_more = data.len() == limit || read == PAGE_READS_MAX;
+        if has_more {
+            break;
+        }
+        let (place, mut posting) = posting.map_err(Problem::storage)?;
+        last = place;
+        if account.as_ref().is_none_or(|name| posting.legs.iter().any(|leg| chart::describe(leg.account).0 == *name)) {
+            if let (None, Some((_, document))) = (posting.order, posting.documents.first()) {
+                posting.order = order_of(&view, *document)?;
+            }
+            let actor = names.view(posting.actor)?;
+            data.push(PostingView::new((place, posting), actor));
+        }
+    }
+    let next = Cursor { after: u128::from(last.0) << 32 | u128::from(last.1), index: view.index() };
+    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next, now_s()));
+    let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+/// Returns the order of a payment or a refund. Surplus money is posted without a step of its order.
+fn order_of(view: &ReadView, document: Uid) -> ApiResult<Option<OrderId>> {
+    match view.content::<Payment>(document).map_err(Problem::storage)? {
+        Some(payment) => Ok(Some(payment.order_id)),
+        None => Ok(view.content::<Refund>(document).map_err(Problem::storage)?.map(|refund| refund.order_id)),
+    }
+}

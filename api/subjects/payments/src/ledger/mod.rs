@@ -1,0 +1,64 @@
+//! `/ledger`: the accounts of the books, their postings, and the trial balance.
+
+mod chart;
+mod entries;
+mod sums;
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::Endpoint,
+    response::{
+        page,
+        schema::{boolean, count, id, integer, list, object, one_of, or_null, string, time},
+    },
+    shared::actor_view::with_actor,
+};
+use agora_domain::people::Permission;
+use serde_json::{Value, json};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/ledger/trial-balance", Access::Shop, "getTrialBalance", sums::trial_balance)
+            .needs(Permission::CustomersRead)
+            .about("Returns the totals of the ledger at one log index. Debits equal credits in every currency.")
+            .reads(&["as_of"])
+            .gives("TrialBalance"),
+        Endpoint::get("/api/v2/ledger/accounts", Access::Shop, "listLedgerAccounts", sums::accounts)
+            .needs(Permission::PaymentsRead)
+            .about("Lists the accounts of the ledger with their types and balances. All wallets are one account.")
+            .reads(&["as_of"])
+            .gives("LedgerAccounts"),
+        Endpoint::get("/api/v2/ledger/entries", Access::Shop, "listLedgerEntries", entries::list)
+            .needs(Permission::PaymentsRead)
+            .about("Lists postings, newest first. The legs of each are balanced.")
+            .reads(&["order_no", "account", "limit", "cursor"])
+            .gives("LedgerEntryPage"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let sides = || [("currency", string()), ("debit", count()), ("credit", count())].into_iter();
+    let sum = || sides().chain([("account", string()), ("balance", integer())]);
+    json!({
+        "LedgerSum": object(sum()),
+        "CurrencySum": object(sides().chain([("difference", integer())])),
+        "TrialBalance": object([
+            ("balanced", boolean()),
+            ("accounts", list("LedgerSum")),
+            ("totals", list("CurrencySum")),
+            ("as_of_index", count()),
+        ]),
+        "LedgerAccount": object(sum().chain([("type", one_of(&["ASSET", "LIABILITY", "INCOME", "EXPENSE"]))])),
+        "LedgerAccounts": object([("data", list("LedgerAccount")), ("as_of_index", count())]),
+        "LedgerLeg": object(sides().chain([("account", string()), ("account_id?", id("acc_"))])),
+        "LedgerEntry": with_actor(object([
+            ("id", string()),
+            ("log_index", count()),
+            ("time", time()),
+            ("order_no", or_null(string())),
+            ("documents", json!({"type": "array", "items": string()})),
+            ("legs", list("LedgerLeg")),
+        ])),
+        "LedgerEntryPage": page::schema("LedgerEntry"),
+    })
+}

@@ -1,0 +1,160 @@
+//! The sums of the ledger's accounts, now or at an earlier time.
+
+use std::collections::BTreeMap;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Code, Details, Problem, Success},
+        reply::Reply,
+        text::Text,
+        time::ShopZone,
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{Currency, ledger::LedgerRow};
+use serde::Serialize;
+use serde_json::json;
+
+use super::chart;
+
+#[derive(Serialize)]
+struct TrialBalanceView {
+    /// True when debits equal credits in every currency.
+    balanced: bool,
+    accounts: Vec<SumView>,
+    totals: Vec<TotalView>,
+    as_of_index: u64,
+}
+
+#[derive(Serialize)]
+struct LedgerAccountsView {
+    data: Vec<SumView>,
+    as_of_index: u64,
+}
+
+#[derive(Serialize)]
+struct SumView {
+    account: String,
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    kind: Option<&'static str>,
+    currency: Text<Currency>,
+    debit: i128,
+    credit: i128,
+    balance: i128,
+}
+
+#[derive(Serialize)]
+struct TotalView {
+    currency: Text<Currency>,
+    debit: i128,
+    credit: i128,
+    difference: i128,
+}
+
+pub async fn trial_balance(call: Call) -> ApiResult<Reply> {
+    respond(&call, balance).await
+}
+
+pub async fn accounts(call: Call) -> ApiResult<Reply> {
+    respond(&call, |rows, as_of_index| LedgerAccountsView { data: sums(rows), as_of_index }).await
+}
+
+async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let is_past = query.given("as_of").is_some();
+    // Every node must return the same sums for the same `as_of`.
+    let view = call.view(if is_past { Reading::One } else { Reading::Many }).await?;
+    let zone = ShopZone::named(settings_in(&view, &call.api.shop)?.time_zone.as_deref());
+    let must_be = format!("a log index up to {}, a day such as 2026-11-20, or a time in RFC 3339", view.index());
+    let index = query.read_given("as_of", &must_be, |text| match text.parse::<u64>() {
+        Ok(index) => (index <= view.index()).then_some(Ok(index)),
+        Err(_) => zone.period(text).map(|(_, after_ms)| view.index_at(after_ms - 1)),
+    })?;
+    let index = index.unwrap_or(Ok(view.index())).map_err(Problem::storage)?;
+    let (read_index, staleness) = (view.index(), view.staleness());
+    let rows = if is_past {
+        tokio::task::spawn_blocking(move || rows_at(&view, index)).await.map_err(Problem::storage)??
+    } else {
+        rows_at(&view, index)?
+    };
+    Ok(Reply::json(Success::Ok, &show(&rows, index)).read(read_index, staleness))
+}
+
+fn rows_at(view: &ReadView, index: u64) -> ApiResult<Vec<LedgerRow>> {
+    if let Some(rows) = view.ledger_at(index).map_err(Problem::storage)? {
+        return Ok(rows);
+    }
+    let oldest_index = view.first_posting_index().map_err(Problem::storage)?.map_or(view.index(), |first| first - 1);
+    let detail = format!("postings are stored since release 0.6: requested index {index}, oldest {oldest_index}");
+    Err(Problem::new(Code::AsOfOutOfRange, detail).with(Details::Coded(json!({"oldest_index": oldest_index}))))
+}
+
+/// Returns one line per row, sorted by name and currency.
+fn sums(rows: &[LedgerRow]) -> Vec<SumView> {
+    let line = |row: &LedgerRow| {
+        let ((account, kind), debit, credit) = (chart::describe(row.account), row.debit_minor, row.credit_minor);
+        SumView { account, kind: Some(kind), currency: Text(row.currency), debit, credit, balance: debit - credit }
+    };
+    let mut sums: Vec<SumView> = rows.iter().map(line).collect();
+    sums.sort_by_cached_key(|sum| (sum.account.clone(), sum.currency.0));
+    sums
+}
+
+fn balance(rows: &[LedgerRow], as_of_index: u64) -> TrialBalanceView {
+    let mut totals: BTreeMap<Currency, (i128, i128)> = BTreeMap::new();
+    for row in rows {
+        let (debit, credit) = totals.entry(row.currency).or_default();
+        *debit += row.debit_minor;
+        *credit += row.credit_minor;
+    }
+    let total =
+        |(currency, (debit, credit))| TotalView { currency: Text(currency), debit, credit, difference: debit - credit };
+    TrialBalanceView {
+        balanced: totals.values().all(|(debit, credit)| debit == credit),
+        accounts: sums(rows).into_iter().map(|sum| SumView { kind: None, ..sum }).collect(),
+        totals: totals.into_iter().map(total).collect(),
+        as_of_index,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_domain::{
+        AccountId, Money,
+        ledger::{LedgerAccount, transfer},
+    };
+
+    use super::*;
+
+    #[test]
+    fn sums_beyond_64_bits_are_exact() {
+        let usd: Currency = "USD".parse().unwrap();
+        let mut rows = Vec::new();
+        for (minor, currency) in [(140, Currency::CNY), (70, usd)] {
+            let wallet = LedgerAccount::Wallet(AccountId::NOBODY);
+            for leg in transfer(LedgerAccount::WalletFunding, wallet, Money::new(minor, currency)) {
+                let mut row = LedgerRow::empty(leg.account, currency);
+                row.post(&leg, 1);
+                rows.push(row);
+            }
+        }
+        rows[0].debit_minor += i128::from(i64::MAX);
+        rows[1].credit_minor += i128::from(i64::MAX);
+        let body = balance(&rows, 9);
+        assert_eq!(
+            serde_json::to_string(&body).unwrap(),
+            concat!(
+                r#"{"balanced":true,"accounts":["#,
+                r#"{"account":"customer_wallets","currency":"CNY","debit":0,"credit":9223372036854775947,"balance":-9223372036854775947},"#,
+                r#"{"account":"customer_wallets","currency":"USD","debit":0,"credit":70,"balance":-70},"#,
+                r#"{"account":"wallet_funding","currency":"CNY","debit":9223372036854775947,"credit":0,"balance":9223372036854775947},"#,
+                r#"{"account":"wallet_funding","currency":"USD","debit":70,"credit":0,"balance":70}],"#,
+                r#""totals":[{"currency":"CNY","debit":9223372036854775947,"credit":9223372036854775947,"difference":0},"#,
+                r#"{"currency":"USD","debit":70,"credit":70,"difference":0}],"as_of_index":9}"#
+            )
+        );
+    }
+}

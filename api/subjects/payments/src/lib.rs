@@ -1,0 +1,51 @@
+//! Money: payments, refunds, reversals, their reconciliation with the providers, and the ledger.
+
+pub mod jobs;
+mod ledger;
+mod payments;
+pub mod reconciliations;
+mod refunds;
+mod reversals;
+
+use agora_api_base::{
+    endpoint::Endpoint, prometheus::MetricsPage, response::schema::union, state::ApiState, subject::Subject,
+};
+use serde_json::Value;
+
+use crate::reconciliations::backlog::Backlog;
+
+pub const SUBJECT: Subject = Subject { endpoints, schemas, start, write_metrics };
+
+fn endpoints() -> Vec<Endpoint> {
+    [
+        payments::endpoints(),
+        refunds::endpoints(),
+        reversals::endpoints(),
+        reconciliations::endpoints(),
+        ledger::endpoints(),
+    ]
+    .concat()
+}
+
+fn schemas() -> Value {
+    union([
+        payments::schemas(),
+        refunds::schemas(),
+        reversals::schemas(),
+        reconciliations::schemas(),
+        ledger::schemas(),
+    ])
+}
+
+fn start(api: &ApiState) {
+    jobs::payment_calls::start(api);
+}
+
+fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    payments::write_metrics(api, page);
+    let Ok(view) = api.shop.read_local() else { return };
+    if let Ok(Backlog { differences, overdue_days }) = Backlog::of(&view) {
+        page.gauge("agora_reconciliation_differences", "Open differences to the providers' records.", differences);
+        page.gauge("agora_reconciliation_overdue_days", "Days whose reconciliation is overdue.", overdue_days);
+    }
+}

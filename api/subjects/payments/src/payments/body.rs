@@ -1,0 +1,145 @@
+//! The request body of `POST /payments`.
+
+use std::net::IpAddr;
+
+use agora_api_base::{
+    request::{check::Check, fields::Object},
+    response::{
+        money::Amount,
+        problem::ApiResult,
+        schema::{body, boolean, label, of, one_of, string, text},
+    },
+};
+use agora_api_providers::options::check_huabei_months;
+use agora_domain::{
+    OrderId,
+    order::{Instalment, PaymentMethod},
+    payments::{AttemptChoices, HUABEI_MONTHS, NewPayment, Payer, PaymentScene},
+};
+use http::HeaderMap;
+use reqwest::Url;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::payer_address::payer_address;
+
+/// WeChat's limit for an openid.
+const OPENID_CHARS_MAX: usize = 128;
+/// Maximum length of a return URL after percent encoding.
+const URL_CHARS_MAX: usize = 1_000;
+
+pub fn schemas() -> Value {
+    json!({
+        "PaymentScene": one_of(&PaymentScene::ALL.map(PaymentScene::as_str)),
+        "NewPayment": body([
+            ("order_no", string()),
+            ("provider", of("PaymentMethod")),
+            ("scene?", of("PaymentScene")),
+            ("payer?", body([("openid?", label(OPENID_CHARS_MAX)), ("client_ip?", string())])),
+            ("return_url?", text(URL_CHARS_MAX)),
+            ("expected_total?", of("Money")),
+            ("kind?", of("Instalment")),
+            ("huabei_months?", of("HuabeiMonths")),
+            ("renew?", boolean()),
+        ]),
+        "HuabeiMonths": {"type": "integer", "enum": HUABEI_MONTHS},
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewPaymentBody<'a> {
+    order_no: String,
+    provider: Option<String>,
+    scene: Option<PaymentScene>,
+    payer: Option<Object<Payer>>,
+    return_url: Option<String>,
+    #[serde(borrow)]
+    expected_total: Option<Object<Amount<'a>>>,
+    kind: Option<Instalment>,
+    huabei_months: Option<u8>,
+    renew: Option<bool>,
+}
+
+impl NewPaymentBody<'_> {
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn read(self, default_provider: Option<PaymentMethod>) -> ApiResult<(NewPayment, AttemptChoices)> {
+        let mut check = Check::default();
+        let order =
+            self.order_no.parse().map(OrderId).ok().or_else(|| check.id(format_args!("/order_no"), &self.order_no));
+        let provider = self.provider.as_deref().or(default_provider.map(PaymentMethod::as_str));
+        let provider = check.payment_method(format_args!("/provider"), provider.unwrap_or_default());
+        let payer = self.payer.map(|payer| payer.0).unwrap_or_default();
+        check_payer(&mut check, &payer);
+        let scene = provider.map(|provider| check_scene(&mut check, provider, self.scene, &payer));
+        let return_url = self.return_url.and_then(|url| check_return_url(&mut check, &url));
+        let expected_total = check.expected_total("", self.expected_total);
+        let choices = AttemptChoices { huabei_months: self.huabei_months, renew: self.renew.unwrap_or_default() };
+        if let Some(months) = choices.huabei_months {
+            check_huabei_months(&mut check, format_args!("/huabei_months"), months);
+            if provider.is_some_and(|provider| provider != PaymentMethod::Alipay) {
+                check.wrong(format_args!("/huabei_months"), "INVALID", format_args!("is only for alipay"));
+            }
+        }
+        let ((order, provider), scene) = check.done(order.zip(provider).zip(scene))?;
+        Ok((NewPayment { order, provider, scene, payer, return_url, expected_total, instalment: self.kind }, choices))
+    }
+}
+
+/// Adds the address of a buyer who sends the request, where the provider requires it.
+///
+/// # Errors
+/// 400 if a field is missing that the provider requires for the scene.
+pub fn complete(mut request: NewPayment, buyer: Option<IpAddr>, headers: &HeaderMap) -> ApiResult<NewPayment> {
+    let (at, is_given) = match (request.provider, request.scene) {
+        (PaymentMethod::Wechat, PaymentScene::Jsapi) => ("/payer/openid", request.payer.openid.is_some()),
+        (PaymentMethod::Wechat, PaymentScene::H5) => {
+            request.payer.client_ip =
+                request.payer.client_ip.or_else(|| Some(payer_address(buyer?, headers).to_string()));
+            ("/payer/client_ip", request.payer.client_ip.is_some())
+        }
+        (PaymentMethod::Stripe, PaymentScene::Page) => ("/return_url", request.return_url.is_some()),
+        _ => return Ok(request),
+    };
+    let mut check = Check::default();
+    if !is_given {
+        let (scene, provider) = (request.scene.as_str(), request.provider.as_str());
+        check.wrong(format_args!("{at}"), "REQUIRED", format_args!("is required for the scene {scene} of {provider}"));
+    }
+    check.done(Some(request))
+}
+
+fn check_payer(check: &mut Check, payer: &Payer) {
+    if let Some(openid) = &payer.openid {
+        check.label(format_args!("/payer/openid"), openid, OPENID_CHARS_MAX);
+    }
+    if payer.client_ip.as_ref().is_some_and(|address| address.parse::<IpAddr>().is_err()) {
+        check.wrong(format_args!("/payer/client_ip"), "INVALID", format_args!("must be an IPv4 or IPv6 address"));
+    }
+}
+
+fn check_scene(check: &mut Check, provider: PaymentMethod, given: Option<PaymentScene>, payer: &Payer) -> PaymentScene {
+    let supported = PaymentScene::of(provider);
+    let is_in_wechat = provider == PaymentMethod::Wechat && payer.openid.is_some();
+    let scene = given.unwrap_or(if is_in_wechat { PaymentScene::Jsapi } else { supported[0] });
+    if !supported.contains(&scene) {
+        let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
+        check.wrong(
+            format_args!("/scene"),
+            "INVALID",
+            format_args!("must be one of {names} for {}", provider.as_str()),
+        );
+    }
+    scene
+}
+
+fn check_return_url(check: &mut Check, text: &str) -> Option<String> {
+    let is_valid = |url: &Url| matches!(url.scheme(), "http" | "https") && url.as_str().len() <= URL_CHARS_MAX;
+    let url = Url::parse(text).ok().filter(is_valid);
+    if url.is_none() {
+        let message = format_args!("must be an http or https URL of at most {URL_CHARS_MAX} characters");
+        check.wrong(format_args!("/return_url"), "INVALID", message);
+    }
+    url.map(String::from)
+}

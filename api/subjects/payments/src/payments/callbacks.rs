@@ -1,0 +1,232 @@
+//! Verifies a provider's callback and records its report, on any node.
+//!
+//! Invariants: nothing is written for a callback that is rejected, and a callback is accepted only
+//! when its report is committed, because the provider repeats it until then.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView, WriteRequest};
+use agora_api_base::{
+    access::auth::{Principal, key_hash},
+    config::ApiConfig,
+    documents::own_writes::accepted,
+    parts::Part,
+    request::fingerprint::fingerprint,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_api_providers::{
+    callback_counts::CallbackCounts,
+    callback_steps::{CallbackFailure, refused},
+    registry::ProviderRegistry,
+};
+use agora_connectors::{CallbackRefusal, PaymentProvider, ProviderNotice};
+use agora_domain::{
+    Command, KeyRef, Money, Uid,
+    document::AUDIT_LEVEL,
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{Payment, PaymentCommand, PaymentReport, Refund, RefundReport, RefundRequest},
+    people::{Actor, Requester},
+};
+use http::HeaderMap;
+use tokio::time::{Instant, timeout_at};
+
+use super::{reversal_callbacks::ReversalCallback, view::StoredPayment};
+
+/// Maximum time to record a callback. WeChat Pay waits five seconds for the response.
+const CALLBACK_TIMEOUT: Duration = Duration::from_secs(4);
+
+pub struct ReceivedCallback<'a> {
+    pub provider: PaymentMethod,
+    /// `None` for the mock provider.
+    pub account: Option<Uid>,
+    pub headers: &'a HeaderMap,
+    /// The bytes exactly as they were received.
+    pub body: &'a [u8],
+    /// The time with which the signed time is compared, in milliseconds since the Unix epoch.
+    pub now_ms: i64,
+    pub trace: u128,
+}
+
+/// A report that changes a payment or refund, with the version that it was compared with.
+struct NewReport {
+    command: Command,
+    version: u64,
+}
+
+impl NewReport {
+    /// Schedules a query, for a callback that shows only that there is news.
+    fn query(StoredPayment { document, .. }: &StoredPayment) -> Self {
+        Self { command: Command::Payment(PaymentCommand::CallNow { payment: document.id }), version: document.version }
+    }
+}
+
+/// Verifies, records and counts a callback.
+///
+/// # Errors
+/// 4xx if it is not genuine or does not match a payment or refund, 5xx if it must be sent again.
+pub async fn receive_callback(api: &ApiState, callback: &ReceivedCallback<'_>) -> ApiResult<()> {
+    let result = callback.process(api).await;
+    api.part::<PaymentCallbacks>().0.finish(callback.provider.as_str(), result, callback.trace)
+}
+
+impl ReceivedCallback<'_> {
+    /// Returns the `result` in the metrics.
+    async fn process(&self, api: &ApiState) -> Result<&'static str, CallbackFailure> {
+        let deadline = Instant::now() + CALLBACK_TIMEOUT;
+        let provider = api.part::<ProviderRegistry>().get(&api.shop.read_local()?, self.provider, self.account)?;
+        let notice = self.verify(provider.as_ref(), deadline).await?;
+        let mut view = api.shop.read_local()?;
+        let callback = ReversalCallback { api, provider: provider.as_ref(), now_ms: self.now_ms, deadline };
+        // This node's rows may be old. They suffice for a payment that they contain, because it
+        // never returns to an earlier status. A refund does when it is retried.
+        let report = match notice {
+            ProviderNotice::Ignored => return Ok("ignored"),
+            ProviderNotice::Payment { pay_no, report: PaymentReport::StillOpen } => {
+                let stored = pay_no.parse().map_or(Ok(None), |id| StoredPayment::find(&view, id))?;
+                let stored = stored.filter(|stored| stored.payment.in_transit && self.is_about(&stored.payment));
+                let Some(stored) = stored else { return Ok("ignored") };
+                // The debit has failed, unless this is an earlier callback. A query shows which.
+                Some(NewReport::query(&stored))
+            }
+            ProviderNotice::Payment { report: PaymentReport::Processing, .. }
+                if api.shop.cluster().journal().feature_level() < AUDIT_LEVEL =>
+            {
+                return Ok("ignored");
+            }
+            ProviderNotice::Reversal { payment, report } => {
+                drop(view);
+                let stored = callback.find_payment(&payment).await?.filter(|stored| self.is_about(&stored.payment));
+                let Some(stored) = stored else { return Ok("ignored") };
+                let recorded = Box::pin(callback.record(stored, report)).await.map_err(CallbackFailure::from);
+                return recorded.inspect_err(|failure| self.warn(&payment, failure));
+            }
+            ProviderNotice::Refunded { transaction_id } => {
+                let stored = callback.find_payment(&transaction_id).await?;
+                let Some(stored) = stored.filter(|stored| self.is_about(&stored.payment)) else { return Ok("ignored") };
+                Some(NewReport::query(&stored))
+            }
+            ProviderNotice::Payment { pay_no, report } => {
+                let id = pay_no.parse().map_err(|_| unknown_number())?;
+                let mut stored = StoredPayment::find(&view, id)?;
+                if stored.is_none() {
+                    view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+                    stored = StoredPayment::find(&view, id)?;
+                }
+                self.of_payment(stored, report).inspect_err(|failure| self.warn(&pay_no, failure))?
+            }
+            ProviderNotice::Refund { refund_no, amount, report } => {
+                view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+                self.of_refund(&view, refund_no.clone(), amount, report)
+                    .inspect_err(|failure| self.warn(&refund_no, failure))?
+            }
+        };
+        drop(view);
+        let Some(report) = report else { return Ok("repeated") };
+        Ok(if self.record(api, report, deadline).await? { "accepted" } else { "repeated" })
+    }
+
+    async fn verify(
+        &self,
+        provider: &dyn PaymentProvider,
+        deadline: Instant,
+    ) -> Result<ProviderNotice, CallbackFailure> {
+        let mut notice = provider.verify_callback(self.headers, self.body, self.now_ms);
+        if matches!(notice, Err(CallbackRefusal::UnknownKey))
+            && timeout_at(deadline, provider.refresh_keys(self.now_ms)).await == Ok(Ok(()))
+        {
+            notice = provider.verify_callback(self.headers, self.body, self.now_ms);
+        }
+        notice.map_err(|refusal| refused(&refusal))
+    }
+
+    /// Logs a genuine callback that is rejected, because money may have moved without a posting.
+    fn warn(&self, number: &str, failure: &CallbackFailure) {
+        let (provider, detail) = (self.provider.as_str(), &failure.problem.detail);
+        tracing::warn!(event = "callback_unmatched", provider, number, %detail, "a signed callback does not match the books; rejecting it");
+    }
+
+    /// Whether the payment was made through the account whose keys have verified the callback.
+    fn is_about(&self, payment: &Payment) -> bool {
+        payment.provider == self.provider && payment.provider_account_id.map(PrefixedId::uid) == self.account
+    }
+
+    fn of_payment(
+        &self,
+        stored: Option<StoredPayment>,
+        report: PaymentReport,
+    ) -> Result<Option<NewReport>, CallbackFailure> {
+        let StoredPayment { document, payment } =
+            stored.filter(|stored| self.is_about(&stored.payment)).ok_or_else(unknown_number)?;
+        let is_new = if let PaymentReport::Paid { amount, .. } = report {
+            check_amount(payment.collected(), amount)?;
+            !payment.status.is_captured()
+        } else {
+            payment.status.is_open() && !(payment.in_transit && report == PaymentReport::Processing)
+        };
+        let command = Command::Payment(PaymentCommand::Report { payment: document.id, report });
+        Ok(is_new.then_some(NewReport { command, version: document.version }))
+    }
+
+    fn of_refund(
+        &self,
+        view: &ReadView,
+        refund_no: String,
+        amount: Money,
+        report: RefundReport,
+    ) -> Result<Option<NewReport>, CallbackFailure> {
+        let id = Refund::id_of(&refund_no).ok_or_else(unknown_number)?;
+        let document = view.document::<Refund>(id.into()).map_err(Problem::storage)?.ok_or_else(unknown_number)?;
+        let refund: Refund = document.read().map_err(Problem::storage)?;
+        let payout = refund.payout(&refund_no).ok_or_else(unknown_number)?;
+        let stored = StoredPayment::find(view, payout.payment_id.ok_or_else(unknown_number)?.uid())?;
+        if !stored.is_some_and(|stored| self.is_about(&stored.payment)) {
+            return Err(unknown_number());
+        }
+        // An abandoned number may have had the amount before a set-off.
+        if payout.refund_no == refund_no || payout.set_off_minor == 0 {
+            check_amount(payout.sent(), amount)?;
+        }
+        let is_new = refund.is_changed_by(&refund_no, &report);
+        let command = Command::Refund(RefundRequest::Report { refund_no, report });
+        Ok(is_new.then_some(NewReport { command, version: document.version }))
+    }
+
+    /// Returns false if a copy of the callback was faster. The status of the document makes a report
+    /// count once; the key only lets simultaneous copies share one transaction.
+    async fn record(
+        &self,
+        api: &ApiState,
+        NewReport { command, version }: NewReport,
+        deadline: Instant,
+    ) -> ApiResult<bool> {
+        let fingerprint = fingerprint(&command);
+        let hash = key_hash(Principal::Anyone, "POST", "callback", &format!("{fingerprint} {version}"));
+        let requester = Requester::of(Actor::Provider);
+        let request = WriteRequest { key: KeyRef { hash, fingerprint }, trace: self.trace, command, requester };
+        Ok(!accepted(api.shop.submit(request, deadline).await?)?.replayed)
+    }
+}
+
+fn unknown_number() -> CallbackFailure {
+    let problem = Problem::new(Code::NotFound, "this account has no payment or refund with this number");
+    CallbackFailure { label: "unknown_number", problem }
+}
+
+fn check_amount(expected: Money, reported: Money) -> Result<(), CallbackFailure> {
+    if reported == expected {
+        return Ok(());
+    }
+    let label = if reported.currency == expected.currency { "wrong_amount" } else { "wrong_currency" };
+    let detail = format!("the amounts differ: expected {expected}, reported {reported}");
+    Err(CallbackFailure { label, problem: Problem::new(Code::ValidationFailed, detail) })
+}
+
+pub struct PaymentCallbacks(pub CallbackCounts);
+
+impl Part for PaymentCallbacks {
+    fn new(_: &ApiConfig) -> Self {
+        Self(CallbackCounts::default())
+    }
+}

@@ -1,0 +1,64 @@
+//! `GET /payments`: the attempts, newest first.
+
+use agora_api_base::{
+    documents::sorted_page,
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, FieldError, Problem},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    OrderId, Uid,
+    document::ListKey,
+    order::PaymentMethod,
+    payments::{AttemptStatus, Payment},
+};
+
+use super::view::{StoredPayment, parse_pay_no};
+
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
+    let statuses = query.read_choices("status_in", &AttemptStatus::ALL, AttemptStatus::as_str)?;
+    let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+    match order {
+        Some(order) => call.check_order(order).await?,
+        None if call.caller.account.is_some() => {
+            let message = "order_no is required: you can list only the payments of one of your orders";
+            return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
+        }
+        None => {}
+    }
+    let found = match query.search_text()? {
+        Some(text) => Some(search(&call, text.trim()).await?),
+        None => None,
+    };
+    let key = match (order.or(found.map(|(order, _)| order)), statuses.as_slice()) {
+        (Some(order), _) => Payment::of_order(order),
+        (None, [status]) => Payment::with_status(*status),
+        (None, _) => ListKey::ALL,
+    };
+    sorted_page::<Payment, _>(&call, key, true, |_, document| {
+        let stored = StoredPayment::of(document.clone())?;
+        let payment = &stored.payment;
+        let is_wanted = (statuses.is_empty() || statuses.contains(&payment.status))
+            && provider.is_none_or(|provider| provider == payment.provider)
+            && found.is_none_or(|(order, only)| order == payment.order_id && only.is_none_or(|id| id == document.id));
+        Ok(is_wanted.then(|| stored.seen_by(call.caller)))
+    })
+    .await
+}
+
+/// Returns the order that a number or transaction id belongs to, and the payment if it names one.
+/// Any other text gives an order that does not exist.
+async fn search(call: &Call, text: &str) -> ApiResult<(OrderId, Option<Uid>)> {
+    let view = call.view(Reading::Many).await?;
+    let by_transaction = view.document_by_code::<Payment>(text).map_err(Problem::storage)?;
+    let id = by_transaction.map(|document| document.id).or(parse_pay_no(text).ok());
+    Ok(match id.map_or(Ok(None), |id| StoredPayment::find(&view, id))? {
+        Some(stored) => (stored.payment.order_id, id),
+        None => (OrderId::parse_number_or_id(text).unwrap_or(OrderId(Uid(0))), None),
+    })
+}

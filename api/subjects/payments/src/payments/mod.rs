@@ -1,0 +1,47 @@
+//! `/payments` and `/callbacks`: attempts to pay an order, and the providers' reports about them.
+
+mod body;
+mod callback_routes;
+mod callbacks;
+mod list;
+mod mock_reversals;
+mod payer_address;
+mod reversal_callbacks;
+mod routes;
+mod view;
+mod waiting;
+
+use agora_api_base::{endpoint::Endpoint, prometheus::MetricsPage, response::schema::merge, state::ApiState};
+use agora_domain::order::PaymentMethod;
+use serde_json::Value;
+
+pub use callbacks::{ReceivedCallback, receive_callback};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    routes::endpoints().into_iter().chain([mock_reversals::endpoint()]).chain(callback_routes::endpoints()).collect()
+}
+
+pub fn schemas() -> Value {
+    merge([body::schemas(), mock_reversals::schemas(), view::schemas()])
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    const PAYMENTS: &str = "agora_payments_total";
+    const REFUNDS: &str = "agora_refunds_total";
+    let counts = api.shop.metrics().payments;
+    page.head(PAYMENTS, "counter", "Attempts to pay and their results, as applied on this node.");
+    for provider in PaymentMethod::ALL {
+        for (result, count) in counts.payments(provider) {
+            page.sample(PAYMENTS, &format!("provider=\"{}\",result=\"{result}\"", provider.as_str()), count);
+        }
+    }
+    page.head(REFUNDS, "counter", "Refunds and their results, as applied on this node.");
+    for (result, count) in counts.refunds() {
+        page.sample(REFUNDS, &format!("result=\"{result}\""), count);
+    }
+    api.part::<callbacks::PaymentCallbacks>().0.write(
+        page,
+        "agora_payment_callbacks_total",
+        "Callbacks of payment providers that this node has received.",
+    );
+}

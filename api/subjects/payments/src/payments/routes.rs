@@ -1,0 +1,189 @@
+//! `/payments`: starting, reading, querying and closing attempts.
+
+use std::time::Duration;
+
+use agora_actors::{ReadView, Written};
+use agora_api_base::{
+    access::{auth::Access, permissions::OpenTo},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        headers::{self, Reading},
+    },
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    Command, Uid,
+    document::DocumentBody,
+    order::PaymentMethod,
+    payments::{AttemptChoices, AttemptStatus, NewPayment, Payment, PaymentCommand},
+    people::Permission,
+};
+use http::Method;
+
+use super::{
+    body::{NewPaymentBody, complete},
+    list::list,
+    view::{StoredPayment, parse_pay_no},
+    waiting::wait_for,
+};
+
+const PAYMENTS: &str = "/api/v2/payments";
+/// Default time that a write waits for the provider's response.
+const PROVIDER_WAIT: Duration = Duration::from_secs(3);
+/// Minimum time from the last change of a payment to a query by its buyer, in milliseconds.
+const BUYER_QUERY_PAUSE_MS: i64 = 5_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let starting = |path, operation, provider| {
+        Endpoint::write(Method::POST, path, operation, move |call| start(call, provider))
+            .reads(&["wait"])
+            .takes("NewPayment")
+            .makes("PaymentAttempt")
+    };
+    vec![
+        starting(PAYMENTS, "createPayment", None)
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Starts an attempt to pay an order, and returns the action with which the buyer completes it."),
+        starting("/api/payment/create", "createPaymentByAlias", Some(PaymentMethod::Wechat))
+            .needs(Permission::OrdersWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Another name of `POST /payments`. Without `provider`, it uses WeChat Pay."),
+        Endpoint::get(PAYMENTS, Access::Shop, "listPayments", list)
+            .needs(Permission::PaymentsRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Lists attempts to pay, the newest first.")
+            .reads(&["order_no", "status_in", "provider", "q", "limit", "cursor"])
+            .gives("PaymentAttemptPage"),
+        Endpoint::get("/api/v2/payments/{pay_no}", Access::Shop, "getPayment", read)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Returns an attempt. With `wait`, the response is delayed until the attempt is no longer open.")
+            .reads(&["wait", "until"])
+            .gives("PaymentAttempt"),
+        Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/query", "queryPayment", query)
+            .needs(Permission::PaymentsWrite)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Requests the state of an attempt from its provider now, with its refunds and disputes there.")
+            .reads(&["wait"])
+            .may_take("Nothing")
+            .gives("PaymentAttempt"),
+        Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/close", "closePayment", close)
+            .needs(Permission::PaymentsWrite)
+            .about("Closes an open attempt. The order can still be paid with another one.")
+            .may_take("Nothing")
+            .gives("PaymentAttempt"),
+    ]
+}
+
+async fn start(mut call: Call, default_provider: Option<PaymentMethod>) -> ApiResult<Reply> {
+    let wait = call.query()?.wait()?.unwrap_or(PROVIDER_WAIT);
+    let (request, choices) = parse::<NewPaymentBody>(&call.body().await?)?.read(default_provider)?;
+    let command = |request: NewPayment| {
+        let (request, is_plain) = (Box::new(request), choices == AttemptChoices::default());
+        Command::Payment(if is_plain {
+            PaymentCommand::Start(request)
+        } else {
+            PaymentCommand::StartWith(request, choices)
+        })
+    };
+    // The buyer's address is not part of the fingerprint, because it can change before a retry.
+    let key = call.key(&command(request.clone()))?;
+    let request = complete(request, call.address, &call.headers)?;
+    call.check_order(request.order).await?;
+    call.check_payment(request.provider)?;
+    if request.provider == PaymentMethod::CashOnDelivery {
+        call.check_guest_enabled().await?;
+    }
+    let written = call.write_under(key, command(request)).await?;
+    let stored = wait_for(&call.api, written_payment(&written)?, wait, is_opened).await;
+    let location = format!("{PAYMENTS}/{}", stored.document.id);
+    Ok(show(&call, Success::Created, stored).written(written.index, written.replayed).at(location))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let wait = query.wait()?.unwrap_or_default();
+    let until_action = query.read("until", "action", |text| (text == "action").then_some(()))?.is_some();
+    let view = call.view(Reading::One).await?;
+    let (stored, index, staleness) = (own_payment(&call, &view)?, view.index(), view.staleness());
+    drop(view);
+    let stored = wait_for(&call.api, stored, wait, if until_action { is_opened } else { has_ended }).await;
+    let (version, index) = (stored.document.version, index.max(stored.document.index));
+    let is_known = headers::has_already(&call.headers, version);
+    let reply = if is_known { Reply::not_modified(version) } else { show(&call, Success::Ok, stored) };
+    // The age of the rows was measured before the wait.
+    Ok(reply.read(index, staleness.filter(|_| wait.is_zero())))
+}
+
+async fn query(mut call: Call) -> ApiResult<Reply> {
+    let (payment, wait) = (pay_no(&call)?, call.query()?.wait()?.unwrap_or(PROVIDER_WAIT));
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    if call.caller.account.is_some() {
+        let view = call.view(Reading::One).await?;
+        let stored = own_payment(&call, &view)?;
+        if !buyer_may_query(&stored, call.api.shop.wall_ms()) {
+            return Ok(show(&call, Success::Ok, stored).read(view.index(), view.staleness()));
+        }
+    }
+    let written = call.write(Command::Payment(PaymentCommand::CallNow { payment })).await?;
+    let stored = written_payment(&written)?;
+    let version = stored.document.version;
+    // A query that finds reversals changes the payment several times, and stays due until the last.
+    let calls = stored.payment.calls.clone();
+    let is_answered = |now: &StoredPayment| {
+        now.document.due.is_none() || (now.document.version > version && now.payment.calls != calls)
+    };
+    let stored = wait_for(&call.api, stored, wait, is_answered).await;
+    Ok(show(&call, Success::Ok, stored).written(written.index, written.replayed))
+}
+
+/// Buyers must not exhaust the merchant's rate limit at the provider, or restart failing calls.
+fn buyer_may_query(StoredPayment { document, payment }: &StoredPayment, now_ms: i64) -> bool {
+    payment.status == AttemptStatus::Pending
+        && payment.calls.count == 0
+        && now_ms - document.updated_ms >= BUYER_QUERY_PAUSE_MS
+}
+
+async fn close(mut call: Call) -> ApiResult<Reply> {
+    let payment = pay_no(&call)?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let written = call.write(Command::Payment(PaymentCommand::Close { payment })).await?;
+    Ok(show(&call, Success::Ok, written_payment(&written)?).written(written.index, written.replayed))
+}
+
+fn is_opened(stored: &StoredPayment) -> bool {
+    stored.payment.status != AttemptStatus::Created
+}
+
+fn has_ended(stored: &StoredPayment) -> bool {
+    !stored.payment.status.is_open()
+}
+
+fn pay_no(call: &Call) -> ApiResult<Uid> {
+    call.parsed("pay_no", Payment::KIND.name, parse_pay_no)
+}
+
+fn own_payment(call: &Call, view: &ReadView) -> ApiResult<StoredPayment> {
+    let id = pay_no(call)?;
+    let is_own = |stored: &StoredPayment| call.may_use_order(stored.payment.order_id, stored.payment.customer_id);
+    StoredPayment::find(view, id)?.filter(is_own).ok_or_else(|| Problem::not_found(Payment::KIND.name, id.to_string()))
+}
+
+fn written_payment(written: &Written) -> ApiResult<StoredPayment> {
+    StoredPayment::of(written_document(written)?.clone())
+}
+
+fn show(call: &Call, success: Success, stored: StoredPayment) -> Reply {
+    let version = stored.document.version;
+    Reply::json(success, &stored.seen_by(call.caller)).version(version)
+}

@@ -1,0 +1,197 @@
+//! `/reconciliations`: whether the shop's payments and refunds are those that the providers report.
+//!
+//! Reading order: [`periods`] (days and windows), [`books`] (the shop's side), [`comparer`], then
+//! [`sources`] and [`upload`] (the provider's side), and [`worker`] (the leader's daily work).
+
+pub mod backlog;
+pub mod books;
+pub mod comparer;
+pub mod periods;
+pub mod sources;
+mod upload;
+mod views;
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, json_text, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        as_sent::SentRequest,
+        body::{parse, parse_or_empty},
+        check::Check,
+        headers::Reading,
+    },
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    Command,
+    command::TEXT_CHARS_MAX,
+    document::{DocumentBody, DocumentOperation, ListKey},
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{
+        Difference, DifferenceStatus, Reconciliation, ReconciliationAction, ReconciliationRequest,
+        ReconciliationStatus, SignOff,
+    },
+    people::Permission,
+};
+use http::Method;
+use serde::{Deserialize, de::DeserializeOwned};
+
+pub use self::views::schemas;
+use self::{
+    periods::NewReconciliation,
+    views::{ReconciliationView, STATUSES, find, show_written},
+};
+
+const PATH: &str = "/api/v2/reconciliations";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "startReconciliation", start).needs(Permission::PaymentsWrite)
+            .about("Compares a day with the provider's file, or the last hours by queries. A day that exists is compared again.")
+            .takes("NewReconciliation")
+            .accepts("Reconciliation"),
+        Endpoint::get(PATH, Access::Shop, "listReconciliations", list).needs(Permission::PaymentsRead)
+            .about("Lists reconciliations, the latest day first.")
+            .reads(&["provider", "status_in", "limit", "cursor"])
+            .gives("ReconciliationPage"),
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read).needs(Permission::PaymentsRead)
+            .about("Returns a reconciliation with the totals of both sides.")
+            .gives("Reconciliation"),
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload).needs(Permission::PaymentsWrite)
+            .about("Compares a day with the provider's file in the body, and posts its fees once.")
+            .reads(&["time_zone"])
+            .takes_file()
+            .gives("Reconciliation"),
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close).needs(Permission::PaymentsWrite)
+            .about("Closes a day that has no open differences.")
+            .may_take("DayClosing")
+            .gives("Reconciliation"),
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences).needs(Permission::PaymentsRead)
+            .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
+            .reads(&["status", "limit", "cursor"])
+            .gives("DifferencePage"),
+        Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference).needs(Permission::PaymentsRead)
+            .about("Returns a difference.")
+            .gives("Difference"),
+        Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve).needs(Permission::PaymentsWrite)
+            .about("Accepts a difference with a note that explains it, or books it as a refund or dispute.")
+            .takes("DifferenceResolution")
+            .gives("Difference"),
+    ]
+}
+
+async fn start(mut call: Call) -> ApiResult<Reply> {
+    let body: NewReconciliation = parse(&call.body().await?)?;
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    // A window and `today` mean another period when the request is repeated.
+    let sent = SentRequest::of_content(&call, &view, json_text(&body).as_bytes())?;
+    let period = body.period(&call.api, &view);
+    drop(view);
+    let written = match sent.answer()? {
+        Some(written) => written,
+        None => call.write_under(sent.key, Command::Reconciliation(ReconciliationRequest::Start(period?))).await?,
+    };
+    let location = format!("{PATH}/{}{}", Reconciliation::KIND.id_prefix, written_document(&written)?.id);
+    Ok(show_written(&written, Success::Accepted)?.at(location))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let provider = query.read_given("provider", periods::PROVIDERS, PaymentMethod::provider_named)?;
+    let statuses: Vec<ReconciliationStatus> =
+        query.read_list("status_in", &format!("a list of {}", STATUSES.join(", ")), named)?;
+    documents::sorted_page::<Reconciliation, _>(&call, ListKey::ALL, true, |_, document| {
+        let Reconciliation { period, status, .. } = document.read().map_err(Problem::storage)?;
+        let is_selected = provider.is_none_or(|provider| provider == period.provider)
+            && (statuses.is_empty() || statuses.contains(&status));
+        is_selected.then(|| ReconciliationView::new(document, document.index)).transpose()
+    })
+    .await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let document = find(&call, &view)?;
+    let reply = Reply::json(Success::Ok, &ReconciliationView::new(&document, document.index)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+}
+
+async fn close(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Reconciliation>(&call)?;
+    let SignOffBody { note } = parse_or_empty(&call.body().await?)?;
+    let action = ReconciliationAction::Close(sign_off(&call, note, false)?);
+    show_written(
+        &documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?,
+        Success::Ok,
+    )
+}
+
+async fn differences(call: Call) -> ApiResult<Reply> {
+    let status: Option<DifferenceStatus> = call.query()?.read_given("status", "OPEN or RESOLVED", named)?;
+    find(&call, &call.view(Reading::One).await?)?;
+    let key = Difference::of(&path_id::<Reconciliation>(&call)?.to_string());
+    documents::page::<Difference, _>(&call, key, |_, document| {
+        let difference: Difference = document.read().map_err(Problem::storage)?;
+        let is_selected = status.is_none_or(|status| status == difference.status);
+        Ok(is_selected.then(|| DocumentView::with(difference, document, document.index)))
+    })
+    .await
+}
+
+async fn read_difference(call: Call) -> ApiResult<Reply> {
+    let (list, id) = (Difference::of(call.param("reconciliation_id")), path_id::<Difference>(&call)?);
+    let view = call.view(Reading::One).await?;
+    let document = view.document(id).map_err(Problem::storage)?.filter(|document| document.keys.contains(&list));
+    let document = document.ok_or_else(|| Problem::not_found(Difference::KIND.name, id.to_string()))?;
+    let reply = Reply::json(Success::Ok, &DocumentView::<Difference>::new(&document, document.index)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+}
+
+async fn resolve(mut call: Call) -> ApiResult<Reply> {
+    let (id, difference) = (path_id::<Reconciliation>(&call)?.uid(), path_id::<Difference>(&call)?.uid());
+    let ResolutionBody { note, book } = parse_or_empty(&call.body().await?)?;
+    let resolution = sign_off(&call, note, !book)?;
+    let request = if book {
+        ReconciliationRequest::Book { id, difference, resolution }
+    } else {
+        ReconciliationRequest::Resolve { id, difference, resolution }
+    };
+    let written = call.write(Command::Reconciliation(request)).await?;
+    documents::show_written::<Difference>(&written, written_document(&written)?, Success::Ok)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SignOffBody {
+    #[serde(default)]
+    note: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ResolutionBody {
+    #[serde(default)]
+    note: String,
+    #[serde(default)]
+    book: bool,
+}
+
+fn sign_off(call: &Call, note: String, needs_note: bool) -> ApiResult<SignOff> {
+    let mut check = Check::default();
+    if needs_note && note.trim().is_empty() {
+        check.wrong(format_args!("/note"), "REQUIRED", format_args!("must explain the difference"));
+    }
+    let note = check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX);
+    check.done(note.map(|note| SignOff { by: call.principal().public_name(), note }))
+}
+
+/// Returns the variant of an enum that has this name in JSON.
+fn named<T: DeserializeOwned>(name: &str) -> Option<T> {
+    serde_json::from_value(name.into()).ok()
+}

@@ -1,0 +1,129 @@
+//! The period that a reconciliation covers: a day in the provider's time zone, or the last hours.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    request::check::Check,
+    response::{
+        problem::{ApiResult, FieldError, Problem},
+        time::ShopZone,
+    },
+    shared::settings::settings_in,
+    state::ApiState,
+};
+use agora_api_providers::registry::active_account;
+use agora_domain::{
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    order::PaymentMethod,
+    payments::{ProviderAccount, ReconciledPeriod},
+    time::{TimeSpan, Timestamp},
+};
+use serde::{Deserialize, Serialize};
+
+pub const PROVIDERS: &str = "one of wechat, alipay, stripe, mock";
+const WINDOW_MIN: TimeSpan = TimeSpan { ms: 60_000 };
+const WINDOW_MAX: TimeSpan = TimeSpan { ms: 24 * 3_600_000 };
+const DATE_CHARS: usize = "2026-11-20".len();
+
+/// The days of one account at a provider.
+pub struct ProviderDays {
+    provider: PaymentMethod,
+    account: Option<DocumentId<ProviderAccount>>,
+    zone: ShopZone,
+}
+
+impl ProviderDays {
+    pub fn new(
+        api: &ApiState,
+        view: &ReadView,
+        provider: PaymentMethod,
+        account: Option<DocumentId<ProviderAccount>>,
+    ) -> ApiResult<Self> {
+        let zone = match provider {
+            PaymentMethod::Wechat | PaymentMethod::Alipay => ShopZone::named(Some("Asia/Shanghai")),
+            PaymentMethod::Stripe => ShopZone::named(Some("UTC")),
+            _ => ShopZone::named(settings_in(view, &api.shop)?.time_zone.as_deref()),
+        };
+        Ok(Self { provider, account, zone })
+    }
+
+    /// Returns the day that is `days` after the day of a time. `None` before 1970.
+    pub fn day(&self, time_ms: i64, days: i32) -> Option<ReconciledPeriod> {
+        let (from_ms, to_ms) = (self.zone.day_start(time_ms, days), self.zone.day_start(time_ms, days + 1));
+        let date = self.zone.local_text(from_ms).chars().take(DATE_CHARS).collect();
+        Some(ReconciledPeriod { date: Some(date), ..self.window(from_ms, to_ms)? })
+    }
+
+    fn window(&self, from_ms: i64, to_ms: i64) -> Option<ReconciledPeriod> {
+        let (from, to) = (Timestamp::from_ms(from_ms)?, Timestamp::from_ms(to_ms)?);
+        Some(ReconciledPeriod { provider: self.provider, provider_account_id: self.account, date: None, from, to })
+    }
+
+    fn named(&self, date: &str, now_ms: i64) -> Option<ReconciledPeriod> {
+        match date {
+            "today" => self.day(now_ms, 0),
+            "yesterday" => self.day(now_ms, -1),
+            _ => self.day(
+                self.zone.period(date).filter(|(from_ms, _)| date.len() == DATE_CHARS && *from_ms <= now_ms)?.0,
+                0,
+            ),
+        }
+    }
+}
+
+/// `POST /reconciliations`
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewReconciliation {
+    provider: String,
+    provider_account_id: Option<String>,
+    date: Option<String>,
+    window: Option<String>,
+}
+
+impl NewReconciliation {
+    /// # Errors
+    /// 400 for an invalid field, 404 for an account that the provider does not have.
+    pub fn period(&self, api: &ApiState, view: &ReadView) -> ApiResult<ReconciledPeriod> {
+        let provider = PaymentMethod::provider_named(&self.provider)
+            .ok_or_else(|| invalid("/provider", format!("provider must be {PROVIDERS}")))?;
+        let (days, now_ms) =
+            (ProviderDays::new(api, view, provider, self.account(view, provider)?)?, api.shop.wall_ms());
+        match (&self.date, &self.window) {
+            (Some(date), None) => days.named(date, now_ms).ok_or_else(|| {
+                invalid(
+                    "/date",
+                    "date must be today, yesterday or a day such as 2026-11-20 that has begun at the provider",
+                )
+            }),
+            (None, Some(window)) => {
+                let mut check = Check::default();
+                let span = check.time_span(format_args!("/window"), window, WINDOW_MIN, WINDOW_MAX);
+                check.done(span.and_then(|span| days.window(now_ms.saturating_sub_unsigned(span.ms), now_ms)))
+            }
+            _ => Err(invalid("/date", "send either date or window")),
+        }
+    }
+
+    fn account(&self, view: &ReadView, provider: PaymentMethod) -> ApiResult<Option<DocumentId<ProviderAccount>>> {
+        if let Some(text) = &self.provider_account_id {
+            let id =
+                DocumentId::parse_prefixed(text).map_err(|error| invalid("/provider_account_id", error.to_string()))?;
+            return match view.content::<ProviderAccount>(id.uid()).map_err(Problem::storage)? {
+                Some(account) if account.provider == provider => Ok(Some(id)),
+                _ => Err(Problem::not_found(ProviderAccount::KIND.name, text)),
+            };
+        }
+        match active_account(view, provider)? {
+            None if provider != PaymentMethod::Mock => Err(invalid(
+                "/provider",
+                "the provider has no active account: connect one, or send provider_account_id",
+            )),
+            active => Ok(active.map(|account| account.id.into())),
+        }
+    }
+}
+
+fn invalid(pointer: &str, message: impl Into<String>) -> Box<Problem> {
+    Problem::invalid(FieldError::body(pointer, "INVALID", message))
+}

@@ -1,0 +1,146 @@
+//! `/refunds`: requesting, reviewing and following refunds.
+
+mod bodies;
+mod preview;
+mod reads;
+mod settings;
+mod views;
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::{auth::Access, identity, permissions::OpenTo},
+    documents::path_id,
+    endpoint::{Call, Endpoint, written_document},
+    request::body::{Nothing, parse, parse_or_empty},
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::merge,
+    },
+    shared::approvals::{approval_rules, local_approval_rules, own_approval},
+};
+use agora_domain::{
+    Command, Uid,
+    document::DocumentId,
+    id::PrefixedId,
+    payments::{Refund, RefundRequest, RefundStatus},
+    people::Permission,
+};
+use http::Method;
+use serde_json::Value;
+
+use self::{
+    bodies::{PayoutConfirmation, RefundBody, RefundRejection},
+    views::RefundView,
+};
+
+const PATH: &str = "/api/v2/refunds";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let mut all = vec![
+        Endpoint::write(Method::POST, PATH, "createRefund", create)
+            .needs(Permission::RefundsWrite)
+            .about("Refunds units, shipping or an amount of a paid order, or previews the refund.")
+            .reads(&["dry_run"])
+            .takes("NewRefund")
+            .makes("RefundOrPreview"),
+        Endpoint::get(PATH, Access::Shop, "listRefunds", reads::list)
+            .needs(Permission::PaymentsRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Lists refunds, newest first. Buyers must name one of their orders.")
+            .reads(&["order_no", "status_in", "provider", "limit", "cursor"])
+            .gives("RefundPage"),
+        Endpoint::get("/api/v2/refunds/{refund_id}", Access::Shop, "getRefund", reads::one)
+            .needs(Permission::PaymentsRead)
+            .open_to(OpenTo::AlsoOrderToken)
+            .for_one_account()
+            .about("Returns a refund with the status of its payouts.")
+            .gives("Refund"),
+        Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/approve", "approveRefund", approve)
+            .needs(Permission::RefundsApprove)
+            .about("Approves a refund that another person has requested, and starts to pay it.")
+            .may_take("Nothing")
+            .gives("Refund"),
+        Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/reject", "rejectRefund", reject)
+            .needs(Permission::RefundsApprove)
+            .about("Rejects a refund that waits for approval.")
+            .may_take("RefundRejection")
+            .gives("Refund"),
+        Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/retry", "retryRefund", retry)
+            .needs(Permission::RefundsWrite)
+            .about("Sends a failed refund to the provider again, or queries one that is in progress.")
+            .may_take("Nothing")
+            .gives("Refund"),
+        Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/confirm", "confirmPayout", confirm)
+            .needs(Permission::WalletsWrite)
+            .about("Records that staff have paid a refund outside the shop, such as in cash.")
+            .may_take("PayoutConfirmation")
+            .gives("Refund"),
+    ];
+    all.extend(settings::endpoints());
+    all
+}
+
+pub fn schemas() -> Value {
+    merge([bodies::schemas(), settings::schemas(), views::schemas()])
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
+    let request = parse::<RefundBody<'_>>(&call.body().await?)?.into_request(call.principal().public_name())?;
+    if is_dry_run {
+        return preview::respond(&call, &request).await;
+    }
+    let (id, reply) = write(&call, RefundRequest::Create(Box::new(request)), Success::Created).await?;
+    Ok(reply.at(format!("{PATH}/{id}")))
+}
+
+async fn approve(mut call: Call) -> ApiResult<Reply> {
+    let (refund, by) = (refund_id(&call)?, call.principal().public_name());
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    let is_own = |refund: Refund| refund.status == RefundStatus::Requested && refund.requested_by.as_ref() == Some(&by);
+    if view.content(refund).map_err(Problem::storage)?.is_some_and(is_own)
+        && !approval_rules(&call, &view)?.may_approve_own()
+    {
+        return Err(own_approval("refund"));
+    }
+    drop(view);
+    step(&call, RefundRequest::Approve { refund, by }).await
+}
+
+async fn reject(mut call: Call) -> ApiResult<Reply> {
+    let refund = refund_id(&call)?;
+    let reason = parse_or_empty::<RefundRejection>(&call.body().await?)?.into_reason()?;
+    step(&call, RefundRequest::Reject { refund, by: call.principal().public_name(), reason }).await
+}
+
+async fn retry(mut call: Call) -> ApiResult<Reply> {
+    let refund = refund_id(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    step(&call, RefundRequest::Retry { refund }).await
+}
+
+async fn confirm(mut call: Call) -> ApiResult<Reply> {
+    let refund = refund_id(&call)?;
+    let payout = Box::new(parse_or_empty::<PayoutConfirmation>(&call.body().await?)?.into_payout()?);
+    step(&call, RefundRequest::Confirm { refund, payout }).await
+}
+
+fn refund_id(call: &Call) -> ApiResult<Uid> {
+    path_id::<Refund>(call).map(PrefixedId::uid)
+}
+
+async fn step(call: &Call, request: RefundRequest) -> ApiResult<Reply> {
+    Ok(write(call, request, Success::Ok).await?.1)
+}
+
+async fn write(call: &Call, request: RefundRequest, success: Success) -> ApiResult<(DocumentId<Refund>, Reply)> {
+    let rules = local_approval_rules(call).await?;
+    let written = call.write(Command::Refund(request)).await?;
+    let document = written_document(&written)?;
+    let view = RefundView::new(call, &rules, document.read().map_err(Problem::storage)?, document, written.index);
+    let reply = Reply::json(success, &view).version(document.version).written(written.index, written.replayed);
+    Ok((document.id.into(), reply))
+}

@@ -1,0 +1,76 @@
+//! Reading refunds. Buyers see only the granted refunds of their own orders.
+
+use agora_api_base::{
+    documents::{path_id, sorted_page},
+    endpoint::Call,
+    request::headers::{self, Reading},
+    response::{
+        problem::{ApiResult, FieldError, Problem, Success},
+        reply::Reply,
+    },
+    shared::approvals::approval_rules,
+};
+use agora_domain::{
+    calls::CallAttempts,
+    document::{DocumentBody, ListKey},
+    order::PaymentMethod,
+    payments::{Refund, RefundStatus},
+};
+
+use super::views::RefundView;
+
+pub async fn one(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Refund>(&call)?;
+    let missing = || Problem::not_found(Refund::KIND.name, id.to_string());
+    let view = call.view(Reading::One).await?;
+    let document = view.document(id).map_err(Problem::storage)?.ok_or_else(missing)?;
+    let refund = visible(&call, document.read().map_err(Problem::storage)?).ok_or_else(missing)?;
+    let reply = if headers::has_already(&call.headers, document.version) {
+        Reply::not_modified(document.version)
+    } else {
+        let shown = RefundView::new(&call, &approval_rules(&call, &view)?, refund, &document, document.index);
+        Reply::json(Success::Ok, &shown).version(document.version)
+    };
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+pub async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let order = query.order_no()?;
+    let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
+    let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+    let key = match (order, statuses.as_slice()) {
+        (Some(order), _) => Refund::of_order(order),
+        (None, _) if call.caller.account.is_some() => {
+            let message = "order_no must be the number of one of your orders";
+            return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
+        }
+        (None, [status]) => Refund::with_status(*status),
+        (None, _) => ListKey::ALL,
+    };
+    let is_selected = |refund: &Refund| {
+        (statuses.is_empty() || statuses.contains(&refund.status))
+            && provider.is_none_or(|provider| refund.payouts.iter().any(|payout| payout.provider == provider))
+    };
+    sorted_page::<Refund, _>(&call, key, true, |view, document| {
+        let refund = visible(&call, document.read().map_err(Problem::storage)?).filter(is_selected);
+        let show = |refund| Ok(RefundView::new(&call, &approval_rules(&call, view)?, refund, document, document.index));
+        refund.map(show).transpose()
+    })
+    .await
+}
+
+/// Returns as much of a refund as the caller may see. A provider's error can reveal the state of the
+/// shop's account, such as a lack of funds.
+fn visible(call: &Call, mut refund: Refund) -> Option<Refund> {
+    if call.caller.account.is_none() {
+        return Some(refund);
+    }
+    if !refund.status.is_granted() || !call.may_use_order(refund.order_id, refund.customer_id) {
+        return None;
+    }
+    for payout in &mut refund.payouts {
+        payout.failure = None;
+    }
+    Some(Refund { requested_by: None, reviewed_by: None, needs_check: false, calls: CallAttempts::default(), ..refund })
+}

@@ -1,0 +1,137 @@
+//! `/reversals`: refunds that were made at a provider, and disputes. Each is a task until a person
+//! has reviewed it.
+
+mod recording;
+
+use agora_actors::Written;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{body::parse_or_empty, check::Check, headers::Reading},
+    response::{
+        page,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, id, integer, object, of, one_of, or_null, string, text, time},
+    },
+};
+use agora_domain::{
+    Command, Document,
+    command::TEXT_CHARS_MAX,
+    document::ListKey,
+    id::PrefixedId,
+    payments::{Reversal, ReversalRequest, ReversalStatus, SignOff},
+    people::Permission,
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+pub use self::recording::{query_reversals, record_reversals};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/reversals", Access::Shop, "listReversals", list)
+            .needs(Permission::PaymentsRead)
+            .about("Lists disputes and refunds that were made at a provider, the newest first.")
+            .reads(&["order_no", "status_in", "flagged", "limit", "cursor"])
+            .gives("ReversalPage"),
+        Endpoint::get("/api/v2/reversals/{reversal_id}", Access::Shop, "getReversal", read)
+            .needs(Permission::PaymentsRead)
+            .about("Returns a dispute, or a refund that was made at a provider.")
+            .gives("Reversal"),
+        Endpoint::write(Method::POST, "/api/v2/reversals/{reversal_id}/review", "reviewReversal", review)
+            .needs(Permission::PaymentsWrite)
+            .about("Removes a reversal from the tasks until its status changes. Moves no money.")
+            .may_take("ReversalReview")
+            .gives("Reversal"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "ReversalStatus": one_of(&ReversalStatus::ALL.map(ReversalStatus::as_str)),
+        "ReversalReview": body([("note?", text(TEXT_CHARS_MAX))]),
+        "Reversal": documents::schema::<Reversal>(object([
+            ("kind", one_of(&["REFUND", "DISPUTE"])),
+            ("status", of("ReversalStatus")),
+            ("order_no", string()),
+            ("order_id", id("ord_")),
+            ("payment_id", id("pay_")),
+            ("provider", of("PaymentMethod")),
+            ("provider_ref", string()),
+            ("amount", or_null(of("Money"))),
+            ("reason", string()),
+            ("respond_by", or_null(time())),
+            ("withdrawn_at", or_null(time())),
+            ("returned_at", or_null(time())),
+            ("refund_id", or_null(id("ref_"))),
+            ("refund_nos", json!({"type": "array", "items": string()})),
+            ("excess_minor", integer()),
+            ("won_minor?", integer()),
+            ("review", or_null(of("SignOff"))),
+            ("blocks_refunds", boolean()),
+        ])),
+        "ReversalPage": page::schema("Reversal"),
+    })
+}
+
+#[derive(Serialize)]
+struct ReversalView {
+    #[serde(flatten)]
+    document: DocumentView<Reversal>,
+    order_no: String,
+    blocks_refunds: bool,
+}
+
+impl ReversalView {
+    fn new(reversal: Reversal, document: &Document, log_index: u64) -> Self {
+        let (order_no, blocks_refunds) = (reversal.order_id.number(), reversal.blocks_refunds());
+        Self { document: DocumentView::with(reversal, document, log_index), order_no, blocks_refunds }
+    }
+}
+
+pub fn show_reversal(written: &Written) -> ApiResult<Reply> {
+    let document = written_document(written)?;
+    let view = ReversalView::new(document.read().map_err(Problem::storage)?, document, written.index);
+    Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let statuses = query.read_choices("status_in", &ReversalStatus::ALL, ReversalStatus::as_str)?;
+    let to_review = query.read_switch("flagged", "those that wait for a review")?;
+    let all = if to_review { Reversal::TO_REVIEW } else { ListKey::ALL };
+    let key = query.order_no()?.map_or(all, Reversal::of_order);
+    documents::sorted_page::<Reversal, _>(&call, key, true, |_, document| {
+        let reversal: Reversal = document.read().map_err(Problem::storage)?;
+        let is_selected =
+            (statuses.is_empty() || statuses.contains(&reversal.status)) && (!to_review || reversal.review.is_none());
+        Ok(is_selected.then(|| ReversalView::new(reversal, document, document.index)))
+    })
+    .await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Reversal>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+    let body = ReversalView::new(document.read().map_err(Problem::storage)?, &document, document.index);
+    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ReviewBody {
+    note: Option<String>,
+}
+
+async fn review(mut call: Call) -> ApiResult<Reply> {
+    let reversal = path_id::<Reversal>(&call)?.uid();
+    let ReviewBody { note } = parse_or_empty(&call.body().await?)?;
+    let mut check = Check::default();
+    let note = check.text(format_args!("/note"), note);
+    let review = SignOff { by: call.principal().public_name(), note: check.done(note)? };
+    show_reversal(&call.write(Command::Reversal(Box::new(ReversalRequest::Review { reversal, review }))).await?)
+}

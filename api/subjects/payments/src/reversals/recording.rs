@@ -1,0 +1,62 @@
+//! Writes what a provider has reported about the reversals of a payment, from a callback or a query.
+
+use agora_actors::WriteRequest;
+use agora_api_base::{
+    documents::own_writes::{accepted, write_once},
+    endpoint::written_document,
+    response::problem::ApiResult,
+    state::ApiState,
+};
+use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment};
+use agora_domain::{
+    Command, Uid,
+    payments::{Payment, PaymentCommand, PaymentReport, ReversalReport, ReversalRequest},
+    people::{Actor, Requester},
+};
+use tokio::time::Instant;
+
+/// Returns the reversals of a payment whose query has returned `report`. Money of another amount is
+/// never booked, so its return is not either.
+pub async fn query_reversals(
+    provider: &dyn PaymentProvider,
+    (id, payment): (Uid, &Payment),
+    report: &PaymentReport,
+    now_ms: i64,
+) -> Result<Vec<ReversalReport>, ProviderError> {
+    match report {
+        PaymentReport::Paid { transaction_id, amount, .. } if *amount == payment.collected() => {
+            let paid =
+                ProviderPayment { transaction_id: Some(transaction_id.clone()), ..ProviderPayment::new(id, payment) };
+            provider.reversals(&paid, now_ms).await
+        }
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Records reports, and returns whether any contained news. `capture` is the report that the payment
+/// is paid, unless the shop has booked that. The first reversal is then also recorded before it, so
+/// that the order is never ready to ship.
+///
+/// # Errors
+/// A write was rejected or has an unknown outcome. All of them can be repeated.
+pub async fn record_reversals(
+    api: &ApiState,
+    payment: Uid,
+    capture: Option<PaymentReport>,
+    reports: Vec<ReversalReport>,
+    deadline: Instant,
+) -> ApiResult<bool> {
+    let reversal = |report| Command::Reversal(Box::new(ReversalRequest::Report { payment, report }));
+    let mut commands = Vec::new();
+    if let Some(report) = capture {
+        commands.extend(reports.first().cloned().map(reversal));
+        commands.push(Command::Payment(PaymentCommand::Report { payment, report }));
+    }
+    let mut has_news = false;
+    for command in commands.into_iter().chain(reports.into_iter().map(reversal)) {
+        let request = WriteRequest { requester: Requester::of(Actor::Provider), ..write_once(api, command) };
+        let written = accepted(api.shop.submit(request, deadline).await?)?;
+        has_news |= written_document(&written)?.index == written.index;
+    }
+    Ok(has_news)
+}

@@ -1,0 +1,74 @@
+//! Finds accounts by their name, id and kind, for the lists of accounts and of customers.
+
+use std::sync::Arc;
+
+use agora_api_base::{
+    endpoint::Call,
+    response::{
+        page::CountView,
+        problem::{ApiResult, Problem},
+    },
+};
+use agora_domain::{Account, AccountId, AccountKind, Uid, id::PrefixedId};
+use agora_views::{
+    ShopTables,
+    customers::{CustomerEntry, CustomerSorting},
+    text::folded,
+};
+
+/// Selects accounts.
+#[derive(Clone, Debug)]
+pub struct AccountSelection {
+    /// The id or a part of the name.
+    pub text: Option<String>,
+    pub kind: Option<AccountKind>,
+    pub sorting: CustomerSorting,
+    pub descending: bool,
+}
+
+/// A page of the accounts that were selected.
+pub struct SelectedAccounts {
+    pub accounts: Vec<(Account, CustomerEntry)>,
+    /// The last account of the page, if more follow.
+    pub next: Option<AccountId>,
+    pub count: CountView,
+    /// Log index of the tables.
+    pub index: u64,
+}
+
+impl AccountSelection {
+    /// Returns a page of the accounts after `after`. The tables contain everything up to `index`.
+    ///
+    /// # Errors
+    /// 503 while the tables are not available.
+    pub async fn page(
+        self: &Arc<Self>,
+        call: &Call,
+        index: u64,
+        after: Option<AccountId>,
+        limit: usize,
+    ) -> ApiResult<SelectedAccounts> {
+        let selection = Arc::clone(self);
+        let read = move |tables: &ShopTables| {
+            let text = selection.text.as_deref().map(folded);
+            let given_id = selection.text.as_deref().and_then(|text| AccountId::parse_prefixed(text.trim()).ok());
+            let matches = |id: AccountId, customer: &CustomerEntry| {
+                let has_text = |text: &String| customer.contains(text) || given_id == Some(id);
+                selection.kind.is_none_or(|kind| kind == customer.kind) && text.as_ref().is_none_or(has_text)
+            };
+            let sorting = (selection.sorting, selection.descending);
+            let page = tables.customers.page(matches, sorting, after, limit);
+            let ids = page.ids.iter().map(|id| AccountId(Uid(*id)));
+            let entries: Vec<_> = ids.filter_map(|id| Some((id, tables.customers.get(id)?.clone()))).collect();
+            (entries, page.more, page.count)
+        };
+        let ((entries, more, count), index) = call.tables(index, read).await?;
+        let rows = call.api.shop.read_local()?;
+        let next = entries.last().filter(|_| more).map(|(id, _)| *id);
+        let mut accounts = Vec::with_capacity(entries.len());
+        for (id, entry) in entries {
+            accounts.extend(rows.account(id).map_err(Problem::storage)?.map(|account| (account, entry)));
+        }
+        Ok(SelectedAccounts { accounts, next, count: CountView { value: count as u64, exact: true }, index })
+    }
+}

@@ -1,0 +1,203 @@
+//! `/accounts`: customers, and the house (the shop's own account).
+
+use std::{borrow::Cow, sync::Arc};
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::parse,
+        check::Check,
+        cursor::{Cursor, now_s},
+        headers::{self, Reading},
+        query::Query,
+    },
+    response::{
+        page::{self, PageView},
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{self, body, count, id, label, object, one_of, string, time},
+        text::Text,
+        time::Time,
+    },
+    shared::account_kind::account_kind,
+};
+use agora_domain::{
+    Account, AccountId, AccountKind, Answer, Command,
+    command::NAME_CHARS_MAX,
+    id::{PrefixedId, Uid},
+    people::Permission,
+};
+use agora_views::customers::CustomerSorting;
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{
+    account_search::AccountSelection,
+    wallets::{WalletView, wallets},
+};
+
+const LIST: &str = "accounts";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, "/api/v2/accounts", "createAccount", create)
+            .needs(Permission::CustomersWrite)
+            .about("Creates an account of a customer or of the house, without money.")
+            .takes("NewAccount")
+            .makes("Account"),
+        Endpoint::get("/api/v2/accounts", Access::Shop, "listAccounts", list)
+            .needs(Permission::CustomersRead)
+            .about("Lists accounts, oldest first.")
+            .reads(&["q", "kind", "limit", "cursor"])
+            .gives("AccountPage"),
+        Endpoint::get("/api/v2/accounts/{account_id}", Access::Shop, "getAccount", read)
+            .needs(Permission::CustomersRead)
+            .for_one_account()
+            .about("Returns an account.")
+            .gives("Account"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "NewAccount": body([("name", label(NAME_CHARS_MAX)), ("kind", one_of(&["customer", "house"]))]),
+        "Account": object([
+            ("id", id("acc_")),
+            ("name", string()),
+            ("kind", one_of(&["customer", "house"])),
+            ("wallets", schema::list("CurrencyWallet")),
+            ("version", count()),
+            ("log_index", count()),
+            ("created_at", time()),
+        ]),
+        "AccountPage": page::schema("Account"),
+    })
+}
+
+/// `POST /accounts`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewAccount<'a> {
+    #[serde(borrow)]
+    name: Cow<'a, str>,
+    #[serde(borrow)]
+    kind: Cow<'a, str>,
+}
+
+impl NewAccount<'_> {
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn into_command(self) -> ApiResult<Command> {
+        let mut check = Check::default();
+        let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
+        let kind = match &*self.kind {
+            "customer" => Some(AccountKind::Customer),
+            "house" => Some(AccountKind::House),
+            _ => {
+                check.wrong(format_args!("/kind"), "INVALID", format_args!("must be customer or house"));
+                None
+            }
+        };
+        check.done(name.zip(kind).map(|(name, kind)| Command::CreateAccount { name, kind }))
+    }
+}
+
+#[derive(Debug, Serialize)]
+pub struct AccountView<'a> {
+    id: Text<AccountId>,
+    name: &'a str,
+    kind: &'static str,
+    wallets: Vec<WalletView>,
+    version: u64,
+    log_index: u64,
+    created_at: Time,
+}
+
+impl<'a> AccountView<'a> {
+    /// `log_index` is the index of the write's entry, or for a read, of the entry that last changed
+    /// the account.
+    pub fn new(account: &'a Account, log_index: u64) -> Self {
+        Self {
+            id: Text(account.id),
+            name: &account.name,
+            kind: account_kind(account.kind),
+            wallets: wallets(account),
+            version: account.version,
+            log_index,
+            created_at: Time(account.created_ms),
+        }
+    }
+}
+
+/// Returns the parameter `kind`.
+///
+/// # Errors
+/// 400 for an unknown kind.
+pub fn read_kind(query: &Query<'_>) -> ApiResult<Option<AccountKind>> {
+    query.read_given("kind", "customer or house", |text| {
+        [AccountKind::Customer, AccountKind::House].into_iter().find(|kind| account_kind(*kind) == text)
+    })
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let written = call.write(parse::<NewAccount>(&body)?.into_command()?).await?;
+    let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
+    let reply = Reply::json(Success::Created, &AccountView::new(account, written.index));
+    let location = format!("/api/v2/accounts/{}", account.id);
+    Ok(reply.version(account.version).at(location).written(written.index, written.replayed))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let view = call.view(Reading::One).await?;
+    let account = view.account(id).map_err(Problem::storage)?;
+    let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    let reply = if headers::has_already(&call.headers, account.version) {
+        Reply::not_modified(account.version)
+    } else {
+        Reply::json(Success::Ok, &AccountView::new(&account, account.index)).version(account.version)
+    };
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let limit = query.limit()?;
+    let (text, kind) = (query.search_text()?, read_kind(&query)?);
+    if text.is_some() || kind.is_some() {
+        let selection = AccountSelection { text, kind, sorting: CustomerSorting::Created, descending: false };
+        return search(&call, &query, Arc::new(selection), limit).await;
+    }
+    let cursor = call.cursor(&query, LIST)?;
+    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let after = cursor.map(|cursor| AccountId(Uid(cursor.after)));
+    let page = view.accounts(after, limit).map_err(Problem::storage)?;
+    let last = page.items.last().filter(|_| page.more).map(|account| account.id.0.0);
+    let body = PageView {
+        data: page.items.iter().map(|account| AccountView::new(account, account.index)).collect(),
+        has_more: page.more,
+        next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() }, now_s())),
+        as_of_index: view.index(),
+    };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+async fn search(call: &Call, query: &Query<'_>, selection: Arc<AccountSelection>, limit: usize) -> ApiResult<Reply> {
+    let name = format!("{LIST} {selection:?}");
+    let cursor = call.cursor(query, &name)?;
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let after = cursor.map(|cursor| AccountId(Uid(cursor.after)));
+    let found = selection.page(call, rows.index(), after, limit).await?;
+    let seal =
+        |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index }, now_s());
+    let body = PageView {
+        data: found.accounts.iter().map(|(account, _)| AccountView::new(account, account.index)).collect(),
+        has_more: found.next.is_some(),
+        next_cursor: found.next.map(seal),
+        as_of_index: found.index,
+    };
+    Ok(Reply::json(Success::Ok, &body).read(found.index, rows.staleness()))
+}

@@ -1,0 +1,157 @@
+//! `/api-keys`: the keys with which programs use the shop.
+
+use agora_api_base::{
+    access::{auth::Principal, identity::KEY_PREFIX},
+    documents::{self, DocumentView, json_text},
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{body::parse, check::Check, cursor::now_s, fields::present},
+    response::{
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, id, label, object, of, string, time},
+    },
+};
+use agora_domain::{
+    AccountId, Answer, Command,
+    command::NAME_CHARS_MAX,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    id::PrefixedId,
+    people::{ApiKey, PERMISSIONS_MAX, Permission, Permissions},
+};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+const PATH: &str = "/api/v2/api-keys";
+const ONE: &str = "/api/v2/api-keys/{api_key_id}";
+/// Permissions that no program can have: a key that was copied could create others.
+const PERSONAL: &[Permission] =
+    &[Permission::StaffRead, Permission::StaffWrite, Permission::ApiKeysRead, Permission::ApiKeysWrite];
+/// Number of the secret's last characters that people see.
+const HINT_CHARS: usize = 4;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "createApiKey", create)
+            .needs(Permission::ApiKeysWrite)
+            .about(
+                "Creates a key for a program. The response contains its secret, which is never shown again. The secret \
+                 depends on the Idempotency-Key, so use a new random one.",
+            )
+            .takes("NewApiKey")
+            .makes("ApiKeyWithSecret"),
+        documents::list::<ApiKey>(PATH, "listApiKeys", |_| Ok(ListKey::ALL))
+            .needs(Permission::ApiKeysRead)
+            .about("Lists the keys of programs, oldest first.")
+            .reads(&["limit", "cursor"])
+            .gives("ApiKeyPage"),
+        documents::read::<ApiKey>(ONE, "getApiKey")
+            .needs(Permission::ApiKeysRead)
+            .about("Returns a key, without its secret.")
+            .gives("ApiKey"),
+        documents::delete::<ApiKey>(ONE, "deleteApiKey")
+            .needs(Permission::ApiKeysWrite)
+            .about("Deletes a key, if `If-Match` names its version. The programs that use it lose access at once."),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let account = || id(AccountId::PREFIX);
+    let permissions = || json!({"type": "array", "items": of("Permission"), "maxItems": PERMISSIONS_MAX});
+    let or_null = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
+    let key = documents::schema::<ApiKey>(object([
+        ("name", string()),
+        ("permissions", permissions()),
+        ("expires_at", or_null(time())),
+        ("created_by", or_null(id("stf_"))),
+        ("hint", string()),
+        // Present if the key is restricted to the data of one account.
+        ("account_id?", account()),
+    ]));
+    let mut with_secret = key.clone();
+    with_secret["properties"]["secret"] = string();
+    json!({
+        "NewApiKey": body([
+            ("name", label(NAME_CHARS_MAX)),
+            ("permissions", permissions()),
+            ("expires_at?", time()),
+            ("account_id?", account()),
+        ]),
+        "ApiKey": key,
+        "ApiKeyWithSecret": with_secret,
+        "ApiKeyPage": page::schema("ApiKey"),
+    })
+}
+
+/// `POST /api-keys`
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewApiKey {
+    name: String,
+    permissions: Vec<Permission>,
+    #[serde(default, deserialize_with = "present")]
+    expires_at: Option<String>,
+    #[serde(default, deserialize_with = "present")]
+    account_id: Option<String>,
+}
+
+#[derive(Serialize)]
+struct WithSecretView {
+    #[serde(flatten)]
+    key: DocumentView<ApiKey>,
+    /// The whole bearer key.
+    secret: String,
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let mut given = parse::<NewApiKey>(&call.body().await?)?;
+    given.permissions.sort_unstable();
+    given.permissions.dedup();
+    let mut check = Check::default();
+    let name = check.label(format_args!("/name"), &given.name, NAME_CHARS_MAX);
+    if given.permissions.is_empty() {
+        check.wrong(format_args!("/permissions"), "REQUIRED", format_args!("must have at least one permission"));
+    }
+    let expires_at = given.expires_at.and_then(|at| check.timestamp(format_args!("/expires_at"), &at));
+    if expires_at.is_some_and(|at| at.ms() / 1_000 <= now_s() as i64) {
+        check.wrong(format_args!("/expires_at"), "OUT_OF_RANGE", format_args!("must be in the future"));
+    }
+    let account_id = match given.account_id {
+        Some(account) => call.read_own_account(&mut check, &account).await?,
+        None => None,
+    };
+    let name = check.done(name)?;
+    if let Some(personal) = given.permissions.iter().find(|permission| PERSONAL.contains(permission)) {
+        let detail = format!("{} is only for people: create staff and keys in the console", personal.as_str());
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    let asked = Permissions::of(&given.permissions);
+    if let Some(missing) = asked.iter().find(|permission| !call.caller.permissions.has(*permission)) {
+        let detail = format!("you do not have the permission {}, so a new key cannot have it", missing.as_str());
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    let secret = URL_SAFE_NO_PAD.encode(&call.secret("api key", &name)?[..24]);
+    let key = ApiKey {
+        name,
+        permissions: given.permissions,
+        expires_at,
+        created_by: match call.principal() {
+            Principal::Staff(id) => Some(id.into()),
+            _ => None,
+        },
+        hint: secret[secret.len() - HINT_CHARS..].to_owned(),
+        secret_hash: blake3::hash(secret.as_bytes()).to_hex().to_string(),
+        account_id,
+    };
+    let operation = DocumentOperation::Create(json_text(&key));
+    let request = DocumentRequest { kind: ApiKey::KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await?;
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let location = format!("{PATH}/{}", DocumentId::<ApiKey>::from(document.id));
+    let secret = format!("{KEY_PREFIX}{}_{secret}", document.id);
+    let view = WithSecretView { key: DocumentView::new(document, written.index)?, secret };
+    let reply = Reply::json(Success::Created, &view).version(document.version).at(location);
+    Ok(reply.written(written.index, written.replayed))
+}

@@ -1,0 +1,126 @@
+//! `/me/addresses`: a customer's saved addresses. Every response contains all of them, because a new
+//! default also changes the previous one.
+
+use agora_api_base::{
+    access::auth::Access,
+    documents::{change, json_text},
+    endpoint::{Call, Endpoint, written_document},
+    request::{body::parse, check::Check, fields::Object, headers::Reading},
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, list, object, of, string},
+    },
+    shared::postal_address::AddressBody,
+};
+use agora_domain::{
+    address::Address,
+    buyers::{Customer, CustomerAction, SavedAddress},
+    command::CODE_CHARS_MAX,
+    document::DocumentOperation,
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::profile::own_customer;
+
+const PATH: &str = "/api/v2/me/addresses";
+const ONE: &str = "/api/v2/me/addresses/{address_id}";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(PATH, Access::Customer, "listMyAddresses", read)
+            .about("Lists the customer's addresses, the default first.")
+            .gives("AddressBook"),
+        Endpoint::write(Method::POST, PATH, "addMyAddress", save)
+            .requires(Access::Customer)
+            .about("Adds an address. The first one becomes the default.")
+            .takes("AddressToSave")
+            .makes("AddressBook"),
+        Endpoint::write(Method::PUT, ONE, "replaceMyAddress", save)
+            .requires(Access::Customer)
+            .about("Replaces an address. Orders keep the address with which they were placed.")
+            .takes("AddressToSave")
+            .gives("AddressBook"),
+        Endpoint::write(Method::DELETE, ONE, "deleteMyAddress", remove)
+            .requires(Access::Customer)
+            .about("Removes an address.")
+            .gives("AddressBook"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "AddressToSave": body([("address", of("NewAddress")), ("is_default?", boolean())]),
+        "SavedAddress": object([("id", string()), ("is_default", boolean()), ("address", of("Address"))]),
+        "AddressBook": object([("id?", string()), ("data", list("SavedAddress"))]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct AddressToSave {
+    address: Object<AddressBody>,
+    is_default: Option<bool>,
+}
+
+#[derive(Serialize)]
+pub struct SavedAddressView {
+    id: String,
+    is_default: bool,
+    address: Address,
+}
+
+impl SavedAddressView {
+    pub fn all(call: &Call, addresses: Vec<SavedAddress>) -> Vec<Self> {
+        let show = |(at, SavedAddress { id, address })| Self {
+            id,
+            is_default: at == 0,
+            address: call.caller.shown_address(address),
+        };
+        addresses.into_iter().enumerate().map(show).collect()
+    }
+}
+
+#[derive(Serialize)]
+struct AddressBookView {
+    /// The address that the request has added.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<String>,
+    data: Vec<SavedAddressView>,
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let body = AddressBookView { id: None, data: SavedAddressView::all(&call, own_customer(&call, &view)?.addresses) };
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+async fn save(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<AddressToSave>(&call.body().await?)?;
+    let mut check = Check::default();
+    let address = check.address("/address", given.address.0);
+    let (address, id) = (Box::new(check.done(address)?), (call.route() == ONE).then(|| address_id(&call)));
+    call.check_address(&address).await?;
+    write(&call, CustomerAction::SaveAddress { id, address, is_default: given.is_default.unwrap_or(false) }).await
+}
+
+async fn remove(call: Call) -> ApiResult<Reply> {
+    write(&call, CustomerAction::RemoveAddress { id: address_id(&call) }).await
+}
+
+/// The id is shortened, because the rejection of an unknown one is stored.
+fn address_id(call: &Call) -> String {
+    call.param("address_id").chars().take(CODE_CHARS_MAX).collect()
+}
+
+async fn write(call: &Call, action: CustomerAction) -> ApiResult<Reply> {
+    let operation = DocumentOperation::Perform(json_text(&action));
+    let written = change::<Customer>(call, call.caller.person()?.into(), None, operation).await?;
+    let customer: Customer = written_document(&written)?.read().map_err(Problem::storage)?;
+    let id = matches!(action, CustomerAction::SaveAddress { id: None, .. }).then(|| customer.newest_address_id());
+    let success = if id.is_some() { Success::Created } else { Success::Ok };
+    let body = AddressBookView { id, data: SavedAddressView::all(call, customer.addresses) };
+    Ok(Reply::json(success, &body).written(written.index, written.replayed))
+}

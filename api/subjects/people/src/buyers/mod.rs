@@ -1,0 +1,18 @@
+//! The endpoints of customers: signing in, and their own data. Staff manage them through
+//! [`crate::customers`].
+
+pub mod address_book;
+mod levels;
+mod profile;
+mod registration;
+
+use agora_api_base::{endpoint::Endpoint, response::schema};
+use serde_json::Value;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    [registration::endpoints(), profile::endpoints(), address_book::endpoints(), levels::endpoints()].concat()
+}
+
+pub fn schemas() -> Value {
+    schema::merge([registration::schemas(), profile::schemas(), address_book::schemas(), levels::schemas()])
+}

@@ -1,0 +1,137 @@
+//! `/auth/register` and `/auth/customer`: how customers register and sign in.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::{auth::Access, identity::read_session},
+    endpoint::{Call, Endpoint, written_document},
+    request::{body::parse, check::Check},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, count, label, object, of, string, text},
+    },
+    shared::buyers::cart_access::check_not_disabled,
+};
+use agora_domain::{
+    Command, Uid,
+    buyers::{BuyerRequest, Customer, Registration},
+    command::NAME_CHARS_MAX,
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::profile::{PHONE_CHARS_MAX, ProfileView, check_phone};
+use crate::{
+    passwords::Passwords,
+    session_steps::{Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere},
+    sign_in::password,
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::sign_in("/api/v2/auth/register", "registerCustomer", register)
+            .about("Creates an account and signs its customer in. If the response is lost, try to sign in.")
+            .takes("NewCustomer")
+            .makes("CustomerSignedIn"),
+        Endpoint::sign_in("/api/v2/auth/customer/login", "signInCustomer", sign_in)
+            .about("Signs in a customer. After several wrong passwords, the next attempt has to wait.")
+            .takes("Credentials")
+            .gives("CustomerSignedIn"),
+        Endpoint::sign_in("/api/v2/auth/customer/refresh", "refreshCustomerSession", refresh::<Customer>)
+            .about("Returns a new access token for the customer's session in the cookie.")
+            .takes("Nothing")
+            .gives("CustomerSignedIn"),
+        Endpoint::sign_in("/api/v2/auth/customer/logout", "signOutCustomer", sign_out::<Customer>)
+            .about("Ends the customer's session in the cookie.")
+            .takes("Nothing")
+            .gives("Nothing"),
+        Endpoint::sign_in(
+            "/api/v2/auth/customer/logout-all",
+            "signOutCustomerEverywhere",
+            sign_out_everywhere::<Customer>,
+        )
+        .about("Ends all sessions of the customer whose session is in the cookie.")
+        .takes("Nothing")
+        .gives("Nothing"),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/auth/customer/password",
+            "changeCustomerPassword",
+            change_password::<Customer>,
+        )
+        .requires(Access::Customer)
+        .about("Changes the customer's password, ends all sessions and begins a new one.")
+        .takes("PasswordChange")
+        .gives("CustomerSignedIn"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let new = body([
+        ("email", string()),
+        ("password", password()),
+        ("name", label(NAME_CHARS_MAX)),
+        ("phone?", text(PHONE_CHARS_MAX)),
+    ]);
+    json!({
+        "NewCustomer": new,
+        "CustomerSignedIn": object([("access_token", string()), ("expires_in", count()), ("customer", of("Profile"))]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewCustomer {
+    email: String,
+    password: String,
+    name: String,
+    phone: Option<String>,
+}
+
+#[derive(Serialize)]
+pub struct SignedInCustomerView {
+    customer: ProfileView,
+}
+
+impl DescribedPerson for Customer {
+    type View = SignedInCustomerView;
+
+    fn describe(self, _: Uid, call: &Call, view: &ReadView) -> ApiResult<Self::View> {
+        Ok(SignedInCustomerView { customer: ProfileView::new(call, view, self)? })
+    }
+}
+
+async fn register(mut call: Call) -> ApiResult<Reply> {
+    call.check_public()?;
+    call.count_write()?;
+    let given = parse::<NewCustomer>(&call.body().await?)?;
+    let mut check = Check::default();
+    let email = check.buyer_email(&given.email);
+    let password = check.password(format_args!("/password"), &given.password);
+    let name = check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX);
+    let phone = check_phone(&mut check, &given.phone.unwrap_or_default());
+    let ((email, password), name) = check.done(email.zip(password).zip(name))?;
+    call.api.limits.count_new_account(call.network)?;
+    check_not_disabled(&call.api.shop.read_local()?, &email)?;
+    let salt = call.api.new_trace().to_be_bytes();
+    let password_hash = Some(call.api.part::<Passwords>().hash(password, salt).await?);
+    let written = call.write_once(Command::Buyer(BuyerRequest::Register { email, name, phone, password_hash })).await;
+    let written = written.map_err(|problem| match problem.code {
+        // The original problem contains the id of the other customer.
+        code @ Code::DuplicateExternalId => Problem::new(code, "this e-mail address is already registered: sign in"),
+        _ => problem,
+    })?;
+    // The response shows the account, which this node may not have applied yet.
+    read_session(&call.api, written.index).await?;
+    let document = written_document(&written)?;
+    begin::<Customer>(&mut call, document.id, document.read().map_err(Problem::storage)?, Success::Created).await
+}
+
+async fn sign_in(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let given = Credentials::receive(&mut call).await?;
+    let code = Registration::Registered.code(&given.email);
+    let (_, customer) = given.verify::<Customer>(&call, &code, |_| Ok(None)).await?;
+    begin(&mut call, customer.account_id.0, customer, Success::Ok).await
+}

@@ -1,0 +1,289 @@
+//! `/customers`: accounts with the number and the value of their orders, and how staff manage the
+//! people behind them.
+
+use std::{num::NonZeroU64, sync::Arc};
+
+use agora_actors::{Consistency, ReadView, Written};
+use agora_api_base::{
+    access::{auth::Access, identity, tokens::readable_password},
+    documents::{change, json_text, write_unkeyed},
+    endpoint::{Call, Endpoint},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+        cursor::{Cursor, now_s},
+        fields::{nullable, present},
+        headers::Reading,
+    },
+    response::{
+        money::MoneyView,
+        page::{self, CountedPageView, PageView, is_counted},
+        problem::{ApiResult, Code, Problem, Success, WasApplied},
+        reply::Reply,
+        schema::{self, body, code, count, id, object, of, one_of, or_null, string, time},
+        text::Text,
+        time::Time,
+    },
+    shared::{account_kind::account_kind, settings::settings_in},
+};
+use agora_domain::{
+    Account, AccountId, Currency, Uid,
+    buyers::{Customer, CustomerAction, CustomerStatus, Registration},
+    command::CODE_CHARS_MAX,
+    document::DocumentOperation,
+    id::PrefixedId,
+    people::Permission,
+    quota::QuotaKey,
+};
+use agora_views::{
+    ShopTables,
+    customers::{CustomerEntry, CustomerSorting},
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{
+    account_search::AccountSelection,
+    accounts::read_kind,
+    buyers::address_book::SavedAddressView,
+    session_steps::salted_hash,
+    wallets::{WalletView, wallets},
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/customers", Access::Shop, "listCustomers", list)
+            .needs(Permission::CustomersRead)
+            .about("Lists accounts with the number and the value of their orders, by default the newest first.")
+            .reads(&["q", "kind", "sort", "count", "limit", "cursor"])
+            .gives("CustomerPage"),
+        Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
+            .needs(Permission::CustomersRead)
+            .for_one_account()
+            .about("Returns an account with the number and the value of its orders.")
+            .gives("Customer"),
+        Endpoint::write(Method::PATCH, "/api/v2/customers/{account_id}", "changeCustomer", patch)
+            .needs(Permission::CustomersWrite)
+            .about("Assigns a level, or disables a customer. A level of `null` restores the level by growth points.")
+            .takes("CustomerPatch")
+            .gives("Customer"),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/customers/{account_id}/reset-password",
+            "resetCustomerPassword",
+            reset_password,
+        )
+        .needs(Permission::CustomersWrite)
+        .about("Gives a registered customer a new password, which only this response contains. All sessions end.")
+        .may_take("Nothing")
+        .gives("CustomerPassword"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let status = || one_of(&["ACTIVE", "DISABLED"]);
+    json!({
+        "CustomerPatch": body([("level?", or_null(code(CODE_CHARS_MAX))), ("status?", status())]),
+        "CustomerPassword": object([("password", string())]),
+        "Customer": object([
+            ("id", id("acc_")),
+            ("name", string()),
+            ("kind", one_of(&["customer", "house"])),
+            ("wallets", schema::list("CurrencyWallet")),
+            ("orders", count()),
+            ("spent", of("Money")),
+            ("last_order_at?", time()),
+            ("version", count()),
+            ("log_index", count()),
+            ("created_at", time()),
+            ("level?", string()),
+            ("growth?", count()), ("pending_growth?", count()),
+            ("registration?", one_of(&["REGISTERED", "GUEST"])),
+            ("email?", string()),
+            ("phone?", string()),
+            ("status?", status()),
+            ("assigned_level?", string()),
+            ("addresses?", schema::list("SavedAddress")),
+        ]),
+        "CustomerPage": page::counted_schema("Customer"),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CustomerPatch {
+    #[serde(default, deserialize_with = "nullable")]
+    level: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present")]
+    status: Option<CustomerStatus>,
+}
+
+#[derive(Serialize)]
+struct CustomerView {
+    id: Text<AccountId>,
+    name: String,
+    kind: &'static str,
+    wallets: Vec<WalletView>,
+    /// Orders that were not cancelled.
+    orders: u64,
+    /// Total of the paid ones, in the currency of the shop.
+    spent: MoneyView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_order_at: Option<Time>,
+    version: u64,
+    log_index: u64,
+    created_at: Time,
+    /// The assigned level, or else the one reached with `growth`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    level: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    growth: Option<NonZeroU64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pending_growth: Option<NonZeroU64>,
+    #[serde(flatten)]
+    person: Option<CustomerPersonView>,
+}
+
+/// The fields of an account that has a [`Customer`].
+#[derive(Serialize)]
+struct CustomerPersonView {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    registration: Option<Registration>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    email: Option<String>,
+    phone: String,
+    status: CustomerStatus,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    assigned_level: Option<String>,
+    addresses: Vec<SavedAddressView>,
+}
+
+impl CustomerView {
+    fn read(
+        call: &Call,
+        rows: &ReadView,
+        account: &Account,
+        figures: &CustomerEntry,
+        currency: Currency,
+    ) -> ApiResult<Self> {
+        let points = |quota| rows.quota_used(quota).map(NonZeroU64::new).map_err(Problem::storage);
+        let rules = call.api.shop.rules().map_err(Problem::storage)?;
+        let mut view = Self {
+            id: Text(account.id),
+            name: account.name.clone(),
+            kind: account_kind(account.kind),
+            wallets: wallets(account),
+            orders: figures.orders,
+            spent: MoneyView::from(figures.spent(currency)),
+            last_order_at: figures.last_order_ms.map(Time),
+            version: account.version,
+            log_index: account.index,
+            created_at: Time(account.created_ms),
+            level: rows.customer_level(&rules, account.id).map_err(Problem::storage)?,
+            growth: points(QuotaKey::Growth(account.id))?,
+            pending_growth: points(QuotaKey::PendingGrowth(account.id))?,
+            person: None,
+        };
+        let customer = rows.content::<Customer>(account.id.0).map_err(Problem::storage)?;
+        if let Some(Customer { registration, email, name, phone, status, level, addresses, .. }) = customer {
+            view.name = name.unwrap_or(view.name);
+            let addresses = SavedAddressView::all(call, addresses);
+            let (email, phone) = (email.map(|email| call.caller.shown_email(email)), call.caller.shown_phone(phone));
+            view.person =
+                Some(CustomerPersonView { registration, email, phone, status, assigned_level: level, addresses });
+        }
+        Ok(view)
+    }
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
+    let currency = settings_in(&call.api.shop.read_local()?, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
+    let (sorting, descending) = query.read_sorting([
+        ("-created_at", (CustomerSorting::Created, true)),
+        ("created_at", (CustomerSorting::Created, false)),
+        ("-last_order_at", (CustomerSorting::LastOrder, true)),
+        ("-spent", (CustomerSorting::Spent(currency), true)),
+    ])?;
+    let selection =
+        Arc::new(AccountSelection { text: query.search_text()?, kind: read_kind(&query)?, sorting, descending });
+    let name = format!("customers {selection:?}");
+    let cursor = call.cursor(&query, &name)?;
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let after = cursor.map(|cursor| AccountId(Uid(cursor.after)));
+    let found = selection.page(&call, rows.index(), after, limit).await?;
+    let seal =
+        |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index }, now_s());
+    let page = PageView {
+        data: found
+            .accounts
+            .iter()
+            .map(|(account, figures)| CustomerView::read(&call, &rows, account, figures, currency))
+            .collect::<ApiResult<_>>()?,
+        has_more: found.next.is_some(),
+        next_cursor: found.next.map(seal),
+        as_of_index: found.index,
+    };
+    let body = CountedPageView { page, count: Some(found.count).filter(|_| is_counted) };
+    Ok(Reply::json(Success::Ok, &body).read(found.index, rows.staleness()))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let rows = call.view(Reading::One).await?;
+    let (body, index) = describe(&call, &rows, id).await?;
+    Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
+}
+
+/// Returns a customer, and the log index of the figures.
+async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<(CustomerView, u64)> {
+    let account = rows.account(id).map_err(Problem::storage)?;
+    let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    let currency = settings_in(rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
+    let (figures, index) =
+        call.tables(rows.index(), move |tables: &ShopTables| tables.customers.get(id).cloned()).await?;
+    let figures = figures.unwrap_or_else(|| CustomerEntry::new(account.kind, &account.name));
+    Ok((CustomerView::read(call, rows, &account, &figures, currency)?, index))
+}
+
+async fn patch(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let CustomerPatch { level, status } = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    if level.is_none() && status.is_none() {
+        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+    }
+    let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));
+    let action = check.done(Some(CustomerAction::Manage { level: level.map(Option::unwrap_or_default), status }))?;
+    let written = perform(&call, id, &action).await?;
+    let shown =
+        async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
+    // The change was applied, so an error must not claim otherwise.
+    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+}
+
+async fn reset_password(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let password = readable_password(&call.secret("password", &id.to_string())?);
+    let action = CustomerAction::SetPassword { password_hash: salted_hash(&call, password.clone()).await? };
+    let written = perform(&call, id, &action).await?;
+    Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
+}
+
+/// Performs an action. An account without a [`Customer`] first gets an empty one.
+async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResult<Written> {
+    let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    rows.account(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    if rows.document::<Customer>(id.0.into()).map_err(Problem::storage)?.is_none() {
+        let create = DocumentOperation::Put(json_text(&Customer::of_account(id)));
+        match write_unkeyed::<Customer>(call, Some(id.0), Some(0), create).await {
+            Err(problem) if problem.code != Code::VersionMismatch => return Err(problem),
+            _ => {}
+        }
+    }
+    change::<Customer>(call, id.0.into(), None, DocumentOperation::Perform(json_text(action))).await
+}

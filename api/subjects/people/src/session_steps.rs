@@ -1,0 +1,318 @@
+//! How staff and customers begin, continue and end sessions.
+//!
+//! The browser keeps the refresh token in a cookie that scripts cannot read and that is only sent to
+//! the routes for signing in, from pages of the same site. The access token is in the response;
+//! programs keep it in memory and send it as a bearer key. A second cookie outlives the session and
+//! marks the browser as known, see [`crate::wrong_passwords`].
+
+use agora_actors::{Consistency, ReadView, Written};
+use agora_api_base::{
+    access::{
+        auth::unauthenticated,
+        identity::{read, read_session},
+        person::{Person, person_of, session_ended},
+        tokens::{ACCESS_TOKEN_S, AccessToken, Audience, RefreshToken},
+    },
+    documents::{json_text, write_unkeyed},
+    endpoint::{Call, written_document},
+    request::{
+        body::{Nothing, parse},
+        check::{Check, PASSWORD_CHARS_MAX},
+        cursor::now_s,
+    },
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    Uid,
+    document::DocumentOperation,
+    people::{
+        EMAIL_CHARS_MAX, SESSION_MS, Session, SessionAction, SessionDocument, SessionState, SessionStatus, email_key,
+    },
+    time::Timestamp,
+};
+use http::header::{COOKIE, USER_AGENT};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::{
+    passwords::Passwords,
+    wrong_passwords::{KNOWN_FOR, PasswordAttempt, PasswordSource, WrongPasswords},
+};
+
+/// Maximum number of sessions that one person has at the same time.
+const SESSIONS_MAX: usize = 100;
+/// Maximum length of the description that a browser gives of itself, in characters.
+const CLIENT_CHARS_MAX: usize = 200;
+
+/// A person as the response to signing in describes them.
+pub trait DescribedPerson: Person {
+    type View: Serialize;
+
+    /// # Errors
+    /// 500 when a row cannot be read.
+    fn describe(self, id: Uid, call: &Call, view: &ReadView) -> ApiResult<Self::View>;
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Credentials {
+    pub email: String,
+    password: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PasswordChange {
+    current_password: String,
+    new_password: String,
+}
+
+#[derive(Serialize)]
+struct SignedInView<V> {
+    access_token: String,
+    /// Seconds for which the access token is valid.
+    expires_in: u64,
+    #[serde(flatten)]
+    person: V,
+}
+
+impl Credentials {
+    /// # Errors
+    /// 400 for an invalid body, 401 for texts that are too long to be right.
+    pub async fn receive(call: &mut Call) -> ApiResult<Self> {
+        let Self { email, password } = parse(&call.body().await?)?;
+        let email = email_key(email.trim());
+        // Neither is stored or hashed, so nobody can fill the memory of a node with long texts.
+        if email.chars().count() > EMAIL_CHARS_MAX || password.chars().count() > PASSWORD_CHARS_MAX {
+            return Err(wrong_credentials());
+        }
+        Ok(Self { email, password })
+    }
+
+    /// Returns the person with this code and the password, and the id of the person's document.
+    /// `unstored` returns a person who has no document yet.
+    ///
+    /// # Errors
+    /// 401 if there is no such person, 429 after several wrong passwords.
+    pub async fn verify<P: Person>(
+        self,
+        call: &Call,
+        code: &str,
+        unstored: impl FnOnce(&ReadView) -> ApiResult<Option<P>>,
+    ) -> ApiResult<(Option<Uid>, P)> {
+        let view = read(&call.api, Consistency::Linearizable, None).await?;
+        let (id, person) = match view.document_by_code::<P>(code).map_err(Problem::storage)? {
+            Some(document) => (Some(document.id), Some(document.read().map_err(Problem::storage)?)),
+            None => (None, unstored(&view)?),
+        };
+        let account = account_mark(call, code, person.as_ref());
+        let browser = cookie_value(call, browser_cookie(P::AUDIENCE))
+            .and_then(|text| call.api.tokens.browser(text, account, now_s()));
+        let source = browser.map_or(PasswordSource::Network(call.network), PasswordSource::Browser);
+        let attempt = PasswordAttempt { account, source };
+        let is_right = has_password(call, attempt, id, person.as_ref(), self.password).await?;
+        Ok((id, person.filter(|_| is_right).ok_or_else(wrong_credentials)?))
+    }
+}
+
+/// A new password gives another mark, so browsers and networks that knew the old one are strangers.
+fn account_mark<P: Person>(call: &Call, code: &str, person: Option<&P>) -> u128 {
+    call.api.tokens.account_mark(code, person.and_then(P::valid_password_hash).unwrap_or(P::KIND.name))
+}
+
+async fn has_password<P: Person>(
+    call: &Call,
+    attempt: PasswordAttempt,
+    id: Option<Uid>,
+    person: Option<&P>,
+    password: String,
+) -> ApiResult<bool> {
+    let hash = person.and_then(P::valid_password_hash).map(str::to_owned);
+    let is_right = async {
+        Ok(password.chars().count() <= PASSWORD_CHARS_MAX
+            && call.api.part::<Passwords>().is_right(password, hash).await?)
+    };
+    // What was typed as the e-mail address may be a password, so the log has only the id.
+    let name = id.map_or_else(|| "unknown".to_owned(), |id| P::actor(id).to_string());
+    call.api.part::<WrongPasswords>().check(attempt, (&name, call.address), is_right).await
+}
+
+fn wrong_credentials() -> Box<Problem> {
+    unauthenticated("the e-mail address or the password is wrong")
+}
+
+/// Begins a session.
+///
+/// # Errors
+/// Every error of the shop.
+pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P, success: Success) -> ApiResult<Reply> {
+    call.act_as(P::actor(id));
+    let now = Timestamp::from_s(now_s());
+    let client = call.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let state = SessionState {
+        status: SessionStatus::Active,
+        sign_in_epoch: person.sign_in_epoch(),
+        generation: 0,
+        refreshed_at: now,
+        expires_at: Session::expiry(now),
+        client: client.chars().take(CLIENT_CHARS_MAX).collect(),
+    };
+    end_oldest::<P::Session>(call, id).await?;
+    let create = DocumentOperation::Create(json_text(&P::Session::new(id, state)));
+    continued(call, &write_unkeyed::<P::Session>(call, None, None, create).await?, person, success).await
+}
+
+/// Ends the oldest session of a person who has as many as possible.
+async fn end_oldest<S: SessionDocument>(call: &Call, person: Uid) -> ApiResult<()> {
+    let view = read(&call.api, Consistency::Local, None).await?;
+    let sessions = view.documents::<S>(S::of(person), None, SESSIONS_MAX).map_err(Problem::storage)?;
+    let Some(oldest) = sessions.items.first().filter(|_| sessions.items.len() == SESSIONS_MAX) else { return Ok(()) };
+    match write_unkeyed::<S>(call, Some(oldest.id), None, DocumentOperation::Remove).await {
+        Err(problem) if problem.code != Code::NotFound => Err(problem),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the tokens of a session that has begun or was refreshed.
+async fn continued<P: DescribedPerson>(
+    call: &Call,
+    written: &Written,
+    person: P,
+    success: Success,
+) -> ApiResult<Reply> {
+    let document = written_document(written)?;
+    let (id, state) = document.read::<P::Session>().map_err(Problem::storage)?.into_parts();
+    if state.status == SessionStatus::Revoked {
+        return Err(unauthenticated("an old copy of the session was used, so the session was ended: sign in again"));
+    }
+    let view = read(&call.api, Consistency::Local, None).await?;
+    let access = AccessToken { session: document.id, index: written.index, expires_s: now_s() + ACCESS_TOKEN_S };
+    let refresh = RefreshToken { session: document.id, index: written.index, generation: state.generation };
+    let keys = call.api.tokens.of(P::AUDIENCE);
+    let account = account_mark(call, person.code().unwrap_or_default(), Some(&person));
+    call.api.part::<WrongPasswords>().signed_in(account, call.network);
+    let browser = call.api.tokens.browser_text(account, document.id.0, now_s() + KNOWN_FOR.as_secs());
+    let name = browser_cookie(P::AUDIENCE);
+    let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
+    let person = person.describe(id, call, &view)?;
+    let body = SignedInView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S, person };
+    let cookie = cookie(call, P::AUDIENCE, &keys.refresh_text(refresh), SESSION_MS / 1_000);
+    Ok(Reply::json(success, &body).written(written.index, false).cookie(cookie).cookie(browser))
+}
+
+/// Returns the name and the path of the cookie. One browser can have both.
+fn cookie_place(audience: Audience) -> (&'static str, &'static str) {
+    match audience {
+        Audience::Staff => ("agora_session", "/api/v2/auth"),
+        Audience::Customers => ("agora_customer", "/api/v2/auth/customer"),
+    }
+}
+
+/// Returns the name of the cookie that marks a known browser.
+fn browser_cookie(audience: Audience) -> &'static str {
+    match audience {
+        Audience::Staff => "agora_browser",
+        Audience::Customers => "agora_buyer_browser",
+    }
+}
+
+/// Returns the cookie with the refresh token. A `max_age_s` of 0 deletes it.
+fn cookie(call: &Call, audience: Audience, token: &str, max_age_s: i64) -> String {
+    named_cookie(call, cookie_place(audience), token, max_age_s)
+}
+
+fn named_cookie(call: &Call, (name, path): (&str, &str), token: &str, max_age_s: i64) -> String {
+    let is_https = call.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+    let secure = if is_https { "; Secure" } else { "" };
+    format!("{name}={token}; Path={path}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict{secure}")
+}
+
+fn cookie_value<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
+    let cookies = call.headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
+    cookies.flat_map(|value| value.split(';')).find_map(|cookie| cookie.trim().strip_prefix(name)?.strip_prefix('='))
+}
+
+/// Returns the session in the cookie. The body must be JSON, which a form of another site cannot
+/// send.
+async fn refresh_token(call: &mut Call, audience: Audience) -> ApiResult<RefreshToken> {
+    let Nothing {} = parse::<Nothing>(&call.body().await?)?;
+    let text = cookie_value(call, cookie_place(audience).0);
+    let token = text.and_then(|text| call.api.tokens.of(audience).refresh(text));
+    token.ok_or_else(|| unauthenticated("there is no session: sign in"))
+}
+
+pub async fn refresh<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
+    let token = refresh_token(&mut call, P::AUDIENCE).await?;
+    let (id, person) = person_of::<P>(&read_session(&call.api, token.index).await?, token.session)?;
+    call.act_as(P::actor(id));
+    let action = SessionAction::Refresh { generation: token.generation, now: Timestamp::from_s(now_s()) };
+    let operation = DocumentOperation::Perform(json_text(&action));
+    let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, operation).await;
+    let written = written.map_err(|problem| if problem.code == Code::NotFound { session_ended() } else { problem })?;
+    continued(&call, &written, person, Success::Ok).await
+}
+
+pub async fn sign_out<P: Person>(mut call: Call) -> ApiResult<Reply> {
+    let token = refresh_token(&mut call, P::AUDIENCE).await?;
+    let session = read_session(&call.api, token.index).await?.content::<P::Session>(token.session);
+    if let Some(session) = session.map_err(Problem::storage)? {
+        call.act_as(P::actor(session.into_parts().0));
+    }
+    let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, DocumentOperation::Remove).await;
+    signed_out(&call, P::AUDIENCE, written)
+}
+
+pub async fn sign_out_everywhere<P: Person>(mut call: Call) -> ApiResult<Reply> {
+    let token = refresh_token(&mut call, P::AUDIENCE).await?;
+    // The leader does not check this session, so a node that lags must not accept it.
+    let (id, _) = person_of::<P>(&read(&call.api, Consistency::Linearizable, None).await?, token.session)?;
+    call.act_as(P::actor(id));
+    let operation = DocumentOperation::Perform(json_text(&P::SIGN_OUT));
+    signed_out(&call, P::AUDIENCE, write_unkeyed::<P>(&call, Some(id), None, operation).await)
+}
+
+fn signed_out(call: &Call, audience: Audience, written: ApiResult<Written>) -> ApiResult<Reply> {
+    let reply = Reply::json(Success::Ok, &json!({})).cookie(cookie(call, audience, "", 0));
+    match written {
+        Ok(written) => Ok(reply.written(written.index, false)),
+        // The session had already ended.
+        Err(problem) if problem.code == Code::NotFound => Ok(reply),
+        Err(problem) => Err(problem),
+    }
+}
+
+pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<PasswordChange>(&call.body().await?)?;
+    let id = call.caller.person()?;
+    let mut check = Check::default();
+    let new = check.password(format_args!("/new_password"), &given.new_password);
+    let new = check.done(new)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let document = view.document::<P>(id.into()).map_err(Problem::storage)?.ok_or_else(session_ended)?;
+    let person: P = document.read().map_err(Problem::storage)?;
+    let account = account_mark(&call, person.code().unwrap_or_default(), Some(&person));
+    let attempt = PasswordAttempt { account, source: PasswordSource::Session };
+    if !has_password(&call, attempt, Some(id), Some(&person), given.current_password).await? {
+        return Err(Problem::invalid(FieldError::body("/current_password", "INVALID", "is not the current password")));
+    }
+    let operation = DocumentOperation::Perform(json_text(&P::set_password(salted_hash(&call, new).await?)));
+    // If staff have reset the password in the meantime, the reset wins.
+    let written = write_unkeyed::<P>(&call, Some(id), Some(document.version), operation).await;
+    let written =
+        written.map_err(|problem| if problem.code == Code::VersionMismatch { session_ended() } else { problem })?;
+    begin::<P>(&mut call, id, written_document(&written)?.read().map_err(Problem::storage)?, Success::Ok).await
+}
+
+/// Hashes a password with a salt that a retry of the request has, too, so that it is the same
+/// request.
+///
+/// # Errors
+/// 429 when too many passwords are being hashed.
+pub async fn salted_hash(call: &Call, password: String) -> ApiResult<String> {
+    let mut salt = [0; 16];
+    salt.copy_from_slice(&call.secret("salt", "")?[..16]);
+    call.api.part::<Passwords>().hash(password, salt).await
+}

@@ -1,0 +1,97 @@
+//! `/sessions`: where staff have signed in.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView},
+    endpoint::{Call, Endpoint},
+    request::{headers::Reading, query::Query},
+    response::{
+        page,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{id, object, one_of, string, time},
+    },
+};
+use agora_domain::{
+    Document,
+    document::{DocumentId, ListKey},
+    id::PrefixedId,
+    people::{Permission, Session, SessionDocument, SessionEnd, SessionStatus, Staff},
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+const PATH: &str = "/api/v2/sessions";
+const ONE: &str = "/api/v2/sessions/{session_id}";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        documents::list_as::<Session, _>(PATH, "listSessions", selected, SessionView::read)
+            .needs(Permission::StaffRead)
+            .about("Lists the sessions of all staff, or of one member, oldest first.")
+            .reads(&["staff_id", "limit", "cursor"])
+            .gives("SessionPage"),
+        Endpoint::get(ONE, Access::Shop, "getSession", read)
+            .needs(Permission::StaffRead)
+            .about("Returns a session.")
+            .gives("Session"),
+        documents::delete::<Session>(ONE, "deleteSession")
+            .needs(Permission::StaffWrite)
+            .about("Ends a session, if `If-Match` names its version. Use `*` for any version."),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "Session": documents::schema::<Session>(object([
+            ("staff_id", id("stf_")),
+            ("status", one_of(&["ACTIVE", "REVOKED"])),
+            // Present if the session has ended.
+            ("ended_by?", one_of(&SessionEnd::ALL.map(SessionEnd::as_str))),
+            ("refreshed_at", time()),
+            ("expires_at", time()),
+            ("client", string()),
+        ])),
+        "SessionPage": page::schema("Session"),
+    })
+}
+
+/// A session with what has ended it.
+#[derive(Serialize)]
+struct SessionView {
+    #[serde(flatten)]
+    document: DocumentView<Session>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ended_by: Option<&'static str>,
+}
+
+impl SessionView {
+    fn read(view: &ReadView, document: &Document) -> ApiResult<Self> {
+        let session: Session = document.read().map_err(Problem::storage)?;
+        let staff = view.document(session.staff_id).map_err(Problem::storage)?;
+        let staff: Option<Staff> = staff.map(|staff| staff.read()).transpose().map_err(Problem::storage)?;
+        let end = staff.and_then(|staff| session.end(&staff));
+        let status = if end.is_some() { SessionStatus::Revoked } else { session.status };
+        Ok(Self {
+            document: DocumentView::with(Session { status, ..session }, document, document.index),
+            ended_by: end.map(SessionEnd::as_str),
+        })
+    }
+}
+
+/// The response depends on the member of staff, too, so it is never `304 Not Modified`.
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = documents::path_id::<Session>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+    let reply = Reply::json(Success::Ok, &SessionView::read(&view, &document)?).version(document.version);
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+/// The list that `staff_id` selects.
+fn selected(query: &Query<'_>) -> ApiResult<ListKey> {
+    let staff =
+        query.read("staff_id", "the id of a member of staff", |text| DocumentId::<Staff>::parse_prefixed(text).ok())?;
+    Ok(staff.map_or(ListKey::ALL, |staff| Session::of(staff.uid())))
+}

@@ -1,0 +1,310 @@
+//! `/staff` and `/roles`: who may sign in, and what each role may do.
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::{
+        auth::{Access, Principal},
+        identity::read,
+        tokens::readable_password,
+    },
+    documents::{self, DocumentView, FieldChanges, change, json_text},
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+        fields::{nullable, present},
+        headers,
+    },
+    response::{
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, id, label, list, object, of, one_of, string},
+    },
+};
+use agora_domain::{
+    AccountId, Answer, Command,
+    command::NAME_CHARS_MAX,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    id::PrefixedId,
+    people::{ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{session_steps::salted_hash, sign_in};
+
+const PATH: &str = "/api/v2/staff";
+const ONE: &str = "/api/v2/staff/{staff_id}";
+/// Maximum number of keys among which those of one member are searched.
+const SEARCHED_KEYS_MAX: usize = 10_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "createStaff", create)
+            .needs(Permission::StaffWrite)
+            .about("Creates a member of staff. Without a `password`, the response contains a new one, once.")
+            .takes("NewStaff")
+            .makes("StaffWithPassword"),
+        documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
+            .needs(Permission::StaffRead)
+            .about("Lists the members of staff, oldest first.")
+            .reads(&["limit", "cursor"])
+            .gives("StaffPage"),
+        documents::read::<Staff>(ONE, "getStaff")
+            .needs(Permission::StaffRead)
+            .about("Returns a member of staff.")
+            .gives("Staff"),
+        Endpoint::write(Method::PATCH, ONE, "changeStaff", patch)
+            .needs(Permission::StaffWrite)
+            .about("Changes a member of staff, if `If-Match` names the version. `DISABLED` ends all sessions.")
+            .versioned()
+            .takes("StaffPatch")
+            .gives("ChangedStaff"),
+        Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/reset-password", "resetPassword", reset_password)
+            .needs(Permission::StaffWrite)
+            .about("Replaces the password by a new one, which the response contains once, and ends all sessions.")
+            .may_take("Nothing")
+            .gives("StaffWithPassword"),
+        Endpoint::get("/api/v2/roles", Access::Shop, "listRoles", roles)
+            .needs(Permission::StaffRead)
+            .about("Lists all roles with their permissions.")
+            .gives("Roles"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let status = || one_of(&["ACTIVE", "DISABLED"]);
+    let email = || json!({"type": "string", "format": "email", "maxLength": EMAIL_CHARS_MAX});
+    let mut patch = body([
+        ("email?", email()),
+        ("name?", label(NAME_CHARS_MAX)),
+        ("role?", of("Role")),
+        ("status?", status()),
+        ("account_id?", json!({"oneOf": [id(AccountId::PREFIX), {"type": "null"}]})),
+    ]);
+    patch["minProperties"] = 1.into();
+    let staff = documents::schema::<Staff>(object([
+        ("email", string()),
+        ("name", string()),
+        ("role", of("Role")),
+        ("status", status()),
+        // Present if the member is restricted to the data of one account.
+        ("account_id?", id(AccountId::PREFIX)),
+    ]));
+    let mut with_password = staff.clone();
+    with_password["properties"]["password"] = string();
+    let mut changed = staff.clone();
+    changed["properties"]["api_keys"] = list("ApiKey");
+    changed["properties"]["api_keys"]["description"] =
+        "After `DISABLED` or another role: the keys that the member has created. They work until they are deleted."
+            .into();
+    json!({
+        "ChangedStaff": changed,
+        "NewStaff": body([
+            ("email", email()),
+            ("name", label(NAME_CHARS_MAX)),
+            ("role", of("Role")),
+            ("password?", sign_in::password()),
+            ("account_id?", id(AccountId::PREFIX)),
+        ]),
+        "StaffPatch": patch,
+        "Staff": staff,
+        "StaffWithPassword": with_password,
+        "StaffPage": page::schema("Staff"),
+        "Roles": object([("data", json!({
+            "type": "array",
+            "items": object([("role", of("Role")), ("permissions", json!({"type": "array", "items": of("Permission")}))]),
+        }))]),
+    })
+}
+
+/// `POST /staff`
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewStaff {
+    email: String,
+    name: String,
+    role: Role,
+    #[serde(default, deserialize_with = "present")]
+    password: Option<String>,
+    #[serde(default, deserialize_with = "present")]
+    account_id: Option<String>,
+}
+
+/// `PATCH /staff/{staff_id}`
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StaffPatch {
+    #[serde(default, deserialize_with = "present")]
+    email: Option<String>,
+    #[serde(default, deserialize_with = "present")]
+    name: Option<String>,
+    #[serde(default, deserialize_with = "present")]
+    role: Option<Role>,
+    #[serde(default, deserialize_with = "present")]
+    status: Option<StaffStatus>,
+    /// `null` ends the restriction.
+    #[serde(default, deserialize_with = "nullable")]
+    account_id: Option<Option<String>>,
+}
+
+/// A member of staff with the new password.
+#[derive(Serialize)]
+struct WithPasswordView {
+    #[serde(flatten)]
+    staff: DocumentView<Staff>,
+    /// `None` if the client has chosen the password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    password: Option<String>,
+}
+
+#[derive(Serialize)]
+struct ChangedStaffView {
+    #[serde(flatten)]
+    staff: DocumentView<Staff>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    api_keys: Option<Vec<DocumentView<ApiKey>>>,
+}
+
+#[derive(Serialize)]
+struct RoleView {
+    role: Role,
+    permissions: Vec<Permission>,
+}
+
+async fn roles(_call: Call) -> ApiResult<Reply> {
+    let roles = Role::ALL.map(|role| RoleView { role, permissions: role.permissions().iter().collect() });
+    Ok(Reply::json(Success::Ok, &json!({ "data": roles })))
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<NewStaff>(&call.body().await?)?;
+    let mut check = Check::default();
+    let email = check.email(format_args!("/email"), &given.email);
+    let name = check.label(format_args!("/name"), &given.name, NAME_CHARS_MAX);
+    let chosen = given.password.map(|password| check.password(format_args!("/password"), &password));
+    let account_id = match given.account_id {
+        Some(account) => call.read_own_account(&mut check, &account).await?,
+        None => None,
+    };
+    let (email, name) = check.done(email.zip(name))?;
+    check_role(&call, given.role)?;
+    let (generated, password) = match chosen.flatten() {
+        Some(password) => (None, password),
+        None => new_password(&call, &email)?,
+    };
+    let staff = Staff {
+        email,
+        name,
+        role: given.role,
+        status: StaffStatus::Active,
+        password_hash: salted_hash(&call, password).await?,
+        sign_in_epoch: 0,
+        account_id,
+    };
+    let operation = DocumentOperation::Create(json_text(&staff));
+    let request = DocumentRequest { kind: Staff::KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await?;
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let location = format!("{PATH}/{}", DocumentId::<Staff>::from(document.id));
+    let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };
+    let reply = Reply::json(Success::Created, &view).version(document.version).at(location);
+    Ok(reply.written(written.index, written.replayed))
+}
+
+/// Returns a new password twice: for the response, and to be hashed.
+fn new_password(call: &Call, subject: &str) -> ApiResult<(Option<String>, String)> {
+    let password = readable_password(&call.secret("password", subject)?);
+    Ok((Some(password.clone()), password))
+}
+
+/// Returns a member of staff whom the client may change.
+///
+/// # Errors
+/// 403 if the member has permissions that the client does not have.
+async fn below(call: &Call, id: DocumentId<Staff>) -> ApiResult<Staff> {
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let document = documents::find(&view, id)?;
+    let staff: Staff = document.read().map_err(Problem::storage)?;
+    check_role(call, staff.role)?;
+    Ok(staff)
+}
+
+/// Checks that the client may give somebody this role, or change somebody who has it. A member of staff who may change staff may
+/// appoint everybody, also administrators of the cluster. A program cannot, because its key may be
+/// in many hands: it only gives what it has.
+fn check_role(call: &Call, role: Role) -> ApiResult<()> {
+    let is_staff = matches!(call.principal(), Principal::Staff(_));
+    if is_staff || call.caller.permissions.include(role.permissions()) {
+        return Ok(());
+    }
+    let detail = format!("the role {} has permissions that this key does not have", role.as_str());
+    Err(Problem::new(Code::Forbidden, detail))
+}
+
+async fn patch(mut call: Call) -> ApiResult<Reply> {
+    let (id, expected) = (call.id::<DocumentId<Staff>>("staff_id")?, headers::if_match(&call.headers)?);
+    let given = parse::<StaffPatch>(&call.body().await?)?;
+    let is_own = call.principal() == Principal::Staff(id.uid());
+    if is_own && (given.role.is_some() || given.status.is_some() || given.account_id.is_some()) {
+        let detail = "nobody can change their own role, status or account: ask another owner";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    if let Some(role) = given.role {
+        check_role(&call, role)?;
+    }
+    below(&call, id).await?;
+    let loses_access = given.status == Some(StaffStatus::Disabled) || given.role.is_some();
+    // Read before the write, so that a failed read does not hide its success.
+    let api_keys = (loses_access && call.may(Permission::ApiKeysRead)).then(|| keys_of(&call, id)).transpose()?;
+    let (mut check, mut changes) = (Check::default(), FieldChanges::default());
+    changes.set("email", given.email.map(|email| check.email(format_args!("/email"), &email)));
+    changes.set("name", given.name.map(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX)));
+    changes.set("role", given.role);
+    changes.set("status", given.status);
+    match given.account_id {
+        Some(Some(account)) => {
+            let account = call.read_own_account(&mut check, &account).await?;
+            changes.set("account_id", account.map(|account| account.to_string()));
+        }
+        Some(None) => changes.reset("account_id"),
+        None => {}
+    }
+    if given.status == Some(StaffStatus::Disabled) {
+        // Any other number ends all sessions. A retry must contain the same one.
+        let [a, b, c, d, ..] = call.secret("sign-in epoch", "")?;
+        changes.set("sign_in_epoch", Some(u32::from_be_bytes([a, b, c, d])));
+    }
+    let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
+    let written = change::<Staff>(&call, id, Some(&expected), operation).await?;
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let view = ChangedStaffView { staff: DocumentView::new(document, written.index)?, api_keys };
+    Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+}
+
+/// Returns the keys that a member of staff has created, among the newest [`SEARCHED_KEYS_MAX`].
+fn keys_of(call: &Call, creator: DocumentId<Staff>) -> ApiResult<Vec<DocumentView<ApiKey>>> {
+    let (view, mut keys) = (call.api.shop.read_local()?, Vec::new());
+    for id in view.document_ids::<ApiKey>(ListKey::ALL, None, true).take(SEARCHED_KEYS_MAX) {
+        let document = documents::find(&view, id.map_err(Problem::storage)?)?;
+        let key: ApiKey = document.read().map_err(Problem::storage)?;
+        if key.created_by == Some(creator) {
+            keys.push(DocumentView::with(key, &document, document.index));
+        }
+    }
+    Ok(keys)
+}
+
+async fn reset_password(mut call: Call) -> ApiResult<Reply> {
+    let id = call.id::<DocumentId<Staff>>("staff_id")?;
+    let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
+    let staff = below(&call, id).await?;
+    let (generated, password) = new_password(&call, &staff.email)?;
+    let action = StaffAction::SetPassword { password_hash: salted_hash(&call, password).await? };
+    let written = change::<Staff>(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?;
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };
+    Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+}

@@ -1,0 +1,122 @@
+//! `/wallet-credits`: credits to wallets that need approval. `POST /wallets/{id}/adjust` creates them.
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::{auth::Access, identity},
+    documents::{self, DocumentView, json_text, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse_or_empty},
+        check::Check,
+    },
+    response::{
+        page,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{body, id, object, of, one_of, or_null, string, text},
+    },
+    shared::approvals::{approval_rules, own_approval},
+};
+use agora_domain::{
+    command::TEXT_CHARS_MAX,
+    document::{DocumentOperation, ListKey},
+    id::PrefixedId,
+    payments::{CreditReview, CreditStatus, WalletCredit},
+    people::Permission,
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+pub const PATH: &str = "/api/v2/wallet-credits";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let step = |path, operation, read: fn(&[u8], String) -> ApiResult<CreditReview>| {
+        Endpoint::write(Method::POST, path, operation, move |call| review(call, read)).gives("WalletCredit")
+    };
+    vec![
+        Endpoint::get(PATH, Access::Shop, "listWalletCredits", list)
+            .needs(Permission::CustomersRead)
+            .about("Lists the credits to wallets that have needed approval, newest first.")
+            .reads(&["status_in", "limit", "cursor"])
+            .gives("WalletCreditPage"),
+        documents::read::<WalletCredit>("/api/v2/wallet-credits/{wallet_credit_id}", "getWalletCredit")
+            .needs(Permission::CustomersRead)
+            .about("Returns a credit to a wallet that has needed approval.")
+            .gives("WalletCredit"),
+        step("/api/v2/wallet-credits/{wallet_credit_id}/approve", "approveWalletCredit", approval)
+            .needs(Permission::RefundsApprove)
+            .about("Approves a credit that another person has requested, and adds it to the wallet.")
+            .may_take("Nothing"),
+        step("/api/v2/wallet-credits/{wallet_credit_id}/reject", "rejectWalletCredit", rejection)
+            .needs(Permission::RefundsApprove)
+            .about("Rejects a credit that waits for approval.")
+            .may_take("CreditRejection"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "CreditRejection": body([("reason?", text(TEXT_CHARS_MAX))]),
+        "WalletCredit": documents::schema::<WalletCredit>(object([
+            ("account_id", id("acc_")),
+            ("account_name?", string()),
+            ("amount", of("Money")),
+            ("reason", string()),
+            ("status", one_of(&CreditStatus::ALL.map(CreditStatus::as_str))),
+            ("requested_by", string()),
+            ("reviewed_by", or_null(string())),
+            ("rejection", or_null(string())),
+        ])),
+        "WalletCreditPage": page::schema("WalletCredit"),
+    })
+}
+
+#[derive(Serialize)]
+struct ListedCredit {
+    #[serde(flatten)]
+    credit: DocumentView<WalletCredit>,
+    account_name: String,
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let statuses = call.query()?.read_choices("status_in", &CreditStatus::ALL, CreditStatus::as_str)?;
+    let keys = if statuses.is_empty() { vec![ListKey::ALL] } else { statuses.iter().map(|one| one.list()).collect() };
+    documents::merged_page::<WalletCredit, _>(&call, &keys, true, |view, document| {
+        let credit: WalletCredit = document.read().map_err(Problem::storage)?;
+        let account_name = view.account(credit.account_id).map_err(Problem::storage)?.map(|account| account.name);
+        let credit = DocumentView::with(credit, document, document.index);
+        Ok(Some(ListedCredit { credit, account_name: account_name.unwrap_or_default() }))
+    })
+    .await
+}
+
+fn approval(body: &[u8], by: String) -> ApiResult<CreditReview> {
+    parse_or_empty::<Nothing>(body).map(|_| CreditReview::Approve { by })
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CreditRejection {
+    reason: Option<String>,
+}
+
+fn rejection(body: &[u8], by: String) -> ApiResult<CreditReview> {
+    let mut check = Check::default();
+    let reason = check.text(format_args!("/reason"), parse_or_empty::<CreditRejection>(body)?.reason);
+    check.done(reason.map(|reason| CreditReview::Reject { by, reason }))
+}
+
+async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditReview>) -> ApiResult<Reply> {
+    let id = path_id::<WalletCredit>(&call)?;
+    let review = read(&call.body().await?, call.principal().public_name())?;
+    if let CreditReview::Approve { by } = &review {
+        let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
+        let credit = view.content::<WalletCredit>(id.uid()).map_err(Problem::storage)?;
+        if credit.is_some_and(|credit| credit.is_requested_by(by)) && !approval_rules(&call, &view)?.may_approve_own() {
+            return Err(own_approval("credit"));
+        }
+    }
+    let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&review))).await?;
+    documents::show_written::<WalletCredit>(&written, written_document(&written)?, Success::Ok)
+}

@@ -1,0 +1,184 @@
+//! `/wallets`: the money of accounts.
+
+use agora_api_base::{
+    access::{auth::Access, permissions::OpenTo},
+    documents::show_written,
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::parse,
+        check::Check,
+        fields::Object,
+        headers::{self, Reading},
+    },
+    response::{
+        money::{Amount, MoneyView},
+        problem::{ApiResult, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{body, count, id, list, object, of, string, text},
+        text::Text,
+    },
+};
+use agora_domain::{
+    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, command::TEXT_CHARS_MAX,
+    document::DocumentId, id::PrefixedId, payments::WalletCredit, people::Permission,
+};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::wallet_credits;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/wallets/{account_id}", Access::Shop, "getWallet", read)
+            .needs(Permission::CustomersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
+            .about("Returns the wallets of an account. `currency` selects the amounts at the top level.")
+            .reads(&["currency"])
+            .gives("Wallet"),
+        Endpoint::write(Method::POST, "/api/v2/wallets/{account_id}/adjust", "adjustWallet", adjust)
+            .needs(Permission::WalletsWrite)
+            .about("Adds an amount to a wallet, or withdraws it if it is negative.")
+            .takes("WalletAdjustment")
+            .gives("Wallet")
+            .may_accept("WalletCredit"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let maybe_money = json!({"oneOf": [of("Money"), {"type": "null"}]});
+    json!({
+        "WalletAdjustment": body([("amount", of("Money")), ("reason?", text(TEXT_CHARS_MAX))]),
+        "CurrencyWallet": object([
+            ("currency", string()),
+            ("balance", of("Money")),
+            ("held", of("Money")),
+            ("available", of("Money")),
+        ]),
+        "Wallet": object([
+            ("account_id", id("acc_")),
+            ("balance", maybe_money.clone()),
+            ("held", maybe_money.clone()),
+            ("available", maybe_money),
+            ("wallets", list("CurrencyWallet")),
+            ("version", count()),
+            ("log_index", count()),
+        ]),
+    })
+}
+
+/// `POST /wallets/{id}/adjust`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct WalletAdjustment<'a> {
+    #[serde(borrow)]
+    amount: Object<Amount<'a>>,
+    reason: Option<String>,
+}
+
+impl WalletAdjustment<'_> {
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn into_command(self, account: AccountId) -> ApiResult<Command> {
+        let mut check = Check::default();
+        let amount = check.money(format_args!("/amount"), &self.amount.0, true);
+        let reason = check.text(format_args!("/reason"), self.reason);
+        check.done(amount.zip(reason).map(|(amount, reason)| Command::AdjustWallet { account, amount, reason }))
+    }
+}
+
+/// Money of an account in one currency.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct WalletView {
+    currency: Text<Currency>,
+    balance: MoneyView,
+    held: MoneyView,
+    available: MoneyView,
+}
+
+impl WalletView {
+    fn new(currency: Currency, wallet: &Wallet) -> Self {
+        let money = |minor| MoneyView::from(Money::new(minor, currency));
+        Self {
+            currency: Text(currency),
+            balance: money(wallet.balance_minor),
+            held: money(wallet.held_minor),
+            available: money(wallet.available_minor()),
+        }
+    }
+}
+
+pub fn wallets(account: &Account) -> Vec<WalletView> {
+    account.wallets.iter().map(|(currency, wallet)| WalletView::new(*currency, wallet)).collect()
+}
+
+/// All wallets of an account.
+#[derive(Debug, Serialize)]
+pub struct AccountWalletView {
+    account_id: Text<AccountId>,
+    /// `balance`, `held` and `available` are those of the requested or adjusted currency, or of the
+    /// only wallet.
+    balance: Option<MoneyView>,
+    held: Option<MoneyView>,
+    available: Option<MoneyView>,
+    wallets: Vec<WalletView>,
+    version: u64,
+    log_index: u64,
+}
+
+impl AccountWalletView {
+    /// `currency` selects the wallet whose amounts are at the top level. Without it they are those
+    /// of the only wallet, and `null` if there are none or several.
+    pub fn new(account: &Account, currency: Option<Currency>, log_index: u64) -> Self {
+        let wallets = wallets(account);
+        let top = match (currency, wallets.as_slice()) {
+            (Some(currency), _) => Some(WalletView::new(currency, &account.wallet(currency))),
+            (None, [only]) => Some(*only),
+            (None, _) => None,
+        };
+        Self {
+            account_id: Text(account.id),
+            balance: top.map(|wallet| wallet.balance),
+            held: top.map(|wallet| wallet.held),
+            available: top.map(|wallet| wallet.available),
+            wallets,
+            version: account.version,
+            log_index,
+        }
+    }
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let query = call.query()?;
+    let currency = query.read("currency", "three capital letters such as CNY", |text| text.parse::<Currency>().ok())?;
+    let view = call.view(Reading::One).await?;
+    let account = view.account(id).map_err(Problem::storage)?;
+    let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    let reply = if headers::has_already(&call.headers, account.version) {
+        Reply::not_modified(account.version)
+    } else {
+        let body = AccountWalletView::new(&account, currency, account.index);
+        Reply::json(Success::Ok, &body).version(account.version)
+    };
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+async fn adjust(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let body = call.body().await?;
+    let command = parse::<WalletAdjustment>(&body)?.into_command(id)?;
+    let Command::AdjustWallet { amount, .. } = &command else {
+        return Err(Problem::invalid(FieldError::body("", "INVALID", "not an adjustment of a wallet")));
+    };
+    let currency = amount.currency;
+    let written = call.write(command).await?;
+    if let Answer::Document(credit) = &written.answer {
+        let location = format!("{}/{}", wallet_credits::PATH, DocumentId::<WalletCredit>::from(credit.id));
+        return Ok(show_written::<WalletCredit>(&written, credit, Success::Accepted)?.at(location));
+    }
+    let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
+    let reply = Reply::json(Success::Ok, &AccountWalletView::new(account, Some(currency), written.index));
+    Ok(reply.version(account.version).written(written.index, written.replayed))
+}

@@ -1,0 +1,192 @@
+//! Makes sure that this node has a picture and its thumbnails.
+//!
+//! Unless the nodes share an object store, each keeps all pictures. It copies those that it lacks when
+//! a client requests them, and otherwise in the background. So a new node and one that was replaced
+//! get them all, and every picture survives the loss of any node.
+
+use std::{future::Future, io, time::Duration};
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::identity::read,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{Uid, document::ListKey, media::MediaFile};
+use agora_media::{picture::WIDTHS, worker::NotScaled};
+use blake3::Hash;
+use bytes::Bytes;
+
+use crate::{
+    members::{Fetched, NamedPicture, fetch, others},
+    state::{library, store_problem},
+};
+
+/// Maximum time for which a client waits until a picture was copied or scaled. The work continues,
+/// so that a later request finds the result.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
+/// Interval at which a node searches for new pictures.
+const INTERVAL: Duration = Duration::from_secs(5);
+/// Number of searches after which a node checks all pictures again.
+const SEARCHES_PER_ROUND: u32 = 360;
+/// Number of files that are read at a time.
+const PAGE: usize = 100;
+
+/// Returns the size of a picture, and its bytes if it is small. Copies it from another member if
+/// this node does not have it.
+///
+/// # Errors
+/// 404 if no member has it, 503 if this cannot be determined or takes too long.
+pub async fn picture(api: &ApiState, wanted: NamedPicture) -> ApiResult<(u64, Option<Bytes>)> {
+    if let Some(found) = library(api).check(&wanted.hash).await.map_err(store_problem)? {
+        return Ok(found);
+    }
+    let task = api.clone();
+    in_background(api, async move {
+        let _only = library(&task).lock(&wanted.hash).await;
+        copy(&task, &wanted).await
+    })
+    .await
+}
+
+/// Returns a thumbnail, and makes it if necessary.
+///
+/// # Errors
+/// The same as [`picture`].
+pub async fn thumbnail(api: &ApiState, wanted: NamedPicture, width: u32) -> ApiResult<Bytes> {
+    if let Some(found) = library(api).thumbnail(&wanted.hash, width).await.map_err(store_problem)? {
+        return Ok(found);
+    }
+    let task = api.clone();
+    in_background(api, async move { scale(&task, &wanted, width).await }).await
+}
+
+/// Runs a task to its end, even if the client does not wait for it.
+async fn in_background<T: Send + 'static>(
+    api: &ApiState,
+    task: impl Future<Output = ApiResult<T>> + Send + 'static,
+) -> ApiResult<T> {
+    let busy = |why| Problem::new(Code::Overloaded, why).after(Duration::from_secs(2));
+    let permit = library(api).waiting.clone().try_acquire_owned();
+    let permit = permit.map_err(|_| busy("too many pictures are being copied or scaled: repeat the request"))?;
+    let task = tokio::spawn(async move {
+        let _permit = permit;
+        task.await
+    });
+    match tokio::time::timeout(WAIT_TIMEOUT, task).await {
+        Ok(done) => done.map_err(Problem::storage)?,
+        Err(_) => Err(busy("the picture is still being copied or scaled: repeat the request")),
+    }
+}
+
+/// Copies a picture from another member, unless this node has it by now. The caller holds its lock.
+async fn copy(api: &ApiState, wanted: &NamedPicture) -> ApiResult<(u64, Option<Bytes>)> {
+    if let Some(found) = library(api).check(&wanted.hash).await.map_err(store_problem)? {
+        return Ok(found);
+    }
+    if library(api).is_shared() {
+        let detail = "the object store does not have this picture any more: upload it again";
+        return Err(Problem::new(Code::NotFound, detail));
+    }
+    match fetch(&others(api), wanted).await {
+        Fetched::Picture(picture) => {
+            library(api).put(&wanted.hash, picture.clone()).await.map_err(store_problem)?;
+            let size = picture.len();
+            Ok((size as u64, Some(picture).filter(|_| size <= library(api).chunk_bytes())))
+        }
+        Fetched::Lost => Err(Problem::new(Code::NotFound, "no node has this picture any more: upload it again")),
+        Fetched::Unreachable => {
+            let detail = "this node does not have the picture, and another one does not respond: repeat the request";
+            Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2)))
+        }
+    }
+}
+
+/// Makes the thumbnails of a picture, unless that was done by now, and returns one of them.
+async fn scale(api: &ApiState, wanted: &NamedPicture, width: u32) -> ApiResult<Bytes> {
+    let hash = &wanted.hash;
+    let _only = library(api).lock(hash).await;
+    if let Some(found) = library(api).thumbnail(hash, width).await.map_err(store_problem)? {
+        return Ok(found);
+    }
+    copy(api, wanted).await?;
+    let picture = whole(api, hash).await.map_err(store_problem)?;
+    let scaled = library(api).scale(hash, picture).await.map_err(|error| match error {
+        // Uploading it has worked, so this is not the client's mistake.
+        NotScaled::Refused(why) => Problem::new(Code::Internal, format!("picture {hash} cannot be scaled: {why}")),
+        NotScaled::Failed(error) => store_problem(error),
+    })?;
+    let thumbnail = WIDTHS.iter().zip(scaled.thumbnails).find(|(made, _)| **made == width);
+    let (_, thumbnail) = thumbnail.ok_or_else(|| Problem::new(Code::Internal, format!("no thumbnail has {width}")))?;
+    Ok(thumbnail.into())
+}
+
+async fn whole(api: &ApiState, hash: &Hash) -> io::Result<Bytes> {
+    let mut picture = Vec::new();
+    loop {
+        let chunk = library(api).chunk(hash, picture.len() as u64).await?;
+        picture.extend_from_slice(&chunk);
+        if chunk.len() < library(api).chunk_bytes() {
+            return Ok(picture.into());
+        }
+    }
+}
+
+/// Copies and scales all pictures that this node lacks, until the node stops. Does nothing if all
+/// nodes share a store.
+pub async fn keep_all(api: ApiState) {
+    if library(&api).is_shared() {
+        return;
+    }
+    let mut stop = api.stop.subscribe();
+    let work = async {
+        loop {
+            let mut last = None;
+            for _ in 0..SEARCHES_PER_ROUND {
+                last = keep_after(&api, last).await;
+                tokio::time::sleep(INTERVAL).await;
+            }
+        }
+    };
+    tokio::select! {
+        () = work => {}
+        _ = stop.wait_for(|is_stopping| *is_stopping) => {}
+    }
+}
+
+/// Copies and scales the pictures of all files after `last`. Returns the last file. A picture for
+/// which this fails is tried again in the next round.
+async fn keep_after(api: &ApiState, mut last: Option<Uid>) -> Option<Uid> {
+    loop {
+        // The view is dropped before any picture is copied.
+        let page = match read(api, Consistency::Local, None).await {
+            Ok(view) => view.documents::<MediaFile>(ListKey::ALL, last, PAGE),
+            Err(_) => return last,
+        };
+        let Ok(page) = page else { return last };
+        for document in &page.items {
+            last = Some(document.id);
+            let hash = document.read::<MediaFile>().ok().and_then(|file| Hash::from_hex(&file.hash).ok());
+            let Some(hash) = hash else { continue };
+            if let Err(problem) = keep(api, &NamedPicture { hash, index: document.index }).await {
+                tracing::warn!(event = "picture_missing", picture = %hash, reason = %problem.detail, "a picture is missing on this node");
+            }
+        }
+        if !page.more {
+            return last;
+        }
+    }
+}
+
+async fn keep(api: &ApiState, wanted: &NamedPicture) -> ApiResult<()> {
+    if library(api).has_all(&wanted.hash).await.map_err(store_problem)? {
+        return Ok(());
+    }
+    let only = library(api).lock(&wanted.hash).await;
+    copy(api, wanted).await?;
+    drop(only);
+    for width in WIDTHS {
+        scale(api, wanted, width).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,140 @@
+//! `/files`: the pictures that merchants upload. [`crate`] stores and serves them.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, json_text},
+    endpoint::{Call, Endpoint},
+    request::{
+        body::{parse, plain},
+        fields::present,
+        headers,
+    },
+    response::{
+        page,
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{body, count, hex, id, object, one_of, string, text},
+    },
+};
+use agora_domain::{
+    Command,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    media::{FILE_NAME_CHARS_MAX, MediaFile, MediaType},
+    people::Permission,
+};
+use agora_media::{download::URL_CHARS_MAX, picture::media_type};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+use crate::intake::{receive, store, store_from_url};
+
+const PATH: &str = "/api/v2/files";
+const ONE: &str = "/api/v2/files/{file_id}";
+/// Uploads whose picture may be in memory at the same time.
+static UPLOADS: Semaphore = Semaphore::const_new(16);
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "uploadFile", upload)
+            .needs(Permission::CatalogWrite)
+            .about(
+                "Stores a picture: JPEG, PNG, WebP or GIF. The body is the picture, or JSON with an address from which \
+                 the shop downloads it. The same picture is always the same file.",
+            )
+            .reads(&["name"])
+            .takes("PictureAddress")
+            .takes_file()
+            .makes("File"),
+        Endpoint::get(PATH, Access::Shop, "listFiles", list)
+            .needs(Permission::CatalogRead)
+            .about("Lists uploaded pictures, oldest first.")
+            .reads(&["limit", "cursor"])
+            .gives("FilePage"),
+        documents::read::<MediaFile>(ONE, "getFile")
+            .needs(Permission::CatalogRead)
+            .about("Describes an uploaded picture. `/media/{hash}` returns the picture itself.")
+            .gives("File"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "File": documents::schema::<MediaFile>(object([
+            ("hash", hex(64)),
+            ("name", string()),
+            ("media_type", one_of(&MediaType::ALL.map(MediaType::as_str))),
+            ("bytes", count()),
+            ("width", count()),
+            ("height", count()),
+            ("order_id?", id("ord_")),
+        ])),
+        "FilePage": page::schema("File"),
+        "PictureAddress": body([("url", text(URL_CHARS_MAX)), ("name?", text(FILE_NAME_CHARS_MAX))]),
+    })
+}
+
+/// `GET /files`, without the photos of buyers.
+async fn list(call: Call) -> ApiResult<Reply> {
+    documents::page::<MediaFile, _>(&call, ListKey::ALL, |_, document| {
+        let file: MediaFile = document.read().map_err(Problem::storage)?;
+        Ok(file.order_id.is_none().then(|| DocumentView::with(file, document, document.index)))
+    })
+    .await
+}
+
+/// A picture to download.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PictureAddress {
+    url: String,
+    #[serde(default, deserialize_with = "present")]
+    name: Option<String>,
+}
+
+/// `POST /files`. Before it responds, the picture is on two nodes, or in the object store.
+async fn upload(mut call: Call) -> ApiResult<Reply> {
+    let name = call.query()?.get("name").unwrap_or_default().to_owned();
+    let name = file_name(&name, |code, message| FieldError::parameter("name", code, message))?;
+    let _permit = UPLOADS.try_acquire().map_err(|_| {
+        let detail = "too many pictures are being uploaded: repeat the request";
+        Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2))
+    })?;
+    let body = receive(&mut call).await?;
+    // Some clients declare every body as JSON, also that of a picture.
+    let stored = if headers::is_json(&call.headers, call.method()) && media_type(&body).is_err() {
+        let PictureAddress { url, name: given } = parse(&plain(body)?)?;
+        let name = match given {
+            Some(name) => file_name(&name, |code, message| FieldError::body("/name", code, message))?,
+            None => name,
+        };
+        // A repeated request has the same address, but the server may send another picture by then.
+        let request = DocumentOperation::Create(json_text(&json!({"url": url, "name": name})));
+        let request = DocumentRequest { kind: MediaFile::KIND.number, id: None, if_version: None, operation: request };
+        let key = call.key(&Command::Document(request))?;
+        store_from_url(&call.api, &url, name, key, call.trace, call.requester()).await?
+    } else {
+        store(&call.api, body, name, None, call.trace, call.requester(), |command| call.key(command)).await?
+    };
+    let view = DocumentView::<MediaFile>::new(&stored.document, stored.document.index)?;
+    let location = format!("{PATH}/{}", DocumentId::<MediaFile>::from(stored.document.id));
+    let reply = Reply::json(Success::Created, &view).version(stored.document.version).at(location);
+    Ok(reply.written(stored.index, stored.is_replayed))
+}
+
+/// Returns the name of a file without leading and trailing spaces. `wrong` says where it was given.
+fn file_name(name: &str, wrong: impl FnOnce(&'static str, String) -> FieldError) -> ApiResult<String> {
+    let name = name.trim();
+    let chars = name.chars().count();
+    if chars > FILE_NAME_CHARS_MAX {
+        let message = format!("name must have at most {FILE_NAME_CHARS_MAX} characters, has {chars}");
+        return Err(Problem::invalid(wrong("TOO_LONG", message)));
+    }
+    if name.chars().any(char::is_control) {
+        return Err(Problem::invalid(wrong("INVALID", "name must have no control characters".to_owned())));
+    }
+    Ok(name.to_owned())
+}

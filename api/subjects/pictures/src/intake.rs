@@ -1,0 +1,176 @@
+//! How a new picture gets into the shop: checked, stored, and described by a file.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, WriteRequest, Written};
+use agora_api_base::{
+    access::identity::read,
+    documents::json_text,
+    endpoint::{Call, odd_answer},
+    response::problem::{ApiResult, Code, FieldError, Problem, WasApplied},
+    state::ApiState,
+};
+use agora_domain::{
+    Answer, Command, Document, KeyRef, OrderId,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    media::MediaFile,
+    people::Requester,
+};
+use agora_media::{
+    download::download,
+    picture::{PICTURE_BYTES_MAX, media_type},
+    worker::NotScaled,
+};
+use bytes::Bytes;
+use tokio::{sync::Semaphore, time::Instant};
+
+use crate::{
+    members::{NamedPicture, offer, others},
+    state::{Pictures, library, store_problem},
+};
+
+/// Downloads in progress at the same time.
+static DOWNLOADS: Semaphore = Semaphore::const_new(8);
+/// Maximum time for receiving a picture. That is enough for the largest one at 1 Mbit/s.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(90);
+/// Maximum size of a smaller copy, in bytes.
+const COPY_BYTES_MAX: usize = 2 * 1_024 * 1_024;
+
+/// The file of a picture, and the entry that answered the request.
+pub struct StoredPicture {
+    pub document: Document,
+    pub index: u64,
+    pub is_replayed: bool,
+}
+
+/// Receives the picture that is the body of a request.
+///
+/// # Errors
+/// It is too large, or arrives too slowly.
+pub async fn receive(call: &mut Call) -> ApiResult<Bytes> {
+    let api = call.api.clone();
+    call.file(PICTURE_BYTES_MAX, UPLOAD_TIMEOUT, &api.part::<Pictures>().uploads).await.map_err(|problem| match problem
+        .code
+    {
+        Code::PayloadTooLarge => {
+            let max = PICTURE_BYTES_MAX / 1_024 / 1_024;
+            let detail = format!("the picture must have at most {max} MiB: make it smaller or save it as JPEG");
+            Problem::new(Code::PayloadTooLarge, detail)
+        }
+        _ => problem,
+    })
+}
+
+/// Returns a picture as the largest thumbnail that is small enough. It has no metadata. Stores nothing.
+///
+/// # Errors
+/// 400 and 415 for a picture that cannot be used.
+pub async fn smaller_copy(api: &ApiState, picture: Bytes) -> ApiResult<Bytes> {
+    media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
+    let thumbnails = library(&api).worker.scale(picture).await.map_err(not_scaled)?.thumbnails;
+    let too_tall = || not_scaled(NotScaled::Refused("the picture is too tall: crop it".to_owned()));
+    thumbnails.into_iter().find(|copy| copy.len() <= COPY_BYTES_MAX).map(Bytes::from).ok_or_else(too_tall)
+}
+
+fn not_scaled(error: NotScaled) -> Box<Problem> {
+    match error {
+        NotScaled::Refused(why) => Problem::invalid(FieldError::body("", "INVALID_PICTURE", why)),
+        NotScaled::Failed(error) => store_problem(error),
+    }
+}
+
+/// Downloads a picture, and stores it like an upload. The same picture is always the same file. `key`
+/// is the idempotency key of the command that creates the file. Its fingerprint should be that of the
+/// address, because the server may send another picture the next time.
+///
+/// # Errors
+/// 400 and 415 for a picture that cannot be downloaded or used, with a message for people; 503 and
+/// 504 if a later attempt may succeed.
+pub async fn store_from_url(
+    api: &ApiState,
+    url: &str,
+    name: String,
+    key: KeyRef,
+    trace: u128,
+    requester: Requester,
+) -> ApiResult<StoredPicture> {
+    let picture = fetch(api, url).await?;
+    store(api, picture, name, None, trace, requester, |_| Ok(key)).await
+}
+
+async fn fetch(api: &ApiState, url: &str) -> ApiResult<Bytes> {
+    let _permit = DOWNLOADS.try_acquire().map_err(|_| {
+        let detail = "too many pictures are being downloaded: repeat the request";
+        Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2))
+    })?;
+    let wrong = |why| Problem::invalid(FieldError::body("/url", "NOT_DOWNLOADED", why));
+    let picture = download(&api.config.media.downloads, url).await.map_err(wrong)?;
+    if picture.is_empty() {
+        return Err(wrong("the server sent an empty file".to_owned()));
+    }
+    Ok(picture)
+}
+
+/// Stores a picture and describes it with a file, unless it has one. Afterwards, the picture survives
+/// the loss of this node. `key` returns the idempotency key of the command that creates the file.
+///
+/// # Errors
+/// 400 and 415 for a picture that cannot be used, 503 if the store does not respond, and all errors
+/// of a write.
+pub async fn store(
+    api: &ApiState,
+    picture: Bytes,
+    name: String,
+    order_id: Option<OrderId>,
+    trace: u128,
+    requester: Requester,
+    key: impl FnOnce(&Command) -> ApiResult<KeyRef>,
+) -> ApiResult<StoredPicture> {
+    let media_type = media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
+    let (hash, bytes) = (blake3::hash(&picture), picture.len() as u64);
+    let scaled = library(&api).scale(&hash, picture.clone()).await.map_err(not_scaled)?;
+    library(&api).put(&hash, picture).await.map_err(store_problem)?;
+    // Receiving and decoding the picture have time limits of their own.
+    let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
+    let (width, height) = (scaled.width, scaled.height);
+    let file = MediaFile { hash: hash.to_hex().to_string(), name, media_type, bytes, width, height, order_id };
+    let operation = DocumentOperation::Create(json_text(&file));
+    let command =
+        Command::Document(DocumentRequest { kind: MediaFile::KIND.number, id: None, if_version: None, operation });
+    let request = WriteRequest { key: key(&command)?, trace, command, requester };
+    let stored = create(api, request, &file.hash, deadline).await?;
+    if library(&api).is_shared() {
+        return Ok(stored);
+    }
+    let others = others(api);
+    let picture = NamedPicture { hash, index: stored.document.index };
+    let is_copied = tokio::time::timeout_at(deadline, offer(&others, &picture)).await.unwrap_or(false);
+    if others.is_empty() || is_copied { Ok(stored) } else { Err(only_here()) }
+}
+
+/// Creates the file of a picture, or returns the one that it has already.
+async fn create(api: &ApiState, request: WriteRequest, hash: &str, deadline: Instant) -> ApiResult<StoredPicture> {
+    let written: Written = api.shop.submit(request, deadline).await?;
+    let refused = match &written.answer {
+        Answer::Document(document) => {
+            let document = Document::clone(document);
+            return Ok(StoredPicture { document, index: written.index, is_replayed: written.replayed });
+        }
+        Answer::Refused(rejection) => Problem::rejected(rejection, written.index, written.trace, written.replayed),
+        _ => return Err(odd_answer(&written)),
+    };
+    let (Code::DuplicateExternalId, Some(index)) = (refused.code, refused.log_index) else { return Err(refused) };
+    let view = read(api, Consistency::Local, Some(index)).await?;
+    let existing = view.document_by_code::<MediaFile>(hash).map_err(Problem::storage)?;
+    let document = existing.ok_or(refused)?;
+    Ok(StoredPicture { document, index, is_replayed: false })
+}
+
+/// The error for a picture that would be lost with this node.
+fn only_here() -> Box<Problem> {
+    let detail =
+        "the picture is stored on one node only, because no other one has copied it in time: repeat the request";
+    let mut problem = Problem::new(Code::OutcomeUnknown, detail).after(Duration::from_secs(1));
+    problem.applied = WasApplied::Unknown;
+    problem
+}

@@ -1,0 +1,23 @@
+//! Pictures of products: how they are checked, stored, copied between nodes and served.
+//!
+//! A picture has two parts. A document of the kind [`agora_domain::media::MediaFile`] describes it,
+//! and the log replicates that. The bytes would be too large for the log, so they are in a
+//! `MediaStore`, under their hash: a directory of each node, or an object store that all share. Every
+//! node with the hash can check the bytes, so it does not matter from where they come.
+//!
+//! Reading order: `agora-media` (what this node has), `members` and `copies` (how it gets the rest),
+//! [`intake`] (new pictures), `routes` (`/media`), `files` (the endpoints for merchants).
+
+pub mod copies;
+mod files;
+pub mod intake;
+mod members;
+pub mod photo_links;
+mod routes;
+mod state;
+
+use agora_api_base::subject::Subject;
+
+pub use self::routes::{ROUTES, router};
+
+pub const SUBJECT: Subject = Subject::new(files::endpoints, files::schemas);

@@ -1,0 +1,48 @@
+//! Links to buyers' photos. Their token is sealed for one photo and one reader, so knowing a hash is
+//! not enough to load a photo, or to get a link by naming it in a case of another buyer.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    request::seal::{number, open, seal},
+    response::problem::{ApiResult, Problem},
+    state::ApiState,
+};
+use agora_domain::{AccountId, Uid, media::MediaFile};
+
+/// Makes and checks the links.
+#[derive(Clone, Copy)]
+pub struct PhotoLinks([u8; 32]);
+
+impl PhotoLinks {
+    pub fn of(api: &ApiState) -> Self {
+        Self(api.tokens.secret("photo links", 0))
+    }
+
+    fn key(&self, hash: &str) -> [u8; 32] {
+        *blake3::keyed_hash(&self.0, hash.as_bytes()).as_bytes()
+    }
+
+    /// Returns the path and query of a photo. With a `buyer`, it works only for that buyer's photos.
+    pub fn link(&self, hash: &str, buyer: Option<AccountId>) -> String {
+        let reader = buyer.map(|buyer| buyer.0.0.to_be_bytes().to_vec()).unwrap_or_default();
+        format!("/media/{hash}?token={}", seal(&self.key(hash), reader))
+    }
+
+    /// Whether a request with this query may load a file.
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn admits(&self, rows: &ReadView, file: &MediaFile, query: &str) -> ApiResult<bool> {
+        let Some(order) = file.order_id else { return Ok(true) };
+        if !rows.aftersale_settings().map_err(Problem::storage)?.private_photos {
+            return Ok(true);
+        }
+        let token = query.split('&').find_map(|pair| pair.strip_prefix("token="));
+        let Some(reader) = token.and_then(|token| open(&self.key(&file.hash), token)) else { return Ok(false) };
+        if reader.is_empty() {
+            return Ok(true);
+        }
+        let buyer = AccountId(Uid(number::<16>(&reader, 0)));
+        Ok(rows.order(order).map_err(Problem::storage)?.is_some_and(|order| order.account == buyer))
+    }
+}

@@ -1,0 +1,147 @@
+//! Quotes: what an order or its shipping would cost. They run the code of orders and write nothing.
+
+use std::collections::BTreeMap;
+
+use agora_actors::{QuoteOptions, ReadView, Shop};
+use agora_api_base::{
+    access::{auth::Access, permissions::OpenTo},
+    endpoint::{Call, Endpoint},
+    request::{body, check::Check, cursor::now_ms, headers::Reading},
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{id, list, object, of, string},
+    },
+    shared::{
+        bill_views::QuoteView,
+        purchase_body::{PurchaseBody, purchase_fields},
+    },
+};
+use agora_domain::{
+    Money, Rejection,
+    document::{DocumentBody, DocumentId, RefusalCode},
+    people::Permission,
+    pricing::{RuleStatus, ShippingMethod},
+    purchase::Purchase,
+};
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::act(Method::POST, "/api/v2/quotes", "getQuote", quote)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
+            .requires(Access::Shop)
+            .about("Returns what an order would cost, and why each promotion or coupon applies or does not.")
+            .takes("QuoteRequest")
+            .gives("Quote"),
+        Endpoint::act(Method::POST, "/api/v2/shipping/quote", "getShippingQuote", quote_shipping)
+            .needs(Permission::OrdersRead)
+            .open_to(OpenTo::Customers)
+            .for_one_account()
+            .requires(Access::Shop)
+            .about("Returns the shipping methods that deliver an order, with their fees, the cheapest first.")
+            .takes("QuoteRequest")
+            .gives("ShippingOptions"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "QuoteRequest": purchase_fields(),
+        "ShippingOptions": object([("data", list("ShippingOption"))]),
+        "ShippingOption": object([
+            ("shipping_method_id", id(ShippingMethod::KIND.id_prefix)),
+            ("code", string()),
+            ("name", string()),
+            ("fee", of("Money")),
+            ("payable", of("Money")),
+        ]),
+    })
+}
+
+async fn quote(mut call: Call) -> ApiResult<Reply> {
+    let purchase = requested_purchase(&mut call).await?;
+    let view = call.view(Reading::One).await?;
+    let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    quote_reply(&call.api.shop, &view, &purchase, &options)
+}
+
+/// # Errors
+/// The rejection of an order that cannot be priced.
+pub fn quote_reply(shop: &Shop, view: &ReadView, purchase: &Purchase, options: &QuoteOptions) -> ApiResult<Reply> {
+    let quote = shop.quote(view, purchase, options).map_err(Problem::storage)?;
+    let quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
+    Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
+}
+
+async fn quote_shipping(mut call: Call) -> ApiResult<Reply> {
+    let purchase = requested_purchase(&mut call).await?;
+    let view = call.view(Reading::One).await?;
+    let options = shipping_options(&call.api.shop, &view, &purchase, call.caller.is_buyer())?;
+    let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
+    Ok(Reply::json(Success::Ok, &json!({"data": options})).read(view.index(), view.staleness()))
+}
+
+async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
+    let bytes = call.body().await?;
+    let mut check = Check::default();
+    let purchase = call.purchase(&mut check, "", body::parse::<PurchaseBody>(&bytes)?);
+    let mut purchase = check.done(purchase)?;
+    purchase.account = purchase.account.or(call.caller.account);
+    if let Some(account) = purchase.account {
+        call.check_account(account)?;
+    }
+    call.check_guesses(&purchase.coupon_codes).await?;
+    Ok(purchase)
+}
+
+#[derive(Serialize)]
+pub struct ShippingOptionView {
+    shipping_method_id: DocumentId<ShippingMethod>,
+    code: String,
+    name: String,
+    fee: MoneyView,
+    payable: MoneyView,
+}
+
+/// Returns the methods that deliver a purchase, the cheapest first. Each takes a whole quote,
+/// because discounts decide whether shipping is free.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn shipping_options(
+    shop: &Shop,
+    view: &ReadView,
+    purchase: &Purchase,
+    for_visitor: bool,
+) -> ApiResult<Result<Vec<ShippingOptionView>, Rejection>> {
+    let rules = shop.rules().map_err(Problem::storage)?;
+    let methods = rules.pricing.set().shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
+    let purchases: Vec<Purchase> =
+        methods.clone().map(|(id, _)| Purchase { shipping_method: Some(*id), ..purchase.clone() }).collect();
+    let options = &QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor };
+    let quotes = shop.quote_each(view, &purchases, options).map_err(Problem::storage)?;
+    let mut options = BTreeMap::new();
+    for ((id, method), quote) in methods.zip(quotes) {
+        let bill = match quote {
+            Ok(quote) => quote.priced.bill,
+            Err(Rejection::Coded(refusal)) if refusal.code == RefusalCode::NotDeliverable.as_str() => continue,
+            Err(rejection) => return Ok(Err(rejection)),
+        };
+        let Some(shipping) = bill.shipping else { continue };
+        let option = ShippingOptionView {
+            shipping_method_id: (*id).into(),
+            code: method.code.clone(),
+            name: shipping.name,
+            fee: Money::new(shipping.fee_minor, bill.currency).into(),
+            payable: Money::new(shipping.payable_minor, bill.currency).into(),
+        };
+        options.insert((shipping.payable_minor, &method.code), option);
+    }
+    Ok(Ok(options.into_values().collect()))
+}

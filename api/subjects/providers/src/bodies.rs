@@ -1,0 +1,181 @@
+//! Request bodies for provider accounts, and the checks of their keys. No error quotes a value.
+
+use std::collections::BTreeMap;
+
+use agora_api_base::{
+    cors::is_secure_origin,
+    request::{check::Check, fields::present},
+    response::problem::ApiResult,
+    state::ApiState,
+};
+use agora_connectors::ProviderKeys;
+use agora_domain::{
+    command::NAME_CHARS_MAX,
+    document::AUDIT_LEVEL,
+    external_account::{ExternalAccount, ProviderStatus},
+    order::PaymentMethod,
+    payments::AccountOptions,
+};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{families::ServiceFamily, options::check_account_options, registry::ProviderRegistry};
+
+/// Maximum length of a field of the keys, in bytes. It is enough for several certificates.
+pub const KEY_BYTES_MAX: usize = 12 * 1_024;
+/// Maximum length of the shop's address. Providers accept callback URLs of 255 characters.
+pub const PUBLIC_URL_CHARS_MAX: usize = 190;
+
+/// New values by the name of their field. `null` and empty text remove a field. The types are
+/// checked by hand, because the parser's errors would quote secrets.
+type KeyChanges = Value;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewProviderAccount<S> {
+    provider: S,
+    name: String,
+    public_url: String,
+    #[serde(default)]
+    status: ProviderStatus,
+    keys: KeyChanges,
+    #[serde(default)]
+    options: AccountOptions,
+}
+
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProviderAccountPatch {
+    #[serde(deserialize_with = "present")]
+    name: Option<String>,
+    #[serde(deserialize_with = "present")]
+    public_url: Option<String>,
+    #[serde(deserialize_with = "present")]
+    status: Option<ProviderStatus>,
+    #[serde(deserialize_with = "present")]
+    keys: Option<KeyChanges>,
+    /// Replaces all options.
+    #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    options: Option<AccountOptions>,
+}
+
+impl<S: ServiceFamily> NewProviderAccount<S> {
+    pub fn check(self, api: &ApiState) -> ApiResult<ExternalAccount<S>> {
+        let mut check = Check::default();
+        let mut account = ExternalAccount {
+            provider: self.provider,
+            name: name(&mut check, &self.name),
+            status: self.status,
+            public_url: public_url(&mut check, &self.public_url),
+            ids: BTreeMap::new(),
+            encrypted_keys: String::new(),
+            options: self.options,
+        };
+        check_account_options(&mut check, self.provider.name(), &account.options);
+        if S::with_accounts().any(|provider| provider == self.provider) {
+            change_keys(&mut check, api, &mut account, self.keys);
+        } else {
+            let message = format_args!("needs no account: enable it in payment_methods of /config/checkout");
+            check.wrong(format_args!("/provider"), "INVALID", message);
+        }
+        check.done(Some(account))
+    }
+}
+
+impl ProviderAccountPatch {
+    pub fn apply<S: ServiceFamily>(
+        self,
+        api: &ApiState,
+        mut account: ExternalAccount<S>,
+    ) -> ApiResult<ExternalAccount<S>> {
+        let mut check = Check::default();
+        if self == Self::default() {
+            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+        }
+        account.name = self.name.map_or(account.name, |text| name(&mut check, &text));
+        account.public_url = self.public_url.map_or(account.public_url, |text| public_url(&mut check, &text));
+        account.status = self.status.unwrap_or(account.status);
+        account.options = self.options.unwrap_or(account.options);
+        check_account_options(&mut check, account.provider.name(), &account.options);
+        if let Some(changes) = self.keys {
+            change_keys(&mut check, api, &mut account, changes);
+        }
+        check.done(Some(account))
+    }
+}
+
+fn name(check: &mut Check, text: &str) -> String {
+    check.label(format_args!("/name"), text, NAME_CHARS_MAX).unwrap_or_default()
+}
+
+fn public_url(check: &mut Check, text: &str) -> String {
+    let origin = text.trim().trim_end_matches('/').to_ascii_lowercase();
+    if origin.len() > PUBLIC_URL_CHARS_MAX || !is_secure_origin(&origin) {
+        let message = format_args!("must be the shop's HTTPS address without a path, such as https://shop.example");
+        check.wrong(format_args!("/public_url"), "INVALID", message);
+    }
+    origin
+}
+
+/// Merges changes into the keys of an account, and checks that all of them belong together. Stored
+/// secrets that cannot be decrypted count as missing.
+fn change_keys<S: ServiceFamily>(
+    check: &mut Check,
+    api: &ApiState,
+    account: &mut ExternalAccount<S>,
+    changes: KeyChanges,
+) {
+    let Value::Object(changes) = changes else {
+        return check.wrong(format_args!("/keys"), "WRONG_TYPE", format_args!("must be an object"));
+    };
+    let (vault, fields) = (&api.part::<ProviderRegistry>().vault, account.provider.key_fields());
+    let mut keys = vault.decrypt(&account.encrypted_keys).unwrap_or_default();
+    keys.0.extend(account.ids.clone());
+    for (field, given) in changes {
+        let value = given.as_str().unwrap_or_default().trim();
+        if !fields.iter().any(|known| known.name == field) {
+            let names = fields.iter().map(|known| known.name).collect::<Vec<_>>().join(", ");
+            check.wrong(format_args!("/keys"), "UNKNOWN_FIELD", format_args!("may only have the fields {names}"));
+        } else if !given.is_string() && !given.is_null() {
+            check.wrong(format_args!("/keys/{field}"), "WRONG_TYPE", format_args!("must be text in quotes"));
+        } else if value.len() > KEY_BYTES_MAX {
+            check.wrong(
+                format_args!("/keys/{field}"),
+                "TOO_LONG",
+                format_args!("must have at most {KEY_BYTES_MAX} bytes"),
+            );
+        } else if account.ids.get(&field).is_some_and(|stored| is_other_merchant(&field, stored, value)) {
+            let message = format_args!("belongs to another account: disable this one and add a new one");
+            check.wrong(format_args!("/keys/{field}"), "INVALID", message);
+        } else if value.is_empty() {
+            keys.0.remove(&field);
+        } else {
+            keys.0.insert(field, value.to_owned());
+        }
+    }
+    for fault in account.provider.key_faults(&keys, api.shop.wall_ms()) {
+        let code = if keys.0.contains_key(&fault.field) { "INVALID" } else { "REQUIRED" };
+        check.wrong(format_args!("/keys/{}", fault.field), code, format_args!("{}", fault.message));
+    }
+    // Nodes of release 0.7 download no platform certificates.
+    if account.provider.name() == PaymentMethod::Wechat.as_str()
+        && !["public_key", "platform_certificates"].iter().any(|field| keys.0.contains_key(*field))
+        && api.shop.cluster().journal().feature_level() < AUDIT_LEVEL
+    {
+        let message = format_args!("is required unless there are platform_certificates");
+        check.wrong(format_args!("/keys/public_key"), "REQUIRED", message);
+    }
+    let is_public = |name: &str| fields.iter().any(|field| field.name == name && !field.is_secret);
+    let (ids, secrets) = keys.0.into_iter().partition(|(name, _)| is_public(name));
+    account.ids = ids;
+    account.encrypted_keys = vault.encrypt(&ProviderKeys(secrets));
+}
+
+/// Whether the provider would no longer find the account's payments after a change.
+fn is_other_merchant(field: &str, stored: &str, new: &str) -> bool {
+    match field {
+        "app_id" | "merchant_id" | "seller_id" => stored != new,
+        "publishable_key" => stored.starts_with("pk_live_") != new.starts_with("pk_live_"),
+        _ => false,
+    }
+}

@@ -1,0 +1,110 @@
+//! The differences between accounts at payment providers and accounts at carriers.
+
+use std::sync::Arc;
+
+use agora_api_base::config::ServiceUrls;
+use agora_connectors::{
+    CarrierClient, KeyFault, KeyField, PaymentProvider, ProviderCall, ProviderKeys, ProviderUrls, carrier_key_fields,
+    connect, connect_carrier, key_faults, key_fields,
+};
+use agora_domain::{
+    Uid, document::DocumentId, external_account::ExternalService, fulfilment::CarrierService, order::PaymentMethod,
+    payments::ProviderAccount,
+};
+
+pub trait ServiceFamily: ExternalService {
+    type Client: Clone + Send + Sync + 'static;
+
+    /// Returns the services that have accounts.
+    fn with_accounts() -> impl Iterator<Item = Self>;
+
+    fn key_fields(self) -> &'static [KeyField];
+
+    fn key_faults(self, keys: &ProviderKeys, now_ms: i64) -> Vec<KeyFault>;
+
+    /// Returns the path below `/callbacks`, if the service sends any.
+    fn callback_path(self, account: Uid) -> Option<String>;
+
+    fn connect(self, keys: &ProviderKeys, urls: &ServiceUrls, notify_url: String) -> Option<Self::Client>;
+
+    fn check_keys(client: &Self::Client, now_ms: i64) -> ProviderCall<'_, ()>;
+
+    fn keys_expire_ms(_client: &Self::Client) -> Option<i64> {
+        None
+    }
+}
+
+impl ServiceFamily for PaymentMethod {
+    type Client = Arc<dyn PaymentProvider>;
+
+    fn with_accounts() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().filter(|method| method.needs_account())
+    }
+
+    fn key_fields(self) -> &'static [KeyField] {
+        key_fields(self)
+    }
+
+    fn key_faults(self, keys: &ProviderKeys, now_ms: i64) -> Vec<KeyFault> {
+        key_faults(self, keys, now_ms)
+    }
+
+    fn callback_path(self, account: Uid) -> Option<String> {
+        Some(format!("{}/{}", self.as_str(), DocumentId::<ProviderAccount>::from(account)))
+    }
+
+    fn connect(self, keys: &ProviderKeys, urls: &ServiceUrls, notify_url: String) -> Option<Self::Client> {
+        let base_url = match self {
+            Self::Wechat => &urls.wechat,
+            Self::Alipay => &urls.alipay,
+            Self::Stripe => &urls.stripe,
+            _ => return None,
+        };
+        connect(self, keys, ProviderUrls { base_url: base_url.clone(), notify_url, client: urls.client.clone() }).ok()
+    }
+
+    fn check_keys(client: &Self::Client, now_ms: i64) -> ProviderCall<'_, ()> {
+        client.check_keys(now_ms)
+    }
+
+    fn keys_expire_ms(client: &Self::Client) -> Option<i64> {
+        client.keys_expire_ms()
+    }
+}
+
+impl ServiceFamily for CarrierService {
+    type Client = Arc<dyn CarrierClient>;
+
+    fn with_accounts() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter()
+    }
+
+    fn key_fields(self) -> &'static [KeyField] {
+        carrier_key_fields(self)
+    }
+
+    fn key_faults(self, keys: &ProviderKeys, _now_ms: i64) -> Vec<KeyFault> {
+        connect_carrier(self, keys, ProviderUrls::default()).err().unwrap_or_default()
+    }
+
+    fn callback_path(self, _account: Uid) -> Option<String> {
+        (self == Self::Kuaidi100).then(|| format!("carriers/{}", self.as_str()))
+    }
+
+    fn connect(self, keys: &ProviderKeys, urls: &ServiceUrls, notify_url: String) -> Option<Self::Client> {
+        let base_url = match self {
+            Self::Sf => &urls.sf,
+            Self::Kuaidi100 => &urls.kuaidi100,
+        };
+        connect_carrier(
+            self,
+            keys,
+            ProviderUrls { base_url: base_url.clone(), notify_url, client: urls.client.clone() },
+        )
+        .ok()
+    }
+
+    fn check_keys(client: &Self::Client, now_ms: i64) -> ProviderCall<'_, ()> {
+        client.check_keys(now_ms)
+    }
+}

@@ -1,0 +1,16 @@
+//! The merchant's accounts at payment providers and carriers: `families` for their differences,
+//! `routes` and `bodies`, `vault` for their secrets, and `registry` for the clients that use them.
+
+mod bodies;
+pub mod callback_counts;
+pub mod callback_steps;
+mod families;
+pub mod options;
+pub mod registry;
+mod routes;
+mod vault;
+
+use agora_api_base::subject::Subject;
+
+pub const SUBJECT: Subject =
+    Subject { write_metrics: routes::write_metrics, ..Subject::new(routes::endpoints, routes::schemas) };

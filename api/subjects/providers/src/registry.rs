@@ -1,0 +1,155 @@
+//! The clients of payment providers and carriers, made from the stored accounts.
+
+use std::{any::Any, collections::BTreeMap, sync::Arc};
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    config::{ApiConfig, ServiceUrls},
+    parts::Part,
+    response::problem::{ApiResult, Code, Problem},
+};
+use agora_connectors::{CarrierClient, MockProvider, PaymentProvider};
+use agora_domain::{
+    Document, Uid,
+    document::{DocumentBody, DocumentId},
+    external_account::ExternalAccount,
+    fulfilment::CarrierService,
+    order::PaymentMethod,
+    payments::ProviderAccount,
+};
+use parking_lot::Mutex;
+
+use crate::{families::ServiceFamily, vault::KeyVault};
+
+/// Maximum number of clients that are kept with their parsed keys and open connections.
+const CLIENTS_MAX: usize = 64;
+
+pub struct ProviderRegistry {
+    pub mock: Arc<MockProvider>,
+    pub(super) vault: KeyVault,
+    urls: ServiceUrls,
+    clients: Mutex<BTreeMap<Uid, CachedClient>>,
+}
+
+struct CachedClient {
+    account_version: u64,
+    /// A [`ServiceFamily::Client`].
+    client: Box<dyn Any + Send>,
+}
+
+impl Part for ProviderRegistry {
+    fn new(config: &ApiConfig) -> Self {
+        let mock_secret = blake3::derive_key("agora-api 2026 mock provider", config.node_secret.as_bytes());
+        Self {
+            mock: Arc::new(MockProvider::new(&mock_secret)),
+            vault: KeyVault::new(&config.node_secret),
+            urls: config.services.clone(),
+            clients: Mutex::default(),
+        }
+    }
+}
+
+impl ProviderRegistry {
+    /// Returns the client for an account, also a disabled one. The mock has no account.
+    ///
+    /// # Errors
+    /// 404 if the provider has no such account, 502 if its keys cannot be read.
+    pub fn get(
+        &self,
+        view: &ReadView,
+        method: PaymentMethod,
+        account: Option<Uid>,
+    ) -> ApiResult<Arc<dyn PaymentProvider>> {
+        let id = match (method, account) {
+            (PaymentMethod::Mock, _) => return Ok(Arc::clone(&self.mock) as _),
+            (_, Some(id)) => DocumentId::from(id),
+            (_, None) => return Err(Problem::not_found(ProviderAccount::KIND.name, method.as_str())),
+        };
+        let (document, account) = find_account::<PaymentMethod>(view, id)?;
+        if account.provider != method {
+            return Err(Problem::not_found(ProviderAccount::KIND.name, id.to_string()));
+        }
+        self.client(&document, &account)
+    }
+
+    /// Returns the client for the active account at a tracking service, if there is one.
+    ///
+    /// # Errors
+    /// 502 if its keys cannot be read.
+    pub fn carrier(&self, view: &ReadView, service: CarrierService) -> ApiResult<Option<Arc<dyn CarrierClient>>> {
+        let Some(document) = active_account(view, service)? else { return Ok(None) };
+        self.client::<CarrierService>(&document, &document.read().map_err(Problem::storage)?).map(Some)
+    }
+
+    pub(super) fn client<S: ServiceFamily>(
+        &self,
+        document: &Document,
+        account: &ExternalAccount<S>,
+    ) -> ApiResult<S::Client> {
+        if let Some(cached) = self.clients.lock().get(&document.id)
+            && cached.account_version == document.version
+            && let Some(client) = cached.client.downcast_ref::<S::Client>()
+        {
+            return Ok(client.clone());
+        }
+        let id = DocumentId::<ExternalAccount<S>>::from(document.id);
+        let unreadable = || {
+            let detail =
+                format!("cannot read the keys of {id}: enter its secrets again, or restore the previous keys.peer");
+            Problem::new(Code::ProviderUnavailable, detail)
+        };
+        let mut keys = self.vault.decrypt(&account.encrypted_keys).ok_or_else(unreadable)?;
+        keys.0.extend(account.ids.clone());
+        let notify_url = callback_url(document.id, account).unwrap_or_default();
+        let client = account.provider.connect(&keys, &self.urls, notify_url).ok_or_else(unreadable)?;
+        let mut clients = self.clients.lock();
+        if clients.len() >= CLIENTS_MAX {
+            clients.pop_first();
+        }
+        clients
+            .insert(document.id, CachedClient { account_version: document.version, client: Box::new(client.clone()) });
+        Ok(client)
+    }
+}
+
+/// Whether a method has an active account, or needs none.
+///
+/// # Errors
+/// Storage errors.
+pub fn is_connected(view: &ReadView, method: PaymentMethod) -> ApiResult<bool> {
+    Ok(!method.needs_account() || active_account(view, method)?.is_some())
+}
+
+/// Returns the tracking services that have an active account.
+///
+/// # Errors
+/// Storage errors.
+pub fn connected_carriers(view: &ReadView) -> ApiResult<Vec<CarrierService>> {
+    let mut connected = Vec::new();
+    for service in CarrierService::ALL {
+        connected.extend(active_account(view, service)?.map(|_| service));
+    }
+    Ok(connected)
+}
+
+/// Returns the account that takes a service's new payments or parcels.
+///
+/// # Errors
+/// Storage errors.
+pub fn active_account<S: ServiceFamily>(view: &ReadView, service: S) -> ApiResult<Option<Document>> {
+    view.document_by_code::<ExternalAccount<S>>(service.name()).map_err(Problem::storage)
+}
+
+pub(super) fn find_account<S: ServiceFamily>(
+    view: &ReadView,
+    id: DocumentId<ExternalAccount<S>>,
+) -> ApiResult<(Document, ExternalAccount<S>)> {
+    let document = view.document(id).map_err(Problem::storage)?;
+    let document = document.ok_or_else(|| Problem::not_found(S::ACCOUNT_KIND.name, id.to_string()))?;
+    let account = document.read().map_err(Problem::storage)?;
+    Ok((document, account))
+}
+
+pub(super) fn callback_url<S: ServiceFamily>(id: Uid, account: &ExternalAccount<S>) -> Option<String> {
+    Some(format!("{}/api/v2/callbacks/{}", account.public_url, account.provider.callback_path(id)?))
+}

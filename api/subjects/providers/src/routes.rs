@@ -1,0 +1,330 @@
+//! `/payment-providers` and `/carrier-accounts`: endpoints, views and schemas.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, Written};
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, json_text, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    prometheus::MetricsPage,
+    request::{
+        body::parse,
+        headers::{self, Reading},
+    },
+    response::{
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, label, merge, object, of, one_of, or_null, string, text, time},
+        time::Time,
+    },
+    state::ApiState,
+};
+use agora_connectors::ProviderError;
+use agora_domain::{
+    Command, Document,
+    command::NAME_CHARS_MAX,
+    document::{AUDIT_LEVEL, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    external_account::ExternalAccount,
+    fulfilment::CarrierService,
+    order::PaymentMethod,
+    people::Permission,
+};
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use crate::{
+    bodies::{KEY_BYTES_MAX, NewProviderAccount, PUBLIC_URL_CHARS_MAX, ProviderAccountPatch},
+    families::ServiceFamily,
+    options,
+    registry::{ProviderRegistry, active_account, callback_url, find_account},
+};
+
+/// The names of one family's endpoints and schemas.
+struct AccountRoutes {
+    /// Of all accounts, of one, and of its check.
+    paths: [&'static str; 3],
+    operations: [&'static str; 5],
+    /// Of a new account, a stored one, and a page.
+    schemas: [&'static str; 3],
+    read_permission: Permission,
+}
+
+const PAYMENTS: AccountRoutes = AccountRoutes {
+    paths: [
+        "/api/v2/payment-providers",
+        "/api/v2/payment-providers/{provider_account_id}",
+        "/api/v2/payment-providers/{provider_account_id}/check",
+    ],
+    operations: [
+        "createProviderAccount",
+        "listProviderAccounts",
+        "getProviderAccount",
+        "changeProviderAccount",
+        "checkProviderAccount",
+    ],
+    schemas: ["NewProviderAccount", "ProviderAccount", "ProviderAccountPage"],
+    read_permission: Permission::PaymentsRead,
+};
+const CARRIERS: AccountRoutes = AccountRoutes {
+    paths: [
+        "/api/v2/carrier-accounts",
+        "/api/v2/carrier-accounts/{carrier_account_id}",
+        "/api/v2/carrier-accounts/{carrier_account_id}/check",
+    ],
+    operations: [
+        "createCarrierAccount",
+        "listCarrierAccounts",
+        "getCarrierAccount",
+        "changeCarrierAccount",
+        "checkCarrierAccount",
+    ],
+    schemas: ["NewCarrierAccount", "CarrierAccount", "CarrierAccountPage"],
+    read_permission: Permission::SettingsRead,
+};
+/// Maximum time for the call that checks the keys.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+
+pub fn endpoints() -> Vec<Endpoint> {
+    [endpoints_of::<PaymentMethod>(&PAYMENTS), endpoints_of::<CarrierService>(&CARRIERS)].concat()
+}
+
+fn endpoints_of<S: ServiceFamily>(routes: &AccountRoutes) -> Vec<Endpoint> {
+    let ([all, one, its_check], [new, account, page]) = (routes.paths, routes.schemas);
+    let [creating, listing, reading, changing, checking] = routes.operations;
+    vec![
+        Endpoint::write(Method::POST, all, creating, create::<S>)
+            .needs(Permission::ProvidersWrite)
+            .about("Adds an account at a provider, if its keys belong together. Secrets are never returned.")
+            .takes(new)
+            .makes(account),
+        Endpoint::get(all, Access::Shop, listing, list::<S>)
+            .needs(routes.read_permission)
+            .about("Lists the accounts at providers, oldest first.")
+            .reads(&["limit", "cursor"])
+            .gives(page),
+        Endpoint::get(one, Access::Shop, reading, read::<S>)
+            .needs(routes.read_permission)
+            .about("Returns an account at a provider.")
+            .gives(account),
+        Endpoint::write(Method::PATCH, one, changing, change::<S>)
+            .needs(Permission::ProvidersWrite)
+            .about("Changes or disables an account, if `If-Match` names its version. Omitted keys are kept.")
+            .versioned()
+            .takes("ProviderAccountPatch")
+            .gives(account),
+        Endpoint::act(Method::POST, its_check, checking, check::<S>)
+            .needs(Permission::ProvidersWrite)
+            .requires(Access::Shop)
+            .about("Checks that the provider accepts the keys, with a call that moves no money.")
+            .may_fail_with(&[Code::ProviderError])
+            .gives("ProviderAccountCheck"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let shared = json!({
+        "ProviderAccountPatch": body([
+            ("name?", label(NAME_CHARS_MAX)),
+            ("public_url?", text(PUBLIC_URL_CHARS_MAX)),
+            ("status?", status()),
+            ("keys?", map(or_null(text(KEY_BYTES_MAX)))),
+            ("options?", of("AccountOptions")),
+        ]),
+        "ProviderAccountCheck": object([("accepted", boolean())]),
+    });
+    merge([
+        shared,
+        options::schemas(),
+        schemas_of::<PaymentMethod>(&PAYMENTS, string()),
+        schemas_of::<CarrierService>(&CARRIERS, or_null(string())),
+    ])
+}
+
+fn schemas_of<S: ServiceFamily>(routes: &AccountRoutes, callback_url: Value) -> Value {
+    let [new, account, page] = routes.schemas;
+    let provider = || one_of(&S::with_accounts().map(S::name).collect::<Vec<_>>());
+    json!({
+        new: body([
+            ("provider", provider()),
+            ("name", label(NAME_CHARS_MAX)),
+            ("public_url", text(PUBLIC_URL_CHARS_MAX)),
+            ("status?", status()),
+            ("keys", map(text(KEY_BYTES_MAX))),
+            ("options?", of("AccountOptions")),
+        ]),
+        account: documents::schema::<ExternalAccount<S>>(object([
+            ("provider", provider()),
+            ("name", string()),
+            ("status", status()),
+            ("public_url", string()),
+            ("ids", map(string())),
+            ("options?", of("AccountOptions")),
+            ("callback_url", callback_url),
+            ("secret_fields", json!({"type": "array", "items": string()})),
+            ("keys_status", one_of(&["OK", "EXPIRED", "UNREADABLE"])),
+            ("keys_expire_at", or_null(time())),
+        ])),
+        page: page::schema(account),
+    })
+}
+
+fn status() -> Value {
+    one_of(&["ACTIVE", "DISABLED"])
+}
+
+fn map(values: Value) -> Value {
+    json!({"type": "object", "additionalProperties": values})
+}
+
+#[derive(Serialize)]
+#[serde(bound = "")]
+struct ProviderAccountView<S: ServiceFamily> {
+    #[serde(flatten)]
+    account: DocumentView<ExternalAccount<S>>,
+    callback_url: Option<String>,
+    /// Names of the secrets that are stored.
+    secret_fields: Vec<String>,
+    keys_status: KeysStatus,
+    keys_expire_at: Option<Time>,
+}
+
+#[derive(PartialEq, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+enum KeysStatus {
+    Ok,
+    Expired,
+    Unreadable,
+}
+
+fn show<S: ServiceFamily>(api: &ApiState, document: &Document) -> ApiResult<ProviderAccountView<S>> {
+    let account: ExternalAccount<S> = document.read().map_err(Problem::storage)?;
+    let expiry =
+        api.part::<ProviderRegistry>().client(document, &account).ok().map(|client| S::keys_expire_ms(&client));
+    Ok(ProviderAccountView {
+        callback_url: callback_url(document.id, &account),
+        secret_fields: api
+            .part::<ProviderRegistry>()
+            .vault
+            .decrypt(&account.encrypted_keys)
+            .unwrap_or_default()
+            .0
+            .into_keys()
+            .collect(),
+        keys_status: match expiry {
+            None => KeysStatus::Unreadable,
+            Some(Some(at_ms)) if at_ms <= api.shop.wall_ms() => KeysStatus::Expired,
+            Some(_) => KeysStatus::Ok,
+        },
+        keys_expire_at: expiry.flatten().map(Time),
+        account: DocumentView::with(account, document, document.index),
+    })
+}
+
+fn show_written<S: ServiceFamily>(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+    let document = written_document(written)?;
+    let reply = Reply::json(success, &show::<S>(&call.api, document)?);
+    Ok(reply.version(document.version).written(written.index, written.replayed))
+}
+
+async fn create<S: ServiceFamily>(mut call: Call) -> ApiResult<Reply> {
+    let account = parse::<NewProviderAccount<S>>(&call.body().await?)?.check(&call.api)?;
+    check_level(&call, &account)?;
+    let operation = DocumentOperation::Create(json_text(&account));
+    let request = DocumentRequest { kind: S::ACCOUNT_KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await.map_err(explain_second_account)?;
+    let id = DocumentId::<ExternalAccount<S>>::from(written_document(&written)?.id);
+    Ok(show_written::<S>(&call, &written, Success::Created)?.at(format!("{}/{id}", call.route())))
+}
+
+async fn list<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
+    documents::page::<ExternalAccount<S>, _>(&call, ListKey::ALL, |_, document| {
+        show::<S>(&call.api, document).map(Some)
+    })
+    .await
+}
+
+async fn read<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let (document, _) = find_account::<S>(&view, path_id(&call)?)?;
+    let reply = Reply::json(Success::Ok, &show::<S>(&call.api, &document)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+}
+
+/// Keys are checked as a whole, so the patch is merged here and written for the version it was merged
+/// into.
+async fn change<S: ServiceFamily>(mut call: Call) -> ApiResult<Reply> {
+    let (id, expected) = (path_id(&call)?, headers::if_match(&call.headers)?);
+    let patch = parse::<ProviderAccountPatch>(&call.body().await?)?;
+    let (document, account) =
+        find_account::<S>(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?, id)?;
+    let command = |version, operation| {
+        Command::Document(DocumentRequest {
+            kind: document.kind,
+            id: Some(document.id),
+            if_version: Some(version),
+            operation,
+        })
+    };
+    // The fingerprint is that of the patch, because a retry may find another content. It is stored, so
+    // it covers only a keyed hash of the secrets.
+    let patch_hash = json_text(&call.secret("provider account", &json_text(&patch))?);
+    let key = call.key(&command(expected.fingerprint(), DocumentOperation::Patch(patch_hash)))?;
+    let account = patch.apply(&call.api, account)?;
+    check_level(&call, &account)?;
+    let put = DocumentOperation::Put(json_text(&account));
+    let written = call.write_under(key, command(expected.choose(document.version), put)).await;
+    show_written::<S>(&call, &written.map_err(explain_second_account)?, Success::Ok)
+}
+
+/// Nodes of release 0.7 cannot use an account with a key that they do not know.
+fn check_level<S>(call: &Call, account: &ExternalAccount<S>) -> ApiResult<()> {
+    if account.ids.contains_key("label_template") { call.require_level(AUDIT_LEVEL) } else { Ok(()) }
+}
+
+fn explain_second_account(mut problem: Box<Problem>) -> Box<Problem> {
+    if problem.code == Code::DuplicateExternalId {
+        problem.detail = "this provider already has an active account: change its keys, or disable it first".into();
+    }
+    problem
+}
+
+async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
+    let (document, account) = find_account::<S>(&call.view(Reading::One).await?, path_id(&call)?)?;
+    let client = call.api.part::<ProviderRegistry>().client(&document, &account)?;
+    match timeout(CHECK_TIMEOUT, S::check_keys(&client, call.api.shop.wall_ms())).await {
+        Ok(Ok(())) => Ok(Reply::json(Success::Ok, &json!({"accepted": true}))),
+        Ok(Err(error @ ProviderError::Unavailable(_))) => {
+            Err(Problem::new(Code::ProviderUnavailable, error.to_string()))
+        }
+        Ok(Err(error)) => Err(Problem::new(Code::ProviderError, error.to_string())),
+        Err(_) => Err(Problem::new(Code::ProviderUnavailable, format!("no response within {CHECK_TIMEOUT:?}"))),
+    }
+}
+
+/// Writes the state of the keys of the active accounts.
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    const USABLE: &str = "agora_provider_keys_usable";
+    const EXPIRY: &str = "agora_provider_keys_expiry_timestamp_seconds";
+    let Ok(view) = api.shop.read_local() else { return };
+    let labelled = |method: PaymentMethod| {
+        Some((
+            format!("provider=\"{}\"", method.as_str()),
+            show::<PaymentMethod>(api, &active_account(&view, method).ok()??).ok()?,
+        ))
+    };
+    let accounts: Vec<_> = PaymentMethod::with_accounts().filter_map(labelled).collect();
+    page.head(USABLE, "gauge", "1 while the keys of a provider's active account are readable and have not expired.");
+    for (labels, account) in &accounts {
+        page.sample(USABLE, labels, u8::from(account.keys_status == KeysStatus::Ok));
+    }
+    page.head(EXPIRY, "gauge", "Time at which the keys of a provider's active account expire, since the Unix epoch.");
+    for (labels, account) in &accounts {
+        if let Some(Time(at_ms)) = account.keys_expire_at {
+            page.sample(EXPIRY, labels, at_ms / 1_000);
+        }
+    }
+}

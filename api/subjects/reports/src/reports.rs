@@ -1,0 +1,418 @@
+//! `/reports`: live sales, and the numbers of things that wait for somebody.
+//!
+//! Every figure can be checked: it counts exactly the orders or SKUs that a list with the matching
+//! filters returns.
+
+use agora_actors::{OrderFilter, ReadView};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::{
+        cursor::{now_ms, now_s},
+        headers::Reading,
+    },
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{boolean, count, id, list, object, of, one_of, string, time},
+        text::Text,
+        time::{ShopZone, Time},
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{
+    Currency, Money, OrderStatus, SkuId,
+    aftersales::{Aftersale, CaseStatus},
+    document::{DocumentBody, ListKey},
+    payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
+    people::Permission,
+};
+use agora_views::{
+    ShopTables,
+    orders::first_id_at,
+    products::ProductEntry,
+    sales::{BestSeller, SalesFigures},
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+const MINUTE_MS: i64 = 60_000;
+const HOUR_MS: i64 = 60 * MINUTE_MS;
+const DAY_MS: i64 = 24 * HOUR_MS;
+/// Number of best sellers in a report.
+const BEST_SELLERS: usize = 5;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/reports/live", Access::Shop, "getLiveSales", live)
+            .needs(Permission::OrdersRead)
+            .about("Returns orders, revenue and best sellers of a period up to now, compared with one week earlier.")
+            .reads(&["span"])
+            .gives("LiveSales"),
+        Endpoint::get("/api/v2/reports/tasks", Access::Shop, "getTasks", tasks)
+            .needs(Permission::SettingsRead)
+            .about("Returns how many orders, cases, refunds, credits and SKUs wait for somebody.")
+            .gives("Tasks"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let counts = |schema: Value| json!({"type": "array", "items": schema});
+    json!({
+        "Tasks": object([
+            ("to_ship?", count()),
+            ("to_ship_since?", time()),
+            ("unpaid?", count()),
+            ("uncollected?", count()),
+            ("on_hold?", count()),
+            ("to_refund?", count()),
+            ("aftersales_to_review?", count()),
+            ("aftersales_to_inspect?", count()),
+            ("aftersales_overdue?", count()),
+            ("reversals_to_review?", count()),
+            ("refunds_to_approve?", count()),
+            ("credits_to_approve?", count()),
+            ("low_stock?", count()),
+            ("as_of_index", count()),
+        ]),
+        "LiveSales": object([
+            ("span", one_of(&ReportSpan::ALL.map(|(name, _)| name))),
+            ("step_s", count()),
+            ("at", counts(count())),
+            ("now", counts(json!({"type": ["integer", "null"], "minimum": 0}))),
+            ("before", counts(count())),
+            ("figures", of("SalesFigures")),
+            ("earlier", of("SalesFigures")),
+            ("best", list("BestSeller")),
+            ("funnel", object([("placed", count()), ("paid", count()), ("shipped", count())])),
+            ("test?", object([("orders", count()), ("revenue", of("Money"))])),
+            ("complete", boolean()),
+            ("as_of_index", count()),
+        ]),
+        "SalesFigures": object([
+            ("orders", count()),
+            ("customers", count()),
+            ("units", count()),
+            ("revenue", of("Money")),
+            ("average", of("Money")),
+        ]),
+        "BestSeller": object([
+            ("sku_id", id("sku_")),
+            ("sku_code", string()),
+            ("name", string()),
+            ("units", count()),
+            ("revenue", of("Money")),
+            ("product_id?", id("prd_")),
+            ("picture?", string()),
+        ]),
+    })
+}
+
+/// Numbers that the caller may not read are missing.
+#[derive(Serialize)]
+struct TasksView {
+    /// Orders with the status PAID, CONFIRMED or PARTIALLY_SHIPPED, without replacements.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to_ship: Option<u64>,
+    /// Time at which the oldest of them became ready to ship.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to_ship_since: Option<Time>,
+    /// Orders with the status CREATED or PAYING.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unpaid: Option<u64>,
+    /// Shipped orders that wait for their cash, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uncollected: Option<u64>,
+    /// Orders with the status ON_HOLD, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on_hold: Option<u64>,
+    /// Orders with the status REFUNDING, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to_refund: Option<u64>,
+    /// After-sales cases with the status REQUESTED, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    aftersales_to_review: Option<u64>,
+    /// After-sales cases with the status RECEIVED, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    aftersales_to_inspect: Option<u64>,
+    /// After-sales cases in the list with `overdue=1`, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    aftersales_overdue: Option<u64>,
+    /// Disputes and refunds at a provider that nobody has reviewed, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reversals_to_review: Option<u64>,
+    /// Refunds with the status REQUESTED, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refunds_to_approve: Option<u64>,
+    /// Credits to wallets with the status REQUESTED, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    credits_to_approve: Option<u64>,
+    /// SKUs in the list of stock with `low=1`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    low_stock: Option<usize>,
+    as_of_index: u64,
+}
+
+/// Maximum number of orders of a status that are read to find the oldest that is no replacement.
+const OLDEST_READS_MAX: usize = 50;
+/// Number of waiting documents at which counting stops.
+const COUNTED_MAX: usize = 10_000;
+
+/// Returns the length of a list; `None` if it is empty, or the caller may not read it.
+fn waiting<T: DocumentBody>(rows: &ReadView, list: ListKey, may_read: bool) -> ApiResult<Option<u64>> {
+    if !may_read {
+        return Ok(None);
+    }
+    let mut ids = rows.document_ids::<T>(list, None, false).take(COUNTED_MAX);
+    let count = ids.try_fold(0, |count, id| id.map(|_| count + 1)).map_err(Problem::storage)?;
+    Ok((count > 0).then_some(count))
+}
+
+async fn tasks(call: Call) -> ApiResult<Reply> {
+    let rows = call.view(Reading::Many).await?;
+    let (has_orders, has_stock) = (call.may(Permission::OrdersRead), call.may(Permission::StockRead));
+    let read = move |tables: &ShopTables| {
+        let count = |status| has_orders.then(|| tables.orders.count_of(status));
+        let to_ship = has_orders.then(|| tables.orders.count_to_ship());
+        let rare = [OrderStatus::OnHold, OrderStatus::Refunding].map(|status| count(status).filter(|count| *count > 0));
+        let unpaid: Option<u64> = [OrderStatus::Created, OrderStatus::Paying].into_iter().map(count).sum();
+        let uncollected = Some(tables.orders.count_uncollected()).filter(|count| has_orders && *count > 0);
+        (to_ship, [unpaid, uncollected], rare, has_stock.then(|| tables.skus.low_count()))
+    };
+    let ((to_ship, [unpaid, uncollected], [on_hold, to_refund], low_stock), as_of_index) =
+        call.tables(rows.index(), read).await?;
+    let mut since_ms = Vec::new();
+    for status in OrderStatus::TO_SHIP {
+        let oldest = OrderFilter { account: None, status: Some(status) };
+        let oldest = rows.orders(oldest, None, false, OLDEST_READS_MAX).map_err(Problem::storage)?.0.items;
+        let oldest = oldest.into_iter().find(|order| order.replaces().is_none());
+        since_ms.extend(oldest.and_then(|order| order.shippable_since_ms()));
+    }
+    let to_ship_since = since_ms.into_iter().min().filter(|_| to_ship > Some(0)).map(Time);
+    let cases = |status| waiting::<Aftersale>(&rows, Aftersale::with_status(status), has_orders);
+    let (aftersales_to_review, aftersales_to_inspect) = (cases(CaseStatus::Requested)?, cases(CaseStatus::Received)?);
+    let (has_payments, has_customers) = (call.may(Permission::PaymentsRead), call.may(Permission::CustomersRead));
+    let body = TasksView {
+        to_ship,
+        to_ship_since,
+        unpaid,
+        uncollected,
+        on_hold,
+        to_refund,
+        aftersales_to_review,
+        aftersales_to_inspect,
+        aftersales_overdue: if has_orders { rows.overdue_cases(now_ms()).map_err(Problem::storage)? } else { None },
+        reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
+        refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
+        credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,
+        low_stock,
+        as_of_index,
+    };
+    Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+}
+
+/// The period of a report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ReportSpan {
+    /// The last 60 minutes, by minute.
+    Hour,
+    /// Today, by 20 minutes.
+    Day,
+    /// Today and the six days before, by three hours.
+    Week,
+    /// Today and the 29 days before, by day.
+    Month,
+}
+
+impl ReportSpan {
+    const ALL: [(&'static str, Self); 4] =
+        [("hour", Self::Hour), ("day", Self::Day), ("week", Self::Week), ("month", Self::Month)];
+
+    fn step_ms(self) -> i64 {
+        match self {
+            Self::Hour => MINUTE_MS,
+            Self::Day => 20 * MINUTE_MS,
+            Self::Week => 3 * HOUR_MS,
+            Self::Month => DAY_MS,
+        }
+    }
+
+    /// Returns the beginning of each step, and the end of the last one. With `days_back`, the period
+    /// begins so many days earlier, at the same local time.
+    fn steps(self, zone: &ShopZone, now_ms: i64, days_back: i32) -> Vec<i64> {
+        let day = |days: i32| zone.day_start(now_ms, days - days_back);
+        let even = |from: i64, until: i64| -> Vec<i64> {
+            let count = (until - from + self.step_ms() - 1) / self.step_ms();
+            (0..=count).map(|step| from + step * self.step_ms()).collect()
+        };
+        match self {
+            Self::Hour => {
+                let since_midnight = now_ms - now_ms.rem_euclid(MINUTE_MS) - zone.day_start(now_ms, 0);
+                let end = day(0) + since_midnight + MINUTE_MS;
+                even(end - HOUR_MS, end)
+            }
+            Self::Day => even(day(0), day(1)),
+            Self::Week => even(day(-6), day(1)),
+            // Days on which the clocks change are longer or shorter.
+            Self::Month => (-29..=1).map(day).collect(),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct LiveSalesView {
+    span: &'static str,
+    step_s: i64,
+    /// Beginning of each step, in seconds since the Unix epoch.
+    at: Vec<i64>,
+    /// Orders in each step, without cancelled ones. `None` for steps in the future.
+    now: Vec<Option<u64>>,
+    /// Orders one week earlier.
+    before: Vec<u64>,
+    figures: SalesFiguresView,
+    /// The figures of one week earlier, up to the same time of day.
+    earlier: SalesFiguresView,
+    best: Vec<BestSellerView>,
+    funnel: FunnelView,
+    /// Orders that were paid with test keys or the mock, if there are any. No other figure has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    test: Option<TestSalesView>,
+    /// False if the shop had so many orders that the oldest of the period are not included.
+    complete: bool,
+    as_of_index: u64,
+}
+
+#[derive(Serialize)]
+struct SalesFiguresView {
+    orders: u64,
+    customers: u64,
+    units: u64,
+    revenue: MoneyView,
+    /// Revenue per paid order.
+    average: MoneyView,
+}
+
+impl SalesFiguresView {
+    fn new(sales: &SalesFigures, currency: Currency) -> Self {
+        let paid = i64::try_from(sales.paid_orders).unwrap_or(i64::MAX).max(1);
+        let money = |minor| MoneyView::from(Money::new(minor, currency));
+        Self {
+            orders: sales.orders,
+            customers: sales.customers,
+            units: sales.units,
+            revenue: money(sales.revenue_minor),
+            average: money(sales.revenue_minor / paid),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct TestSalesView {
+    orders: u64,
+    revenue: MoneyView,
+}
+
+#[derive(Serialize)]
+struct BestSellerView {
+    sku_id: Text<SkuId>,
+    sku_code: String,
+    name: String,
+    units: u64,
+    revenue: MoneyView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    product_id: Option<String>,
+    /// Hash of the product's first picture.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    picture: Option<String>,
+}
+
+/// How far the orders of the period have come, including cancelled ones.
+#[derive(Serialize)]
+struct FunnelView {
+    placed: u64,
+    paid: u64,
+    shipped: u64,
+}
+
+fn best_seller(tables: &ShopTables, best: BestSeller, currency: Currency) -> BestSellerView {
+    let product = tables.products.of_sku(best.sku).map(|(product, _)| product);
+    let terms = tables.skus.get(best.sku).map(|sku| &sku.terms);
+    BestSellerView {
+        sku_id: Text(best.sku),
+        sku_code: terms.map(|terms| terms.code.clone()).unwrap_or_default(),
+        name: terms.map(|terms| terms.name.clone()).unwrap_or_default(),
+        units: best.units,
+        revenue: MoneyView::from(Money::new(best.revenue_minor, currency)),
+        product_id: product.map(ProductEntry::id_text),
+        picture: product.and_then(|product| product.picture.clone()),
+    }
+}
+
+async fn live(call: Call) -> ApiResult<Reply> {
+    let names = ReportSpan::ALL.map(|(name, _)| name).join(", ");
+    let span = call.query()?.read_given("span", &format!("one of {names}"), |text| {
+        ReportSpan::ALL.into_iter().find(|(name, _)| *name == text)
+    })?;
+    let (span_name, span) = span.unwrap_or(("day", ReportSpan::Day));
+    let rows = call.view(Reading::Many).await?;
+    let settings = settings_in(&rows, &call.api.shop)?;
+    let zone = ShopZone::named(settings.time_zone.as_deref());
+    let currency = settings.currency.unwrap_or(Currency::CNY);
+    let now_ms = i64::try_from(now_s()).unwrap_or(i64::MAX / 1_000) * 1_000;
+    let (steps, earlier) = (span.steps(&zone, now_ms, 0), span.steps(&zone, now_ms, 7));
+    let report = move |tables: &ShopTables| {
+        let orders = &tables.orders;
+        let bounds =
+            |steps: &[i64]| (steps.first().copied().unwrap_or(now_ms), steps.last().copied().unwrap_or(now_ms));
+        let ((from, end), (from_earlier, _)) = (bounds(&steps), bounds(&earlier));
+        let now = orders.orders_per_step(&steps).into_iter().zip(&steps);
+        let figures = orders.sales(from, end, currency);
+        let best = orders.best_sellers(from, end, currency, BEST_SELLERS);
+        let (test_orders, test_minor) = orders.test_sales(from, end, currency);
+        LiveSalesView {
+            span: span_name,
+            step_s: span.step_ms() / 1_000,
+            at: steps.iter().take(steps.len().saturating_sub(1)).map(|step| step / 1_000).collect(),
+            now: now.map(|(count, step)| (*step <= now_ms).then_some(count)).collect(),
+            before: orders.orders_per_step(&earlier),
+            earlier: SalesFiguresView::new(
+                &orders.sales(from_earlier, from_earlier + (now_ms - from), currency),
+                currency,
+            ),
+            best: best.into_iter().map(|best| best_seller(tables, best, currency)).collect(),
+            funnel: FunnelView { placed: figures.placed, paid: figures.paid, shipped: figures.shipped },
+            test: (test_orders > 0)
+                .then(|| TestSalesView { orders: test_orders, revenue: Money::new(test_minor, currency).into() }),
+            figures: SalesFiguresView::new(&figures, currency),
+            complete: orders.complete_from() <= first_id_at(from_earlier),
+            as_of_index: 0,
+        }
+    };
+    let (body, as_of_index) = call.tables(0, report).await?;
+    let body = LiveSalesView { as_of_index, ..body };
+    Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use agora_api_base::response::time::timestamp;
+
+    #[test]
+    fn periods_begin_and_end_in_the_time_zone_of_the_shop() {
+        let ms = |text: &str| timestamp(text).unwrap().ms();
+        let zone = ShopZone::named(Some("Asia/Shanghai"));
+        let now_ms = ms("2026-11-20T10:30:20+08:00");
+        let check = |span: ReportSpan, days_back, count: usize, from: &str, end: &str| {
+            let steps = span.steps(&zone, now_ms, days_back);
+            assert_eq!((steps.len() - 1, steps[0], steps[count]), (count, ms(from), ms(end)), "{span:?}");
+        };
+        check(ReportSpan::Hour, 0, 60, "2026-11-20T09:31:00+08:00", "2026-11-20T10:31:00+08:00");
+        check(ReportSpan::Hour, 7, 60, "2026-11-13T09:31:00+08:00", "2026-11-13T10:31:00+08:00");
+        check(ReportSpan::Day, 0, 72, "2026-11-20T00:00:00+08:00", "2026-11-21T00:00:00+08:00");
+        check(ReportSpan::Day, 7, 72, "2026-11-13T00:00:00+08:00", "2026-11-14T00:00:00+08:00");
+        check(ReportSpan::Week, 0, 56, "2026-11-14T00:00:00+08:00", "2026-11-21T00:00:00+08:00");
+        check(ReportSpan::Month, 0, 30, "2026-10-22T00:00:00+08:00", "2026-11-21T00:00:00+08:00");
+    }
+}

@@ -1,0 +1,157 @@
+//! `/search`: finds orders, products, SKUs and customers by a part of their number, code or name.
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{count, list, object, one_of, string},
+    },
+};
+use agora_domain::{AccountId, OrderId, SkuId, people::Permission};
+use agora_views::{
+    OrderQuery, OrderText, ShopTables, customers::CustomerEntry, orders::NumberPart, products::ProductEntry,
+    skus::SkuEntry, text::folded,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/search", Access::Shop, "search", search).needs(Permission::SettingsRead)
+            .about(
+                "Finds orders, products, SKUs and customers by a part of their number, code or name, as far as the client may \
+                 read them.",
+            )
+            .reads(&["q", "limit"])
+            .gives("SearchResults"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "SearchResults": object([("data", list("SearchResult")), ("as_of_index", count())]),
+        "SearchResult": object([
+            ("kind", one_of(&["order", "product", "sku", "customer"])),
+            ("id", string()),
+            ("title", string()),
+            ("note?", string()),
+        ]),
+    })
+}
+
+#[derive(Serialize)]
+struct SearchResultsView {
+    data: Vec<SearchResultView>,
+    as_of_index: u64,
+}
+
+#[derive(Serialize)]
+struct SearchResultView {
+    kind: &'static str,
+    id: String,
+    /// Order number or name.
+    title: String,
+    /// Name of the order's customer, or code of the SKU or of the product's first one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
+}
+
+fn orders(tables: &ShopTables, text: &str, limit: usize, has_names: bool) -> Vec<SearchResultView> {
+    let Some(number) = NumberPart::parse(text) else { return Vec::new() };
+    let text = OrderText { number: Some(number), ..OrderText::default() };
+    let found = tables.orders.find(&OrderQuery { text: Some(text), ..OrderQuery::default() }, true, limit);
+    let customer = |id: OrderId| {
+        let order = tables.orders.get(id).filter(|_| has_names)?;
+        Some(tables.customers.get(order.account)?.name.to_string())
+    };
+    found
+        .into_iter()
+        .map(|id| SearchResultView { kind: "order", id: id.to_string(), title: id.number(), note: customer(id) })
+        .collect()
+}
+
+fn products(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
+    let view = |product: &ProductEntry| SearchResultView {
+        kind: "product",
+        id: product.id_text(),
+        title: product.title.clone(),
+        note: product
+            .variants
+            .first()
+            .and_then(|variant| tables.skus.get(variant.sku))
+            .map(|sku| sku.terms.code.clone()),
+    };
+    tables.products.find(text, limit).map(view).collect()
+}
+
+/// Finds SKUs. Those of a product are only found by their code, because the product has their name.
+fn skus(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
+    let found = tables
+        .skus
+        .iter()
+        .filter(|(id, sku)| sku.contains(text) && (tables.products.of_sku(*id).is_none() || sku.code_contains(text)));
+    let view = |(id, sku): (SkuId, &SkuEntry)| SearchResultView {
+        kind: "sku",
+        id: id.to_string(),
+        title: sku.terms.name.clone(),
+        note: Some(sku.terms.code.clone()),
+    };
+    found.take(limit).map(view).collect()
+}
+
+fn customers(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
+    let found = tables.customers.newest_first().filter(|(_, customer)| customer.contains(text));
+    let view = |(id, customer): (AccountId, &CustomerEntry)| SearchResultView {
+        kind: "customer",
+        id: id.to_string(),
+        title: customer.name.to_string(),
+        note: None,
+    };
+    found.take(limit).map(view).collect()
+}
+
+/// Takes results from all groups in turn, so that no kind hides the others.
+fn share(groups: [Vec<SearchResultView>; 4], limit: usize) -> Vec<SearchResultView> {
+    let mut left = limit;
+    let mut taken = [0; 4];
+    while left > 0 {
+        let before = left;
+        for (taken, group) in taken.iter_mut().zip(&groups) {
+            if left > 0 && *taken < group.len() {
+                *taken += 1;
+                left -= 1;
+            }
+        }
+        if left == before {
+            break;
+        }
+    }
+    groups.into_iter().zip(taken).flat_map(|(group, taken)| group.into_iter().take(taken)).collect()
+}
+
+async fn search(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, text) = (query.limit()?, query.search_text()?);
+    let rows = call.view(Reading::Many).await?;
+    let permissions = call.caller.permissions;
+    let read = move |tables: &ShopTables| {
+        let Some(text) = text else { return Vec::new() };
+        let folded = folded(&text);
+        let groups = [
+            if permissions.has(Permission::OrdersRead) {
+                orders(tables, &text, limit, permissions.has(Permission::CustomersRead))
+            } else {
+                Vec::new()
+            },
+            if permissions.has(Permission::CatalogRead) { products(tables, &text, limit) } else { Vec::new() },
+            if permissions.has(Permission::CatalogRead) { skus(tables, &folded, limit) } else { Vec::new() },
+            if permissions.has(Permission::CustomersRead) { customers(tables, &folded, limit) } else { Vec::new() },
+        ];
+        share(groups, limit)
+    };
+    let (data, as_of_index) = call.tables(0, read).await?;
+    Ok(Reply::json(Success::Ok, &SearchResultsView { data, as_of_index }).read(as_of_index, rows.staleness()))
+}

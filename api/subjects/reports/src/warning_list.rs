@@ -1,0 +1,150 @@
+//! `/warnings`: the unknown names in the whole shop, also those that an import has stored or whose
+//! level or class was removed later.
+//!
+//! Nothing is stored, so a warning disappears when its cause does. What is paused, archived or off
+//! sale has no effect, and is left out.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use agora_actors::{ReadView, ShopRules};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
+    response::{
+        page::{self, PageView},
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{or_null, string},
+        warnings::{self, HIDDEN_CATEGORY, NameCheck, NameWarning},
+    },
+};
+use agora_domain::{
+    Uid,
+    catalogue::ProductStatus,
+    document::{DocumentBody, DocumentId},
+    people::Permission,
+};
+use agora_views::ShopTables;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// Maximum number of warnings in the response. The others appear when these are corrected.
+const LISTED_MAX: usize = 200;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/warnings", Access::Shop, "listWarnings", list)
+            .needs(Permission::SettingsRead)
+            .about("Lists the unknown levels, tax classes, currencies and countries in what the caller may read.")
+            .gives("ListedWarningPage"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let owner = [("resource", string()), ("id", or_null(string())), ("name", or_null(string()))];
+    json!({"ListedWarning": warnings::schema(owner), "ListedWarningPage": page::schema("ListedWarning")})
+}
+
+#[derive(Serialize)]
+struct ListedWarning {
+    #[serde(flatten)]
+    warning: NameWarning,
+    /// Name of its schema, such as `Promotion`.
+    resource: &'static str,
+    /// `None` for settings.
+    id: Option<String>,
+    name: Option<String>,
+}
+
+/// A resource: the name of its schema, its id and its content.
+type NamingResource = (&'static str, Option<String>, Value);
+
+fn resources_of<T: DocumentBody>(schema: &'static str, rules: &BTreeMap<Uid, Arc<T>>) -> Vec<NamingResource> {
+    rules.iter().map(|(id, rule)| (schema, Some(DocumentId::<T>::from(*id).to_string()), json!(**rule))).collect()
+}
+
+fn in_rules(call: &Call, rules: &ShopRules, rows: &ReadView) -> ApiResult<Vec<ListedWarning>> {
+    let set = rules.pricing.set();
+    let mut resources = vec![
+        ("Settings", None, json!({"currency": set.currency.as_str()})),
+        ("TradeSettings", None, json!(set.trade)),
+        ("TaxSettings", None, json!(set.tax)),
+        ("StockSettings", None, json!(rules.stock)),
+    ];
+    resources.extend(resources_of("ShippingTemplate", &set.shipping_templates));
+    if call.may(Permission::StockRead) {
+        resources.extend(rules.locations.iter().map(|(id, place)| ("Location", Some(id.to_string()), json!(**place))));
+    }
+    if call.may(Permission::PromotionsRead) {
+        resources.extend(resources_of("Promotion", &set.promotions));
+        resources.extend(resources_of("FlashSale", &set.flash_sales));
+    }
+    if call.may(Permission::CatalogRead) {
+        resources.extend(resources_of("PriceList", &set.price_lists));
+    }
+    let mut listed = Vec::new();
+    for (resource, id, content) in resources {
+        if content["status"].as_str().is_some_and(|status| status != "ACTIVE") {
+            continue;
+        }
+        let name = content["name"].as_str().or(content["code"].as_str()).map(str::to_owned);
+        // A merchant can want a promotion for a hidden category, so that is no task.
+        let found =
+            warnings::find(rules, rows, resource, &content)?.into_iter().filter(|one| one.code != HIDDEN_CATEGORY);
+        listed.extend(found.map(|warning| ListedWarning { warning, resource, id: id.clone(), name: name.clone() }));
+    }
+    Ok(listed)
+}
+
+fn in_catalogue<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterator<Item = ListedWarning> + 'a {
+    let products = tables.products.iter().filter(|product| product.status != ProductStatus::Archived);
+    let classes = products.filter_map(|product| {
+        let class = product.tax_class.as_deref().filter(|class| NameCheck::TaxClass.is_unknown(rules, class))?;
+        let warning = NameCheck::TaxClass.warning("/tax_class", class);
+        Some(ListedWarning {
+            warning,
+            resource: "Product",
+            id: Some(product.id_text()),
+            name: Some(product.title.clone()),
+        })
+    });
+    let skus = tables.skus.iter().filter(|(_, sku)| sku.terms.sellable && !sku.terms.price.currency.is_iso());
+    classes.chain(skus.map(|(id, sku)| ListedWarning {
+        warning: NameCheck::CurrencyCode.warning("/price/currency", sku.terms.price.currency.as_str()),
+        resource: "Sku",
+        id: Some(id.to_string()),
+        name: Some(sku.terms.name.clone()),
+    }))
+}
+
+fn in_customers<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterator<Item = ListedWarning> + 'a {
+    tables.customers.newest_first().filter_map(|(id, customer)| {
+        let level = customer.assigned_level.as_deref().filter(|level| NameCheck::Level.is_unknown(rules, level))?;
+        let warning = NameCheck::Level.warning("/assigned_level", level);
+        Some(ListedWarning {
+            warning,
+            resource: "Customer",
+            id: Some(id.to_string()),
+            name: Some(customer.name.to_string()),
+        })
+    })
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let rows = call.view(Reading::Many).await?;
+    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let mut data = in_rules(&call, &rules, &rows)?;
+    let (has_catalogue, has_customers) = (call.may(Permission::CatalogRead), call.may(Permission::CustomersRead));
+    let read = move |tables: &ShopTables| {
+        let catalogue = has_catalogue.then(|| in_catalogue(tables, &rules)).into_iter().flatten();
+        let customers = has_customers.then(|| in_customers(tables, &rules)).into_iter().flatten();
+        catalogue.chain(customers).take(LISTED_MAX + 1).collect::<Vec<_>>()
+    };
+    let (more, as_of_index) = call.tables(rows.index(), read).await?;
+    data.extend(more);
+    let has_more = data.len() > LISTED_MAX;
+    data.truncate(LISTED_MAX);
+    let body = PageView { data, has_more, next_cursor: None, as_of_index };
+    Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+}

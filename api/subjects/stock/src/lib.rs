@@ -1,0 +1,28 @@
+//! Where the units are: levels, locations, reservations, transfers and their control.
+
+mod reservations;
+pub mod stock;
+mod stock_control;
+mod transfers;
+
+use agora_api_base::{
+    endpoint::Endpoint, prometheus::MetricsPage, response::schema::union, state::ApiState, subject::Subject,
+};
+use serde_json::Value;
+
+pub const SUBJECT: Subject = Subject { write_metrics, ..Subject::new(endpoints, schemas) };
+
+fn endpoints() -> Vec<Endpoint> {
+    [stock::endpoints(), reservations::endpoints(), transfers::endpoints(), stock_control::endpoints()].concat()
+}
+
+fn schemas() -> Value {
+    union([stock::schemas(), reservations::schemas(), transfers::schemas(), stock_control::schemas()])
+}
+
+fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    if let Ok(view) = api.shop.read_local() {
+        stock_control::write_metrics(&view, page);
+    }
+    reservations::write_metrics(api, page);
+}

@@ -1,0 +1,213 @@
+//! `/stock/reservations`: holding units for a short time, before there is an order.
+
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, path_id, show_written, sorted_page},
+    endpoint::{Call, Endpoint, written_document},
+    prometheus::MetricsPage,
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+        fields::{Object, Whole},
+    },
+    response::{
+        page,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{self, body, boolean, count, id, label, location_id, object, or_null, string, time},
+    },
+    shared::items::{Item, lines_schema},
+    state::ApiState,
+};
+use agora_domain::{
+    Command, SkuId, Uid,
+    command::CODE_CHARS_MAX,
+    document::{DocumentBody, DocumentId, ListKey},
+    id::PrefixedId,
+    people::Permission,
+    stock::{NewReservation, Reservation, ReservationRequest, ReservationStatus},
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+const PATH: &str = "/api/v2/stock/reservations";
+const ONE: &str = "/api/v2/stock/reservations/{reservation_id}";
+/// Maximum time for which one request holds units, in seconds.
+const TTL_S_MAX: u32 = 1_800;
+const TTL_S_DEFAULT: u32 = 900;
+/// Maximum number of held reservations that the metrics count.
+const COUNTED_MAX: usize = 100_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "createReservation", create)
+            .needs(Permission::StockWrite)
+            .about("Holds units for an owner, in place of the owner's previous reservation.")
+            .takes("NewReservation")
+            .makes("Reservation"),
+        Endpoint::get(PATH, Access::Shop, "listReservations", list)
+            .needs(Permission::StockRead)
+            .about("Lists reservations, newest first.")
+            .reads(&["status_in", "owner", "sku_id", "limit", "cursor"])
+            .gives("ReservationPage"),
+        documents::read::<Reservation>(ONE, "getReservation")
+            .needs(Permission::StockRead)
+            .about("Returns a reservation.")
+            .gives("Reservation"),
+        Endpoint::write(Method::DELETE, ONE, "releaseReservation", release)
+            .needs(Permission::StockWrite)
+            .about("Releases the units of a reservation.")
+            .gives("Reservation"),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/stock/reservations/{reservation_id}/extend",
+            "extendReservation",
+            extend,
+        )
+        .needs(Permission::StockWrite)
+        .about("Holds the units for at least `ttl_s` seconds from now.")
+        .may_take("ReservationExtension")
+        .gives("Reservation"),
+        Endpoint::write(
+            Method::POST,
+            "/api/v2/stock/reservations/{reservation_id}/commit",
+            "commitReservation",
+            commit,
+        )
+        .needs(Permission::StockWrite)
+        .about("Deducts the units from the stock, because they were sold without an order.")
+        .may_take("Nothing")
+        .gives("Reservation"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let ttl_s = || json!({"type": "integer", "minimum": 1, "maximum": TTL_S_MAX, "default": TTL_S_DEFAULT});
+    json!({
+        "NewReservation": body([
+            ("owner", label(CODE_CHARS_MAX)),
+            ("lines", lines_schema()),
+            ("ttl_s?", ttl_s()),
+            ("supersede_own?", json!({"type": "boolean", "default": true})),
+            ("location_id?", location_id()),
+        ]),
+        "ReservationExtension": body([("ttl_s?", ttl_s())]),
+        "Reservation": documents::schema::<Reservation>(object([
+            ("owner", string()),
+            ("supersede_own", boolean()),
+            ("status", json!({"type": "string", "enum": ReservationStatus::ALL})),
+            ("lines", schema::list("Item")),
+            ("units", schema::list("ReservedUnits")),
+            ("expires_at", time()),
+            ("order_id", or_null(id("ord_"))),
+            ("superseded_by", or_null(id(Reservation::KIND.id_prefix))),
+        ])),
+        "ReservedUnits": object([("sku_id", id("sku_")), ("location_id", location_id()), ("quantity", count())]),
+        "ReservationPage": page::schema("Reservation"),
+    })
+}
+
+/// `POST /stock/reservations`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ReservationBody<'a> {
+    owner: String,
+    #[serde(borrow)]
+    lines: Vec<Object<Item<'a>>>,
+    ttl_s: Option<Whole>,
+    supersede_own: Option<bool>,
+    location_id: Option<String>,
+}
+
+/// `POST /stock/reservations/{id}/extend`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ReservationExtension {
+    ttl_s: Option<Whole>,
+}
+
+fn ttl_s(check: &mut Check, given: Option<Whole>) -> u32 {
+    let seconds = given.and_then(|given| check.whole(format_args!("/ttl_s"), given, 1, TTL_S_MAX.into()));
+    seconds.map_or(TTL_S_DEFAULT, |seconds| seconds as u32)
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let given: ReservationBody<'_> = parse(&body)?;
+    let mut check = Check::default();
+    let new = NewReservation {
+        owner: check.label(format_args!("/owner"), &given.owner, CODE_CHARS_MAX).unwrap_or_default(),
+        supersede_own: given.supersede_own.unwrap_or(true),
+        lines: check.items(format_args!("/lines"), &given.lines).unwrap_or_default(),
+        location: given.location_id.and_then(|text| check.location(format_args!("/location_id"), &text)),
+        ttl_s: ttl_s(&mut check, given.ttl_s),
+    };
+    let written =
+        call.write(Command::Reservation(ReservationRequest::Create(Box::new(check.done(Some(new))?)))).await?;
+    let document = written_document(&written)?;
+    let id = DocumentId::<Reservation>::from(document.id);
+    Ok(show_written::<Reservation>(&written, document, Success::Created)?.at(format!("{PATH}/{id}")))
+}
+
+async fn extend(mut call: Call) -> ApiResult<Reply> {
+    let reservation = reservation_id(&call)?;
+    let given: ReservationExtension = parse_or_empty(&call.body().await?)?;
+    let mut check = Check::default();
+    let ttl_s = ttl_s(&mut check, given.ttl_s);
+    step(&call, check.done(Some(ReservationRequest::Extend { reservation, ttl_s }))?).await
+}
+
+async fn commit(mut call: Call) -> ApiResult<Reply> {
+    let reservation = reservation_id(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    step(&call, ReservationRequest::Commit { reservation, by: call.principal().public_name() }).await
+}
+
+async fn release(call: Call) -> ApiResult<Reply> {
+    let reservation = reservation_id(&call)?;
+    step(&call, ReservationRequest::Release { reservation, by: call.principal().public_name() }).await
+}
+
+fn reservation_id(call: &Call) -> ApiResult<Uid> {
+    path_id::<Reservation>(call).map(PrefixedId::uid)
+}
+
+async fn step(call: &Call, request: ReservationRequest) -> ApiResult<Reply> {
+    let written = call.write(Command::Reservation(request)).await?;
+    show_written::<Reservation>(&written, written_document(&written)?, Success::Ok)
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let statuses = query.read_choices("status_in", &ReservationStatus::ALL, ReservationStatus::as_str)?;
+    let sku = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
+    let key = match (query.given("owner"), statuses.as_slice()) {
+        (Some(owner), _) => Reservation::of_owner(owner),
+        (None, [status]) => Reservation::with_status(*status),
+        (None, _) => ListKey::ALL,
+    };
+    sorted_page::<Reservation, _>(&call, key, true, |_, document| {
+        let reservation: Reservation = document.read().map_err(Problem::storage)?;
+        let is_selected = (statuses.is_empty() || statuses.contains(&reservation.status))
+            && sku.is_none_or(|sku| reservation.contains(sku));
+        Ok(is_selected.then(|| DocumentView::with(reservation, document, document.index)))
+    })
+    .await
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    let Ok(view) = api.shop.read_local() else { return };
+    let now_ms = api.shop.cluster().journal().log_time_ms();
+    let held = view.document_ids::<Reservation>(Reservation::HELD, None, true).take(COUNTED_MAX).count();
+    page.gauge("agora_reservations_active", "Reservations that hold units.", held as u64);
+    let mut overdue =
+        view.document_ids_between::<Reservation>(Reservation::expiring_at(0), Reservation::expiring_at(now_ms));
+    let oldest = overdue.next().and_then(|id| view.content::<Reservation>(id.ok()?).ok()?);
+    let delay_s = oldest.map_or(0, |oldest| now_ms.abs_diff(oldest.expires_at.ms()) / 1_000);
+    page.gauge(
+        "agora_reservation_expiry_delay_seconds",
+        "Longest time by which a held reservation is overdue.",
+        delay_s,
+    );
+}

@@ -1,0 +1,182 @@
+//! `GET /stock`: the stock of all SKUs, with their names and prices.
+
+use agora_api_base::{
+    access::auth::Access,
+    documents,
+    endpoint::{Call, Endpoint},
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
+    response::{
+        money::MoneyView,
+        page::{self, CountView, CountedPageView, PageView, is_counted},
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{self, boolean, count, id, object, of, string, time},
+        text::Text,
+        time::Time,
+    },
+};
+use agora_domain::{SkuId, Uid, id::PrefixedId, people::Permission, sku::LocationId, stock::Location};
+use agora_views::{
+    ShopTables,
+    skus::{LOW_STOCK_UNITS, SkuEntry, SkuSorting},
+    text::folded,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::views::{LocationStockView, SkuLocationsView};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/stock", Access::Shop, "listStock", list)
+            .needs(Permission::StockRead)
+            .about("Lists the stock of all SKUs, by default sorted by name.")
+            .reads(&[
+                "q",
+                "sku_id_in",
+                "product_id",
+                "location_id",
+                "stocked",
+                "low",
+                "sort",
+                "count",
+                "limit",
+                "cursor",
+            ])
+            .gives("StockLevelPage"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "StockLevel": object([
+            ("sku_id", id("sku_")),
+            ("sku_code", string()),
+            ("name", string()),
+            ("price", of("Money")),
+            ("sellable", boolean()),
+            ("on_hand", count()),
+            ("reserved", count()),
+            ("available", count()),
+            ("version", count()),
+            ("updated_at", time()),
+            ("product_id?", id("prd_")),
+            ("options?", json!({"type": "array", "items": string()})),
+            ("picture?", string()),
+            ("locations?", schema::list("LocationStock")),
+            ("in_transit?", count()),
+            ("location?", of("LocationStock")),
+        ]),
+        "StockLevelPage": page::counted_schema("StockLevel"),
+    })
+}
+
+#[derive(Serialize)]
+struct StockLevelView {
+    sku_id: Text<SkuId>,
+    sku_code: String,
+    name: String,
+    price: MoneyView,
+    sellable: bool,
+    on_hand: u64,
+    reserved: u64,
+    available: u64,
+    /// Version of the SKU, for `If-Match`.
+    version: u64,
+    updated_at: Time,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    product_id: Option<String>,
+    /// Values of the product's options, such as `100 g`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    options: Option<Vec<String>>,
+    /// Hash of the picture of the SKU or of its product.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    picture: Option<String>,
+    #[serde(flatten)]
+    by_location: Option<SkuLocationsView>,
+    /// The stock at the location that the request names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    location: Option<LocationStockView>,
+}
+
+impl StockLevelView {
+    fn new(id: SkuId, sku: &SkuEntry, location: Option<LocationId>, tables: &ShopTables) -> Self {
+        let product = tables.products.of_sku(id);
+        Self {
+            sku_id: Text(id),
+            sku_code: sku.terms.code.clone(),
+            name: sku.terms.name.clone(),
+            price: MoneyView::from(sku.terms.price),
+            sellable: sku.terms.sellable,
+            on_hand: sku.on_hand_units,
+            reserved: sku.reserved_units,
+            available: sku.available_units(),
+            version: sku.version,
+            updated_at: Time(sku.updated_ms),
+            product_id: product.map(|(product, _)| product.id_text()),
+            options: product.map(|(_, variant)| variant.options.clone()),
+            picture: product.and_then(|(product, variant)| variant.picture.clone().or_else(|| product.picture.clone())),
+            by_location: sku.by_location.as_deref().map(SkuLocationsView::from),
+            location: location.map(|location| LocationStockView::from(&sku.locations().at(location))),
+        }
+    }
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
+    let mut ids = query.read_list("sku_id_in", "a comma-separated list of SKU ids such as sku_01…", |text| {
+        SkuId::parse_prefixed(text).ok()
+    })?;
+    ids.sort_unstable();
+    let is_low = query.read_switch("low", &format!("SKUs with at most {LOW_STOCK_UNITS} available units"))?;
+    let product = query.read_given("product_id", "a product id such as prd_01…", |text| {
+        text.strip_prefix("prd_").and_then(|id| id.parse::<Uid>().ok())
+    })?;
+    let sorting = query.read_sorting([
+        ("name", (SkuSorting::Name, false)),
+        ("sku_code", (SkuSorting::Code, false)),
+        ("available", (SkuSorting::Available, false)),
+        ("-available", (SkuSorting::Available, true)),
+    ])?;
+    let text = query.search_text()?.map(|text| folded(&text));
+    let location = query.location()?;
+    let stocked_at =
+        query.read_switch("stocked", "SKUs that are or were at the location")?.then(|| location.unwrap_or_default());
+    let mut name = format!("stock {text:?} {ids:?} {product:?} {is_low} {sorting:?}");
+    name.extend(stocked_at.map(|location| format!(" at {location}")));
+    let cursor = call.cursor(&query, &name)?;
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    if let Some(id) = location.and_then(LocationId::document) {
+        documents::find::<Location>(&rows, id.into())?;
+    }
+    let after = cursor.map(|cursor| SkuId(Uid(cursor.after)));
+    let read = move |tables: &ShopTables| {
+        let matches = |id: SkuId, sku: &SkuEntry| {
+            (!is_low || sku.is_low())
+                && (ids.is_empty() || ids.binary_search(&id).is_ok())
+                && product
+                    .is_none_or(|wanted| tables.products.of_sku(id).is_some_and(|(product, _)| product.id == wanted))
+                && text.as_ref().is_none_or(|text| sku.contains(text))
+                && stocked_at.is_none_or(|location| sku.locations().at(location).version > 0)
+        };
+        let page = tables.skus.page(matches, sorting, after, limit);
+        let found = page.ids.iter().map(|id| SkuId(Uid(*id)));
+        let data: Vec<_> = found
+            .filter_map(|id| tables.skus.get(id).map(|sku| StockLevelView::new(id, sku, location, tables)))
+            .collect();
+        (data, page.ids.last().copied().filter(|_| page.more), page.count)
+    };
+    let ((data, next, count), index) = call.tables(rows.index(), read).await?;
+    let page = PageView {
+        data,
+        has_more: next.is_some(),
+        next_cursor: next.map(|after| call.api.cursors.seal(&name, Cursor { after, index }, now_s())),
+        as_of_index: index,
+    };
+    let count = is_counted.then_some(CountView { value: count as u64, exact: true });
+    Ok(Reply::json(Success::Ok, &CountedPageView { page, count }).read(index, rows.staleness()))
+}

@@ -1,0 +1,34 @@
+//! `/stock` and `/locations`: the stock of SKUs, its movements, and the places where it is kept.
+
+mod bodies;
+mod events;
+mod list;
+mod location_fields;
+mod locations;
+mod movements;
+mod routes;
+mod settings;
+mod views;
+
+use agora_api_base::{endpoint::Endpoint, response::schema};
+use serde_json::Value;
+
+pub use self::events::describe_movement;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let groups =
+        [routes::endpoints(), movements::endpoints(), list::endpoints(), locations::endpoints(), settings::endpoints()];
+    groups.into_iter().flatten().collect()
+}
+
+pub fn schemas() -> Value {
+    schema::merge([
+        bodies::schemas(),
+        views::schemas(),
+        movements::schemas(),
+        list::schemas(),
+        location_fields::schemas(),
+        locations::schemas(),
+        settings::schemas(),
+    ])
+}

@@ -1,0 +1,109 @@
+//! Endpoints that read and change the stock of particular SKUs.
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint, odd_answer},
+    request::{
+        body::parse,
+        headers::{self, Reading},
+    },
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{Answer, Command, Entity, SkuId, StockLevel, id::PrefixedId, people::Permission, sku::MoveKind};
+use http::Method;
+
+use super::{
+    bodies::{CountedUnits, DamagedUnits, StockAdjustment, StockReceipt},
+    views::{ReceiptView, StockView},
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/skus/{sku_id}/stock", Access::Shop, "getStock", read)
+            .needs(Permission::StockRead)
+            .about("Returns the stock of a SKU.")
+            .gives("Stock"),
+        Endpoint::write(Method::POST, "/api/v2/stock/adjust", "adjustStock", adjust)
+            .needs(Permission::StockWrite)
+            .about("Adds `delta` to the units of a SKU. Reserved units cannot be removed.")
+            .takes("StockAdjustment")
+            .gives("Stock"),
+        Endpoint::write(Method::POST, "/api/v2/stock/receive", "receiveStock", receive)
+            .needs(Permission::StockWrite)
+            .about("Adds received units to the stock of all given SKUs, or of none.")
+            .takes("StockReceipt")
+            .gives("Receipt"),
+        Endpoint::write(Method::POST, "/api/v2/stock/set", "countStock", count)
+            .needs(Permission::StockWrite)
+            .about("Sets the units on hand at a location, if it still has the expected quantity or version.")
+            .takes("StockCount")
+            .may_fail_with(&[Code::VersionMismatch, Code::PreconditionRequired])
+            .gives("Stock"),
+        move_damaged("/api/v2/stock/damage", "damageStock", MoveKind::Damaged)
+            .needs(Permission::StockWrite)
+            .about("Marks units on hand as damaged. They must not be reserved."),
+        move_damaged("/api/v2/stock/restore", "restoreStock", MoveKind::Repaired)
+            .needs(Permission::StockWrite)
+            .about("Returns damaged units to the units on hand."),
+        move_damaged("/api/v2/stock/write-off", "writeOffStock", MoveKind::WrittenOff)
+            .needs(Permission::StockWrite)
+            .about("Removes damaged units."),
+    ]
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = call.id::<SkuId>("sku_id")?;
+    let view = call.view(Reading::One).await?;
+    let sku = view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
+    let reply = if headers::has_already(&call.headers, sku.stock_version) {
+        Reply::not_modified(sku.stock_version)
+    } else {
+        let body = StockView::of_totals(StockLevel::from(&sku), sku.extension(), sku.index);
+        Reply::json(Success::Ok, &body).version(sku.stock_version)
+    };
+    Ok(reply.read(view.index(), view.staleness()))
+}
+
+async fn adjust(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    change_one(&call, parse::<StockAdjustment>(&body)?.into_command(call.principal().public_name())?).await
+}
+
+async fn count(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    change_one(&call, parse::<CountedUnits>(&body)?.into_command(call.principal().public_name())?).await
+}
+
+fn move_damaged(path: &'static str, operation: &'static str, kind: MoveKind) -> Endpoint {
+    let handler = move |mut call: Call| async move {
+        let body = call.body().await?;
+        change_one(&call, parse::<DamagedUnits>(&body)?.into_command(kind, call.principal().public_name())?).await
+    };
+    Endpoint::write(Method::POST, path, operation, handler).takes("DamagedUnits").gives("Stock")
+}
+
+async fn change_one(call: &Call, command: Command) -> ApiResult<Reply> {
+    let written = call.write(command).await?;
+    let views = StockView::of_answer(&written.answer, written.index);
+    let Some([view]) = views.as_deref() else { return Err(odd_answer(&written)) };
+    let mut reply = Reply::json(Success::Ok, view);
+    // The ETag of a SKU's stock is the version of its totals.
+    if let Answer::Stocks(totals) = &written.answer {
+        reply = reply.version(totals[0].version);
+    }
+    Ok(reply.written(written.index, written.replayed))
+}
+
+async fn receive(mut call: Call) -> ApiResult<Reply> {
+    let body = call.body().await?;
+    let written = call.write(parse::<StockReceipt>(&body)?.into_command(call.principal().public_name())?).await?;
+    let views = StockView::of_answer(&written.answer, written.index).ok_or_else(|| odd_answer(&written))?;
+    let receipt = match views.as_slice() {
+        lines @ [stock] => ReceiptView::Single { stock, lines },
+        lines => ReceiptView::Several { lines, log_index: written.index },
+    };
+    Ok(Reply::json(Success::Ok, &receipt).written(written.index, written.replayed))
+}

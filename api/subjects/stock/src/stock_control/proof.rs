@@ -1,0 +1,126 @@
+//! `/skus/{sku_id}/proof`: where all units of a SKU are, now or at an earlier log index.
+
+use agora_actors::{ReadView, read::PAGE_MAX};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{boolean, count, id, integer, object},
+        text::Text,
+    },
+};
+use agora_domain::{Change, Sku, SkuId, fact::Fact, id::PrefixedId, people::Permission};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// Maximum number of movements that are undone to reach an earlier index.
+const UNDONE_MAX: usize = 20_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/skus/{sku_id}/proof", Access::Shop, "getStockProof", read)
+            .needs(Permission::StockRead)
+            .about("Shows that received + adjusted = shipped + damaged + in_transit + on_hand at a log index.")
+            .reads(&["index"])
+            .gives("StockProof"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let figures = ["movements", "received", "adjusted", "shipped", "damaged", "in_transit", "on_hand", "reserved"];
+    let others = [("sku_id", id(SkuId::PREFIX)), ("index", count()), ("conserved", boolean())];
+    json!({"StockProof": object(figures.map(|name| (name, integer())).into_iter().chain(others))})
+}
+
+#[derive(Serialize)]
+struct StockProof {
+    sku_id: Text<SkuId>,
+    index: u64,
+    movements: i128,
+    received: i128,
+    adjusted: i128,
+    shipped: i128,
+    damaged: i128,
+    in_transit: i128,
+    on_hand: i128,
+    reserved: i128,
+    conserved: bool,
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id: SkuId = call.id("sku_id")?;
+    let index = call.query()?.read_given("index", "a log index such as 120331", |text| text.parse().ok())?;
+    let view = call.view(Reading::One).await?;
+    let sku = view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
+    let (latest, staleness) = (view.index(), view.staleness());
+    let index = index.unwrap_or(latest);
+    if index > latest {
+        return Err(invalid_index(format!("index must be at most {latest}, the latest one")));
+    }
+    let proof = tokio::task::spawn_blocking(move || prove(&view, &sku, index)).await.map_err(Problem::storage)??;
+    Ok(Reply::json(Success::Ok, &proof).read(latest, staleness))
+}
+
+fn invalid_index(message: String) -> Box<Problem> {
+    Problem::invalid(FieldError::parameter("index", "OUT_OF_RANGE", message))
+}
+
+fn prove(view: &ReadView, sku: &Sku, index: u64) -> ApiResult<StockProof> {
+    let mut proof = StockProof::of(sku, index);
+    let (mut before, mut undone, mut has_later) = (None, 0, index < sku.index);
+    while has_later {
+        let (page, last) = view.latest_movements(Some(sku.id), before, PAGE_MAX).map_err(Problem::storage)?;
+        for later in page.items.iter().take_while(|movement| movement.index > index) {
+            if undone == UNDONE_MAX {
+                let oldest = later.index;
+                return Err(invalid_index(format!(
+                    "index must be at least {oldest}, which is {UNDONE_MAX} movements ago"
+                )));
+            }
+            proof.undo(&later.fact);
+            undone += 1;
+        }
+        (before, has_later) = (last, page.more && last.is_some_and(|(last, _)| last > index));
+    }
+    let accounted = proof.shipped + proof.damaged + proof.in_transit + proof.on_hand;
+    Ok(StockProof {
+        conserved: proof.received + proof.adjusted == accounted && proof.reserved <= proof.on_hand,
+        ..proof
+    })
+}
+
+impl StockProof {
+    fn of(sku: &Sku, index: u64) -> Self {
+        let locations = sku.locations();
+        Self {
+            sku_id: Text(sku.id),
+            index,
+            movements: sku.stock_version.into(),
+            received: sku.received_units.into(),
+            adjusted: sku.adjusted_units.into(),
+            shipped: sku.shipped_units.into(),
+            damaged: locations.iter().map(|stock| i128::from(stock.damaged)).sum(),
+            in_transit: locations.in_transit.into(),
+            on_hand: sku.on_hand_units.into(),
+            reserved: sku.reserved_units.into(),
+            conserved: false,
+        }
+    }
+
+    /// Takes the units on hand from the record of that time. If they were calculated like the other
+    /// figures, the result would always add up.
+    fn undo(&mut self, fact: &Fact) {
+        let (Change::Sku(_, event), Some(recorded)) = (&fact.change, fact.stock) else { return };
+        let effect = event.movement().map(|movement| movement.effect()).unwrap_or_default();
+        (self.on_hand, self.reserved) = (recorded.on_hand_pre.into(), recorded.reserved_pre.into());
+        self.movements -= 1;
+        self.received -= i128::from(effect.received);
+        self.adjusted -= i128::from(effect.adjusted);
+        self.shipped -= i128::from(effect.shipped);
+        self.damaged -= i128::from(effect.damaged);
+        self.in_transit -= i128::from(effect.in_transit);
+    }
+}

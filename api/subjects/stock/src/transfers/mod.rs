@@ -1,0 +1,171 @@
+//! `/stock/transfers`: units that go from one location to another, or are expected from a supplier.
+
+mod bodies;
+
+use agora_actors::Written;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, path_id, sorted_page},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        headers::Reading,
+    },
+    response::{
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{self, count, id, location_id, merge, object, one_of, or_null, string, time},
+    },
+};
+use agora_domain::{
+    Command, Document, SkuId,
+    document::{DocumentBody, DocumentId, ListKey},
+    id::PrefixedId,
+    people::Permission,
+    stock::{Transfer, TransferCommand, TransferStatus, TransferStep},
+};
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use self::bodies::{TransferBody, TransferDispatch, TransferReceipt};
+
+const PATH: &str = "/api/v2/stock/transfers";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, PATH, "createTransfer", create)
+            .needs(Permission::StockWrite)
+            .about("Reserves units for another location or, without a source, expects them from a supplier.")
+            .takes("NewTransfer")
+            .makes("StockTransfer"),
+        Endpoint::get(PATH, Access::Shop, "listTransfers", list)
+            .needs(Permission::StockRead)
+            .about("Lists transfers, newest first.")
+            .reads(&["status_in", "location_id", "sku_id", "limit", "cursor"])
+            .gives("StockTransferPage"),
+        Endpoint::get("/api/v2/stock/transfers/{transfer_id}", Access::Shop, "getTransfer", one)
+            .needs(Permission::StockRead)
+            .about("Returns a transfer with its history.")
+            .gives("StockTransfer"),
+        Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/ship", "shipTransfer", ship)
+            .needs(Permission::StockWrite)
+            .about("Records that the units have left the source. With `lines`, all other units are cancelled.")
+            .may_take("TransferDispatch")
+            .gives("StockTransfer"),
+        Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/receive", "receiveTransfer", receive)
+            .needs(Permission::StockWrite)
+            .about("Records good, damaged and lost units. Without `lines`, all outstanding units are good.")
+            .may_take("TransferReceipt")
+            .may_fail_with(&[Code::VersionMismatch])
+            .gives("StockTransfer"),
+        Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/cancel", "cancelTransfer", cancel)
+            .needs(Permission::StockWrite)
+            .about("Cancels a transfer that is not shipped, or the rest of a supplier's delivery.")
+            .may_take("Nothing")
+            .gives("StockTransfer"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let figures = ["quantity", "received", "damaged", "lost", "cancelled"].map(|name| (name, count()));
+    let responses = json!({
+        "StockTransfer": documents::schema::<Transfer>(object([
+            ("from_location_id", or_null(location_id())),
+            ("to_location_id", location_id()),
+            ("status", json!({"type": "string", "enum": TransferStatus::ALL})),
+            ("reference", string()),
+            ("note", string()),
+            ("expected_at", or_null(time())),
+            ("lines", schema::list("TransferLine")),
+            ("history", schema::list("TransferRecord")),
+            ("allowed_actions", json!({"type": "array", "items": one_of(&["ship", "receive", "cancel"])})),
+        ])),
+        "TransferLine": object([("sku_id", id("sku_"))].into_iter().chain(figures)),
+        "TransferRecord": object([
+            ("step", one_of(Transfer::KIND.event_verbs)),
+            ("units", count()),
+            ("by", string()),
+            ("at", time()),
+        ]),
+        "StockTransferPage": page::schema("StockTransfer"),
+    });
+    merge([bodies::schemas(), responses])
+}
+
+#[derive(Serialize)]
+struct TransferView {
+    /// The possible steps, regardless of the caller's permissions.
+    allowed_actions: &'static [&'static str],
+    #[serde(flatten)]
+    document: DocumentView<Transfer>,
+}
+
+impl TransferView {
+    fn new(transfer: Transfer, document: &Document) -> Self {
+        Self {
+            allowed_actions: transfer.allowed_actions(),
+            document: DocumentView::with(transfer, document, document.index),
+        }
+    }
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let new = parse::<TransferBody<'_>>(&call.body().await?)?.into_request(call.principal().public_name())?;
+    let written = call.write(Command::Transfer(TransferCommand::Create(Box::new(new)))).await?;
+    let id = DocumentId::<Transfer>::from(written_document(&written)?.id);
+    Ok(show_written(&written, Success::Created)?.at(format!("{PATH}/{id}")))
+}
+
+async fn ship(mut call: Call) -> ApiResult<Reply> {
+    let step = parse_or_empty::<TransferDispatch<'_>>(&call.body().await?)?.into_step()?;
+    take_step(&call, step, None).await
+}
+
+async fn receive(mut call: Call) -> ApiResult<Reply> {
+    let (step, version) = parse_or_empty::<TransferReceipt>(&call.body().await?)?.into_step()?;
+    take_step(&call, step, version).await
+}
+
+async fn cancel(mut call: Call) -> ApiResult<Reply> {
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    take_step(&call, TransferStep::Cancel, None).await
+}
+
+async fn take_step(call: &Call, step: TransferStep, if_version: Option<u64>) -> ApiResult<Reply> {
+    let (transfer, by) = (path_id::<Transfer>(call)?.uid(), call.principal().public_name());
+    let written = call.write(Command::Transfer(TransferCommand::Step { transfer, if_version, step, by })).await?;
+    show_written(&written, Success::Ok)
+}
+
+async fn one(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Transfer>(&call)?;
+    let view = call.view(Reading::One).await?;
+    Ok(show(&documents::find(&view, id)?, Success::Ok)?.read(view.index(), view.staleness()))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let statuses = query.read_choices("status_in", &TransferStatus::ALL, TransferStatus::as_str)?;
+    let sku = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
+    let of_location = query.location()?.map_or(ListKey::ALL, Transfer::of_location);
+    let are_open = !statuses.is_empty() && statuses.iter().all(|status| status.is_open());
+    sorted_page::<Transfer, _>(&call, if are_open { Transfer::OPEN } else { of_location }, true, |_, document| {
+        let transfer: Transfer = document.read().map_err(Problem::storage)?;
+        let is_selected = document.keys.contains(&of_location)
+            && (statuses.is_empty() || statuses.contains(&transfer.status))
+            && sku.is_none_or(|sku| transfer.lines.iter().any(|line| line.sku_id == sku));
+        Ok(is_selected.then(|| TransferView::new(transfer, document)))
+    })
+    .await
+}
+
+fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
+    Ok(show(written_document(written)?, success)?.written(written.index, written.replayed))
+}
+
+fn show(document: &Document, success: Success) -> ApiResult<Reply> {
+    let view = TransferView::new(document.read().map_err(Problem::storage)?, document);
+    Ok(Reply::json(success, &view).version(document.version))
+}
