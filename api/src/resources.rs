@@ -62,15 +62,19 @@ pub fn router(state: ApiState) -> axum::Router {
 /// # Panics
 /// When a key is empty or both keys are the same: a node must not start without access control.
 pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
-    let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
-    let pages =
-        [agora_api_console::ROUTE].into_iter().chain(agora_api_storefront::routes()).chain(agora_api_pictures::ROUTES);
-    let pages = pages.map(|(method, path)| (method.parse().expect("a method"), path, AccessRules::default()));
-    let state = ApiState::with_endpoints(shop, config, endpoints.chain(pages).collect());
+    let state = without_jobs(shop, config);
     for subject in SUBJECTS {
         (subject.start)(&state);
     }
     state
+}
+
+pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
+    let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
+    let pages =
+        [agora_api_console::ROUTE].into_iter().chain(agora_api_storefront::routes()).chain(agora_api_pictures::ROUTES);
+    let pages = pages.map(|(method, path)| (method.parse().expect("a method"), path, AccessRules::default()));
+    ApiState::with_endpoints(shop, config, endpoints.chain(pages).collect())
 }
 
 #[cfg(test)]

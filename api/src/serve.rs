@@ -15,9 +15,6 @@ use std::{
 };
 
 use agora_api_base::{access::limits::PeerAddress, config::ApiConfig, https::HANDSHAKE, state::ApiState};
-use agora_api_imports::jobs::worker::work_on_imports;
-use agora_api_payments::jobs::reconciliation::reconcile_daily;
-use agora_api_pictures::copies::keep_all;
 use agora_raft::NetStream;
 use axum::middleware::from_fn;
 use http::Request;
@@ -82,9 +79,6 @@ pub async fn serve(listener: TcpListener, state: ApiState, shutdown: impl Future
     let room = Arc::new(Semaphore::new(connections_max));
     let phase = watch::Sender::new(Phase::Open);
     let services = Arc::new(Services::new(&state));
-    tokio::spawn(keep_all(state.clone()));
-    tokio::spawn(reconcile_daily(state.clone()));
-    tokio::spawn(work_on_imports(state.clone()));
     let mut shutdown = std::pin::pin!(shutdown);
     loop {
         let accepted = tokio::select! {

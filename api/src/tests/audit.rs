@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use agora_api_imports::jobs::worker::work_on_imports;
-
 use super::{
     rules::check_fields,
     sign_in::{cookie, with, with_cookie},
@@ -248,7 +246,6 @@ async fn a_large_change_is_one_record_and_a_deleted_key_keeps_its_name() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_and_a_sign_in_name_the_person() {
     let bench = Bench::start().await;
-    tokio::spawn(work_on_imports(bench.state.clone()));
     let (id, password) = bench.staff("ada@example.com", "OWNER").await;
     let (token, got) = bench.sign_in("ada@example.com", &password).await;
     let owner = Worker { bench: &bench, id, token };

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use agora_api_imports::jobs::worker::work_on_imports;
 use agora_domain::{
     catalogue::{Import, ImportPart},
     document::ListKey,
@@ -63,13 +62,6 @@ fn path(import: &Value) -> String {
 }
 
 impl Bench {
-    /// Starts the work in the background, as a node does that serves requests.
-    async fn with_imports() -> Self {
-        let bench = Self::start().await;
-        tokio::spawn(work_on_imports(bench.state.clone()));
-        bench
-    }
-
     /// Returns an import after it has ended.
     async fn ended(&self, import: &Value) -> Value {
         let begun = Instant::now();
@@ -100,7 +92,7 @@ fn counts(import: &Value) -> [u64; 4] {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn products_are_imported_in_the_background_and_only_once() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let ask = start("?currency=EUR&name=shop.csv", SHOPIFY).key("first");
     let started = bench.write(ask.clone()).await;
     let import = started.expect(202);
@@ -131,7 +123,7 @@ async fn products_are_imported_in_the_background_and_only_once() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn stock_and_prices_are_imported_for_the_skus_of_the_shop() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let (first, _) = (bench.sku("T-1", 500, 3).await, bench.sku("T-2", 500, 0).await);
     for (file, changed) in [("SKU,Stock\nT-1,12\nT-2,7\nT-9,1\n", 2), ("SKU,Price\nT-1,9.90\nT-2,5.00\nT-9,1.00\n", 1)]
     {
@@ -147,7 +139,7 @@ async fn stock_and_prices_are_imported_for_the_skus_of_the_shop() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_total_is_not_imported_for_a_sku_at_several_locations() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let sku = bench.sku("T-1", 500, 3).await;
     let location = bench.write(post("/api/v2/locations", json!({"code": "HZ", "name": "Hangzhou"}))).await.expect(201);
     let found = json!({"sku_id": sku, "location_id": location["id"], "delta": 2});
@@ -159,7 +151,7 @@ async fn a_total_is_not_imported_for_a_sku_at_several_locations() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn prices_of_price_lists_are_imported_for_the_skus_of_the_shop() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     bench.sku("T-1", 500, 3).await;
     let file = "SKU,Price list,Price,Currency\nT-9,GOLD,7.00,CNY\nT-1,GOLD,4.00,CNY\nT-1,,5.00,CNY\n";
     for expected in [[1, 0, 1, 0], [0, 0, 2, 0]] {
@@ -193,7 +185,7 @@ async fn prices_of_price_lists_are_imported_for_the_skus_of_the_shop() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sale_prices_of_new_products_become_a_price_list() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let file = include_str!("../../files/tests/files/woocommerce-products-german.csv");
     let until = |year: &str| file.replace("2026-12-31", &format!("{year}-12-31"));
     let lists = async || bench.send(get("/api/v2/price-lists")).await.expect(200)["data"].clone();
@@ -225,7 +217,7 @@ async fn sale_prices_of_new_products_become_a_price_list() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn products_of_the_shop_get_new_variants_and_keep_the_rest() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let file = |rows: &str| {
         let header = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty";
         format!("{header}\nmug,Mug,Size,small,M-S,9.90,5\n{rows}")
@@ -247,7 +239,7 @@ async fn products_of_the_shop_get_new_variants_and_keep_the_rest() {
 async fn a_variant_that_was_removed_from_its_product_stays_removed() {
     const FILE: &str = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\n\
                         mug,Mug,Size,small,M-S,9.90\nmug,,,large,M-L,12.90\n";
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     assert_eq!(counts(&bench.import("?currency=CNY", FILE).await), [1, 0, 0, 0]);
     let product = bench.send(get("/api/v2/products/mug")).await.expect(200);
     let change = json!({"variants": [product["variants"][1]]});
@@ -260,7 +252,7 @@ async fn a_variant_that_was_removed_from_its_product_stays_removed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_never_makes_variants_that_buyers_cannot_tell_apart() {
     const HEAD: &str = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\n";
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let file = format!("{HEAD}tee,Tee,Size,M,T-1,9.90\ntee,,,M,T-2,9.90\n");
     let import = bench.import("?currency=CNY", file.clone()).await;
     let problem = &bench.problems(&import).await[0];
@@ -280,7 +272,7 @@ async fn an_import_never_makes_variants_that_buyers_cannot_tell_apart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_product_without_options_gets_a_second_variant_from_a_later_file() {
     const FILE: &str = "Handle,Title,Variant SKU,Variant Price\ntea,Tea,T-1,9.90\n";
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     bench.import("?currency=CNY", FILE).await;
     assert_eq!(counts(&bench.import("?currency=CNY", format!("{FILE}tea,,T-2,12.90\n")).await), [0, 1, 0, 0]);
     let product = bench.send(get("/api/v2/products/tea")).await.expect(200);
@@ -289,7 +281,7 @@ async fn a_product_without_options_gets_a_second_variant_from_a_later_file() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_picture_inside_a_cell_does_not_stop_an_import() {
-    let bench = Bench::with_imports().await;
+    let bench = Bench::start().await;
     let picture = "A".repeat(100_000);
     let file = format!("Handle,Title,Variant SKU,Variant Price,Image Src\ntea,Tea,T-1,9.90,data:{picture}\n");
     let import = bench.import("?currency=CNY&pictures=true", file).await;
@@ -299,7 +291,7 @@ async fn a_picture_inside_a_cell_does_not_stop_an_import() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_file_is_deleted_after_all_its_rows_were_imported() {
-    let bench = Bench::start().await;
+    let bench = Bench::without_jobs().await;
     let import = bench.write(start("?currency=CNY&decimal=point", "SKU,Name,Price\nT-1,Tea,9.90\n")).await.expect(202);
     let parts = || {
         let view = bench.state.shop.read_local().unwrap();
@@ -309,7 +301,7 @@ async fn a_file_is_deleted_after_all_its_rows_were_imported() {
         view.document_ids::<ImportPart>(owner, None, false).count()
     };
     assert_eq!(parts(), 1);
-    tokio::spawn(work_on_imports(bench.state.clone()));
+    (agora_api_imports::SUBJECT.start)(&bench.state);
     assert_eq!(bench.ended(&import).await["errors"], 0);
     let begun = Instant::now();
     while parts() > 0 {
@@ -321,7 +313,7 @@ async fn a_file_is_deleted_after_all_its_rows_were_imported() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_needs_answers_and_can_be_cancelled() {
-    let bench = Bench::start().await;
+    let bench = Bench::without_jobs().await;
     let problem = bench.write(start("?decimal=point", TABLE)).await.problem(400, "VALIDATION_FAILED");
     assert_eq!(problem["errors"][0]["parameter"], "currency");
     bench.write(start("", "%PDF-1.7")).await.problem(400, "VALIDATION_FAILED");
@@ -329,7 +321,7 @@ async fn an_import_needs_answers_and_can_be_cancelled() {
     let cancel = || post(&format!("{}/cancel", path(&import)), json!({}));
     assert_eq!(bench.write(cancel()).await.expect(200)["status"], "CANCELLED");
     bench.write(cancel()).await.problem(409, "INVALID_TRANSITION");
-    tokio::spawn(work_on_imports(bench.state.clone()));
+    (agora_api_imports::SUBJECT.start)(&bench.state);
     assert_eq!(bench.import("?currency=CNY&decimal=point", TABLE).await["status"], "COMPLETED");
     assert_eq!(bench.send(get(&path(&import))).await.expect(200)["done"], 0);
     bench.send(get("/api/v2/imports/imp_00000000000000000000000009/problems")).await.problem(404, "NOT_FOUND");
@@ -381,7 +373,6 @@ async fn new_products_get_the_pictures_that_can_be_downloaded() {
     let downloads = DownloadRules { ports: vec![port], private_networks: true };
     let media = crate::MediaConfig { downloads, ..crate::MediaConfig::default() };
     let bench = Bench::with(ApiConfig { media, ..ApiConfig::default() }).await;
-    tokio::spawn(work_on_imports(bench.state.clone()));
 
     let row = |name: &str, picture: &str| format!("{name},{name},{name}-1,9.90,http://127.0.0.1:{port}/{picture}\n");
     let file = "Handle,Title,Variant SKU,Variant Price,Image Src\n".to_owned()

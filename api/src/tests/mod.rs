@@ -82,7 +82,7 @@ use tower::ServiceExt;
 
 use crate::{
     ApiConfig, ApiState,
-    resources::{document, endpoints, router},
+    resources::{document, endpoints, router, without_jobs},
 };
 
 pub const SHOP_KEY: &str = "shop-key-of-the-tests";
@@ -200,12 +200,20 @@ impl Bench {
     }
 
     pub async fn in_world(config: ApiConfig, world: World) -> Self {
+        Self::started_by(crate::start, config, world).await
+    }
+
+    pub async fn without_jobs() -> Self {
+        Self::started_by(without_jobs, ApiConfig::default(), World::real(Arc::new(MemDisk::new()))).await
+    }
+
+    async fn started_by(start: fn(Shop, ApiConfig) -> ApiState, config: ApiConfig, world: World) -> Self {
         let raft = RaftConfig { node_id: 1, cluster: "test".to_owned(), ..RaftConfig::default() };
         let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
         let boot = Boot::Create { lineage: 7, members: vec![me] };
         let shop = Shop::start(world, raft, boot, ShopConfig::default()).await.unwrap();
         let config = ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: ADMIN_KEY.to_owned(), ..config };
-        let state = crate::start(shop, config);
+        let state = start(shop, config);
         Self {
             router: router(state.clone()),
             document: document(),

@@ -9,10 +9,7 @@ use std::{
 };
 
 use agora_actors::World;
-use agora_api_payments::{
-    jobs::reconciliation::{reconcile_daily, start_ended_days},
-    reconciliations::backlog::Backlog,
-};
+use agora_api_payments::{jobs::reconciliation::start_ended_days, reconciliations::backlog::Backlog};
 use agora_fake_providers::{Brand, Outage, RefundMode};
 use agora_raft::Clock;
 use agora_storage::MemDisk;
@@ -62,7 +59,6 @@ impl Office {
         let (world, clock) = world_at_dawn();
         let shop = ProviderBench::in_world(brand, world).await;
         shop.fake.set_clock(clock.wall_ms());
-        tokio::spawn(reconcile_daily(shop.state.clone()));
         let (sku, buyer) = (shop.sku("TEA", 5_000, 100).await, shop.account(50_000).await);
         Self { shop, clock, provider: brand.name(), sku, buyer }
     }

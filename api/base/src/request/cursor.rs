@@ -17,7 +17,7 @@ pub const CURSOR_TTL_S: u64 = 24 * 3_600;
 const VERSION: u8 = 1;
 const BODY_BYTES: usize = 1 + 8 + 16 + 8 + 8;
 
-/// The wall clock in seconds. Only used for the age of cursors.
+/// The clock of the operating system, in seconds. Jobs use the shop's clock instead.
 pub fn now_s() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_secs())
 }

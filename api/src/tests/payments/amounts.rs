@@ -117,7 +117,6 @@ async fn the_books_equal_stripes_in_a_currency_with_three_decimals() {
         assert_eq!((shop.fake.refunded_minor(&pay_no), collected(&shop).await), (returned, 4_030 - returned));
     }
     let day = shop.write(post("/api/v2/reconciliations", json!({"provider": "stripe", "date": "today"}))).await;
-    tokio::spawn(agora_api_payments::jobs::reconciliation::reconcile_daily(shop.state.clone()));
     let day = format!("/api/v2/reconciliations/{}", text(&day.expect(202)["id"]));
     assert_eq!(shop.until(&day, |day| day["status"] != "RUNNING").await["status"], "MATCHED");
 

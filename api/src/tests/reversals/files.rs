@@ -1,6 +1,5 @@
 //! Reversals without a callback, which a reconciliation finds.
 
-use agora_api_payments::jobs::reconciliation::reconcile_daily;
 use agora_fake_providers::RefundMode;
 use agora_raft::Clock;
 
@@ -13,7 +12,6 @@ pub(super) async fn office(brand: Brand) -> ProviderBench {
     let (world, clock) = reconciliations::world_at_dawn();
     let shop = ProviderBench::in_world(brand, world).await;
     shop.fake.set_clock(clock.wall_ms());
-    tokio::spawn(reconcile_daily(shop.state.clone()));
     shop
 }
 

@@ -1,6 +1,5 @@
 //! Payments and refunds in a cluster that cannot store reversals yet, because its upgrade is not finished.
 
-use agora_api_payments::jobs::reconciliation::reconcile_daily;
 use agora_apply::Machine;
 use agora_domain::FULFILMENT_LEVEL;
 use agora_raft::{Clock, FOUNDED_GENERATION, found_node, founding_members};
@@ -26,7 +25,6 @@ async fn upgrading_shop(brand: Brand) -> ProviderBench {
     drop(rows);
     let shop = ProviderBench::in_world(brand, world).await;
     shop.fake.set_clock(clock.wall_ms());
-    tokio::spawn(reconcile_daily(shop.state.clone()));
     shop
 }
 

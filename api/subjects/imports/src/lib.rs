@@ -3,12 +3,12 @@
 mod csv;
 mod exports;
 mod imports;
-pub mod jobs;
+mod jobs;
 
 use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { start: jobs::worker::start, ..Subject::new(endpoints, schemas) };
 
 fn endpoints() -> Vec<Endpoint> {
     [imports::endpoints(), exports::endpoints()].concat()

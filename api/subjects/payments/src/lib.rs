@@ -39,6 +39,7 @@ fn schemas() -> Value {
 
 fn start(api: &ApiState) {
     jobs::payment_calls::start(api);
+    jobs::reconciliation::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

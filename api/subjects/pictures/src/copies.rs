@@ -6,13 +6,10 @@
 
 use std::{future::Future, io, time::Duration};
 
-use agora_actors::Consistency;
 use agora_api_base::{
-    access::identity::read,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
-use agora_domain::{Uid, document::ListKey, media::MediaFile};
 use agora_media::{picture::WIDTHS, worker::NotScaled};
 use blake3::Hash;
 use bytes::Bytes;
@@ -25,12 +22,6 @@ use crate::{
 /// Maximum time for which a client waits until a picture was copied or scaled. The work continues,
 /// so that a later request finds the result.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
-/// Interval at which a node searches for new pictures.
-const INTERVAL: Duration = Duration::from_secs(5);
-/// Number of searches after which a node checks all pictures again.
-const SEARCHES_PER_ROUND: u32 = 360;
-/// Number of files that are read at a time.
-const PAGE: usize = 100;
 
 /// Returns the size of a picture, and its bytes if it is small. Copies it from another member if
 /// this node does not have it.
@@ -132,53 +123,11 @@ async fn whole(api: &ApiState, hash: &Hash) -> io::Result<Bytes> {
     }
 }
 
-/// Copies and scales all pictures that this node lacks, until the node stops. Does nothing if all
-/// nodes share a store.
-pub async fn keep_all(api: ApiState) {
-    if library(&api).is_shared() {
-        return;
-    }
-    let mut stop = api.stop.subscribe();
-    let work = async {
-        loop {
-            let mut last = None;
-            for _ in 0..SEARCHES_PER_ROUND {
-                last = keep_after(&api, last).await;
-                tokio::time::sleep(INTERVAL).await;
-            }
-        }
-    };
-    tokio::select! {
-        () = work => {}
-        _ = stop.wait_for(|is_stopping| *is_stopping) => {}
-    }
-}
-
-/// Copies and scales the pictures of all files after `last`. Returns the last file. A picture for
-/// which this fails is tried again in the next round.
-async fn keep_after(api: &ApiState, mut last: Option<Uid>) -> Option<Uid> {
-    loop {
-        // The view is dropped before any picture is copied.
-        let page = match read(api, Consistency::Local, None).await {
-            Ok(view) => view.documents::<MediaFile>(ListKey::ALL, last, PAGE),
-            Err(_) => return last,
-        };
-        let Ok(page) = page else { return last };
-        for document in &page.items {
-            last = Some(document.id);
-            let hash = document.read::<MediaFile>().ok().and_then(|file| Hash::from_hex(&file.hash).ok());
-            let Some(hash) = hash else { continue };
-            if let Err(problem) = keep(api, &NamedPicture { hash, index: document.index }).await {
-                tracing::warn!(event = "picture_missing", picture = %hash, reason = %problem.detail, "a picture is missing on this node");
-            }
-        }
-        if !page.more {
-            return last;
-        }
-    }
-}
-
-async fn keep(api: &ApiState, wanted: &NamedPicture) -> ApiResult<()> {
+/// Copies and scales a picture, unless this node has it with all its thumbnails.
+///
+/// # Errors
+/// No member has it, or the store has failed.
+pub async fn keep(api: &ApiState, wanted: &NamedPicture) -> ApiResult<()> {
     if library(api).has_all(&wanted.hash).await.map_err(store_problem)? {
         return Ok(());
     }

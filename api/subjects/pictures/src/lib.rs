@@ -8,9 +8,10 @@
 //! Reading order: `agora-media` (what this node has), `members` and `copies` (how it gets the rest),
 //! [`intake`] (new pictures), `routes` (`/media`), `files` (the endpoints for merchants).
 
-pub mod copies;
+mod copies;
 mod files;
 pub mod intake;
+mod jobs;
 mod members;
 pub mod photo_links;
 mod routes;
@@ -20,4 +21,4 @@ use agora_api_base::subject::Subject;
 
 pub use self::routes::{ROUTES, router};
 
-pub const SUBJECT: Subject = Subject::new(files::endpoints, files::schemas);
+pub const SUBJECT: Subject = Subject { start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };

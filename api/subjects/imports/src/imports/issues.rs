@@ -89,7 +89,7 @@ impl IssueLog {
     pub async fn store(&mut self, writer: &ImportWriter, done: u64) -> Result<(), StoppedImport> {
         self.stored += self.pending.len() as u64;
         for data in chunks(std::mem::take(&mut self.pending), PART_BYTES) {
-            let request = write_once(&writer.api, new_part(writer.import, done, data, KEPT_S));
+            let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, KEPT_S));
             let written = writer.submit(request.key, request.command).await?;
             accepted(written?)?;
         }

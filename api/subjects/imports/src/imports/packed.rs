@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use agora_actors::Shop;
 use agora_api_base::{
     endpoint::Call,
     response::problem::{ApiResult, Code, FieldError, Problem},
@@ -117,11 +118,12 @@ impl PackedFile {
     /// 400 for a file that cannot be imported.
     pub async fn read<T: Send + 'static>(
         self,
+        shop: &Shop,
         answers: ImportAnswers,
         then: impl FnOnce(&Self, ReadFile) -> T + Send + 'static,
     ) -> ApiResult<(Self, T)> {
         let permit = READERS.acquire().await;
-        let read = tokio::task::spawn_blocking(move || {
+        let read = shop.run_blocking(move || {
             let _permit = permit;
             let file = agora_files::read(&|| Ok(self.open()), &answers)?;
             let result = then(&self, file);

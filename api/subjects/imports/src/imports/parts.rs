@@ -5,7 +5,7 @@ use std::time::Duration;
 use agora_actors::{ReadView, WriteRequest};
 use agora_api_base::{
     documents::{json_text, own_writes::accepted},
-    request::{cursor::now_s, fingerprint::truncated},
+    request::fingerprint::truncated,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
@@ -47,8 +47,9 @@ pub fn file_owner(key: u128, hash: &blake3::Hash) -> u128 {
 }
 
 /// Returns the command that stores a part for some time.
-pub fn new_part(owner: Uid, number: u64, data: String, kept_s: u64) -> Command {
-    let part = ImportPart { owner: owner.to_string(), number, data, expires_at: Timestamp::from_s(now_s() + kept_s) };
+pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_s: u64) -> Command {
+    let part =
+        ImportPart { owner: owner.to_string(), number, data, expires_at: Timestamp::from_s(api.wall_s() + kept_s) };
     let operation = DocumentOperation::Create(json_text(&part));
     Command::Document(DocumentRequest { kind: ImportPart::KIND.number, id: None, if_version: None, operation })
 }
@@ -68,7 +69,7 @@ pub async fn store_file(
     let parts = (0..packed.len().div_ceil(PART_BYTES)).map(|at| async move {
         let (start, number) = (at * PART_BYTES, at as u64);
         let bytes = &packed[start..packed.len().min(start + PART_BYTES)];
-        let command = new_part(owner, number, STANDARD_NO_PAD.encode(bytes), FILE_KEPT_S);
+        let command = new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), FILE_KEPT_S);
         // The time at which the part expires differs when a request is repeated, so it is not part of
         // the fingerprint. The owner stands for the content.
         let key = KeyRef { hash: step_key(owner, "file", [number, 0]), fingerprint: owner.0 };
@@ -112,7 +113,7 @@ pub fn parts(view: &ReadView, owner: Uid) -> impl Iterator<Item = ApiResult<(Uid
 pub async fn stored_file(api: &ApiState, import: &Import) -> ApiResult<Option<PackedFile>> {
     let (shop, size) = (api.shop.clone(), import.bytes);
     let owner: Uid = import.parts.parse().map_err(Problem::storage)?;
-    let read = tokio::task::spawn_blocking(move || {
+    let read = api.shop.run_blocking(move || {
         let view = shop.read_local()?;
         let stored: ApiResult<Vec<ImportPart>> = parts(&view, owner).map(|part| Ok(part?.1)).collect();
         let mut stored = stored?;

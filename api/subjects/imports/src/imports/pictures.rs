@@ -4,7 +4,6 @@ use std::{collections::HashMap, time::Duration};
 
 use agora_api_base::{
     documents::json_text,
-    request::cursor::now_s,
     response::problem::{Code, Problem},
 };
 use agora_api_pictures::intake::store_from_url;
@@ -129,7 +128,7 @@ fn created(
     }
     // Of an import that takes longer, the first outcomes are deleted. Its products are newer than it.
     let started_s = u64::try_from(writer.import.time_ms()).unwrap_or(0) / 1_000;
-    let first = product.variants.first().filter(|_| now_s().saturating_sub(started_s) > OUTCOMES_KEPT_S);
+    let first = product.variants.first().filter(|_| writer.api.wall_s().saturating_sub(started_s) > OUTCOMES_KEPT_S);
     let sku = first.map(|variant| view.sku_by_code(&variant.sku_code)).transpose().map_err(Problem::storage)?.flatten();
     let owner = sku.map(|sku| view.product_of(sku.id)).transpose().map_err(Problem::storage)?.flatten();
     Ok(owner.filter(|id| id.uid().0 > writer.import.0))

@@ -58,6 +58,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     let _permit = packed::permit()?;
     answers.shop_currency = shop_currency(&call).await?;
     let file = packed::receive(&mut call).await?;
-    let (_, report) = file.read(answers, move |_, file| serde_json::to_string(&file.report(listed))).await?;
+    let (_, report) =
+        file.read(&call.api.shop, answers, move |_, file| serde_json::to_string(&file.report(listed))).await?;
     Ok(Reply::text(report.map_err(Problem::storage)?, "application/json"))
 }

@@ -8,7 +8,7 @@ use std::{collections::HashMap, sync::Arc};
 use agora_actors::ReadView;
 use agora_api_base::{
     documents::{json_text, own_writes::write_once},
-    request::{body::parse, cursor::now_s},
+    request::body::parse,
     response::problem::{ApiResult, Problem},
     shared::settings::settings_in,
     state::ApiState,
@@ -60,7 +60,7 @@ pub async fn write(
     let (mut result, mut attempt) = (Done::Unchanged, 0);
     loop {
         let (api, import, wanted) = (writer.api.clone(), writer.import, Arc::clone(list));
-        let plan = tokio::task::spawn_blocking(move || plan(&api, import, &wanted, rules)).await;
+        let plan = writer.api.shop.run_blocking(move || plan(&api, import, &wanted, rules)).await;
         let PriceListPlan { writes, mut issues } = match plan.map_err(Problem::storage)?? {
             Ok(plan) => plan,
             Err(issue) => return Ok((Err(issue), Vec::new())),
@@ -202,7 +202,7 @@ fn new_list(
         }
     };
     let list = PriceList::parse(&content).map_err(Problem::storage)?;
-    if list.ends_at.is_some_and(|end| end <= Timestamp::from_s(now_s())) {
+    if list.ends_at.is_some_and(|end| end <= Timestamp::from_s(api.wall_s())) {
         return Ok(Ok(None));
     }
     let active = view.document_ids::<PriceList>(PriceList::ACTIVE, None, false).take(ACTIVE_LISTS_MAX).count();

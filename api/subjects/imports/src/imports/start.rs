@@ -114,7 +114,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     if let Some(written) = sent.answer()? {
         return show(&written);
     }
-    let (file, plan) = file.read(answers, move |_, file| FilePlan::of(&file, pictures)).await?;
+    let (file, plan) = file.read(&call.api.shop, answers, move |_, file| FilePlan::of(&file, pictures)).await?;
     if !plan.open.is_empty() {
         return Err(Problem::invalid_all(plan.open));
     }

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use agora_actors::JobResult;
 use agora_api_base::{
     documents::{
         json_text,
@@ -41,36 +42,30 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// Interval between two reports.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Works on the imports of the shop while this node leads, until the node stops.
-pub async fn work_on_imports(api: ApiState) {
-    let mut stop = api.stop.subscribe();
-    let work = async {
-        let mut unreadable = BTreeSet::new();
-        loop {
-            sleep(SEARCH_INTERVAL).await;
-            let result = match next(&api, &mut unreadable) {
-                Ok(Some((id, import))) => work(&api, id, import).await,
-                Ok(None) => continue,
-                Err(problem) => Err(StoppedImport::from(problem)),
-            };
-            if let Err(StoppedImport::Paused(reason) | StoppedImport::Failed(reason)) = result {
-                tracing::info!(event = "import_paused", reason, "an import pauses; its next attempt continues it");
-                sleep(PAUSE).await;
-            }
+pub fn start(api: &ApiState) {
+    let state = api.clone();
+    api.shop.start_job("imports", move |_| work_on_imports(state.clone()));
+}
+
+async fn work_on_imports(api: ApiState) -> JobResult {
+    let mut unreadable = BTreeSet::new();
+    loop {
+        sleep(SEARCH_INTERVAL).await;
+        let result = match next(&api, &mut unreadable) {
+            Ok(Some((id, import))) => work(&api, id, import).await,
+            Ok(None) => continue,
+            Err(problem) => Err(StoppedImport::from(problem)),
+        };
+        if let Err(StoppedImport::Paused(reason) | StoppedImport::Failed(reason)) = result {
+            tracing::info!(event = "import_paused", reason, "an import pauses; its next attempt continues it");
+            sleep(PAUSE).await;
         }
-    };
-    tokio::select! {
-        () = work => {}
-        _ = stop.wait_for(|is_stopping| *is_stopping) => {}
     }
 }
 
-/// Returns the oldest import that has not ended, if this node leads. One that this release cannot read
+/// Returns the oldest import that has not ended. One that this release cannot read
 /// does not delay the others; it is added to `unreadable`.
 fn next(api: &ApiState, unreadable: &mut BTreeSet<Uid>) -> ApiResult<Option<(Uid, Import)>> {
-    if api.leader() != Some(api.node) {
-        return Ok(None);
-    }
     let view = api.shop.read_local()?;
     for id in view.document_ids::<Import>(Import::OPEN, None, false) {
         let Some(document) = view.document(id.map_err(Problem::storage)?).map_err(Problem::storage)? else { continue };
@@ -146,7 +141,7 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
     let answers = answers_of(&import.answers).ok_or_else(unreadable)?;
     let file = stored_file(api, import).await?;
     let file = file.ok_or_else(|| StoppedImport::Failed("the file has expired: start the import again".to_owned()))?;
-    match file.read(answers, |_, file| file).await {
+    match file.read(&api.shop, answers, |_, file| file).await {
         Ok((_, file)) => Ok(file),
         Err(problem) if problem.code == Code::Internal => Err(problem.into()),
         Err(problem) => Err(StoppedImport::Failed(problem.detail.into_owned())),

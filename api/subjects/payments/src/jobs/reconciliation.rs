@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use agora_actors::JobResult;
 use agora_api_base::{
     documents::json_text,
     response::problem::{ApiResult, Code, Problem},
@@ -19,7 +20,6 @@ use agora_domain::{
     order::PaymentMethod,
     payments::{ProviderAccount, ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest},
 };
-use futures_util::future::{join, join_all};
 use tokio::time::sleep;
 
 use crate::reconciliations::{
@@ -41,24 +41,27 @@ const MISSED_DAYS_MAX: i32 = 7;
 /// Number of accounts, newest first, whose days are created.
 const ACCOUNTS_MAX: usize = 200;
 
-/// Runs until the node stops. Each provider has its own loop, so one that is down delays no other.
-pub async fn reconcile_daily(api: ApiState) {
-    let (api, mut stop) = (&api, api.stop.subscribe());
-    let providers = PaymentMethod::providers();
-    let comparisons =
-        join_all(providers.map(|provider| repeat(api, DUE_INTERVAL, move || compare_next(api, provider))));
-    tokio::select! {
-        _ = join(comparisons, repeat(api, DAYS_INTERVAL, || start_ended_days(api))) => {}
-        _ = stop.wait_for(|is_stopping| *is_stopping) => {}
+/// Each provider has its own job, so one that is down delays no other.
+pub fn start(api: &ApiState) {
+    for provider in PaymentMethod::providers() {
+        let state = api.clone();
+        api.shop.start_job("reconciliation", move |_| {
+            repeat(state.clone(), DUE_INTERVAL, move |api| async move { compare_next(&api, provider).await })
+        });
     }
+    let state = api.clone();
+    api.shop.start_job("days to reconcile", move |_| {
+        repeat(state.clone(), DAYS_INTERVAL, |api| async move { start_ended_days(&api).await })
+    });
 }
 
-async fn repeat<F: Future<Output = ApiResult<()>>>(api: &ApiState, interval: Duration, step: impl Fn() -> F) {
+async fn repeat<F>(api: ApiState, interval: Duration, step: impl Fn(ApiState) -> F) -> JobResult
+where
+    F: Future<Output = ApiResult<()>>,
+{
     loop {
         sleep(interval).await;
-        if api.leader() == Some(api.node)
-            && let Err(problem) = step().await
-        {
+        if let Err(problem) = step(api.clone()).await {
             tracing::info!(event = "reconciliation_paused", reason = %problem.detail, "a reconciliation was interrupted; trying again");
             sleep(PAUSE).await;
         }
@@ -67,7 +70,7 @@ async fn repeat<F: Future<Output = ApiResult<()>>>(api: &ApiState, interval: Dur
 
 pub async fn start_ended_days(api: &ApiState) -> ApiResult<()> {
     let state = api.clone();
-    for period in tokio::task::spawn_blocking(move || ended_days(&state)).await.map_err(Problem::storage)?? {
+    for period in api.shop.run_blocking(move || ended_days(&state)).await.map_err(Problem::storage)?? {
         submit(api, Command::Reconciliation(ReconciliationRequest::Start(period))).await?;
     }
     Ok(())

@@ -43,9 +43,8 @@ impl Comparer {
     ) -> ApiResult<T> {
         let (view, period, now) = (latest_view(&self.api).await?, self.period.clone(), self.now);
         let has_reversals = self.api.shop.cluster().journal().feature_level() >= AUDIT_LEVEL;
-        let work = tokio::task::spawn_blocking(move || {
-            read(&PeriodBooks { view: &view, period: &period, now, has_reversals })
-        });
+        let work =
+            self.api.shop.run_blocking(move || read(&PeriodBooks { view: &view, period: &period, now, has_reversals }));
         work.await.map_err(Problem::storage)?
     }
 
