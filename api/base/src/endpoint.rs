@@ -473,7 +473,7 @@ impl Call {
     /// # Errors
     /// 400 when the idempotency key is missing or invalid.
     pub fn is_retry(&self, view: &ReadView) -> ApiResult<bool> {
-        Ok(view.outcome(self.key_hash()?).map_err(Problem::storage)?.is_some())
+        Ok(view.outcome(self.key_hash()?)?.is_some())
     }
 
     /// Returns the hash under which the outcome of the request is stored.

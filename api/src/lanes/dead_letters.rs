@@ -12,7 +12,7 @@ use agora_api_base::{
     },
     response::{
         page::{self, PageView},
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{count, object, one_of, string, time},
         time::Time,
@@ -108,9 +108,9 @@ fn of_kind<T: DocumentBody>(
 ) -> ApiResult<BTreeMap<Uid, DeadLetterView>> {
     let mut letters = BTreeMap::new();
     for id in view.document_ids::<T>(DEAD_LETTERS, before.map(Into::into), true).take(READS_MAX) {
-        let id = id.map_err(Problem::storage)?;
-        let Some(document) = view.document(id).map_err(Problem::storage)? else { continue };
-        let (lane, order, calls) = parts(document.read().map_err(Problem::storage)?);
+        let id = id?;
+        let Some(document) = view.document(id)? else { continue };
+        let (lane, order, calls) = parts(document.read()?);
         let letter = DeadLetterView {
             id: id.to_string(),
             kind: T::KIND.name,

@@ -44,7 +44,7 @@ pub struct GuestOffers {
 
 impl GuestOffers {
     pub fn new(shop: &Shop) -> ApiResult<Self> {
-        let rules = shop.rules().map_err(Problem::storage)?;
+        let rules = shop.rules()?;
         let sales = rules.pricing.set().flash_sales.values().filter(|sale| sale.status == RuleStatus::Active);
         let flash_skus = sales.map(|sale| sale.sku_id).collect();
         let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: false };
@@ -75,7 +75,7 @@ impl GuestOffers {
             return Ok(None);
         }
         let purchase = Purchase { items: vec![(sku, 1)], ..Purchase::default() };
-        let quote = self.shop.quote(rows, &purchase, &self.options).map_err(Problem::storage)?;
+        let quote = self.shop.quote(rows, &purchase, &self.options)?;
         let Ok(Priced { bill, rejected, .. }) = quote.map(|quote| quote.priced) else { return Ok(None) };
         let Some(line) = bill.lines.first() else { return Ok(None) };
         let (included, further): (Vec<_>, Vec<_>) = bill.promotions.iter().partition(|one| self.is_on_items(one));
@@ -95,9 +95,9 @@ impl GuestOffers {
             regular_price: (price_minor < line.list_price_minor).then(|| money(line.list_price_minor)),
             included: included.iter().map(|one| one.name.clone()).collect(),
             further: further.iter().map(|one| one.name.clone()).chain(within_reach).collect(),
-            flash_sale: sale.transpose().map_err(Problem::storage)?,
+            flash_sale: sale.transpose()?,
             presale: bill.presale,
-            presale_units: presale_units.transpose().map_err(Problem::storage)?,
+            presale_units: presale_units.transpose()?,
             is_before_tax: !bill.settings.prices_include_tax,
         };
         Ok(Some((money(price_minor), offer)))

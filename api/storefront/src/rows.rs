@@ -159,13 +159,13 @@ impl StoreRows {
         let mut options = json!({});
         for method in PaymentMethod::ALL.into_iter().filter(|method| method.needs_account()) {
             let Some(document) = active_account(&self.rows, method)? else { continue };
-            options[method.as_str()] = json!(document.read::<ProviderAccount>().map_err(Problem::storage)?.options);
+            options[method.as_str()] = json!(document.read::<ProviderAccount>()?.options);
         }
         Ok(options)
     }
 
     fn category(&self, id: CategoryId) -> ApiResult<Option<Category>> {
-        let document = self.rows.document(id).map_err(Problem::storage)?;
+        let document = self.rows.document(id)?;
         document.map(|document| document.read()).transpose().map_err(Problem::storage)
     }
 
@@ -187,7 +187,7 @@ impl StoreRows {
         let ids = self.rows.document_ids::<Category>(Category::below(parent), None, false);
         let mut links = Vec::new();
         for id in ids.take(SIBLINGS_READ_MAX) {
-            let id = id.map_err(Problem::storage)?;
+            let id = id?;
             if links.len() == SIBLINGS_MAX {
                 break;
             }
@@ -223,7 +223,7 @@ impl StoreRows {
         for category in lists {
             let key = Product::listed(Some(ProductStatus::Active), category);
             for id in self.rows.document_ids::<Product>(key, after, true).take(limit + 1) {
-                ids.insert(id.map_err(Problem::storage)?.uid());
+                ids.insert(id?.uid());
             }
             while ids.len() > limit + 1 {
                 ids.pop_first();
@@ -237,7 +237,7 @@ impl StoreRows {
     pub fn tiles(&self, ids: impl Iterator<Item = Uid>) -> ApiResult<Vec<ProductTile>> {
         let mut tiles = Vec::new();
         for id in ids {
-            let document = self.rows.document::<Product>(id.into()).map_err(Problem::storage)?;
+            let document = self.rows.document::<Product>(id.into())?;
             if let Some(product) =
                 document.map(|document| self.shown(&document, TILE_QUOTES_MAX)).transpose()?.flatten()
             {
@@ -253,23 +253,23 @@ impl StoreRows {
             Ok(id) => self.rows.document::<Product>(id),
             Err(_) => self.rows.document_by_code::<Product>(name),
         };
-        let mut document = document.map_err(Problem::storage)?;
+        let mut document = document?;
         if document.is_none()
-            && let Some(id) = self.rows.product_by_old_slug(name).map_err(Problem::storage)?
+            && let Some(id) = self.rows.product_by_old_slug(name)?
         {
-            document = self.rows.document::<Product>(id).map_err(Problem::storage)?;
+            document = self.rows.document::<Product>(id)?;
         }
         Ok(document.map(|document| self.shown(&document, usize::MAX)).transpose()?.flatten())
     }
 
     fn shown(&self, document: &Document, quotes_max: usize) -> ApiResult<Option<ShownProduct>> {
-        let content: Product = document.read().map_err(Problem::storage)?;
+        let content: Product = document.read()?;
         if content.status != ProductStatus::Active {
             return Ok(None);
         }
         let mut variants = Vec::with_capacity(content.variants.len());
         for variant in &content.variants {
-            let Some(sku) = self.rows.sku(variant.sku_id).map_err(Problem::storage)? else { continue };
+            let Some(sku) = self.rows.sku(variant.sku_id)? else { continue };
             variants.push(ShownVariant {
                 sku_id: sku.id,
                 options: variant.options.clone(),
@@ -303,8 +303,8 @@ impl StoreRows {
     /// Returns the path of a product, and the time of its last change in milliseconds since the Unix
     /// epoch.
     pub fn product_address(&self, id: ProductId) -> ApiResult<Option<(String, i64)>> {
-        let Some(document) = self.rows.document(id).map_err(Problem::storage)? else { return Ok(None) };
-        let product: Product = document.read().map_err(Problem::storage)?;
+        let Some(document) = self.rows.document(id)? else { return Ok(None) };
+        let product: Product = document.read()?;
         Ok(Some((product_path(&product.slug), document.updated_ms)))
     }
 }

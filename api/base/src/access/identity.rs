@@ -121,7 +121,7 @@ async fn key_now(api: &ApiState, id: DocumentId<ApiKey>) -> ApiResult<Option<Api
 }
 
 fn key(view: &ReadView, id: DocumentId<ApiKey>) -> ApiResult<Option<ApiKey>> {
-    let document = view.document(id).map_err(Problem::storage)?;
+    let document = view.document(id)?;
     document.map(|document| document.read().map_err(Problem::storage)).transpose()
 }
 

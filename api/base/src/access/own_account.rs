@@ -45,7 +45,7 @@ impl Call {
     pub async fn read_own_account(&self, check: &mut Check, text: &str) -> ApiResult<Option<AccountId>> {
         let Some(id) = check.id::<AccountId>(format_args!("/account_id"), text) else { return Ok(None) };
         let rows = read(&self.api, Consistency::Linearizable, None).await?;
-        if rows.account(id).map_err(Problem::storage)?.is_none() {
+        if rows.account(id)?.is_none() {
             check.wrong(format_args!("/account_id"), "NOT_FOUND", format_args!("is not an account: {id}"));
         }
         Ok(Some(id))
@@ -60,9 +60,9 @@ impl Call {
             return Ok(());
         }
         // The account of an order never changes, so any copy of the order will do.
-        let mut order = read(&self.api, Consistency::Local, None).await?.order(id).map_err(Problem::storage)?;
+        let mut order = read(&self.api, Consistency::Local, None).await?.order(id)?;
         if order.is_none() {
-            order = read(&self.api, Consistency::Linearizable, None).await?.order(id).map_err(Problem::storage)?;
+            order = read(&self.api, Consistency::Linearizable, None).await?.order(id)?;
         }
         self.own_order(order).map(|_| ()).ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))
     }

@@ -79,9 +79,9 @@ impl Person for Customer {
 /// # Errors
 /// 401 when the session has ended.
 pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)> {
-    let session: P::Session = view.content(session).map_err(Problem::storage)?.ok_or_else(session_ended)?;
+    let session: P::Session = view.content(session)?.ok_or_else(session_ended)?;
     let (id, state) = session.into_parts();
-    let person: P = view.content(id).map_err(Problem::storage)?.ok_or_else(session_ended)?;
+    let person: P = view.content(id)?.ok_or_else(session_ended)?;
     let is_current = state.status == SessionStatus::Active && state.sign_in_epoch == person.sign_in_epoch();
     if is_current && person.valid_password_hash().is_some() { Ok((id, person)) } else { Err(session_ended()) }
 }

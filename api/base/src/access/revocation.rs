@@ -13,7 +13,7 @@ use http::HeaderMap;
 use crate::{
     access::identity::read,
     request::headers::{self, Reading},
-    response::problem::{ApiResult, Problem},
+    response::problem::ApiResult,
     state::ApiState,
 };
 
@@ -39,8 +39,7 @@ pub async fn confirm(api: &ApiState, credential: Credential, consistency: Consis
         return Ok(());
     }
     // Release 0.7 answers such reads without a majority.
-    let is_local = matches!(consistency, Consistency::Bounded { .. })
-        && !api.shop.read_local()?.is_set_up().map_err(Problem::storage)?;
+    let is_local = matches!(consistency, Consistency::Bounded { .. }) && !api.shop.read_local()?.is_set_up()?;
     check(&read(api, if is_local { Consistency::Local } else { consistency }, None).await?, credential)
 }
 
@@ -49,5 +48,5 @@ pub async fn confirm(api: &ApiState, credential: Credential, consistency: Consis
 /// # Errors
 /// 401 if it was revoked.
 pub fn check(view: &ReadView, credential: Credential) -> ApiResult<()> {
-    if view.accepts(credential).map_err(Problem::storage)? { Ok(()) } else { Err(WriteError::Revoked.into()) }
+    if view.accepts(credential)? { Ok(()) } else { Err(WriteError::Revoked.into()) }
 }

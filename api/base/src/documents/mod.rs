@@ -84,7 +84,7 @@ pub fn preview_schema<T: DocumentBody>(fields: &Value) -> Value {
 /// # Errors
 /// 404 if it does not exist.
 pub fn find<T: DocumentBody>(view: &ReadView, id: DocumentId<T>) -> ApiResult<Document> {
-    view.document(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(T::KIND.name, id.to_string()))
+    view.document(id)?.ok_or_else(|| Problem::not_found(T::KIND.name, id.to_string()))
 }
 
 /// A document in a response: the fields of its content, and its metadata.
@@ -106,7 +106,7 @@ impl<T: DocumentBody> DocumentView<T> {
     /// # Errors
     /// 500 when the content cannot be parsed.
     pub fn new(document: &Document, log_index: u64) -> ApiResult<Self> {
-        Ok(Self::with(document.read().map_err(Problem::storage)?, document, log_index))
+        Ok(Self::with(document.read()?, document, log_index))
     }
 
     /// Shows `body` as the content of a document.
@@ -280,8 +280,8 @@ pub async fn merged_page<T: DocumentBody, V: Serialize>(
         if has_more {
             break;
         }
-        let id = id.map_err(Problem::storage)?;
-        let document = view.document(id).map_err(Problem::storage)?;
+        let id = id?;
+        let document = view.document(id)?;
         let document = document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))?;
         data.extend(show(&view, &document)?);
         last = Some(document.id);
@@ -393,7 +393,7 @@ pub async fn change_under<T: DocumentBody>(
         Some(Expected::Version(version)) => Some(*version),
         Some(list @ Expected::OneOf(_)) => {
             let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-            let current = view.document(id).map_err(Problem::storage)?;
+            let current = view.document(id)?;
             Some(list.choose(version_before(current.as_ref(), T::KIND.number, id.uid())))
         }
     };

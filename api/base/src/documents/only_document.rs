@@ -18,7 +18,7 @@ use crate::{
         headers::{self, Reading},
     },
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{count, or_null, time},
         time::Time,
@@ -49,7 +49,7 @@ struct OnlyDocumentView<T> {
 impl<T: DocumentBody + Default> OnlyDocumentView<T> {
     fn new(document: Option<&Document>, log_index: u64) -> ApiResult<Self> {
         Ok(Self {
-            body: document.map_or(Ok(T::default()), Document::read).map_err(Problem::storage)?,
+            body: document.map_or(Ok(T::default()), Document::read)?,
             version: document.map_or(1, |document| document.version),
             log_index,
             updated_at: document.map(|document| Time(document.updated_ms)),
@@ -77,7 +77,7 @@ pub fn read_completed<T: DocumentBody + Default>(
 ) -> Endpoint {
     Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
         let rows = call.view(Reading::One).await?;
-        let document = rows.document::<T>(T::KIND.only_id().into()).map_err(Problem::storage)?;
+        let document = rows.document::<T>(T::KIND.only_id().into())?;
         let view =
             OnlyDocumentView::<T>::new(document.as_ref(), document.as_ref().map_or(0, |document| document.index))?;
         let reply = if headers::has_already(&call.headers, view.version) {

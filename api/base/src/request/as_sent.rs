@@ -12,10 +12,7 @@ use agora_domain::{
 use serde_json::Value;
 
 use crate::{
-    documents::own_writes::accepted,
-    endpoint::Call,
-    request::headers::Expected,
-    response::problem::{ApiResult, Problem},
+    documents::own_writes::accepted, endpoint::Call, request::headers::Expected, response::problem::ApiResult,
 };
 
 /// The idempotency key of a request, and what is stored under it.
@@ -48,7 +45,7 @@ impl SentRequest {
     }
 
     fn under(rows: &ReadView, key: KeyRef) -> ApiResult<Self> {
-        let earlier = rows.outcome(key.hash).map_err(Problem::storage)?.map(|(row, answer)| {
+        let earlier = rows.outcome(key.hash)?.map(|(row, answer)| {
             (row.fingerprint, Written { answer, index: row.index, replayed: true, trace: row.trace })
         });
         Ok(Self { key, earlier })

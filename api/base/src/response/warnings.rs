@@ -184,7 +184,7 @@ pub fn find(rules: &ShopRules, rows: &ReadView, schema: &str, resource: &Value) 
     let mut found: Vec<NameWarning> = Vec::new();
     for (_, pattern, check) in NAMES.iter().filter(|(name, ..)| *name == schema) {
         for (pointer, name) in texts_at(resource, pattern) {
-            let Some(value) = check.fault(rules, rows, name).map_err(Problem::storage)? else { continue };
+            let Some(value) = check.fault(rules, rows, name)? else { continue };
             let warning = check.warning(&pointer, &value);
             if found.len() < WARNINGS_MAX && found.iter().all(|known| known.message != warning.message) {
                 found.push(warning);
@@ -217,7 +217,7 @@ pub async fn add(api: &ApiState, schema: &str, mut reply: Reply, deadline: tokio
     let found = async {
         // A level that was defined just before, through another node, is not unknown.
         let rows = api.shop.read(Consistency::Local, reply_index, deadline).await?;
-        let rules = api.shop.rules().map_err(Problem::storage)?;
+        let rules = api.shop.rules()?;
         find(&rules, &rows, schema, &serde_json::from_slice(&body).map_err(Problem::storage)?)
     };
     // The write was applied, so it must not fail because its warnings cannot be found.

@@ -9,11 +9,7 @@ use serde_json::{Value, json};
 
 use crate::{
     access::auth::{Caller, Principal},
-    response::{
-        problem::{ApiResult, Problem},
-        schema::string,
-        text::Text,
-    },
+    response::{problem::ApiResult, schema::string, text::Text},
 };
 
 /// Fields of the object that it is flattened into. All are absent for events from before
@@ -63,7 +59,7 @@ impl<'a> ActorNames<'a> {
         let Some(actor) = actor else { return Ok(ActorView::default()) };
         let name = match self.known.get(&actor) {
             Some(name) => name.clone(),
-            None => self.name(actor).map_err(Problem::storage)?,
+            None => self.name(actor)?,
         };
         self.known.insert(actor, name.clone());
         let (actor_name, actor_label) = if matches!(actor, Actor::Staff(_)) { (name, None) } else { (None, name) };

@@ -13,7 +13,7 @@ use crate::{
 /// # Errors
 /// 500 for storage errors.
 pub fn approval_rules(call: &Call, view: &ReadView) -> ApiResult<ApprovalRules> {
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     view.approval_rules(&rules, call.requester()).map_err(Problem::storage)
 }
 

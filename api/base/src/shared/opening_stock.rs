@@ -21,7 +21,7 @@ pub async fn check_opening_stock(call: &Call, fields: &ProductFields) -> ApiResu
         return Ok(());
     }
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let is_needed = call.api.shop.rules().map_err(Problem::storage)?.stock.opening_stock_needs_permission;
+    let is_needed = call.api.shop.rules()?.stock.opening_stock_needs_permission;
     if !is_needed || call.is_retry(&view)? {
         return Ok(());
     }

@@ -18,7 +18,7 @@ use crate::{
     endpoint::{Call, Endpoint},
     request::{check::Check, fields::nullable},
     response::{
-        problem::{ApiResult, Problem},
+        problem::ApiResult,
         schema::{body, count, label, object, one_of, or_null, string, time},
     },
 };
@@ -85,9 +85,9 @@ pub fn schemas() -> Value {
 /// 500 when the settings cannot be read.
 pub fn settings_in(rows: &ReadView, shop: &Shop) -> ApiResult<GeneralSettings> {
     let document = rows.document::<GeneralSettings>(GeneralSettings::KIND.only_id().into());
-    let document = document.map_err(Problem::storage)?;
+    let document = document?;
     let stored = document.map_or(Ok(GeneralSettings::default()), |document| document.read());
-    Ok(stored.map_err(Problem::storage)?.or(&shop.default_settings()))
+    Ok(stored?.or(&shop.default_settings()))
 }
 
 /// `PATCH /settings`. `Some(None)` restores the default.

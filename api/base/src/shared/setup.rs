@@ -21,7 +21,7 @@ use crate::{
     endpoint::{Call, Endpoint, written_document},
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{boolean, list, object, one_of, or_null, string, time},
     },
@@ -86,10 +86,10 @@ fn show(general: &GeneralSettings, country: &str, off: &[String]) -> Reply {
 
 async fn read(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
-    let trade = rows.content::<TradeSettings>(TradeSettings::KIND.only_id()).map_err(Problem::storage)?;
+    let trade = rows.content::<TradeSettings>(TradeSettings::KIND.only_id())?;
     let mut off = Vec::new();
     for settings in PROTECTED {
-        let content = rows.protected_content(settings).map_err(Problem::storage)?;
+        let content = rows.protected_content(settings)?;
         off.extend(settings.turned_on(&content).into_iter().map(|(name, _)| name));
     }
     let reply = show(&settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, &off);
@@ -118,6 +118,6 @@ async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let setup = given_setup(&write)?;
     let country = setup.country.clone();
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(setup)))).await?;
-    let general: GeneralSettings = written_document(&written)?.read().map_err(Problem::storage)?;
+    let general: GeneralSettings = written_document(&written)?.read()?;
     Ok(show(&general.or(&call.api.shop.default_settings()), &country, &[]).written(written.index, written.replayed))
 }

@@ -288,9 +288,9 @@ impl TreeWalk<'_> {
     fn resume(&mut self, last: CategoryId) -> ApiResult<()> {
         let mut next = Some(last);
         while let Some(id) = next.filter(|id| Some(*id) != self.root) {
-            let category = self.view.document(id).map_err(Problem::storage)?.ok_or_else(moved)?;
+            let category = self.view.document(id)?.ok_or_else(moved)?;
             self.path.insert(0, id);
-            next = category.read::<Category>().map_err(Problem::storage)?.parent_id;
+            next = category.read::<Category>()?.parent_id;
         }
         // A category that is no longer below the root was moved while the client read the pages.
         if next == self.root { Ok(()) } else { Err(moved()) }
@@ -300,7 +300,7 @@ impl TreeWalk<'_> {
         let mut parent = self.path.last().copied().or(self.root);
         let mut after = None;
         loop {
-            let page = self.view.documents::<Category>(Category::below(parent), after, 1).map_err(Problem::storage)?;
+            let page = self.view.documents::<Category>(Category::below(parent), after, 1)?;
             if let Some(category) = page.items.into_iter().next() {
                 self.path.push(category.id.into());
                 return Ok(Some(category));

@@ -15,7 +15,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, code, id, label, list, object, of, one_of, or_null, string, time},
         time::ShopZone,
@@ -245,7 +245,7 @@ impl ListPricesBody {
             let quantity = check.whole(format_args!("{at}/min_quantity"), quantity, 1, i64::from(QUANTITY_UNITS_MAX));
             let price_minor = check.whole(format_args!("{at}/price_minor"), price.price_minor, 0, AMOUNT_MINOR_MAX);
             let (Some(sku_id), Some(quantity), Some(price_minor)) = (sku_id, quantity, price_minor) else { continue };
-            if rows.sku(sku_id).map_err(Problem::storage)?.is_none() {
+            if rows.sku(sku_id)?.is_none() {
                 check.wrong(format_args!("{at}/sku_id"), "NOT_FOUND", format_args!("SKU {sku_id} does not exist"));
             }
             let min_quantity = u32::try_from(quantity).unwrap_or(u32::MAX);
@@ -305,7 +305,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let written = match sent.answer()? {
         Some(written) => written,
         None => {
-            let stored = rows.content::<PriceList>(id.uid()).map_err(Problem::storage)?;
+            let stored = rows.content::<PriceList>(id.uid())?;
             let window = stored.map(|list| Window { starts_at: list.starts_at, ends_at: list.ends_at });
             let changes = body.into_changes(false, window.unwrap_or_default(), &settings_in(&rows, &call.api.shop)?)?;
             let operation = DocumentOperation::Patch(changes.into_json());

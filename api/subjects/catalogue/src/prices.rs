@@ -80,16 +80,16 @@ async fn resolve(call: Call) -> ApiResult<Reply> {
     let currency: Option<Currency> = query.read("currency", "a currency such as CNY", |text| text.parse().ok())?;
 
     let view = call.view(Reading::One).await?;
-    let sku = view.sku(sku_id).map_err(Problem::storage)?;
+    let sku = view.sku(sku_id)?;
     let sku = sku.ok_or_else(|| Problem::not_found(SkuId::KIND, sku_id.to_string()))?;
     if let Some(customer) = customer
-        && view.account(customer).map_err(Problem::storage)?.is_none()
+        && view.account(customer)?.is_none()
     {
         return Err(Problem::not_found(AccountId::KIND, customer.to_string()));
     }
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     let level = match (level, customer) {
-        (None, Some(customer)) => view.customer_level(&rules, customer).map_err(Problem::storage)?,
+        (None, Some(customer)) => view.customer_level(&rules, customer)?,
         (level, _) => level,
     };
     let rules = rules.pricing.set();

@@ -111,7 +111,7 @@ fn listed(
             Box::new(rows.document_ids::<Product>(key, after, newest_first))
         }
     };
-    let mut ids = ids.take(limit.saturating_add(1)).collect::<Result<Vec<_>, _>>().map_err(Problem::storage)?;
+    let mut ids = ids.take(limit.saturating_add(1)).collect::<Result<Vec<_>, _>>()?;
     let has_more = ids.len() > limit;
     ids.truncate(limit);
     Ok(Some(SelectedProducts { ids, has_more, count: None }))
@@ -176,7 +176,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let next = selected.ids.last().filter(|_| selected.has_more).map(|id| id.uid().0);
         let mut data = Vec::with_capacity(selected.ids.len());
         for id in selected.ids {
-            let document = rows.document(id).map_err(Problem::storage)?;
+            let document = rows.document(id)?;
             data.extend(document.map(|document| ProductView::read(&rows, &document)).transpose()?);
         }
         let page = PageView {

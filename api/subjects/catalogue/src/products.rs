@@ -158,7 +158,7 @@ impl SkuFigures {
     pub fn read(view: &ReadView, product: &Product) -> ApiResult<Self> {
         let (mut available_units, mut prices) = (0u64, Vec::with_capacity(product.variants.len()));
         for variant in &product.variants {
-            let Some(sku) = view.sku(variant.sku_id).map_err(Problem::storage)? else { continue };
+            let Some(sku) = view.sku(variant.sku_id)? else { continue };
             available_units = available_units.saturating_add(sku.available_units());
             prices.push(sku.terms.price);
         }
@@ -180,7 +180,7 @@ impl ProductView {
     /// # Errors
     /// 500 when the product or a SKU cannot be read.
     pub fn read(view: &ReadView, document: &Document) -> ApiResult<Self> {
-        let product: Product = document.read().map_err(Problem::storage)?;
+        let product: Product = document.read()?;
         let figures = SkuFigures::read(view, &product)?;
         Ok(Self {
             document: DocumentView::new(document, document.index)?,
@@ -239,14 +239,14 @@ async fn merge_variants(
     mut fields: ProductFields,
 ) -> ApiResult<Written> {
     let stored = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?.document(id);
-    let stored = stored.map_err(Problem::storage)?;
+    let stored = stored?;
     let version = expected.choose(stored.as_ref().map_or(NO_VERSION, |stored| stored.version));
     let Some(stored) = stored.filter(|stored| stored.version == version) else {
         // The leader refuses it with 404 or 412, or has the response to an earlier attempt. If the
         // product reaches the version in between, the invalid patch fails and can be retried.
         return call.write_under(key, patch_command(id, version, "null".to_owned())).await;
     };
-    fields.keep_omitted(&stored.read().map_err(Problem::storage)?);
+    fields.keep_omitted(&stored.read()?);
     call.write_under(key, patch_command(id, version, json_text(&fields))).await
 }
 
@@ -266,7 +266,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         Err(_) => view.document_by_code::<Product>(name),
     };
     let missing = || Problem::not_found(Product::KIND.name, name.chars().take(80).collect::<String>());
-    let document = document.map_err(Problem::storage)?.ok_or_else(missing)?;
+    let document = document?.ok_or_else(missing)?;
     let reply = Reply::json(Success::Ok, &ProductView::read(&view, &document)?).version(document.version);
     Ok(reply.read(view.index(), view.staleness()))
 }

@@ -169,21 +169,21 @@ async fn version_to_expect(call: &Call, sku: SkuId, expected: &Expected) -> ApiR
         return Ok(*version);
     }
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-    let current = view.sku(sku).map_err(Problem::storage)?.map_or(NO_VERSION, |sku| sku.version);
+    let current = view.sku(sku)?.map_or(NO_VERSION, |sku| sku.version);
     Ok(expected.choose(current))
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
     let id = call.id::<SkuId>("sku_id")?;
     let view = call.view(Reading::One).await?;
-    let sku = view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
+    let sku = view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
     Ok(show(&call, &view, &sku)?.read(view.index(), view.staleness()))
 }
 
 async fn by_code(call: Call) -> ApiResult<Reply> {
     let code = call.param("code");
     let view = call.view(Reading::One).await?;
-    let sku = view.sku_by_code(code).map_err(Problem::storage)?;
+    let sku = view.sku_by_code(code)?;
     let sku = sku.ok_or_else(|| Problem::not_found("SKU with the code", code.chars().take(80).collect::<String>()))?;
     Ok(show(&call, &view, &sku)?.read(view.index(), view.staleness()))
 }
@@ -196,7 +196,7 @@ fn show(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<Reply> {
 }
 
 fn stored(view: &ReadView, sku: &Sku) -> ApiResult<SkuView> {
-    Ok(SkuView::new(sku, sku.index).listed(Some(view.is_listed(sku.id).map_err(Problem::storage)?)))
+    Ok(SkuView::new(sku, sku.index).listed(Some(view.is_listed(sku.id)?)))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -205,7 +205,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let cursor = call.cursor(&query, LIST)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let after = cursor.map(|cursor| SkuId(Uid(cursor.after)));
-    let page = view.skus(after, limit).map_err(Problem::storage)?;
+    let page = view.skus(after, limit)?;
     let last = page.items.last().filter(|_| page.more).map(|sku| sku.id.0.0);
     let body = PageView {
         data: page.items.iter().map(|sku| stored(&view, sku)).collect::<ApiResult<_>>()?,

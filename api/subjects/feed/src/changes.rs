@@ -344,7 +344,7 @@ fn other_history(
 /// `wanted.events_left` is used up.
 async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
     let head_index = view.index();
-    let oldest = view.feed_oldest().map_err(Problem::storage)?;
+    let oldest = view.feed_oldest()?;
     if wanted.after.saturating_add(1) < oldest && is_cut(view, oldest)? {
         return Err(truncated(oldest, head_index, lineage));
     }
@@ -352,7 +352,7 @@ async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<
     let step = if wanted.is_filtered() { EVENTS_MAX } else { wanted.limit };
     let mut data = Vec::new();
     loop {
-        let items = view.feed(wanted.after, step).map_err(Problem::storage)?;
+        let items = view.feed(wanted.after, step)?;
         let is_last = items.len() < step;
         wanted.events_left = wanted.events_left.saturating_sub(items.len());
         let is_full = wanted.take(items, &mut data);
@@ -372,7 +372,7 @@ async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<
 /// Whether the beginning of the feed was deleted. The audit chain of a complete feed starts at
 /// zero.
 fn is_cut(view: &ReadView, oldest: u64) -> ApiResult<bool> {
-    let items = view.feed(0, 1).map_err(Problem::storage)?;
+    let items = view.feed(0, 1)?;
     Ok(items.first().is_some_and(|first| first.index == oldest && first.prev_head != [0; 32]))
 }
 

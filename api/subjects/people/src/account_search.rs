@@ -4,10 +4,7 @@ use std::sync::Arc;
 
 use agora_api_base::{
     endpoint::Call,
-    response::{
-        page::CountView,
-        problem::{ApiResult, Problem},
-    },
+    response::{page::CountView, problem::ApiResult},
 };
 use agora_domain::{Account, AccountId, AccountKind, Uid, id::PrefixedId};
 use agora_views::{
@@ -67,7 +64,7 @@ impl AccountSelection {
         let next = entries.last().filter(|_| more).map(|(id, _)| *id);
         let mut accounts = Vec::with_capacity(entries.len());
         for (id, entry) in entries {
-            accounts.extend(rows.account(id).map_err(Problem::storage)?.map(|account| (account, entry)));
+            accounts.extend(rows.account(id)?.map(|account| (account, entry)));
         }
         Ok(SelectedAccounts { accounts, next, count: CountView { value: count as u64, exact: true }, index })
     }

@@ -153,7 +153,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 async fn read(call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let view = call.view(Reading::One).await?;
-    let account = view.account(id).map_err(Problem::storage)?;
+    let account = view.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let reply = if headers::has_already(&call.headers, account.version) {
         Reply::not_modified(account.version)
@@ -174,7 +174,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let cursor = call.cursor(&query, LIST)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let after = cursor.map(|cursor| AccountId(Uid(cursor.after)));
-    let page = view.accounts(after, limit).map_err(Problem::storage)?;
+    let page = view.accounts(after, limit)?;
     let last = page.items.last().filter(|_| page.more).map(|account| account.id.0.0);
     let body = PageView {
         data: page.items.iter().map(|account| AccountView::new(account, account.index)).collect(),

@@ -168,7 +168,7 @@ impl CustomerView {
         currency: Currency,
     ) -> ApiResult<Self> {
         let points = |quota| rows.quota_used(quota).map(NonZeroU64::new).map_err(Problem::storage);
-        let rules = call.api.shop.rules().map_err(Problem::storage)?;
+        let rules = call.api.shop.rules()?;
         let mut view = Self {
             id: Text(account.id),
             name: account.name.clone(),
@@ -180,12 +180,12 @@ impl CustomerView {
             version: account.version,
             log_index: account.index,
             created_at: Time(account.created_ms),
-            level: rows.customer_level(&rules, account.id).map_err(Problem::storage)?,
+            level: rows.customer_level(&rules, account.id)?,
             growth: points(QuotaKey::Growth(account.id))?,
             pending_growth: points(QuotaKey::PendingGrowth(account.id))?,
             person: None,
         };
-        let customer = rows.content::<Customer>(account.id.0).map_err(Problem::storage)?;
+        let customer = rows.content::<Customer>(account.id.0)?;
         if let Some(Customer { registration, email, name, phone, status, level, addresses, .. }) = customer {
             view.name = name.unwrap_or(view.name);
             let addresses = SavedAddressView::all(call, addresses);
@@ -239,7 +239,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 
 /// Returns a customer, and the log index of the figures.
 async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<(CustomerView, u64)> {
-    let account = rows.account(id).map_err(Problem::storage)?;
+    let account = rows.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let currency = settings_in(rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
     let (figures, index) =
@@ -277,8 +277,8 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
 /// Performs an action. An account without a [`Customer`] first gets an empty one.
 async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResult<Written> {
     let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
-    rows.account(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
-    if rows.document::<Customer>(id.0.into()).map_err(Problem::storage)?.is_none() {
+    rows.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    if rows.document::<Customer>(id.0.into())?.is_none() {
         let create = DocumentOperation::Put(json_text(&Customer::of_account(id)));
         match write_unkeyed::<Customer>(call, Some(id.0), Some(0), create).await {
             Err(problem) if problem.code != Code::VersionMismatch => return Err(problem),

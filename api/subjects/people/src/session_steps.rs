@@ -104,8 +104,8 @@ impl Credentials {
         unstored: impl FnOnce(&ReadView) -> ApiResult<Option<P>>,
     ) -> ApiResult<(Option<Uid>, P)> {
         let view = read(&call.api, Consistency::Linearizable, None).await?;
-        let (id, person) = match view.document_by_code::<P>(code).map_err(Problem::storage)? {
-            Some(document) => (Some(document.id), Some(document.read().map_err(Problem::storage)?)),
+        let (id, person) = match view.document_by_code::<P>(code)? {
+            Some(document) => (Some(document.id), Some(document.read()?)),
             None => (None, unstored(&view)?),
         };
         let account = account_mark(call, code, person.as_ref());
@@ -168,7 +168,7 @@ pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P, succ
 /// Ends the oldest session of a person who has as many as possible.
 async fn end_oldest<S: SessionDocument>(call: &Call, person: Uid) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Local, None).await?;
-    let sessions = view.documents::<S>(S::of(person), None, SESSIONS_MAX).map_err(Problem::storage)?;
+    let sessions = view.documents::<S>(S::of(person), None, SESSIONS_MAX)?;
     let Some(oldest) = sessions.items.first().filter(|_| sessions.items.len() == SESSIONS_MAX) else { return Ok(()) };
     match write_unkeyed::<S>(call, Some(oldest.id), None, DocumentOperation::Remove).await {
         Err(problem) if problem.code != Code::NotFound => Err(problem),
@@ -184,7 +184,7 @@ async fn continued<P: DescribedPerson>(
     success: Success,
 ) -> ApiResult<Reply> {
     let document = written_document(written)?;
-    let (id, state) = document.read::<P::Session>().map_err(Problem::storage)?.into_parts();
+    let (id, state) = document.read::<P::Session>()?.into_parts();
     if state.status == SessionStatus::Revoked {
         return Err(unauthenticated("an old copy of the session was used, so the session was ended: sign in again"));
     }
@@ -258,7 +258,7 @@ pub async fn refresh<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
 pub async fn sign_out<P: Person>(mut call: Call) -> ApiResult<Reply> {
     let token = refresh_token(&mut call, P::AUDIENCE).await?;
     let session = read_session(&call.api, token.index).await?.content::<P::Session>(token.session);
-    if let Some(session) = session.map_err(Problem::storage)? {
+    if let Some(session) = session? {
         call.act_as(P::actor(session.into_parts().0));
     }
     let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, DocumentOperation::Remove).await;
@@ -291,8 +291,8 @@ pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Re
     let new = check.password(format_args!("/new_password"), &given.new_password);
     let new = check.done(new)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let document = view.document::<P>(id.into()).map_err(Problem::storage)?.ok_or_else(session_ended)?;
-    let person: P = document.read().map_err(Problem::storage)?;
+    let document = view.document::<P>(id.into())?.ok_or_else(session_ended)?;
+    let person: P = document.read()?;
     let account = account_mark(&call, person.code().unwrap_or_default(), Some(&person));
     let attempt = PasswordAttempt { account, source: PasswordSource::Session };
     if !has_password(&call, attempt, Some(id), Some(&person), given.current_password).await? {
@@ -303,7 +303,7 @@ pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Re
     let written = write_unkeyed::<P>(&call, Some(id), Some(document.version), operation).await;
     let written =
         written.map_err(|problem| if problem.code == Code::VersionMismatch { session_ended() } else { problem })?;
-    begin::<P>(&mut call, id, written_document(&written)?.read().map_err(Problem::storage)?, Success::Ok).await
+    begin::<P>(&mut call, id, written_document(&written)?.read()?, Success::Ok).await
 }
 
 /// Hashes a password with a salt that a retry of the request has, too, so that it is the same

@@ -8,7 +8,7 @@ use agora_api_base::{
     request::{headers::Reading, query::Query},
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{id, object, one_of, string, time},
     },
@@ -68,9 +68,9 @@ struct SessionView {
 
 impl SessionView {
     fn read(view: &ReadView, document: &Document) -> ApiResult<Self> {
-        let session: Session = document.read().map_err(Problem::storage)?;
-        let staff = view.document(session.staff_id).map_err(Problem::storage)?;
-        let staff: Option<Staff> = staff.map(|staff| staff.read()).transpose().map_err(Problem::storage)?;
+        let session: Session = document.read()?;
+        let staff = view.document(session.staff_id)?;
+        let staff: Option<Staff> = staff.map(|staff| staff.read()).transpose()?;
         let end = staff.and_then(|staff| session.end(&staff));
         let status = if end.is_some() { SessionStatus::Revoked } else { session.status };
         Ok(Self {

@@ -7,7 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::check::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Success},
         reply::Reply,
         schema::{body, count, id, object, of, one_of, string},
     },
@@ -127,7 +127,7 @@ impl DescribedPerson for Staff {
 async fn me(call: Call) -> ApiResult<Reply> {
     let id = call.caller.person()?;
     let view = read(&call.api, Consistency::Local, None).await?;
-    let staff: Staff = view.content(id).map_err(Problem::storage)?.ok_or_else(session_ended)?;
+    let staff: Staff = view.content(id)?.ok_or_else(session_ended)?;
     Ok(Reply::json(Success::Ok, &staff.describe(id, &call, &view)?).read(view.index(), view.staleness()))
 }
 
@@ -151,7 +151,7 @@ fn first_owner(call: &Call, view: &ReadView, email: &str) -> ApiResult<Option<St
     let Some(owner) = call.api.config.first_owner.as_ref().filter(|owner| email_key(&owner.email) == email) else {
         return Ok(None);
     };
-    let has_staff = !view.documents::<Staff>(ListKey::ALL, None, 1).map_err(Problem::storage)?.items.is_empty();
+    let has_staff = !view.documents::<Staff>(ListKey::ALL, None, 1)?.items.is_empty();
     Ok((!has_staff).then(|| Staff {
         email: email.to_owned(),
         name: email.split('@').next().unwrap_or(email).to_owned(),
@@ -170,7 +170,7 @@ async fn create_first_owner(call: &Call, owner: &Staff) -> ApiResult<Uid> {
         // Another request has created the same owner at the same time.
         Err(problem) if problem.code == Code::DuplicateExternalId => {
             let view = read(&call.api, Consistency::Linearizable, None).await?;
-            let document = view.document_by_code::<Staff>(&owner.email).map_err(Problem::storage)?;
+            let document = view.document_by_code::<Staff>(&owner.email)?;
             document.map(|document| document.id).ok_or(problem)
         }
         Err(problem) => Err(problem),

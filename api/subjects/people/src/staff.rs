@@ -227,7 +227,7 @@ fn new_password(call: &Call, subject: &str) -> ApiResult<(Option<String>, String
 async fn below(call: &Call, id: DocumentId<Staff>) -> ApiResult<Staff> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let document = documents::find(&view, id)?;
-    let staff: Staff = document.read().map_err(Problem::storage)?;
+    let staff: Staff = document.read()?;
     check_role(call, staff.role)?;
     Ok(staff)
 }
@@ -288,8 +288,8 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
 fn keys_of(call: &Call, creator: DocumentId<Staff>) -> ApiResult<Vec<DocumentView<ApiKey>>> {
     let (view, mut keys) = (call.api.shop.read_local()?, Vec::new());
     for id in view.document_ids::<ApiKey>(ListKey::ALL, None, true).take(SEARCHED_KEYS_MAX) {
-        let document = documents::find(&view, id.map_err(Problem::storage)?)?;
-        let key: ApiKey = document.read().map_err(Problem::storage)?;
+        let document = documents::find(&view, id?)?;
+        let key: ApiKey = document.read()?;
         if key.created_by == Some(creator) {
             keys.push(DocumentView::with(key, &document, document.index));
         }

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, id, object, of, one_of, or_null, string, text},
     },
@@ -83,8 +83,8 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let statuses = call.query()?.read_choices("status_in", &CreditStatus::ALL, CreditStatus::as_str)?;
     let keys = if statuses.is_empty() { vec![ListKey::ALL] } else { statuses.iter().map(|one| one.list()).collect() };
     documents::merged_page::<WalletCredit, _>(&call, &keys, true, |view, document| {
-        let credit: WalletCredit = document.read().map_err(Problem::storage)?;
-        let account_name = view.account(credit.account_id).map_err(Problem::storage)?.map(|account| account.name);
+        let credit: WalletCredit = document.read()?;
+        let account_name = view.account(credit.account_id)?.map(|account| account.name);
         let credit = DocumentView::with(credit, document, document.index);
         Ok(Some(ListedCredit { credit, account_name: account_name.unwrap_or_default() }))
     })
@@ -112,7 +112,7 @@ async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditRevie
     let review = read(&call.body().await?, call.principal().public_name())?;
     if let CreditReview::Approve { by } = &review {
         let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
-        let credit = view.content::<WalletCredit>(id.uid()).map_err(Problem::storage)?;
+        let credit = view.content::<WalletCredit>(id.uid())?;
         if credit.is_some_and(|credit| credit.is_requested_by(by)) && !approval_rules(&call, &view)?.may_approve_own() {
             return Err(own_approval("credit"));
         }

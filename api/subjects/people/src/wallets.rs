@@ -154,7 +154,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let currency = query.read("currency", "three capital letters such as CNY", |text| text.parse::<Currency>().ok())?;
     let view = call.view(Reading::One).await?;
-    let account = view.account(id).map_err(Problem::storage)?;
+    let account = view.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let reply = if headers::has_already(&call.headers, account.version) {
         Reply::not_modified(account.version)

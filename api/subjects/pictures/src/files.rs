@@ -80,7 +80,7 @@ pub fn schemas() -> Value {
 /// `GET /files`, without the photos of buyers.
 async fn list(call: Call) -> ApiResult<Reply> {
     documents::page::<MediaFile, _>(&call, ListKey::ALL, |_, document| {
-        let file: MediaFile = document.read().map_err(Problem::storage)?;
+        let file: MediaFile = document.read()?;
         Ok(file.order_id.is_none().then(|| DocumentView::with(file, document, document.index)))
     })
     .await

@@ -161,7 +161,7 @@ async fn create(api: &ApiState, request: WriteRequest, hash: &str, deadline: Ins
     };
     let (Code::DuplicateExternalId, Some(index)) = (refused.code, refused.log_index) else { return Err(refused) };
     let view = read(api, Consistency::Local, Some(index)).await?;
-    let existing = view.document_by_code::<MediaFile>(hash).map_err(Problem::storage)?;
+    let existing = view.document_by_code::<MediaFile>(hash)?;
     let document = existing.ok_or(refused)?;
     Ok(StoredPicture { document, index, is_replayed: false })
 }

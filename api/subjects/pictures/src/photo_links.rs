@@ -4,7 +4,7 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     request::seal::{number, open, seal},
-    response::problem::{ApiResult, Problem},
+    response::problem::ApiResult,
     state::ApiState,
 };
 use agora_domain::{AccountId, Uid, media::MediaFile};
@@ -34,7 +34,7 @@ impl PhotoLinks {
     /// 500 for storage errors.
     pub fn admits(&self, rows: &ReadView, file: &MediaFile, query: &str) -> ApiResult<bool> {
         let Some(order) = file.order_id else { return Ok(true) };
-        if !rows.aftersale_settings().map_err(Problem::storage)?.private_photos {
+        if !rows.aftersale_settings()?.private_photos {
             return Ok(true);
         }
         let token = query.split('&').find_map(|pair| pair.strip_prefix("token="));
@@ -43,6 +43,6 @@ impl PhotoLinks {
             return Ok(true);
         }
         let buyer = AccountId(Uid(number::<16>(&reader, 0)));
-        Ok(rows.order(order).map_err(Problem::storage)?.is_some_and(|order| order.account == buyer))
+        Ok(rows.order(order)?.is_some_and(|order| order.account == buyer))
     }
 }

@@ -85,8 +85,8 @@ async fn serve(api: &ApiState, uri: &Uri, headers: &HeaderMap) -> ApiResult<Resp
 
     let min_index = headers::freshness(headers, Reading::Many)?.min_index;
     let view = read(api, Consistency::Local, min_index).await?;
-    let document = view.document_by_code::<MediaFile>(name).map_err(Problem::storage)?.ok_or_else(missing)?;
-    let file: MediaFile = document.read().map_err(Problem::storage)?;
+    let document = view.document_by_code::<MediaFile>(name)?.ok_or_else(missing)?;
+    let file: MediaFile = document.read()?;
     if !PhotoLinks::of(api).admits(&view, &file, uri.query().unwrap_or_default())? {
         return Err(missing());
     }

@@ -14,7 +14,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse, check::Check, fields::Whole},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, count, maybe_count, object},
     },
@@ -98,7 +98,7 @@ fn fields() -> Vec<FormField> {
 
 fn checked(batch: CouponBatch, reader: &mut RuleReader<'_>) -> ApiResult<CouponBatch> {
     reader.report(batch.faults());
-    let promotion = reader.rows.content::<Promotion>(batch.promotion_id.uid()).map_err(Problem::storage)?;
+    let promotion = reader.rows.content::<Promotion>(batch.promotion_id.uid())?;
     if promotion.is_some_and(|promotion| !promotion.needs_coupon) {
         reader.wrong("/promotion_id", "INVALID", "must be a promotion with needs_coupon");
     }
@@ -106,7 +106,7 @@ fn checked(batch: CouponBatch, reader: &mut RuleReader<'_>) -> ApiResult<CouponB
 }
 
 fn usage(rows: &ReadView, id: Uid, batch: &CouponBatch) -> ApiResult<Value> {
-    let claimed = rows.quota_used(QuotaKey::Uses(id)).map_err(Problem::storage)?;
+    let claimed = rows.quota_used(QuotaKey::Uses(id))?;
     Ok(json!({"claimed": claimed, "left": batch.total_max.map(|limit| limit.saturating_sub(claimed))}))
 }
 

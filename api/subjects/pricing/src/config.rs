@@ -17,11 +17,7 @@ use agora_api_base::{
     },
     endpoint::{Call, Endpoint},
     request::headers::Reading,
-    response::{
-        problem::{ApiResult, Problem},
-        reply::Reply,
-        schema::merge,
-    },
+    response::{problem::ApiResult, reply::Reply, schema::merge},
     shared::settings::settings_in,
 };
 use agora_domain::{
@@ -164,6 +160,6 @@ async fn write_trade(mut call: Call) -> ApiResult<Reply> {
     let rows = call.api.shop.read(Consistency::Local, Some(written.index), call.deadline).await;
     let rows = rows.map_err(|_| WriteError::Unknown)?;
     let general = rows.content_as_of::<GeneralSettings>(GeneralSettings::KIND.only_id(), written.index);
-    let general = general.map_err(Problem::storage)?.unwrap_or_default().or(&call.api.shop.default_settings());
+    let general = general?.unwrap_or_default().or(&call.api.shop.default_settings());
     replace::show_written::<TradeSettings>(&written, general_values(&general))
 }

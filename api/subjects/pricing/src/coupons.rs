@@ -113,7 +113,7 @@ struct CouponRevocationBody {
 
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
 fn show(call: &Call, document: &Document) -> ApiResult<Value> {
-    let mut coupon: Coupon = document.read().map_err(Problem::storage)?;
+    let mut coupon: Coupon = document.read()?;
     coupon.status = coupon.status_at(now_ms());
     coupon.revoke_reason.take_if(|_| call.caller.account.is_some());
     if coupon.customer_id.is_none() && !sees_unused_codes(call.caller) {
@@ -129,7 +129,7 @@ fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
 /// Returns the coupon whose code is in the path.
 fn find(call: &Call, rows: &ReadView) -> ApiResult<Document> {
     let code: String = Coupon::normal_code(call.param("code")).chars().take(CODE_CHARS_MAX).collect();
-    let found = rows.document_by_code::<Coupon>(&code).map_err(Problem::storage)?;
+    let found = rows.document_by_code::<Coupon>(&code)?;
     found.ok_or_else(|| Problem::not_found(Coupon::KIND.name, code))
 }
 
@@ -156,7 +156,7 @@ async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply>
     let batch = match query.given("batch") {
         Some(code) => {
             let batch = call.view(Reading::Many).await?.document_by_code::<CouponBatch>(&Coupon::normal_code(code));
-            Some(batch.map_err(Problem::storage)?.map_or(Uid(0), |batch| batch.id))
+            Some(batch?.map_or(Uid(0), |batch| batch.id))
         }
         None => None,
     };

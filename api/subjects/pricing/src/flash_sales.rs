@@ -16,7 +16,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse_or_empty, cursor::now_ms},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, count, id, object, string, time},
     },
@@ -105,7 +105,7 @@ fn fields() -> Vec<FormField> {
 }
 
 fn usage(rows: &ReadView, id: Uid, sale: &FlashSale) -> ApiResult<Value> {
-    let sold = rows.quota_used(QuotaKey::Uses(id)).map_err(Problem::storage)?;
+    let sold = rows.quota_used(QuotaKey::Uses(id))?;
     Ok(json!({"sold": sold, "left": sale.quota.saturating_sub(sold)}))
 }
 
@@ -120,7 +120,7 @@ async fn join_queue(mut call: Call) -> ApiResult<Reply> {
     let given: QueueTokenBody = parse_or_empty(&call.body().await?)?;
     let (flash_sale, customer) = (id.uid(), customer_of(&call, given.customer_id.as_deref())?);
     let written = call.write(Command::Rule(RuleRequest::JoinQueue { flash_sale, customer })).await?;
-    let place: QueuePlace = written_document(&written)?.read().map_err(Problem::storage)?;
+    let place: QueuePlace = written_document(&written)?.read()?;
     let (from_ms, until_ms) = (place.admitted_at.ms(), place.expires_at.ms());
     let body = json!({
         "token": seal_queue_token(&call.api, QueuePass { flash_sale, account: customer, from_ms, until_ms }),

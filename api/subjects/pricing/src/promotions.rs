@@ -218,7 +218,7 @@ impl CatalogueTree for StoredTree<'_> {
 
 async fn list_conflicts(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     // All pairs are compared, which takes too long for a thread that serves requests.
     let compare = tokio::task::spawn_blocking(move || {
         let tree = StoredTree { rows: &rows, error: OnceCell::new() };

@@ -74,7 +74,7 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
 /// # Errors
 /// The rejection of an order that cannot be priced.
 pub fn quote_reply(shop: &Shop, view: &ReadView, purchase: &Purchase, options: &QuoteOptions) -> ApiResult<Reply> {
-    let quote = shop.quote(view, purchase, options).map_err(Problem::storage)?;
+    let quote = shop.quote(view, purchase, options)?;
     let quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
     Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
 }
@@ -120,12 +120,12 @@ pub fn shipping_options(
     purchase: &Purchase,
     for_visitor: bool,
 ) -> ApiResult<Result<Vec<ShippingOptionView>, Rejection>> {
-    let rules = shop.rules().map_err(Problem::storage)?;
+    let rules = shop.rules()?;
     let methods = rules.pricing.set().shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
     let purchases: Vec<Purchase> =
         methods.clone().map(|(id, _)| Purchase { shipping_method: Some(*id), ..purchase.clone() }).collect();
     let options = &QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor };
-    let quotes = shop.quote_each(view, &purchases, options).map_err(Problem::storage)?;
+    let quotes = shop.quote_each(view, &purchases, options)?;
     let mut options = BTreeMap::new();
     for ((id, method), quote) in methods.zip(quotes) {
         let bill = match quote {

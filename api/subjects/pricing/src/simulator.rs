@@ -9,7 +9,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{body::parse, check::Check, cursor::now_ms, fields::Object, headers::Reading},
     response::{
-        problem::{ApiResult, Problem},
+        problem::ApiResult,
         reply::Reply,
         schema::{body, code, count, id, of, or_null, time},
     },
@@ -101,7 +101,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     let at = given.at.as_ref().and_then(|text| check.timestamp(format_args!("/at"), text));
 
     let (shop, view) = (&call.api.shop, call.view(Reading::One).await?);
-    let stored = shop.rules().map_err(Problem::storage)?;
+    let stored = shop.rules()?;
     let rules = given.rules(&mut check, stored.pricing.set(), &view, &settings_in(&view, shop)?)?;
     let customer = given.customer.map(|customer| customer.0).unwrap_or_default();
     let simulation = customer.into_simulation(&mut check, rules);

@@ -77,7 +77,7 @@ fn checked(policy: SkuPolicy, reader: &mut RuleReader<'_>) -> ApiResult<SkuPolic
 async fn read(call: Call) -> ApiResult<Reply> {
     let sku: SkuId = call.id("sku_id")?;
     let rows = call.view(Reading::One).await?;
-    rows.sku(sku).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, sku.to_string()))?;
+    rows.sku(sku)?.ok_or_else(|| Problem::not_found(SkuId::KIND, sku.to_string()))?;
     replace::show_stored::<SkuPolicy>(&rows, sku.0, json!({}))
 }
 

@@ -78,7 +78,7 @@ impl ProviderRegistry {
     /// 502 if its keys cannot be read.
     pub fn carrier(&self, view: &ReadView, service: CarrierService) -> ApiResult<Option<Arc<dyn CarrierClient>>> {
         let Some(document) = active_account(view, service)? else { return Ok(None) };
-        self.client::<CarrierService>(&document, &document.read().map_err(Problem::storage)?).map(Some)
+        self.client::<CarrierService>(&document, &document.read()?).map(Some)
     }
 
     pub(super) fn client<S: ServiceFamily>(
@@ -144,9 +144,9 @@ pub(super) fn find_account<S: ServiceFamily>(
     view: &ReadView,
     id: DocumentId<ExternalAccount<S>>,
 ) -> ApiResult<(Document, ExternalAccount<S>)> {
-    let document = view.document(id).map_err(Problem::storage)?;
+    let document = view.document(id)?;
     let document = document.ok_or_else(|| Problem::not_found(S::ACCOUNT_KIND.name, id.to_string()))?;
-    let account = document.read().map_err(Problem::storage)?;
+    let account = document.read()?;
     Ok((document, account))
 }
 

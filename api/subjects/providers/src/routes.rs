@@ -201,7 +201,7 @@ enum KeysStatus {
 }
 
 fn show<S: ServiceFamily>(api: &ApiState, document: &Document) -> ApiResult<ProviderAccountView<S>> {
-    let account: ExternalAccount<S> = document.read().map_err(Problem::storage)?;
+    let account: ExternalAccount<S> = document.read()?;
     let expiry =
         api.part::<ProviderRegistry>().client(document, &account).ok().map(|client| S::keys_expire_ms(&client));
     Ok(ProviderAccountView {

@@ -13,7 +13,7 @@ use agora_api_base::{
     },
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{boolean, count, id, list, object, of, one_of, string, time},
         text::Text,
@@ -165,7 +165,7 @@ fn waiting<T: DocumentBody>(rows: &ReadView, list: ListKey, may_read: bool) -> A
         return Ok(None);
     }
     let mut ids = rows.document_ids::<T>(list, None, false).take(COUNTED_MAX);
-    let count = ids.try_fold(0, |count, id| id.map(|_| count + 1)).map_err(Problem::storage)?;
+    let count = ids.try_fold(0, |count, id| id.map(|_| count + 1))?;
     Ok((count > 0).then_some(count))
 }
 
@@ -185,7 +185,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let mut since_ms = Vec::new();
     for status in OrderStatus::TO_SHIP {
         let oldest = OrderFilter { account: None, status: Some(status) };
-        let oldest = rows.orders(oldest, None, false, OLDEST_READS_MAX).map_err(Problem::storage)?.0.items;
+        let oldest = rows.orders(oldest, None, false, OLDEST_READS_MAX)?.0.items;
         let oldest = oldest.into_iter().find(|order| order.replaces().is_none());
         since_ms.extend(oldest.and_then(|order| order.shippable_since_ms()));
     }
@@ -202,7 +202,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         to_refund,
         aftersales_to_review,
         aftersales_to_inspect,
-        aftersales_overdue: if has_orders { rows.overdue_cases(now_ms()).map_err(Problem::storage)? } else { None },
+        aftersales_overdue: if has_orders { rows.overdue_cases(now_ms())? } else { None },
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,

@@ -13,7 +13,7 @@ use agora_api_base::{
     request::headers::Reading,
     response::{
         page::{self, PageView},
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{or_null, string},
         warnings::{self, HIDDEN_CATEGORY, NameCheck, NameWarning},
@@ -133,7 +133,7 @@ fn in_customers<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterat
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::Many).await?;
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     let mut data = in_rules(&call, &rules, &rows)?;
     let (has_catalogue, has_customers) = (call.may(Permission::CatalogRead), call.may(Permission::CustomersRead));
     let read = move |tables: &ShopTables| {

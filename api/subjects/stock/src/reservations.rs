@@ -12,7 +12,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{self, body, boolean, count, id, label, location_id, object, or_null, string, time},
     },
@@ -188,7 +188,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         (None, _) => ListKey::ALL,
     };
     sorted_page::<Reservation, _>(&call, key, true, |_, document| {
-        let reservation: Reservation = document.read().map_err(Problem::storage)?;
+        let reservation: Reservation = document.read()?;
         let is_selected = (statuses.is_empty() || statuses.contains(&reservation.status))
             && sku.is_none_or(|sku| reservation.contains(sku));
         Ok(is_selected.then(|| DocumentView::with(reservation, document, document.index)))

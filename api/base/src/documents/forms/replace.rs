@@ -17,7 +17,7 @@ use crate::{
     documents::{self, json_text},
     endpoint::{Call, written_document},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::merge,
         time::Time,
@@ -72,7 +72,7 @@ pub async fn put<T: DocumentBody + Default>(
 /// # Errors
 /// 500 when the rule cannot be read.
 pub fn show_stored<T: DocumentBody + Default>(rows: &ReadView, id: Uid, more: Value) -> ApiResult<Reply> {
-    let document = rows.document::<T>(id.into()).map_err(Problem::storage)?;
+    let document = rows.document::<T>(id.into())?;
     Ok(show::<T>(id, document.as_ref(), more)?.read(rows.index(), rows.staleness()))
 }
 
@@ -86,7 +86,7 @@ pub fn show_written<T: DocumentBody + Default>(written: &Written, more: Value) -
 }
 
 fn show<T: DocumentBody + Default>(id: Uid, document: Option<&Document>, more: Value) -> ApiResult<Reply> {
-    let rule = document.map_or_else(|| Ok(T::default()), Document::read).map_err(Problem::storage)?;
+    let rule = document.map_or_else(|| Ok(T::default()), Document::read)?;
     let version = version_before(document, T::KIND.number, id);
     let metadata = json!({
         "id": DocumentId::<T>::from(id),

@@ -21,7 +21,7 @@ use crate::{
     request::headers::Reading,
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::of,
     },
@@ -93,7 +93,7 @@ pub fn list<T: DocumentBody>(
     let endpoint = Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
         let statuses = wanted_statuses(&call, STATUSES)?;
         let show = |rows: &ReadView, document: &Document| {
-            let rule: T = document.read().map_err(Problem::storage)?;
+            let rule: T = document.read()?;
             let usage = usage.map(|usage| usage(rows, document.id, &rule)).transpose()?;
             let mut item = json!(DocumentView::with(rule, document, document.index));
             if let Some(usage) = usage {
@@ -126,7 +126,7 @@ pub fn usage<T: DocumentBody>(path: &'static str, operation: &'static str, usage
         let id = path_id::<T>(&call)?;
         let rows = call.view(Reading::One).await?;
         let document = documents::find(&rows, id)?;
-        let body = usage(&rows, document.id, &document.read().map_err(Problem::storage)?)?;
+        let body = usage(&rows, document.id, &document.read()?)?;
         Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
     })
 }

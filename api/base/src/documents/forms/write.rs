@@ -74,7 +74,7 @@ impl RuleWrite {
     /// # Errors
     /// 500 when the rule cannot be read.
     pub fn stored_content<T: DocumentBody>(&self) -> ApiResult<Value> {
-        let stored = self.stored::<T>()?.map(|stored| stored.read::<T>()).transpose().map_err(Problem::storage)?;
+        let stored = self.stored::<T>()?.map(|stored| stored.read::<T>()).transpose()?;
         Ok(json!(stored))
     }
 
@@ -99,7 +99,7 @@ impl RuleWrite {
             // the rule reaches the version in between, the invalid patch fails and can be retried.
             return self.request::<T>(DocumentOperation::Patch("null".to_owned()));
         };
-        let before: T = stored.read().map_err(Problem::storage)?;
+        let before: T = stored.read()?;
         let after: T = self.read(|reader| {
             if self.given == json!({}) {
                 reader.wrong("", "REQUIRED", "must have at least one field");

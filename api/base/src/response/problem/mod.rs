@@ -21,7 +21,7 @@ use std::{borrow::Cow, time::Duration};
 use agora_actors::{ReadError, WriteError};
 use agora_domain::{
     Rejection, SkuId,
-    document::CodedRefusal,
+    document::{CodedRefusal, state::UnreadableBody},
     rejection::{InvalidCoupon, Shortage},
 };
 use serde::{Serialize, Serializer, ser::SerializeSeq};
@@ -466,6 +466,18 @@ impl From<&CodedRefusal> for Problem {
 /// Time after which a client may retry. An upgrade takes longer, because somebody has to finish it.
 const SOON: Duration = Duration::from_secs(1);
 const AFTER_UPGRADE: Duration = Duration::from_secs(30);
+
+impl From<agora_storage::Error> for Box<Problem> {
+    fn from(error: agora_storage::Error) -> Self {
+        Problem::storage(error)
+    }
+}
+
+impl From<UnreadableBody> for Box<Problem> {
+    fn from(error: UnreadableBody) -> Self {
+        Problem::storage(error)
+    }
+}
 
 impl From<WriteError> for Box<Problem> {
     fn from(error: WriteError) -> Self {

@@ -22,7 +22,7 @@ pub struct StoredCart {
 
 impl StoredCart {
     pub fn new(document: &Document) -> ApiResult<Self> {
-        Ok(Self { id: document.id, version: document.version, cart: document.read().map_err(Problem::storage)? })
+        Ok(Self { id: document.id, version: document.version, cart: document.read()? })
     }
 
     /// Returns the cart in the path.
@@ -31,7 +31,7 @@ impl StoredCart {
     /// 404, also for the cart of another buyer.
     pub fn in_view(call: &Call, view: &ReadView) -> ApiResult<Self> {
         let id = path_id::<Cart>(call)?;
-        let stored = view.document(id).map_err(Problem::storage)?.as_ref().map(Self::new).transpose()?;
+        let stored = view.document(id)?.as_ref().map(Self::new).transpose()?;
         let is_own = |stored: &Self| match stored.cart.account() {
             Some(account) => call.caller.may_use(account),
             None => call.caller.account.is_none() || call.principal() == Principal::GuestCart(stored.id),
@@ -63,6 +63,6 @@ pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
 }
 
 fn customer_with(view: &ReadView, registration: Registration, email: &str) -> ApiResult<Option<Customer>> {
-    let document = view.document_by_code::<Customer>(&registration.code(email)).map_err(Problem::storage)?;
+    let document = view.document_by_code::<Customer>(&registration.code(email))?;
     document.map(|document| document.read().map_err(Problem::storage)).transpose()
 }

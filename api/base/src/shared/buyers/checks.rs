@@ -49,7 +49,7 @@ impl Call {
     /// # Errors
     /// 400 if it is not, unless the request was decided under earlier rules.
     pub async fn check_address(&self, address: &Address) -> ApiResult<()> {
-        let gaps = self.api.shop.rules().map_err(Problem::storage)?.for_visitors().address_gaps(address);
+        let gaps = self.api.shop.rules()?.for_visitors().address_gaps(address);
         if gaps.is_empty() || self.is_retry(&read(&self.api, Consistency::Linearizable, None).await?)? {
             return Ok(());
         }
@@ -61,7 +61,7 @@ impl Call {
     /// # Errors
     /// 403 for a buyer, if the shop takes orders only from its own programs and staff.
     pub fn check_public(&self) -> ApiResult<()> {
-        if self.caller.is_buyer() && !self.api.shop.rules().map_err(Problem::storage)?.checkout.public_checkout {
+        if self.caller.is_buyer() && !self.api.shop.rules()?.checkout.public_checkout {
             return Err(Problem::new(
                 Code::Forbidden,
                 "this shop does not take orders from visitors: contact the shop",
@@ -80,7 +80,7 @@ impl Call {
             return Ok(());
         }
         let filter = OrderFilter { account: Some(account), status: None };
-        let (newest, _) = view.orders(filter, None, true, COUNTED_ORDERS).map_err(Problem::storage)?;
+        let (newest, _) = view.orders(filter, None, true, COUNTED_ORDERS)?;
         let statuses = newest.items.iter().map(|order| order.status());
         let unpaid = statuses
             .filter(|status| matches!(status, OrderStatus::Created | OrderStatus::Paying | OrderStatus::Confirmed))
@@ -99,13 +99,13 @@ impl Call {
         if !self.caller.is_buyer() {
             return Ok(());
         }
-        let rules = self.api.shop.rules().map_err(Problem::storage)?;
+        let rules = self.api.shop.rules()?;
         let address = match &purchase.destination {
             None => None,
             Some(Destination::Address(address)) => Some(Address::clone(address)),
             Some(Destination::Saved(id)) => {
                 let account = purchase.account.unwrap_or(AccountId::NOBODY);
-                let customer = view.content::<Customer>(account.0).map_err(Problem::storage)?;
+                let customer = view.content::<Customer>(account.0)?;
                 let address = customer.and_then(|customer| customer.address(id).cloned());
                 Some(address.ok_or_else(|| Problem::not_found("address", id))?)
             }
@@ -131,11 +131,10 @@ impl Call {
             return Ok(());
         }
         let view = read(&self.api, Consistency::Local, None).await?;
-        let rules = self.api.shop.rules().map_err(Problem::storage)?;
+        let rules = self.api.shop.rules()?;
         let mut unknown = 0;
         for code in codes.iter().map(|code| Coupon::normal_code(code)) {
-            let exists = rules.pricing.batch(&code).is_some()
-                || view.document_by_code::<Coupon>(&code).map_err(Problem::storage)?.is_some();
+            let exists = rules.pricing.batch(&code).is_some() || view.document_by_code::<Coupon>(&code)?.is_some();
             unknown += u64::from(!exists);
         }
         self.api.limits.count_guesses(self.principal(), self.network, unknown)
@@ -149,8 +148,8 @@ impl Call {
     pub async fn check_guest_enabled(&self) -> ApiResult<()> {
         let Principal::GuestOrder(order) = self.principal() else { return Ok(()) };
         let view = read(&self.api, Consistency::Linearizable, None).await?;
-        let account = view.order(order).map_err(Problem::storage)?.map_or(AccountId::NOBODY, |order| order.account);
-        let guest = view.content::<Customer>(account.0).map_err(Problem::storage)?;
+        let account = view.order(order)?.map_or(AccountId::NOBODY, |order| order.account);
+        let guest = view.content::<Customer>(account.0)?;
         guest.and_then(|guest| guest.email).map_or(Ok(()), |email| check_not_disabled(&view, &email))
     }
 

@@ -9,10 +9,7 @@ use agora_actors::{
 use agora_api_base::{
     access::readers::may_read,
     endpoint::Call,
-    response::{
-        money::MoneyView,
-        problem::{ApiResult, Problem},
-    },
+    response::{money::MoneyView, problem::ApiResult},
 };
 use agora_api_orders::orders::OrderView;
 use agora_domain::{
@@ -80,14 +77,14 @@ pub fn changes_of(call: &Call, rows: &ReadView, record: &AuditRecord) -> ApiResu
         let event = describe(&one.event.change, call.caller, readable);
         let mut values = ChangedValues::default();
         if readable {
-            values = whole_values(call, rows, one, event.data).map_err(Problem::storage)?;
+            values = whole_values(call, rows, one, event.data)?;
             if let Change::Sku(id, SkuEvent::Changed { .. }) = one.event.change
                 && let Some(is_listed) = new_listing(record, id)
             {
                 (values.before["listed"], values.after["listed"]) = (json!(!is_listed), json!(is_listed));
             }
             keep_differences(&mut values.before, &mut values.after);
-            values.amounts = amounts_of(rows, record, one).map_err(Problem::storage)?;
+            values.amounts = amounts_of(rows, record, one)?;
         }
         let (kind, aggregate, aggregate_id) = (event.kind, event.aggregate, event.aggregate_id);
         changes.push(AuditChangeView { kind, aggregate, aggregate_id, readable, values });

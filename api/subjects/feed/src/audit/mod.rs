@@ -172,7 +172,7 @@ async fn records(call: Call) -> ApiResult<Reply> {
     // A page may take tens of milliseconds.
     let read = tokio::task::spawn_blocking(move || {
         let filter = AuditFilter { first_index, ..filter };
-        let (page, next) = rows.audit_trail(&filter, until, limit).map_err(Problem::storage)?;
+        let (page, next) = rows.audit_trail(&filter, until, limit)?;
         let mut names = ActorNames::new(&rows, call.caller);
         let data: ApiResult<Vec<_>> = page.items.iter().map(|one| describe(&call, &rows, &mut names, one)).collect();
         let next = Cursor { after: u128::from(next.0) << 32 | u128::from(next.1), index: rows.index() };

@@ -64,8 +64,8 @@ async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
     idempotency_key(&call.headers)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     call.require_level(FULFILMENT_LEVEL)?;
-    let (orders, rules) = (own_orders(call, &view, order)?, call.api.shop.rules().map_err(Problem::storage)?);
-    let settings = view.aftersale_settings().map_err(Problem::storage)?;
+    let (orders, rules) = (own_orders(call, &view, order)?, call.api.shop.rules()?);
+    let settings = view.aftersale_settings()?;
     let window = ReturnWindow::of(&orders[0], &rules.checkout, &settings, call.api.shop.wall_ms());
     let ignores_deadline = !call.caller.is_buyer() || !orders[0].cases().is_empty();
     window.check(ignores_deadline).map_err(|refusal| Box::new(Problem::from(&refusal)))
@@ -73,11 +73,8 @@ async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
 
 async fn check_room(call: &Call, order: OrderId, hash: &str) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let photos =
-        view.documents::<MediaFile>(MediaFile::of_order(order), None, ORDER_PHOTOS_MAX).map_err(Problem::storage)?;
-    if photos.items.len() < ORDER_PHOTOS_MAX
-        || view.document_by_code::<MediaFile>(hash).map_err(Problem::storage)?.is_some()
-    {
+    let photos = view.documents::<MediaFile>(MediaFile::of_order(order), None, ORDER_PHOTOS_MAX)?;
+    if photos.items.len() < ORDER_PHOTOS_MAX || view.document_by_code::<MediaFile>(hash)?.is_some() {
         return Ok(());
     }
     Err(Box::new(Problem::from(&CodedRefusal::limit("the photos of the order", ORDER_PHOTOS_MAX))))

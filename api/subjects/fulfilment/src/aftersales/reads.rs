@@ -29,7 +29,7 @@ use super::views::CaseView;
 
 pub fn own_case(call: &Call, view: &ReadView, id: DocumentId<Aftersale>) -> ApiResult<(Aftersale, Document)> {
     let document = find(view, id)?;
-    let case: Aftersale = document.read().map_err(Problem::storage)?;
+    let case: Aftersale = document.read()?;
     if !call.may_use_order(case.order_id, case.customer_id) {
         return Err(Problem::not_found(Aftersale::KIND.name, id.to_string()));
     }
@@ -38,7 +38,7 @@ pub fn own_case(call: &Call, view: &ReadView, id: DocumentId<Aftersale>) -> ApiR
 
 /// Returns an order that the caller may use, followed by those that it replaces.
 pub fn own_orders(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Vec<Arc<Order>>> {
-    let orders = view.order_with_originals(id).map_err(Problem::storage)?;
+    let orders = view.order_with_originals(id)?;
     let is_own = orders.first().is_some_and(|order| call.may_use_order(id, order.account));
     if is_own { Ok(orders) } else { Err(Problem::not_found(OrderId::KIND, id.number())) }
 }
@@ -71,12 +71,12 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         _ => statuses.iter().copied().map(Aftersale::with_status).collect(),
     };
     merged_page::<Aftersale, _>(&call, &keys, newest_first, |view, document| {
-        let case: Aftersale = document.read().map_err(Problem::storage)?;
+        let case: Aftersale = document.read()?;
         let is_selected = call.may_use_order(case.order_id, case.customer_id)
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
             && !(only_flagged && case.flags.is_empty())
-            && (!only_overdue || case.is_overdue(&view.aftersale_settings().map_err(Problem::storage)?, now_ms()));
+            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, now_ms()));
         is_selected.then(|| show(&call, view, case, document)).transpose()
     })
     .await
@@ -84,11 +84,11 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
 
 fn show(call: &Call, view: &ReadView, case: Aftersale, document: &Document) -> ApiResult<CaseView> {
     let customer = case.customer_id;
-    let expected_by = case.expected_by(&view.aftersale_settings().map_err(Problem::storage)?);
+    let expected_by = case.expected_by(&view.aftersale_settings()?);
     let mut shown = CaseView::new(call, &approval_rules(call, view)?, case, document, document.index);
     shown.expected_by = expected_by;
     if call.may(Permission::CustomersRead) {
-        shown.customer_name = view.account(customer).map_err(Problem::storage)?.map(|account| account.name);
+        shown.customer_name = view.account(customer)?.map(|account| account.name);
     }
     Ok(shown)
 }

@@ -88,7 +88,7 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
     let id = call.parsed("order_no", OrderId::KIND, OrderId::parse_number_or_id)?;
     let view = call.view(Reading::One).await?;
     call.require_level(FULFILMENT_LEVEL)?;
-    let (orders, rules) = (own_orders(&call, &view, id)?, call.api.shop.rules().map_err(Problem::storage)?);
+    let (orders, rules) = (own_orders(&call, &view, id)?, call.api.shop.rules()?);
     let (order, mut lines) = (&orders[0], Vec::new());
     for (progress, line_id) in order.line_progress().into_iter().zip(1..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
@@ -110,7 +110,7 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
             exchanges,
         });
     }
-    let settings = view.aftersale_settings().map_err(Problem::storage)?;
+    let settings = view.aftersale_settings()?;
     let window = ReturnWindow::of(order, &rules.checkout, &settings, call.api.shop.wall_ms());
     let body = ReturnableView { order_no: id.number(), window, lines };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
@@ -122,12 +122,12 @@ fn choices(
     orders: &[Arc<Order>],
     unit: &CaseLine,
 ) -> ApiResult<Vec<ExchangeChoice>> {
-    let (ids, mut skus) = (view.exchange_choices(unit.sku_id).map_err(Problem::storage)?, Vec::new());
+    let (ids, mut skus) = (view.exchange_choices(unit.sku_id)?, Vec::new());
     for id in ids.into_iter().take(CHOICES_MAX / orders[0].lines.len()) {
-        skus.extend(view.sku(id).map_err(Problem::storage)?);
+        skus.extend(view.sku(id)?);
     }
     let choice = |exchange: ExchangeLine| {
-        let in_stock = view.orderable_units(rules, exchange.sku_id, None).map_err(Problem::storage)? > 0;
+        let in_stock = view.orderable_units(rules, exchange.sku_id, None)? > 0;
         Ok(ExchangeChoice { exchange, in_stock })
     };
     skus.iter().filter_map(|new| exchange_line(orders, unit, &skus[0], new).ok()).map(choice).collect()

@@ -56,8 +56,8 @@ pub async fn open(mut call: Call) -> ApiResult<Reply> {
 async fn preview(call: &Call, request: &NewCase) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     call.require_level(FULFILMENT_LEVEL)?;
-    let (orders, rules) = (own_orders(call, &view, request.order)?, call.api.shop.rules().map_err(Problem::storage)?);
-    let context = view.case_context(&sender(call), call.api.shop.wall_ms()).map_err(Problem::storage)?;
+    let (orders, rules) = (own_orders(call, &view, request.order)?, call.api.shop.rules()?);
+    let context = view.case_context(&sender(call), call.api.shop.wall_ms())?;
     let case = view.new_case(Uid(0), request, &orders, &rules, &context).map_err(|error| match error {
         CaseError::Refused(refusal) => Box::new(Problem::from(&refusal)),
         CaseError::Storage(error) => Problem::storage(error),
@@ -97,8 +97,7 @@ async fn check_caller(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -
     if case.is_own_approval(step, &sender(call)) && !rules.may_approve_own_case() {
         return Err(own_approval("case"));
     }
-    let (orders, settings) =
-        (own_orders(call, &view, case.order_id)?, view.aftersale_settings().map_err(Problem::storage)?);
+    let (orders, settings) = (own_orders(call, &view, case.order_id)?, view.aftersale_settings()?);
     // The leader refuses an impossible step, or repeats the response that it has stored for it.
     if is_manager(call) || case.prepare(id.uid(), step, &orders).is_err() {
         return Ok(());
@@ -120,7 +119,7 @@ async fn write(call: &Call, command: CaseCommand, success: Success) -> ApiResult
     let rules = local_approval_rules(call).await?;
     let written = call.write(Command::Aftersale(Box::new(request))).await?;
     let document = written_document(&written)?;
-    let view = CaseView::new(call, &rules, document.read().map_err(Problem::storage)?, document, written.index);
+    let view = CaseView::new(call, &rules, document.read()?, document, written.index);
     Ok((
         document.id.into(),
         Reply::json(success, &view).version(document.version).written(written.index, written.replayed),

@@ -56,11 +56,11 @@ async fn process(call: &Call, body: &[u8]) -> Result<&'static str, CallbackFailu
     let CarrierNotice { carrier, tracking_no, events, is_aborted } =
         client.verify_callback(body).map_err(|refusal| refused(&refusal))?;
     let view = shop.read(Consistency::Linearizable, None, call.deadline).await?;
-    let document = view.document_by_code::<Shipment>(&tracking_no.claim_name(&carrier)).map_err(Problem::storage)?;
+    let document = view.document_by_code::<Shipment>(&tracking_no.claim_name(&carrier))?;
     drop(view);
     // Staff have corrected the number. After a rejection, the callback would be repeated.
     let Some(document) = document else { return Ok("ignored") };
-    let before = document.read::<Shipment>().map_err(Problem::storage)?.tracking;
+    let before = document.read::<Shipment>()?.tracking;
     // Until the upgrade is finished, the daily query alone continues after an aborted subscription.
     let is_aborted = is_aborted && call.require_level(AUDIT_LEVEL).is_ok();
     let result = if is_aborted { CarrierResult::Aborted(events) } else { CarrierResult::Pushed(events) };

@@ -20,12 +20,12 @@ use agora_files::papers::{PackedLine, ParcelPapers};
 /// # Errors
 /// Storage errors.
 pub fn papers_of(shop: &Shop, view: &ReadView, document: &Document) -> ApiResult<ParcelPapers> {
-    let shipment: Shipment = document.read().map_err(Problem::storage)?;
+    let shipment: Shipment = document.read()?;
     let order_no = shipment.order_id.number();
-    let order = view.order(shipment.order_id).map_err(Problem::storage)?;
+    let order = view.order(shipment.order_id)?;
     let order = order.ok_or_else(|| Problem::not_found("order", &order_no))?;
     let settings = settings_in(view, shop)?;
-    let location = shop.rules().map_err(Problem::storage)?.location(shipment.location_id);
+    let location = shop.rules()?.location(shipment.location_id);
     let sender = Address { name: settings.name.unwrap_or_default(), ..location.map(address_of).unwrap_or_default() };
     let packed = |units: &LineUnits| {
         let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;

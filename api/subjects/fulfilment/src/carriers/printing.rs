@@ -132,7 +132,7 @@ async fn wait_for_waybills(call: &Call, ids: &[DocumentId<Shipment>]) -> ApiResu
     // Lets this node catch up with a shipment that was just written on another one.
     drop(call.view(Reading::One).await?);
     let is_pending = |id| -> ApiResult<bool> {
-        let Shipment { tracking, .. } = documents::find(&shop.read_local()?, id)?.read().map_err(Problem::storage)?;
+        let Shipment { tracking, .. } = documents::find(&shop.read_local()?, id)?.read()?;
         Ok(tracking.tracking_no.is_none() && tracking.due().is_some())
     };
     for id in ids {

@@ -93,7 +93,7 @@ pub fn track(shipment: Uid, report: TrackingReport) -> Command {
 /// Returns the tracking of a shipment, and the service that can be called about it now.
 pub(super) async fn current(call: &Call, id: DocumentId<Shipment>) -> ApiResult<(Tracking, Option<CarrierService>)> {
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-    let Shipment { tracking, .. } = documents::find(&view, id)?.read().map_err(Problem::storage)?;
+    let Shipment { tracking, .. } = documents::find(&view, id)?.read()?;
     let service =
         CarrierService::choose(&connected_carriers(&view)?, &tracking.carrier, tracking.tracking_no.is_some());
     Ok((tracking, service))
@@ -128,7 +128,7 @@ async fn add_event(mut call: Call) -> ApiResult<Reply> {
 }
 
 fn show(call: &Call, document: &Document) -> ApiResult<Reply> {
-    let Shipment { tracking, .. } = document.read().map_err(Problem::storage)?;
+    let Shipment { tracking, .. } = document.read()?;
     Ok(Reply::json(Success::Ok, &TrackingView::new(document.id, tracking, call.caller)))
 }
 

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     response::{
         page::{self, PageView},
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{list, location_id, object, of, time},
         time::Time,
@@ -64,9 +64,9 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
     let (limit, location, cursor) = (query.limit()?, query.location()?, call.cursor(&query, call.route())?);
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let latest_ms = call.api.shop.wall_ms().max(rows.state().log_time_ms) - i64::from(hours) * 3_600_000;
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     let (orders, mut has_more) = match query.order_no()? {
-        Some(order) => (Vec::from_iter(rows.order(order).map_err(Problem::storage)?), false),
+        Some(order) => (Vec::from_iter(rows.order(order)?), false),
         None => oldest_to_ship(&rows, cursor.map(|cursor| OrderId(Uid(cursor.after))))?,
     };
     let (mut data, mut last) = (Vec::new(), None);
@@ -101,7 +101,7 @@ fn oldest_to_ship(rows: &ReadView, after: Option<OrderId>) -> ApiResult<(Vec<Ord
     let (mut orders, mut has_more) = (Vec::new(), false);
     for status in OrderStatus::TO_SHIP {
         let filter = OrderFilter { account: None, status: Some(status) };
-        let (page, _) = rows.orders(filter, after, false, LIMIT_MAX).map_err(Problem::storage)?;
+        let (page, _) = rows.orders(filter, after, false, LIMIT_MAX)?;
         orders.extend(page.items);
         has_more |= page.more || orders.len() > LIMIT_MAX;
     }

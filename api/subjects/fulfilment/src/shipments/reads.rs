@@ -25,7 +25,7 @@ use super::views::ParcelView;
 pub fn own_shipment(call: &Call, rows: &ReadView) -> ApiResult<(Document, Shipment)> {
     let id = path_id::<Shipment>(call)?;
     let document = find(rows, id)?;
-    let shipment: Shipment = document.read().map_err(Problem::storage)?;
+    let shipment: Shipment = document.read()?;
     if !call.may_use_order(shipment.order_id, shipment.customer_id) {
         return Err(Problem::not_found(Shipment::KIND.name, id.to_string()));
     }
@@ -59,7 +59,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         _ => statuses.iter().copied().map(Shipment::with_status).collect(),
     };
     merged_page::<Shipment, _>(&call, &keys, true, |rows, document| {
-        let shipment: Shipment = document.read().map_err(Problem::storage)?;
+        let shipment: Shipment = document.read()?;
         let is_selected = call.may_use_order(shipment.order_id, shipment.customer_id)
             && (statuses.is_empty() || statuses.contains(&shipment.tracking.status))
             && (number.is_none() || number == shipment.tracking.tracking_no)

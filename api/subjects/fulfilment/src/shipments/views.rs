@@ -7,7 +7,7 @@ use agora_api_base::{
     request::language::Language,
     response::{
         page,
-        problem::{ApiResult, Problem},
+        problem::ApiResult,
         schema::{count, id, list, location_id, object, of, or_null, string},
         text::Text,
         time::Time,
@@ -100,8 +100,7 @@ impl ParcelView {
 
     /// Shows a shipment that was read, with the name in its order's address if the caller may see it.
     pub fn read(call: &Call, rows: &ReadView, shipment: Shipment, document: &Document) -> ApiResult<Self> {
-        let address =
-            rows.order(shipment.order_id).map_err(Problem::storage)?.and_then(|order| order.address().cloned());
+        let address = rows.order(shipment.order_id)?.and_then(|order| order.address().cloned());
         let name = address.map(|address| call.caller.shown_order_address(address).name);
         Ok(Self {
             recipient: name.filter(|name| !name.is_empty()),

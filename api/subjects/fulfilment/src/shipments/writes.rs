@@ -6,7 +6,7 @@ use agora_api_base::{
     endpoint::{Call, written_document},
     request::{body::parse, check::Check, fingerprint::fingerprint_of_all},
     response::{
-        problem::{ApiResult, Problem, Success, WasApplied},
+        problem::{ApiResult, Success, WasApplied},
         reply::Reply,
     },
 };
@@ -64,7 +64,7 @@ pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
 
 fn view(call: &Call, written: &Written) -> ApiResult<ParcelView> {
     let document = written_document(written)?;
-    Ok(ParcelView::new(call, document.read().map_err(Problem::storage)?, document, written.index))
+    Ok(ParcelView::new(call, document.read()?, document, written.index))
 }
 
 fn show(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {

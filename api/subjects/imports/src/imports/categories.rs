@@ -3,11 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use agora_actors::{ReadView, Written};
-use agora_api_base::{
-    documents::json_text,
-    request::fingerprint::fingerprint,
-    response::problem::{ApiResult, Problem},
-};
+use agora_api_base::{documents::json_text, request::fingerprint::fingerprint, response::problem::ApiResult};
 use agora_domain::{
     Answer, Command, KeyRef,
     catalogue::{Category, CategoryStatus, PRODUCT_CATEGORIES_MAX},
@@ -83,9 +79,9 @@ impl Categories {
 fn subcategories(view: &ReadView, parent: Option<CategoryId>) -> ApiResult<HashMap<String, CategoryId>> {
     let (mut found, mut after) = (HashMap::new(), None);
     loop {
-        let page = view.documents::<Category>(Category::below(parent), after, PAGE).map_err(Problem::storage)?;
+        let page = view.documents::<Category>(Category::below(parent), after, PAGE)?;
         for document in &page.items {
-            let category: Category = document.read().map_err(Problem::storage)?;
+            let category: Category = document.read()?;
             found.entry(category.name).or_insert(document.id.into());
             after = Some(document.id);
         }

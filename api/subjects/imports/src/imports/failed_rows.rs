@@ -29,8 +29,7 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Import>(&call)?;
     let view = call.view(Reading::One).await?;
     let missing = || Problem::not_found(Import::KIND.name, id.to_string());
-    let import: Import =
-        view.document(id).map_err(Problem::storage)?.ok_or_else(missing)?.read().map_err(Problem::storage)?;
+    let import: Import = view.document(id)?.ok_or_else(missing)?.read()?;
     // There can be thousands.
     let errors =
         tokio::task::spawn_blocking(move || errors_by_row(&view, id.uid())).await.map_err(Problem::storage)??;

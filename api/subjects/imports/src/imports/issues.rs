@@ -163,7 +163,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let (limit, name) = (query.limit()?, format!("problems of {id}"));
     let cursor = call.cursor(&query, &name)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    if view.document(id).map_err(Problem::storage)?.is_none() {
+    if view.document(id)?.is_none() {
         return Err(Problem::not_found(Import::KIND.name, id.to_string()));
     }
     let skip = cursor.map_or(0, |cursor| cursor.after);

@@ -1,7 +1,7 @@
 //! Changes of the stock and the prices of SKUs that the shop has.
 
 use agora_actors::ReadView;
-use agora_api_base::response::problem::{ApiResult, Problem};
+use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     Command,
     sku::{LocationId, ON_HAND_UNITS_MAX},
@@ -24,7 +24,7 @@ pub fn unknown() -> RowIssue {
 /// sold since then, and nothing is changed.
 pub fn stock(view: &ReadView, target: &StockTarget<'_>) -> ApiResult<Result<StepPlan, RowIssue>> {
     let code = &target.first.sku_code;
-    let Some(sku) = view.sku_by_code(code).map_err(Problem::storage)? else { return Ok(Err(unknown())) };
+    let Some(sku) = view.sku_by_code(code)? else { return Ok(Err(unknown())) };
     let on_hand = sku.on_hand_units;
     if on_hand == target.quantity {
         return Ok(Ok(StepPlan::Nothing));
@@ -50,7 +50,7 @@ pub fn stock(view: &ReadView, target: &StockTarget<'_>) -> ApiResult<Result<Step
 
 /// Sets the price of a SKU.
 pub fn price(view: &ReadView, price: &ImportedPrice) -> ApiResult<Result<StepPlan, RowIssue>> {
-    let Some(sku) = view.sku_by_code(&price.sku_code).map_err(Problem::storage)? else { return Ok(Err(unknown())) };
+    let Some(sku) = view.sku_by_code(&price.sku_code)? else { return Ok(Err(unknown())) };
     if sku.terms.price == price.price.0 {
         return Ok(Ok(StepPlan::Nothing));
     }

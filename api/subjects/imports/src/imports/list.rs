@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
     },
 };
@@ -26,8 +26,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let mut ids = view.document_ids::<Import>(ListKey::ALL, after, true);
     let (mut data, mut last) = (Vec::new(), None);
     for id in ids.by_ref().take(limit) {
-        let id = id.map_err(Problem::storage)?;
-        let document = view.document(id).map_err(Problem::storage)?;
+        let id = id?;
+        let document = view.document(id)?;
         data.extend(document.map(|document| DocumentView::<Import>::new(&document, document.index)).transpose()?);
         last = Some(id.uid().0);
     }

@@ -82,7 +82,7 @@ pub async fn store_file(
 /// Returns the ids of all parts of one owner.
 pub fn part_ids(view: &ReadView, owner: Uid) -> ApiResult<Vec<Uid>> {
     let ids = view.document_ids::<ImportPart>(ImportPart::of(owner), None, false);
-    ids.map(|id| Ok(id.map_err(Problem::storage)?.uid())).collect()
+    ids.map(|id| Ok(id?.uid())).collect()
 }
 
 /// Reads all parts of one owner, in the order in which they were written.
@@ -98,7 +98,7 @@ pub fn parts(view: &ReadView, owner: Uid) -> impl Iterator<Item = ApiResult<(Uid
         Some(page)
     });
     pages.flat_map(|page| {
-        let read = |document: agora_domain::Document| Ok((document.id, document.read().map_err(Problem::storage)?));
+        let read = |document: agora_domain::Document| Ok((document.id, document.read()?));
         match page {
             Ok(page) => page.items.into_iter().map(read).collect(),
             Err(problem) => vec![Err(problem)],

@@ -2,10 +2,7 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use agora_api_base::{
-    documents::json_text,
-    response::problem::{Code, Problem},
-};
+use agora_api_base::{documents::json_text, response::problem::Code};
 use agora_api_pictures::intake::store_from_url;
 use agora_domain::{
     Answer, Command, KeyRef, Uid,
@@ -91,10 +88,10 @@ pub async fn add(
         return Ok((Ok(Done::Unchanged), warnings));
     }
     let done = writer.write("pictures", number, |view| {
-        let document = view.document(id).map_err(Problem::storage)?;
+        let document = view.document(id)?;
         let Some(document) = document else { return Ok(Ok(StepPlan::Nothing)) };
         // Somebody may have added others in the meantime.
-        if !document.read::<Product>().map_err(Problem::storage)?.media.is_empty() {
+        if !document.read::<Product>()?.media.is_empty() {
             return Ok(Ok(StepPlan::Nothing));
         }
         let change = ProductFields { media: Some(media.clone()), ..ProductFields::default() };
@@ -117,7 +114,7 @@ fn created(
 ) -> Result<Option<DocumentId<Product>>, StoppedImport> {
     let view = writer.api.shop.read_local()?;
     for attempt in 0..=ATTEMPTS_MAX {
-        let outcome = view.outcome(step_key(writer.import, "product", [number, attempt])).map_err(Problem::storage)?;
+        let outcome = view.outcome(step_key(writer.import, "product", [number, attempt]))?;
         match outcome {
             Some((_, Answer::Document(document))) => {
                 return Ok(Some(document.id.into()).filter(|_| document.version == 1));
@@ -129,8 +126,8 @@ fn created(
     // Of an import that takes longer, the first outcomes are deleted. Its products are newer than it.
     let started_s = u64::try_from(writer.import.time_ms()).unwrap_or(0) / 1_000;
     let first = product.variants.first().filter(|_| writer.api.wall_s().saturating_sub(started_s) > OUTCOMES_KEPT_S);
-    let sku = first.map(|variant| view.sku_by_code(&variant.sku_code)).transpose().map_err(Problem::storage)?.flatten();
-    let owner = sku.map(|sku| view.product_of(sku.id)).transpose().map_err(Problem::storage)?.flatten();
+    let sku = first.map(|variant| view.sku_by_code(&variant.sku_code)).transpose()?.flatten();
+    let owner = sku.map(|sku| view.product_of(sku.id)).transpose()?.flatten();
     Ok(owner.filter(|id| id.uid().0 > writer.import.0))
 }
 
@@ -154,7 +151,7 @@ async fn download(
         let problem = match store_from_url(&writer.api, url, String::new(), key, trace, writer.requester).await {
             Ok(stored) => {
                 servers.record(url, begun.elapsed(), true);
-                let file: MediaFile = stored.document.read().map_err(Problem::storage)?;
+                let file: MediaFile = stored.document.read()?;
                 return Ok(Ok(file.hash));
             }
             Err(problem) => problem,

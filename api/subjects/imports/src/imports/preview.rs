@@ -42,10 +42,8 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
 /// Returns the currency of the shop, as far as this node knows it.
 pub async fn shop_currency(call: &Call) -> ApiResult<Option<Currency>> {
     let view = call.api.shop.read(Consistency::Local, None, call.deadline).await?;
-    let document =
-        view.document::<GeneralSettings>(GeneralSettings::KIND.only_id().into()).map_err(Problem::storage)?;
-    let stored: Option<GeneralSettings> =
-        document.map(|document| document.read()).transpose().map_err(Problem::storage)?;
+    let document = view.document::<GeneralSettings>(GeneralSettings::KIND.only_id().into())?;
+    let stored: Option<GeneralSettings> = document.map(|document| document.read()).transpose()?;
     Ok(stored.unwrap_or_default().or(&call.api.shop.default_settings()).currency)
 }
 

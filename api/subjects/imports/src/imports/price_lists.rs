@@ -101,7 +101,7 @@ fn plan(
     let view = api.shop.read_local()?;
     let (mut skus, mut plan) = (HashMap::<&str, SkuId>::new(), PriceListPlan::default());
     for price in &list.prices {
-        match view.sku_by_code(&price.sku_code).map_err(Problem::storage)? {
+        match view.sku_by_code(&price.sku_code)? {
             Some(sku) if rules.changes_prices || sku.id.0 > import => {
                 skus.insert(&price.sku_code, sku.id);
             }
@@ -172,8 +172,8 @@ fn plan(
 }
 
 fn stored_list(view: &ReadView, code: &str) -> ApiResult<Option<(Document, PriceList)>> {
-    let Some(document) = view.document_by_code::<PriceList>(code).map_err(Problem::storage)? else { return Ok(None) };
-    let list = document.read().map_err(Problem::storage)?;
+    let Some(document) = view.document_by_code::<PriceList>(code)? else { return Ok(None) };
+    let list = document.read()?;
     Ok(Some((document, list)))
 }
 

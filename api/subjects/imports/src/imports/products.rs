@@ -4,11 +4,7 @@
 use std::collections::HashMap;
 
 use agora_actors::ReadView;
-use agora_api_base::{
-    documents::json_text,
-    request::body::parse,
-    response::problem::{ApiResult, Problem},
-};
+use agora_api_base::{documents::json_text, request::body::parse, response::problem::ApiResult};
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_domain::{
     Command, Sku, SkuId, Uid,
@@ -51,21 +47,21 @@ pub fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> Ap
     let mut known: HashMap<&str, Sku> = HashMap::new();
     for variant in variants {
         let RequestedSku::New { code, .. } = &variant.sku else { continue };
-        known.extend(view.sku_by_code(code).map_err(Problem::storage)?.map(|sku| (code.as_str(), sku)));
+        known.extend(view.sku_by_code(code)?.map(|sku| (code.as_str(), sku)));
     }
     // Some of the SKUs may have been removed from the product.
     let mut owner = None;
     for sku in variants.iter().filter_map(|variant| sku_of(&known, variant)) {
-        owner = view.product_of(sku.id).map_err(Problem::storage)?;
+        owner = view.product_of(sku.id)?;
         if owner.is_some() {
             break;
         }
     }
-    let owner = owner.map(|id| view.document(id)).transpose().map_err(Problem::storage)?.flatten();
+    let owner = owner.map(|id| view.document(id)).transpose()?.flatten();
     let Some(owner) = owner else {
         return create(view, fields, &known, changes_prices).map(Ok);
     };
-    let mut before: Product = owner.read().map_err(Problem::storage)?;
+    let mut before: Product = owner.read()?;
 
     let mut prices: HashMap<SkuId, _> = HashMap::new();
     let mut new = Vec::new();
@@ -93,8 +89,7 @@ pub fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> Ap
         return Ok(Err(RowIssue::of("OPTIONS_DIFFER", message)));
     }
     for own in before.variants.iter_mut().filter(|_| gets_codes) {
-        own.options =
-            view.sku(own.sku_id).map_err(Problem::storage)?.into_iter().map(|sku| sku.terms.code.clone()).collect();
+        own.options = view.sku(own.sku_id)?.into_iter().map(|sku| sku.terms.code.clone()).collect();
     }
     // Variants that are only in the shop stay.
     let own = before.variants.into_iter().map(|own| RequestedVariant {
@@ -135,7 +130,7 @@ fn create(
         }
     }
     if let Some(slug) = fields.slug.as_mut().filter(|slug| !slug.is_empty())
-        && view.document_by_code::<Product>(slug).map_err(Problem::storage)?.is_some()
+        && view.document_by_code::<Product>(slug)?.is_some()
     {
         // Another product has it, so the shop makes a new one from the title.
         slug.clear();

@@ -118,7 +118,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     if !plan.open.is_empty() {
         return Err(Problem::invalid_all(plan.open));
     }
-    let is_protected = call.api.shop.rules().map_err(Problem::storage)?.stock.opening_stock_needs_permission;
+    let is_protected = call.api.shop.rules()?.stock.opening_stock_needs_permission;
     if (plan.changes_stock || plan.has_opening_stock && is_protected) && !call.may(Permission::StockWrite) {
         let detail = format!("a file with stock requires the permission {}", Permission::StockWrite.as_str());
         return Err(Problem::new(Code::Forbidden, detail));

@@ -12,7 +12,7 @@ use agora_api_base::{
 use agora_domain::{
     Answer, Command, KeyRef, Rejection, Uid,
     catalogue::{Import, ImportPart},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, RefusalCode, state::UnreadableBody},
     people::{Actor, Requester},
 };
 use tokio::time::{Instant, sleep};
@@ -59,6 +59,18 @@ impl From<Box<Problem>> for StoppedImport {
     }
 }
 
+impl From<agora_storage::Error> for StoppedImport {
+    fn from(error: agora_storage::Error) -> Self {
+        Problem::storage(error).into()
+    }
+}
+
+impl From<UnreadableBody> for StoppedImport {
+    fn from(error: UnreadableBody) -> Self {
+        Problem::storage(error).into()
+    }
+}
+
 impl From<ReadError> for StoppedImport {
     fn from(error: ReadError) -> Self {
         Self::Paused(error.to_string())
@@ -99,7 +111,7 @@ impl ImportWriter {
             let hash = step_key(self.import, step, [number, attempt]);
             let (command, done) = {
                 let view = self.api.shop.read_local()?;
-                let before = if is_known { view.outcome(hash).map_err(Problem::storage)? } else { None };
+                let before = if is_known { view.outcome(hash)? } else { None };
                 if let Some((_, answer)) = before {
                     match answer {
                         Answer::Refused(rejection) if is_conflict(&rejection) && attempt < ATTEMPTS_MAX => {

@@ -68,7 +68,7 @@ async fn work_on_imports(api: ApiState) -> JobResult {
 fn next(api: &ApiState, unreadable: &mut BTreeSet<Uid>) -> ApiResult<Option<(Uid, Import)>> {
     let view = api.shop.read_local()?;
     for id in view.document_ids::<Import>(Import::OPEN, None, false) {
-        let Some(document) = view.document(id.map_err(Problem::storage)?).map_err(Problem::storage)? else { continue };
+        let Some(document) = view.document(id?)? else { continue };
         match document.read() {
             Ok(import) => return Ok(Some((document.id, import))),
             Err(error) if unreadable.insert(document.id) => {
@@ -102,7 +102,7 @@ fn own_prices(catalogue: &Catalogue) -> impl Iterator<Item = &ImportedPrice> {
 
 async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImport> {
     let is_resumed = import.status == ImportStatus::Running;
-    let origin = api.shop.read_local()?.creator_of(id).map_err(Problem::storage)?;
+    let origin = api.shop.read_local()?.creator_of(id)?;
     // An import from before feature level 8 has no origin.
     let actor = import.created_by.map_or(Actor::Shop, |staff| Actor::Staff(staff.uid()));
     let Origin { actor, address } = origin.unwrap_or(Origin { actor, address: None });
@@ -398,6 +398,6 @@ impl ImportProgress {
         let Answer::Document(document) = &written.answer else {
             return Err(StoppedImport::Paused("a report of an import has another answer".to_owned()));
         };
-        Ok(document.read().map_err(Problem::storage)?)
+        Ok(document.read()?)
     }
 }

@@ -40,7 +40,7 @@ pub fn purchase_of(cart: &Cart) -> Purchase {
 }
 
 pub fn find_sku(view: &ReadView, id: SkuId) -> ApiResult<Sku> {
-    view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))
+    view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))
 }
 
 pub fn is_for_sale(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<bool> {

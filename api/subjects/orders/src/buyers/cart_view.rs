@@ -125,7 +125,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     if cart.status != CartStatus::Open {
         cart.lines.clear();
     }
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     let priced = CartQuote::new(call, view, &cart)?;
     let is_guest = cart.account().is_none();
     let order = cart.order_no.as_deref().and_then(|number| OrderId::parse_number_or_id(number).ok());
@@ -171,8 +171,8 @@ fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) 
     let sku = find_sku(view, line.sku_id)?;
     let (sellable, terms) = (is_for_sale(call, view, &sku)?, sku.terms);
     // A product that is not for sale may be a draft, whose page and next price are not public.
-    let product = view.product_of(line.sku_id).map_err(Problem::storage)?.filter(|_| sellable);
-    let product = product.map_or(Ok(None), |id| view.content::<Product>(id.uid())).map_err(Problem::storage)?;
+    let product = view.product_of(line.sku_id)?.filter(|_| sellable);
+    let product = product.map_or(Ok(None), |id| view.content::<Product>(id.uid()))?;
     let picture = product
         .as_ref()
         .and_then(|product| product.picture_of(product.variants.iter().find(|variant| variant.sku_id == line.sku_id)?));
@@ -226,7 +226,7 @@ fn warnings(
             let prices = json!({"previous": MoneyView::from(previous), "current": MoneyView::from(current)});
             warn(Code::PriceChanged.as_str(), format!("the price has changed from {previous} to {current}"), prices);
         }
-        let available = view.orderable_units(rules, sku_id, priced.purchase.account).map_err(Problem::storage)?;
+        let available = view.orderable_units(rules, sku_id, priced.purchase.account)?;
         let is_short = available < u64::from(quantity);
         if !is_presale && quantity <= quantity_max && (is_short || available <= LOW_STOCK_UNITS) {
             let code = if is_short { Code::InventoryShortage.as_str() } else { "LOW_STOCK" };

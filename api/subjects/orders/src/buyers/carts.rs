@@ -181,8 +181,8 @@ async fn open(mut call: Call) -> ApiResult<Reply> {
 async fn open_cart_of(call: &Call, account: AccountId) -> ApiResult<Option<Reply>> {
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let id = account.to_string();
-    view.account(account).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(AccountId::KIND, &id))?;
-    let Some(document) = view.document_by_code::<Cart>(&id).map_err(Problem::storage)? else { return Ok(None) };
+    view.account(account)?.ok_or_else(|| Problem::not_found(AccountId::KIND, &id))?;
+    let Some(document) = view.document_by_code::<Cart>(&id)? else { return Ok(None) };
     let reply = show_cart(call, &view, StoredCart::new(&document)?, Success::Created)?;
     Ok(Some(reply.read(view.index(), view.staleness())))
 }
@@ -241,7 +241,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
 fn count_size(call: &Call, cart: &Cart) -> ApiResult<()> {
-    if !call.api.shop.read_local()?.is_set_up().map_err(Problem::storage)? {
+    if !call.api.shop.read_local()?.is_set_up()? {
         return Ok(());
     }
     call.api.limits.count_cart(call.principal(), call.network.filter(|_| call.caller.is_buyer()), json_text(cart).len())

@@ -160,7 +160,7 @@ impl Selection {
     ) -> ApiResult<FoundOrders> {
         if self.is_in_rows() {
             let filter = OrderFilter { account: self.query.account, status: self.query.single_status() };
-            let page = rows.orders(filter, after, self.newest_first, limit).map_err(Problem::storage)?;
+            let page = rows.orders(filter, after, self.newest_first, limit)?;
             return Ok(FoundOrders { next: page.1.filter(|_| page.0.more), orders: page.0.items, index: rows.index() });
         }
         let selection = Arc::clone(self);
@@ -200,7 +200,7 @@ impl FoundOrders {
                 return Ok(());
             }
             last = Some(*id);
-            let order = rows.order(*id).map_err(Problem::storage)?;
+            let order = rows.order(*id)?;
             // An order may have changed since the tables were read.
             self.orders.extend(order.filter(|order| query.matches(&OrderEntry::from(order))));
         }
@@ -228,7 +228,7 @@ impl FoundOrders {
             return Ok(());
         }
         let matches = |order: &Order| query.matches(&OrderEntry::from(order));
-        let (page, last) = rows.find_orders(ids, newest_first, room, matches).map_err(Problem::storage)?;
+        let (page, last) = rows.find_orders(ids, newest_first, room, matches)?;
         self.next = last.filter(|_| page.more);
         self.orders.extend(page.items);
         Ok(())

@@ -127,7 +127,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     }
     let has_actors = is_asked || matches!(call.principal(), Principal::Staff(_)) && sees_remarks(call.caller);
     let view = call.view(Reading::One).await?;
-    let order = view.order(id).map_err(Problem::storage)?;
+    let order = view.order(id)?;
     let order = call.own_order(order).ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     Ok(show(&call, &order, &view, OrderExtras { has_customer, has_actors })?.read(view.index(), view.staleness()))
 }
@@ -145,10 +145,10 @@ async fn by_key(call: Call) -> ApiResult<Reply> {
                 .into();
         problem
     };
-    let (row, answer) = view.outcome(hash).map_err(Problem::storage)?.ok_or_else(unknown)?;
+    let (row, answer) = view.outcome(hash)?.ok_or_else(unknown)?;
     match answer {
         Answer::Order { order, .. } => {
-            let now = view.order(order.id).map_err(Problem::storage)?.unwrap_or(*order);
+            let now = view.order(order.id)?.unwrap_or(*order);
             let now = call.own_order(Some(now)).ok_or_else(unknown)?;
             Ok(show(&call, &now, &view, OrderExtras::default())?.read(view.index(), view.staleness()))
         }

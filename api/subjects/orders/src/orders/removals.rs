@@ -89,9 +89,9 @@ async fn remove(mut call: Call) -> ApiResult<Reply> {
 async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     call.require_level(AUDIT_LEVEL)?;
-    let order = view.order(id).map_err(Problem::storage)?;
+    let order = view.order(id)?;
     let mut order = order.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
-    let policies = Arc::clone(&call.api.shop.rules().map_err(Problem::storage)?.policies);
+    let policies = Arc::clone(&call.api.shop.rules()?.policies);
     let command = OrderCommand::Remove { removal, policies, levels: Default::default() };
     let events = match Order::decide(Some(&order), &OrderCommand::WithRefundId(Uid(0), Box::new(command))) {
         Ok(events) => events,

@@ -126,6 +126,6 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
 /// Returns the name of the member of staff who sends the request; empty for a program.
 fn author(call: &Call) -> ApiResult<String> {
     let Principal::Staff(id) = call.caller.principal else { return Ok(String::new()) };
-    let staff = call.api.shop.read_local()?.content::<Staff>(id).map_err(Problem::storage)?;
+    let staff = call.api.shop.read_local()?.content::<Staff>(id)?;
     Ok(staff.map(|staff| staff.name).unwrap_or_default())
 }

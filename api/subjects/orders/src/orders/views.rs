@@ -6,7 +6,7 @@ use agora_api_base::{
     request::language::Language,
     response::{
         money::MoneyView,
-        problem::{ApiResult, Problem, ProblemView},
+        problem::{ApiResult, ProblemView},
         text::Text,
         time::Time,
     },
@@ -203,7 +203,7 @@ impl<'a> OrderView<'a> {
     /// Storage errors.
     pub fn add_actors(&mut self, rows: &ReadView, caller: Caller) -> ApiResult<()> {
         let mut names = ActorNames::new(rows, caller);
-        let actors = rows.actors_of(self.history.0).map_err(Problem::storage)?;
+        let actors = rows.actors_of(self.history.0)?;
         self.history.1 = actors.into_iter().map(|actor| names.view(actor)).collect::<ApiResult<_>>()?;
         Ok(())
     }
@@ -213,7 +213,7 @@ impl<'a> OrderView<'a> {
     /// # Errors
     /// Storage errors.
     pub fn add_customer(&mut self, order: &Order, rows: &ReadView) -> ApiResult<()> {
-        let account = rows.account(order.account).map_err(Problem::storage)?;
+        let account = rows.account(order.account)?;
         self.customer = account.map(|account| OrderCustomerView { id: Text(account.id), name: account.name });
         Ok(())
     }

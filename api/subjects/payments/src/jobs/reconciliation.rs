@@ -82,9 +82,9 @@ fn ended_days(api: &ApiState) -> ApiResult<Vec<ReconciledPeriod>> {
     let (view, now_ms) = (api.shop.read_local()?, api.shop.wall_ms());
     let mut accounts = vec![(ProviderDays::new(api, &view, PaymentMethod::Mock, None)?, None)];
     for id in view.document_ids::<ProviderAccount>(ListKey::ALL, None, true).take(ACCOUNTS_MAX) {
-        let id = id.map_err(Problem::storage)?;
-        let Some(document) = view.document(id).map_err(Problem::storage)? else { continue };
-        let account: ProviderAccount = document.read().map_err(Problem::storage)?;
+        let id = id?;
+        let Some(document) = view.document(id)? else { continue };
+        let account: ProviderAccount = document.read()?;
         let active_from_ms = (account.status == ProviderStatus::Active).then_some(document.created_ms);
         accounts.push((ProviderDays::new(api, &view, account.provider, Some(id))?, active_from_ms));
     }
@@ -134,5 +134,5 @@ fn next_due(api: &ApiState, provider: PaymentMethod) -> ApiResult<Option<(Docume
     let now_ms = api.shop.wall_ms().max(view.state().log_time_ms);
     let [from, to] = [0, now_ms + 1].map(|ms| Reconciliation::scheduled_key(provider, ms));
     let id = view.document_ids_between::<Reconciliation>(from, to).next();
-    id.map(|id| backlog::read(&view, id.map_err(Problem::storage)?)).transpose()
+    id.map(|id| backlog::read(&view, id?)).transpose()
 }

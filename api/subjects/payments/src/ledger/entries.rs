@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     response::{
         page::PageView,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         text::Text,
         time::Time,
@@ -95,7 +95,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         Some(id) => {
             let postings =
                 view.order(id).and_then(|order| order.map_or(Ok(Vec::new()), |order| view.postings_of(&order)));
-            Box::new(postings.map_err(Problem::storage)?.into_iter().map(Ok))
+            Box::new(postings?.into_iter().map(Ok))
         }
     };
     let mut names = ActorNames::new(&view, call.caller);
@@ -107,7 +107,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         if has_more {
             break;
         }
-        let (place, mut posting) = posting.map_err(Problem::storage)?;
+        let (place, mut posting) = posting?;
         last = place;
         if account.as_ref().is_none_or(|name| posting.legs.iter().any(|leg| chart::describe(leg.account).0 == *name)) {
             if let (None, Some((_, document))) = (posting.order, posting.documents.first()) {
@@ -125,8 +125,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
 
 /// Returns the order of a payment or a refund. Surplus money is posted without a step of its order.
 fn order_of(view: &ReadView, document: Uid) -> ApiResult<Option<OrderId>> {
-    match view.content::<Payment>(document).map_err(Problem::storage)? {
+    match view.content::<Payment>(document)? {
         Some(payment) => Ok(Some(payment.order_id)),
-        None => Ok(view.content::<Refund>(document).map_err(Problem::storage)?.map(|refund| refund.order_id)),
+        None => Ok(view.content::<Refund>(document)?.map(|refund| refund.order_id)),
     }
 }

@@ -73,7 +73,7 @@ async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) ->
         Ok(index) => (index <= view.index()).then_some(Ok(index)),
         Err(_) => zone.period(text).map(|(_, after_ms)| view.index_at(after_ms - 1)),
     })?;
-    let index = index.unwrap_or(Ok(view.index())).map_err(Problem::storage)?;
+    let index = index.unwrap_or(Ok(view.index()))?;
     let (read_index, staleness) = (view.index(), view.staleness());
     let rows = if is_past {
         tokio::task::spawn_blocking(move || rows_at(&view, index)).await.map_err(Problem::storage)??
@@ -84,10 +84,10 @@ async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) ->
 }
 
 fn rows_at(view: &ReadView, index: u64) -> ApiResult<Vec<LedgerRow>> {
-    if let Some(rows) = view.ledger_at(index).map_err(Problem::storage)? {
+    if let Some(rows) = view.ledger_at(index)? {
         return Ok(rows);
     }
-    let oldest_index = view.first_posting_index().map_err(Problem::storage)?.map_or(view.index(), |first| first - 1);
+    let oldest_index = view.first_posting_index()?.map_or(view.index(), |first| first - 1);
     let detail = format!("postings are stored since release 0.6: requested index {index}, oldest {oldest_index}");
     Err(Problem::new(Code::AsOfOutOfRange, detail).with(Details::Coded(json!({"oldest_index": oldest_index}))))
 }

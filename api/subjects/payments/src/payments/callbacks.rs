@@ -177,8 +177,8 @@ impl ReceivedCallback<'_> {
         report: RefundReport,
     ) -> Result<Option<NewReport>, CallbackFailure> {
         let id = Refund::id_of(&refund_no).ok_or_else(unknown_number)?;
-        let document = view.document::<Refund>(id.into()).map_err(Problem::storage)?.ok_or_else(unknown_number)?;
-        let refund: Refund = document.read().map_err(Problem::storage)?;
+        let document = view.document::<Refund>(id.into())?.ok_or_else(unknown_number)?;
+        let refund: Refund = document.read()?;
         let payout = refund.payout(&refund_no).ok_or_else(unknown_number)?;
         let stored = StoredPayment::find(view, payout.payment_id.ok_or_else(unknown_number)?.uid())?;
         if !stored.is_some_and(|stored| self.is_about(&stored.payment)) {

@@ -55,7 +55,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
 /// Any other text gives an order that does not exist.
 async fn search(call: &Call, text: &str) -> ApiResult<(OrderId, Option<Uid>)> {
     let view = call.view(Reading::Many).await?;
-    let by_transaction = view.document_by_code::<Payment>(text).map_err(Problem::storage)?;
+    let by_transaction = view.document_by_code::<Payment>(text)?;
     let id = by_transaction.map(|document| document.id).or(parse_pay_no(text).ok());
     Ok(match id.map_or(Ok(None), |id| StoredPayment::find(&view, id))? {
         Some(stored) => (stored.payment.order_id, id),

@@ -52,7 +52,7 @@ impl ReversalCallback<'_> {
 
     async fn stored(&self, name: &str) -> ApiResult<Option<StoredPayment>> {
         let view = self.api.shop.read(Consistency::Linearizable, None, self.deadline).await?;
-        match view.document_by_code::<Payment>(name).map_err(Problem::storage)? {
+        match view.document_by_code::<Payment>(name)? {
             Some(document) => StoredPayment::of(document).map(Some),
             None => name.parse().map_or(Ok(None), |id| StoredPayment::find(&view, id)),
         }

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page,
-        problem::{ApiResult, Problem},
+        problem::ApiResult,
         schema::{boolean, count, id, object, of, one_of, open_object, or_null, string, time},
         text::Text,
         time::Time,
@@ -87,13 +87,13 @@ impl StoredPayment {
     /// # Errors
     /// 500 when the content cannot be parsed.
     pub fn of(document: Document) -> ApiResult<Self> {
-        Ok(Self { payment: document.read().map_err(Problem::storage)?, document })
+        Ok(Self { payment: document.read()?, document })
     }
 
     /// # Errors
     /// 500 when the row cannot be read.
     pub fn find(view: &ReadView, id: Uid) -> ApiResult<Option<Self>> {
-        view.document::<Payment>(id.into()).map_err(Problem::storage)?.map(Self::of).transpose()
+        view.document::<Payment>(id.into())?.map(Self::of).transpose()
     }
 
     pub fn seen_by(self, caller: Caller) -> AttemptView {

@@ -19,7 +19,7 @@ impl Backlog {
     pub fn of(view: &ReadView) -> ApiResult<Self> {
         let mut backlog = Self::default();
         for id in view.document_ids::<Reconciliation>(Reconciliation::UNMATCHED, None, true).take(DAYS_MAX) {
-            let (_, day) = read(view, id.map_err(Problem::storage)?.uid())?;
+            let (_, day) = read(view, id?.uid())?;
             backlog.differences += day.open_differences + day.unlisted_differences;
             backlog.overdue_days +=
                 u64::from(!day.is_complete() && day.period.to.ms() + OVERDUE_MS < view.state().log_time_ms);
@@ -30,8 +30,8 @@ impl Backlog {
 
 /// Returns a reconciliation that a list names.
 pub fn read(view: &ReadView, id: Uid) -> ApiResult<(Document, Reconciliation)> {
-    let document = view.document::<Reconciliation>(id.into()).map_err(Problem::storage)?;
+    let document = view.document::<Reconciliation>(id.into())?;
     let document = document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))?;
-    let reconciliation = document.read().map_err(Problem::storage)?;
+    let reconciliation = document.read()?;
     Ok((document, reconciliation))
 }

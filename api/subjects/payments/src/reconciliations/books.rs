@@ -134,9 +134,7 @@ impl PeriodBooks<'_> {
         for row in statement.rows.iter_mut().filter(|row| row.number.is_empty() && !row.provider_ref.is_empty()) {
             if let Some(number) = refunds.get(&row.provider_ref) {
                 row.number.clone_from(number);
-            } else if let Some(payment) =
-                self.view.document_by_code::<Payment>(&row.provider_ref).map_err(Problem::storage)?
-            {
+            } else if let Some(payment) = self.view.document_by_code::<Payment>(&row.provider_ref)? {
                 row.number = payment.id.to_string();
             }
         }

@@ -107,7 +107,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let statuses: Vec<ReconciliationStatus> =
         query.read_list("status_in", &format!("a list of {}", STATUSES.join(", ")), named)?;
     documents::sorted_page::<Reconciliation, _>(&call, ListKey::ALL, true, |_, document| {
-        let Reconciliation { period, status, .. } = document.read().map_err(Problem::storage)?;
+        let Reconciliation { period, status, .. } = document.read()?;
         let is_selected = provider.is_none_or(|provider| provider == period.provider)
             && (statuses.is_empty() || statuses.contains(&status));
         is_selected.then(|| ReconciliationView::new(document, document.index)).transpose()
@@ -137,7 +137,7 @@ async fn differences(call: Call) -> ApiResult<Reply> {
     find(&call, &call.view(Reading::One).await?)?;
     let key = Difference::of(&path_id::<Reconciliation>(&call)?.to_string());
     documents::page::<Difference, _>(&call, key, |_, document| {
-        let difference: Difference = document.read().map_err(Problem::storage)?;
+        let difference: Difference = document.read()?;
         let is_selected = status.is_none_or(|status| status == difference.status);
         Ok(is_selected.then(|| DocumentView::with(difference, document, document.index)))
     })
@@ -147,7 +147,7 @@ async fn differences(call: Call) -> ApiResult<Reply> {
 async fn read_difference(call: Call) -> ApiResult<Reply> {
     let (list, id) = (Difference::of(call.param("reconciliation_id")), path_id::<Difference>(&call)?);
     let view = call.view(Reading::One).await?;
-    let document = view.document(id).map_err(Problem::storage)?.filter(|document| document.keys.contains(&list));
+    let document = view.document(id)?.filter(|document| document.keys.contains(&list));
     let document = document.ok_or_else(|| Problem::not_found(Difference::KIND.name, id.to_string()))?;
     let reply = Reply::json(Success::Ok, &DocumentView::<Difference>::new(&document, document.index)?);
     Ok(reply.version(document.version).read(view.index(), view.staleness()))

@@ -109,7 +109,7 @@ impl NewReconciliation {
         if let Some(text) = &self.provider_account_id {
             let id =
                 DocumentId::parse_prefixed(text).map_err(|error| invalid("/provider_account_id", error.to_string()))?;
-            return match view.content::<ProviderAccount>(id.uid()).map_err(Problem::storage)? {
+            return match view.content::<ProviderAccount>(id.uid())? {
                 Some(account) if account.provider == provider => Ok(Some(id)),
                 _ => Err(Problem::not_found(ProviderAccount::KIND.name, text)),
             };

@@ -32,7 +32,7 @@ static UPLOADS: Semaphore = Semaphore::const_new(2);
 pub async fn upload(mut call: Call) -> ApiResult<Reply> {
     let zone = call.query()?.read_given("time_zone", "a time zone such as Europe/Berlin", time_zone_name)?;
     let document = find(&call, &latest_view(&call.api).await?)?;
-    let Reconciliation { period, .. } = document.read().map_err(Problem::storage)?;
+    let Reconciliation { period, .. } = document.read()?;
     if period.date.is_none() {
         return Err(Problem::new(Code::InvalidTransition, "a window has no file: start a reconciliation with a date"));
     }

@@ -6,7 +6,7 @@ use agora_api_base::{
     endpoint::{Call, written_document},
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{
             body, boolean, count, id, integer, list, maybe_count, object, of, one_of, or_null, string, text, time,
@@ -48,7 +48,7 @@ pub struct ReconciliationView {
 
 impl ReconciliationView {
     pub fn new(document: &Document, log_index: u64) -> ApiResult<Self> {
-        let body: Reconciliation = document.read().map_err(Problem::storage)?;
+        let body: Reconciliation = document.read()?;
         Ok(Self {
             can_close: body.obstacle_to_closing().is_none(),
             provisional: body.is_provisional(),

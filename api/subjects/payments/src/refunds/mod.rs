@@ -13,7 +13,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::body::{Nothing, parse, parse_or_empty},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::merge,
     },
@@ -101,9 +101,7 @@ async fn approve(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let is_own = |refund: Refund| refund.status == RefundStatus::Requested && refund.requested_by.as_ref() == Some(&by);
-    if view.content(refund).map_err(Problem::storage)?.is_some_and(is_own)
-        && !approval_rules(&call, &view)?.may_approve_own()
-    {
+    if view.content(refund)?.is_some_and(is_own) && !approval_rules(&call, &view)?.may_approve_own() {
         return Err(own_approval("refund"));
     }
     drop(view);
@@ -140,7 +138,7 @@ async fn write(call: &Call, request: RefundRequest, success: Success) -> ApiResu
     let rules = local_approval_rules(call).await?;
     let written = call.write(Command::Refund(request)).await?;
     let document = written_document(&written)?;
-    let view = RefundView::new(call, &rules, document.read().map_err(Problem::storage)?, document, written.index);
+    let view = RefundView::new(call, &rules, document.read()?, document, written.index);
     let reply = Reply::json(success, &view).version(document.version).written(written.index, written.replayed);
     Ok((document.id.into(), reply))
 }

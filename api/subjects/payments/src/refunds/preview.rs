@@ -30,24 +30,24 @@ struct RefundPreview {
 pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
     let (view, order_no) = (call.view(Reading::One).await?, request.order.number());
     call.require_level(PAYMENTS_LEVEL)?;
-    let order = view.order(request.order).map_err(Problem::storage)?;
+    let order = view.order(request.order)?;
     let order = order.ok_or_else(|| Problem::not_found(OrderId::KIND, order_no.as_str()))?;
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
-    let buyer = view.content::<Customer>(order.account.0).map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
+    let buyer = view.content::<Customer>(order.account.0)?;
 
     let refused = |refusal: CodedRefusal| Box::new(Problem::from(&refusal));
     let planned = order.plan_refund(&request.for_order(Uid(0)), &rules.policies).map_err(refused)?;
     let approval = approval_rules(call, &view)?;
     approval.settings.check_test_money(&order, &planned).map_err(refused)?;
     for payout in planned.payouts.iter().filter(|_| request.to == RefundDestination::Wallet) {
-        let payment = payout.payment.map_or(Ok(None), |id| view.content::<Payment>(id)).map_err(Problem::storage)?;
+        let payment = payout.payment.map_or(Ok(None), |id| view.content::<Payment>(id))?;
         payment.as_ref().map_or(Ok(()), Payment::check_no_excess).map_err(refused)?;
     }
     let mut refund = Refund::requested(request, &order, &planned, buyer.as_ref()).map_err(refused)?;
     if order.returns_coupons(&planned) {
-        refund.coupons_returned = view.returnable_coupons(&order).map_err(Problem::storage)?;
+        refund.coupons_returned = view.returnable_coupons(&order)?;
     }
-    if !order.needs_approval(&planned, view.refund_limit(&approval, &order, request.to).map_err(Problem::storage)?) {
+    if !order.needs_approval(&planned, view.refund_limit(&approval, &order, request.to)?) {
         refund.grant(refund.coupons_returned.clone(), call.api.shop.wall_ms());
     }
     refund.scope = None;

@@ -23,8 +23,8 @@ pub async fn one(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Refund>(&call)?;
     let missing = || Problem::not_found(Refund::KIND.name, id.to_string());
     let view = call.view(Reading::One).await?;
-    let document = view.document(id).map_err(Problem::storage)?.ok_or_else(missing)?;
-    let refund = visible(&call, document.read().map_err(Problem::storage)?).ok_or_else(missing)?;
+    let document = view.document(id)?.ok_or_else(missing)?;
+    let refund = visible(&call, document.read()?).ok_or_else(missing)?;
     let reply = if headers::has_already(&call.headers, document.version) {
         Reply::not_modified(document.version)
     } else {
@@ -53,7 +53,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
             && provider.is_none_or(|provider| refund.payouts.iter().any(|payout| payout.provider == provider))
     };
     sorted_page::<Refund, _>(&call, key, true, |view, document| {
-        let refund = visible(&call, document.read().map_err(Problem::storage)?).filter(is_selected);
+        let refund = visible(&call, document.read()?).filter(is_selected);
         let show = |refund| Ok(RefundView::new(&call, &approval_rules(&call, view)?, refund, document, document.index));
         refund.map(show).transpose()
     })

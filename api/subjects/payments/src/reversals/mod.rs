@@ -11,7 +11,7 @@ use agora_api_base::{
     request::{body::parse_or_empty, check::Check, headers::Reading},
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, boolean, id, integer, object, of, one_of, or_null, string, text, time},
     },
@@ -94,7 +94,7 @@ impl ReversalView {
 
 pub fn show_reversal(written: &Written) -> ApiResult<Reply> {
     let document = written_document(written)?;
-    let view = ReversalView::new(document.read().map_err(Problem::storage)?, document, written.index);
+    let view = ReversalView::new(document.read()?, document, written.index);
     Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
 }
 
@@ -105,7 +105,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let all = if to_review { Reversal::TO_REVIEW } else { ListKey::ALL };
     let key = query.order_no()?.map_or(all, Reversal::of_order);
     documents::sorted_page::<Reversal, _>(&call, key, true, |_, document| {
-        let reversal: Reversal = document.read().map_err(Problem::storage)?;
+        let reversal: Reversal = document.read()?;
         let is_selected =
             (statuses.is_empty() || statuses.contains(&reversal.status)) && (!to_review || reversal.review.is_none());
         Ok(is_selected.then(|| ReversalView::new(reversal, document, document.index)))
@@ -117,7 +117,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Reversal>(&call)?;
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
-    let body = ReversalView::new(document.read().map_err(Problem::storage)?, &document, document.index);
+    let body = ReversalView::new(document.read()?, &document, document.index);
     Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
 }
 

@@ -7,7 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse, check::Check, fields::Object, headers::Reading},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, boolean, list, object, of, string},
     },
@@ -118,7 +118,7 @@ fn address_id(call: &Call) -> String {
 async fn write(call: &Call, action: CustomerAction) -> ApiResult<Reply> {
     let operation = DocumentOperation::Perform(json_text(&action));
     let written = change::<Customer>(call, call.caller.person()?.into(), None, operation).await?;
-    let customer: Customer = written_document(&written)?.read().map_err(Problem::storage)?;
+    let customer: Customer = written_document(&written)?.read()?;
     let id = matches!(action, CustomerAction::SaveAddress { id: None, .. }).then(|| customer.newest_address_id());
     let success = if id.is_some() { Success::Created } else { Success::Ok };
     let body = AddressBookView { id, data: SavedAddressView::all(call, customer.addresses) };

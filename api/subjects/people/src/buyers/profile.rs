@@ -7,7 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse, check::Check, fields::present, headers::Reading},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{self, body, count, id, label, object, of, or_null, string, text},
         text::Text,
@@ -87,10 +87,10 @@ pub struct ProfileView {
 
 impl ProfileView {
     pub fn new(call: &Call, view: &ReadView, customer: Customer) -> ApiResult<Self> {
-        let account = view.account(customer.account_id).map_err(Problem::storage)?.ok_or_else(session_ended)?;
-        let growth = view.quota_used(QuotaKey::Growth(account.id)).map_err(Problem::storage)?;
-        let rules = call.api.shop.rules().map_err(Problem::storage)?;
-        let level = view.customer_level(&rules, account.id).map_err(Problem::storage)?;
+        let account = view.account(customer.account_id)?.ok_or_else(session_ended)?;
+        let growth = view.quota_used(QuotaKey::Growth(account.id))?;
+        let rules = call.api.shop.rules()?;
+        let level = view.customer_level(&rules, account.id)?;
         let defined = rules.levels.levels.iter().find(|known| Some(&known.code) == level.as_ref());
         Ok(Self {
             id: Text(account.id),
@@ -101,7 +101,7 @@ impl ProfileView {
             level_name: defined.map(|level| &level.name).or(level.as_ref()).cloned(),
             level,
             growth,
-            pending_growth: view.quota_used(QuotaKey::PendingGrowth(account.id)).map_err(Problem::storage)?,
+            pending_growth: view.quota_used(QuotaKey::PendingGrowth(account.id))?,
             next_level: rules.levels.next_after(growth).filter(|_| customer.level.is_none()).cloned(),
         })
     }
@@ -115,7 +115,7 @@ pub(super) fn check_phone(check: &mut Check, text: &str) -> String {
 
 /// Returns the customer who has signed in.
 pub fn own_customer(call: &Call, view: &ReadView) -> ApiResult<Customer> {
-    view.content(call.caller.person()?).map_err(Problem::storage)?.ok_or_else(session_ended)
+    view.content(call.caller.person()?)?.ok_or_else(session_ended)
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -132,6 +132,6 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;
-    let body = ProfileView::new(&call, &view, written_document(&written)?.read().map_err(Problem::storage)?)?;
+    let body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

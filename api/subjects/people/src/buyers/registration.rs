@@ -125,7 +125,7 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     // The response shows the account, which this node may not have applied yet.
     read_session(&call.api, written.index).await?;
     let document = written_document(&written)?;
-    begin::<Customer>(&mut call, document.id, document.read().map_err(Problem::storage)?, Success::Created).await
+    begin::<Customer>(&mut call, document.id, document.read()?, Success::Created).await
 }
 
 async fn sign_in(mut call: Call) -> ApiResult<Reply> {

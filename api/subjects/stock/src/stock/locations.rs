@@ -13,7 +13,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, code, label, list, location_id, object, of, or_null, string, text},
     },
@@ -162,7 +162,7 @@ struct StockLocationView {
 
 async fn list_all(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
-    let rules = call.api.shop.rules().map_err(Problem::storage)?;
+    let rules = call.api.shop.rules()?;
     let ids = [LocationId::DEFAULT].into_iter().chain(rules.locations.keys().copied());
     let mut data: Vec<_> = ids.filter_map(|id| Some(StockLocationView { id, location: rules.location(id)? })).collect();
     data.sort_by_key(|one| Reverse(one.location.priority));

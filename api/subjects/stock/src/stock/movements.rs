@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     response::{
         page::{self, PageView},
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{count, hex, id, integer, location_id, object, of, one_of, open_object, string, time},
         text::{Text, Trace},
@@ -180,7 +180,7 @@ fn first_index(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<u64
     let zone = ShopZone::named(settings_in(rows, &call.api.shop)?.time_zone.as_deref());
     let period = query
         .read_given("created_gte", "a date such as 2026-11-20, or a time in RFC 3339", |text| zone.period(text))?;
-    period.map_or(Ok(0), |(first_ms, _)| Ok(rows.index_at(first_ms - 1).map_err(Problem::storage)? + 1))
+    period.map_or(Ok(0), |(first_ms, _)| Ok(rows.index_at(first_ms - 1)? + 1))
 }
 
 async fn movements(call: Call) -> ApiResult<Reply> {
@@ -206,7 +206,7 @@ async fn movements(call: Call) -> ApiResult<Reply> {
             None if filter.newest_first => rows.latest_movements(filter.sku, after, room),
             None => rows.movements(filter.sku, after, room),
         };
-        let (page, last) = page.map_err(Problem::storage)?;
+        let (page, last) = page?;
         (more, after) = (page.more, last.or(after));
         // A short page means that the rows had to be searched for movements, which costs more than
         // reading them.

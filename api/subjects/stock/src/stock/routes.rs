@@ -57,7 +57,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 async fn read(call: Call) -> ApiResult<Reply> {
     let id = call.id::<SkuId>("sku_id")?;
     let view = call.view(Reading::One).await?;
-    let sku = view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
+    let sku = view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
     let reply = if headers::has_already(&call.headers, sku.stock_version) {
         Reply::not_modified(sku.stock_version)
     } else {

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, count, id, maybe_count, object, of, one_of, or_null, string},
     },
@@ -90,7 +90,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let sku = query.read_given("sku_id", "a SKU id such as sku_01…", |text| SkuId::parse_prefixed(text).ok())?;
     let key = sku.map(StockAlert::of).or(status.map(AlertStatus::list)).unwrap_or(ListKey::ALL);
     documents::sorted_page::<StockAlert, _>(&call, key, true, |_, document| {
-        let alert: StockAlert = document.read().map_err(Problem::storage)?;
+        let alert: StockAlert = document.read()?;
         let is_selected = status.is_none_or(|status| status == alert.status);
         Ok(is_selected.then(|| DocumentView::with(alert, document, document.index)))
     })

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{
             self, body, boolean, count, id, integer, location_id, maybe_count, object, one_of, or_null, string, text,
@@ -154,7 +154,7 @@ async fn approve_repair(mut call: Call) -> ApiResult<Reply> {
     let (check, may_approve_own) =
         (view.content::<StockCheck>(id.uid()), approval_rules(&call, &view)?.may_approve_own());
     drop(view);
-    if check.map_err(Problem::storage)?.is_some_and(|check| check.is_requested_by(&by)) && !may_approve_own {
+    if check?.is_some_and(|check| check.is_requested_by(&by)) && !may_approve_own {
         return Err(own_approval("repair"));
     }
     // The fingerprint does not depend on the settings.

@@ -54,7 +54,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let id: SkuId = call.id("sku_id")?;
     let index = call.query()?.read_given("index", "a log index such as 120331", |text| text.parse().ok())?;
     let view = call.view(Reading::One).await?;
-    let sku = view.sku(id).map_err(Problem::storage)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
+    let sku = view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))?;
     let (latest, staleness) = (view.index(), view.staleness());
     let index = index.unwrap_or(latest);
     if index > latest {
@@ -72,7 +72,7 @@ fn prove(view: &ReadView, sku: &Sku, index: u64) -> ApiResult<StockProof> {
     let mut proof = StockProof::of(sku, index);
     let (mut before, mut undone, mut has_later) = (None, 0, index < sku.index);
     while has_later {
-        let (page, last) = view.latest_movements(Some(sku.id), before, PAGE_MAX).map_err(Problem::storage)?;
+        let (page, last) = view.latest_movements(Some(sku.id), before, PAGE_MAX)?;
         for later in page.items.iter().take_while(|movement| movement.index > index) {
             if undone == UNDONE_MAX {
                 let oldest = later.index;

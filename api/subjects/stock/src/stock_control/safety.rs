@@ -93,7 +93,7 @@ pub fn schemas() -> Value {
 async fn read(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let sku = existing_sku(&call, &view)?;
-    let document = view.document::<SafetyPolicy>(SafetyPolicy::id_of(sku).into()).map_err(Problem::storage)?;
+    let document = view.document::<SafetyPolicy>(SafetyPolicy::id_of(sku).into())?;
     Ok(show(sku, document.as_ref())?.read(view.index(), view.staleness()))
 }
 
@@ -109,11 +109,11 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
 
 fn existing_sku(call: &Call, view: &ReadView) -> ApiResult<SkuId> {
     let id: SkuId = call.id("sku_id")?;
-    view.sku(id).map_err(Problem::storage)?.map(|_| id).ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))
+    view.sku(id)?.map(|_| id).ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))
 }
 
 fn show(sku: SkuId, document: Option<&Document>) -> ApiResult<Reply> {
-    let policy = document.map_or_else(|| Ok(SafetyPolicy::none(sku)), Document::read).map_err(Problem::storage)?;
+    let policy = document.map_or_else(|| Ok(SafetyPolicy::none(sku)), Document::read)?;
     let (version, log_index) = document.map_or((0, 0), |document| (document.version, document.index));
     let updated_at = document.map(|document| Time(document.updated_ms));
     let metadata = json!({"version": version, "log_index": log_index, "updated_at": updated_at});

@@ -13,7 +13,7 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Success},
         reply::Reply,
         schema::{self, count, id, location_id, merge, object, one_of, or_null, string, time},
     },
@@ -152,7 +152,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let of_location = query.location()?.map_or(ListKey::ALL, Transfer::of_location);
     let are_open = !statuses.is_empty() && statuses.iter().all(|status| status.is_open());
     sorted_page::<Transfer, _>(&call, if are_open { Transfer::OPEN } else { of_location }, true, |_, document| {
-        let transfer: Transfer = document.read().map_err(Problem::storage)?;
+        let transfer: Transfer = document.read()?;
         let is_selected = document.keys.contains(&of_location)
             && (statuses.is_empty() || statuses.contains(&transfer.status))
             && sku.is_none_or(|sku| transfer.lines.iter().any(|line| line.sku_id == sku));
@@ -166,6 +166,6 @@ fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
 }
 
 fn show(document: &Document, success: Success) -> ApiResult<Reply> {
-    let view = TransferView::new(document.read().map_err(Problem::storage)?, document);
+    let view = TransferView::new(document.read()?, document);
     Ok(Reply::json(success, &view).version(document.version))
 }

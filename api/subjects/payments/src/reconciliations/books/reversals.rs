@@ -77,7 +77,7 @@ impl PeriodBooks<'_> {
 
     /// Returns the account's captured payment with a `pay_no` or transaction id.
     pub fn captured(&self, name: &str) -> ApiResult<Option<(Uid, Payment)>> {
-        let by_code = self.view.document_by_code::<Payment>(name).map_err(Problem::storage)?;
+        let by_code = self.view.document_by_code::<Payment>(name)?;
         let Some(id) = by_code.map(|document| document.id).or(name.parse().ok()) else { return Ok(None) };
         Ok(self.payment(id)?.filter(|payment| payment.status.is_captured()).map(|payment| (id, payment)))
     }
@@ -89,7 +89,7 @@ impl PeriodBooks<'_> {
             payout.status == PayoutStatus::Processing && payout.provider_ref.as_deref() == Some(provider_ref)
         };
         for id in self.view.document_ids::<Refund>(Refund::of_order(payment.order_id), None, false) {
-            let refund = self.content::<Refund>(Some(id.map_err(Problem::storage)?.uid()))?;
+            let refund = self.content::<Refund>(Some(id?.uid()))?;
             if let Some(payout) = refund.into_iter().flat_map(|refund| refund.payouts).find(is_meant) {
                 return Ok(Some(payout.refund_no));
             }
