@@ -1,0 +1,89 @@
+//! The jobs of the API in the simulation. A process can simulate only one cluster, so this program
+//! has one test.
+
+use std::{collections::BTreeSet, sync::Arc, thread, time::Duration};
+
+use agora_actors::{RaftConfig, ShopConfig};
+use agora_history::NodeId;
+use agora_scenario::{
+    admin::Admin,
+    cluster::{Act, Cluster, HttpRequest},
+};
+use agora_sim::{cluster::SimCluster, driver::Driver, entropy, machine::Plan, trace::Trace};
+use http::Method;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+const SEED: u64 = 1;
+const PRODUCTS: u64 = 600;
+const TIMEOUT: Duration = Duration::from_secs(20);
+/// Maximum duration of the test in simulated time.
+const RUN_MAX: Duration = Duration::from_secs(300);
+
+/// Repeats a request until it succeeds. The path is its idempotency key.
+async fn send(cluster: &SimCluster, node: NodeId, method: Method, path: &str, body: String) -> Value {
+    let headers = [
+        ("authorization", format!("Bearer {}", cluster.keys().0)),
+        ("content-type", "application/json".to_owned()),
+        ("idempotency-key", path.to_owned()),
+    ];
+    let headers = headers.map(|(name, value)| (name.to_owned(), value)).into();
+    let request = HttpRequest { method, path: format!("/api/v2/{path}"), headers, body: body.into() };
+    loop {
+        if let Ok(response) = cluster.send(node, request.clone(), TIMEOUT).await
+            && response.status < 500
+        {
+            assert!(response.status < 300, "{path}: {}", String::from_utf8_lossy(&response.body));
+            return serde_json::from_slice(&response.body).unwrap();
+        }
+        sleep(Duration::from_millis(100)).await;
+    }
+}
+
+async fn until(cluster: &SimCluster, node: NodeId, path: &str, is_done: impl Fn(&Value) -> bool) -> Value {
+    loop {
+        let body = send(cluster, node, Method::GET, path, String::new()).await;
+        if is_done(&body) {
+            return body;
+        }
+        sleep(Duration::from_millis(20)).await;
+    }
+}
+
+async fn kill_the_leader_during_an_import(cluster: SimCluster) -> turmoil::Result {
+    let leader = Admin::new(Arc::new(cluster.clone())).wait_for_leader(TIMEOUT).await.unwrap();
+    let other = leader % 3 + 1;
+    let rows = (0..PRODUCTS).map(|number| format!("T-{number},Tea {number},9.90\n"));
+    let file = "SKU,Name,Price\n".to_owned() + &rows.collect::<String>();
+    let import = send(&cluster, other, Method::POST, "imports?currency=CNY&decimal=point", file).await;
+    let import = format!("imports/{}", import["id"].as_str().unwrap());
+    let begun = until(&cluster, other, &import, |import| import["status"] != "WAITING").await;
+    assert_eq!(begun["status"], "RUNNING");
+    until(&cluster, other, "skus?limit=1", |page| page["data"] != json!([])).await;
+    cluster.act(Act::Kill(BTreeSet::from([leader]))).await.unwrap();
+
+    let window = json!({"provider": "mock", "window": "1h"}).to_string();
+    let window = send(&cluster, other, Method::POST, "reconciliations", window).await;
+    let window = format!("reconciliations/{}", window["id"].as_str().unwrap());
+    assert_eq!(until(&cluster, other, &window, |window| window["status"] != "RUNNING").await["status"], "MATCHED");
+    let ended = until(&cluster, other, &import, |import| import["status"] != "RUNNING").await;
+    assert_eq!((&ended["status"], &ended["errors"]), (&json!("COMPLETED"), &json!(0)), "{ended}");
+    assert_eq!(ended["results"]["products"]["created"], PRODUCTS, "{ended}");
+    Ok(())
+}
+
+#[test]
+fn a_new_leader_finishes_an_import_and_reconciles() {
+    let simulate = || {
+        entropy::seed_this_thread(SEED);
+        let plan = Plan { seed: SEED, first: vec![1, 2, 3], shop: ShopConfig::default(), raft: RaftConfig::default() };
+        let cluster = SimCluster::new(plan, Trace::new(false));
+        let mut driver = Driver::new(cluster.clone(), SEED, RUN_MAX);
+        driver.client(kill_the_leader_during_an_import(cluster.clone()));
+        let ended = driver.run();
+        // The nodes must not be dropped outside the simulation.
+        std::mem::forget(driver);
+        assert!(ended.is_ok() && cluster.findings().is_empty(), "{ended:?}\n{}", cluster.evidence());
+    };
+    thread::Builder::new().stack_size(32 * 1024 * 1024).spawn(simulate).unwrap().join().unwrap();
+}
