@@ -9,7 +9,6 @@
 //! With HTTPS, all of this holds as well. The handshake and the first request share one timeout.
 
 use std::{
-    future::Future,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
@@ -17,6 +16,7 @@ use std::{
 use agora_api_base::{access::limits::PeerAddress, config::ApiConfig, https::HANDSHAKE, state::ApiState};
 use agora_raft::NetStream;
 use axum::middleware::from_fn;
+use futures_util::future::BoxFuture;
 use http::Request;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
@@ -73,13 +73,17 @@ impl Services {
 ///
 /// # Panics
 /// When `connections_max` is 0 or more than a semaphore can hold.
-pub async fn serve(listener: TcpListener, state: ApiState, shutdown: impl Future<Output = ()>) {
+pub fn serve(listener: TcpListener, state: ApiState, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+    // An `async fn` would be compiled in the caller's crate, which is less optimised.
+    Box::pin(accept(listener, state, shutdown))
+}
+
+async fn accept(listener: TcpListener, state: ApiState, mut shutdown: BoxFuture<'static, ()>) {
     let connections_max = state.config.connections_max;
     assert!(connections_max > 0, "connections_max is 0: nobody could connect");
     let room = Arc::new(Semaphore::new(connections_max));
     let phase = watch::Sender::new(Phase::Open);
     let services = Arc::new(Services::new(&state));
-    let mut shutdown = std::pin::pin!(shutdown);
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,

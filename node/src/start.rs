@@ -16,7 +16,7 @@ use std::{
 };
 
 use agora_actors::{Shop, ShopConfig};
-use agora_api::{ApiConfig, ApiState, Https};
+use agora_api::{ApiConfig, Https};
 use agora_raft::{Boot, Member, RaftConfig, World};
 use agora_storage::{disk::FileDisk, rows::RowOptions};
 use anyhow::{Context, anyhow};
@@ -144,7 +144,7 @@ async fn serve(
         // A dropped sender means the same as a message.
         let _ = closed.await;
     };
-    let mut api = tokio::spawn(agora_api::serve(listener, state, closing));
+    let mut api = tokio::spawn(agora_api::serve(listener, state, Box::pin(closing)));
     let why = tokio::select! {
         why = stop => why,
         reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),

@@ -28,9 +28,13 @@ async fn serve(config: ApiConfig) -> Served {
     let (stop, stopped) = oneshot::channel::<()>();
     let state = bench.state.clone();
     let done = tokio::spawn(async move {
-        crate::serve(listener, state, async {
-            let _ = stopped.await;
-        })
+        crate::serve(
+            listener,
+            state,
+            Box::pin(async {
+                let _ = stopped.await;
+            }),
+        )
         .await;
     });
     Served { address, stop, done, bench }

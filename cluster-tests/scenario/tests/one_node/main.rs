@@ -14,7 +14,7 @@ use std::{
 };
 
 use agora_actors::{RaftConfig, Shop, ShopConfig, World};
-use agora_api::{ApiConfig, ApiState};
+use agora_api::ApiConfig;
 use agora_history::{Answer, Basket, Call, Item, Level, NodeId, Op, Reply, RunData, RunDir};
 use agora_raft::{Boot, Member};
 use agora_scenario::{
