@@ -1,7 +1,7 @@
 //! Black-box tests of a cluster: real node processes on loopback, real clients over HTTP, real `kill -9`.
 //!
-//! This library is the harness. Each promise is a file under `tests/`, which opens with the promise
-//! that it tries to break. The modules:
+//! This library is the harness. Each promise is a file under `tests/suite/`, which opens with the
+//! promise that it tries to break. The modules:
 //!
 //! - [`cluster`]: starts, kills, pauses, stops and restarts the nodes of one cluster.
 //! - [`client`]: the HTTP client of a careful integrator. Every write carries a key and is repeated

@@ -1,6 +1,6 @@
 //! Nodes of different releases can communicate: messages are encoded and decoded as recorded.
 //!
-//! `actors/apply/tests/releases/main.rs` describes the recordings.
+//! `actors/apply/tests/releases/mod.rs` describes the recordings.
 
 mod corrections;
 #[path = "../../apply/tests/releases/files.rs"]

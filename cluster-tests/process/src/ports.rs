@@ -9,8 +9,8 @@ use std::{
 };
 
 const FIRST: u16 = 10_000;
-/// One past the last port. The clusters of `tests/released_data.rs` use 27,081 to 27,086, and the kernel's range for
-/// outgoing connections starts at 32,768.
+/// One past the last port. The clusters of `tests/suite/released_data.rs` use 27,080 to 27,086, and the
+/// kernel's range for outgoing connections starts at 32,768.
 const END: u16 = 27_000;
 
 static NEXT: AtomicU16 = AtomicU16::new(0);

@@ -17,7 +17,7 @@ pub enum Place {
     /// A test of the workspace, for bugs that no attacked cluster can reach.
     Test {
         package: &'static str,
-        /// Name of the test file, or `lib` for unit tests.
+        /// Name of a module of the test program `suite`, or `lib` for unit tests.
         test: &'static str,
     },
 }
@@ -91,19 +91,22 @@ impl Place {
                     logs: Some(Path::new(LOGS).join(&name)),
                 }
             }
-            Place::Test { package, test } => Look {
-                name: self.name(),
-                by: By::Cargo,
-                args: ["test", "-p", package]
-                    .into_iter()
-                    .chain(if *test == "lib" { vec!["--lib"] } else { vec!["--test", *test] })
-                    // Without it, cargo hides the output of successful tests.
-                    .chain(["--", "--nocapture"])
-                    .map(str::to_owned)
-                    .collect(),
-                seconds_max: TEST_SECONDS_MAX,
-                logs: None,
-            },
+            Place::Test { package, test } => {
+                let module = format!("{test}::");
+                Look {
+                    name: self.name(),
+                    by: By::Cargo,
+                    args: ["test", "-p", package]
+                        .into_iter()
+                        .chain(if *test == "lib" { vec!["--lib"] } else { vec!["--test", "suite", &module] })
+                        // Without it, cargo hides the output of successful tests.
+                        .chain(["--", "--nocapture"])
+                        .map(str::to_owned)
+                        .collect(),
+                    seconds_max: TEST_SECONDS_MAX,
+                    logs: None,
+                }
+            }
         }
     }
 }

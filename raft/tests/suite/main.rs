@@ -1,12 +1,12 @@
 //! Clusters of three to five nodes in one process. They are one program, because the engine is
 //! compiled into each test program, which takes longer than the tests.
 
-#[path = "../common/mod.rs"]
 mod common;
 
 mod addresses;
 mod cluster;
 mod damage;
+mod pace;
 mod reach;
 mod reads;
 mod snapshots;

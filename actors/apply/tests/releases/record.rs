@@ -19,7 +19,7 @@ use agora_storage::{
     entry::{CheckpointBody, EntryBuilder, EntryHeader, EntryKind},
 };
 
-use crate::{
+use super::{
     Recording, all_rows, files::hex, record_audit, record_corrections, record_fulfilment, record_payments,
     record_promotions, record_reversals, record_selling, record_visitors,
 };

@@ -11,7 +11,7 @@ use agora_domain::{
 };
 use agora_storage::{codec, entry::EntryKind};
 
-use crate::record::{ADA, CUP, Recorder, cny, transaction};
+use super::record::{ADA, CUP, Recorder, cny, transaction};
 
 const STAFF: Uid = Uid(0x19a9_ef0b_2000_0000_0001_0000_0008_0001);
 const KEY: Uid = Uid(0x19a9_ef0b_2000_0000_0001_0000_0008_0002);

@@ -9,7 +9,7 @@ use agora_domain::{
     shop::Rounding,
 };
 
-use crate::{
+use super::{
     record::{Recorder, TEA, cny},
     record_selling::{DEPOSIT_MINOR, TOTAL_MINOR, bill, place, receipt, step},
 };

@@ -11,7 +11,7 @@ use agora_domain::{
     transaction::Outcome,
 };
 
-use crate::{
+use super::{
     record::{CUP, OPEN, Recorder, TEA, transaction},
     record_payments::{paid, refund},
     record_selling::{bill, place, step},

@@ -14,7 +14,7 @@ use agora_domain::{
     transaction::Outcome,
 };
 
-use crate::{
+use super::{
     record::{Recorder, TEA, cny, transaction},
     record_selling::{TOTAL_MINOR, bill, place, receipt, step},
 };

@@ -8,7 +8,7 @@ use agora_domain::{
     shop::Rounding,
 };
 
-use crate::{
+use super::{
     record::Recorder,
     record_selling::{bill, place},
 };

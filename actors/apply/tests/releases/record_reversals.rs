@@ -9,7 +9,7 @@ use agora_domain::{
     transaction::Outcome,
 };
 
-use crate::{
+use super::{
     record::{Recorder, cny, transaction},
     record_payments::{PAYMENT, paid},
     record_selling::{bill, place, step},

@@ -18,7 +18,7 @@ use agora_domain::{
     transaction::Outcome,
 };
 
-use crate::record::{ADA, CUP, Recorder, START_MS, TEA, cny, order, transaction};
+use super::record::{ADA, CUP, Recorder, START_MS, TEA, cny, order, transaction};
 
 pub const TOTAL_MINOR: i64 = 1_200;
 pub const DEPOSIT_MINOR: i64 = 200;

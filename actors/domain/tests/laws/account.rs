@@ -9,7 +9,7 @@ use agora_domain::{
 };
 use proptest::{prelude::*, sample::Index};
 
-use crate::subject::{Subject, order_id, pick};
+use super::subject::{Subject, order_id, pick};
 
 /// Number of currencies that the account has at the beginning, one below the maximum.
 const OPEN: usize = CURRENCIES_MAX - 1;

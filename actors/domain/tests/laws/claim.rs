@@ -3,7 +3,7 @@
 use agora_domain::{Claim, ClaimCommand, ClaimEvent, Uid, claim::ClaimRefusal};
 use proptest::prelude::*;
 
-use crate::subject::Subject;
+use super::subject::Subject;
 
 const NAME: &str = "sku_code:T-1";
 

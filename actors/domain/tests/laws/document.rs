@@ -11,7 +11,7 @@ use agora_domain::{
 use proptest::{collection::vec, option, prelude::*};
 use serde_json::json;
 
-use crate::subject::Subject;
+use super::subject::Subject;
 
 const ID: Uid = Uid(9);
 /// A time after all entries of a run.

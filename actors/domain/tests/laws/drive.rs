@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use agora_domain::{Decision, Entity, Live};
 use proptest::{collection::vec, prelude::*, sample::Index};
 
-use crate::subject::{Subject, at, evolve, opened};
+use super::subject::{Subject, at, evolve, opened};
 
 /// Maximum number of steps in a run.
 const STEPS_MAX: usize = 60;

@@ -10,7 +10,7 @@ use agora_domain::{
 };
 use proptest::{prelude::*, sample::select};
 
-use crate::subject::{Subject, at, evolve, opened, order_id};
+use super::subject::{Subject, at, evolve, opened, order_id};
 
 const TTL_MS: u64 = 5_000;
 

@@ -13,7 +13,7 @@ use agora_domain::{
 };
 use proptest::{collection::vec, option, prelude::*, sample::select};
 
-use crate::{
+use super::{
     order::{close, correction, pay, ship},
     subject::{Subject, at, order_id},
 };
@@ -244,7 +244,7 @@ fn the_books_follow_every_step_and_the_order_can_be_finished() {
         vec((1..4_u32, presale()), 0..3),
         vec(prop_oneof![3 => Order::action(), 2 => correction(1)], 0..30),
     );
-    crate::holds(&runs, |(presale, held, edits, commands)| {
+    super::holds(&runs, |(presale, held, edits, commands)| {
         let mut books = Books::new(presale, held);
         assert!(edits.into_iter().all(|(quantity, presale)| books.edit(quantity, presale)));
         for command in commands {

@@ -13,7 +13,7 @@ use agora_domain::{
 };
 use proptest::{collection::vec, option, prelude::*, sample::select};
 
-use crate::{
+use super::{
     order::{correction, pay, ship},
     order_books::cny,
     subject::{Subject, at, order_id},
@@ -122,7 +122,7 @@ fn check(before: &Order, order: &Order) {
 
 #[test]
 fn every_unit_is_in_one_place_and_the_proposed_parcels_finish_the_order() {
-    crate::holds(&(prop::bool::weighted(0.5), vec(command(), 0..25)), |(is_paid, commands)| {
+    super::holds(&(prop::bool::weighted(0.5), vec(command(), 0..25)), |(is_paid, commands)| {
         let on_delivery = OrderCommand::PayOnDelivery { expected_total: None };
         let mut order = placed(&if is_paid { pay(PaymentMethod::Balance) } else { on_delivery });
         let closing = (0..5).map(|case| OrderCommand::SetCase(hold(case, [0, 0], true)));
@@ -146,7 +146,7 @@ fn every_unit_is_in_one_place_and_the_proposed_parcels_finish_the_order() {
 
 #[test]
 fn apply_keeps_the_units_consistent_with_events_of_another_history() {
-    crate::holds(&(any::<bool>(), vec((command(), select(vec![0..1, 1..2, 0..2])), 0..15)), |(is_paid, commands)| {
+    super::holds(&(any::<bool>(), vec((command(), select(vec![0..1, 1..2, 0..2])), 0..15)), |(is_paid, commands)| {
         let on_delivery = OrderCommand::PayOnDelivery { expected_total: None };
         let mut orders =
             [(); 2].map(|()| placed(&if is_paid { pay(PaymentMethod::Balance) } else { on_delivery.clone() }));

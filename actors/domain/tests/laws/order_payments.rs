@@ -14,7 +14,7 @@ use agora_domain::{
 };
 use proptest::{collection::vec, option, prelude::*, sample::select};
 
-use crate::{
+use super::{
     order::{pay, ship},
     order_books::{Books, cny, presale},
     subject::Subject,
@@ -79,7 +79,7 @@ fn check(books: &mut Books, steps: &[(OrderCommand, &str)]) {
 
 #[test]
 fn payments_and_refunds_count_once_in_any_sequence() {
-    crate::holds(&(presale(), any::<bool>(), 1..4_u32, vec(command(), 0..50)), |(presale, held, units, commands)| {
+    super::holds(&(presale(), any::<bool>(), 1..4_u32, vec(command(), 0..50)), |(presale, held, units, commands)| {
         let mut books = Books::new(presale, held);
         books.edit(units, presale);
         for mut command in commands {

@@ -1,6 +1,6 @@
 //! The laws of a single state: each command is applied before the next one is decided.
 
-use crate::subject::{Subject, evolve, opened};
+use super::subject::{Subject, evolve, opened};
 
 /// Decides and evolves each action. `look` receives each command and the state before it.
 fn fold<E: Subject>(
@@ -91,7 +91,7 @@ pub fn total<E: Subject>(events: &[E::Event]) -> Result<(), String> {
     for event in events {
         index += 1;
         let before = state.clone();
-        if E::evolve(&mut state, event, crate::subject::at(index)).is_err() {
+        if E::evolve(&mut state, event, super::subject::at(index)).is_err() {
             if state != before {
                 return Err(format!("{event:?} was rejected, but changed {before:?} to {state:?}"));
             }

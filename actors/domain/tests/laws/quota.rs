@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use agora_domain::{OrderId, Quota, QuotaCommand, QuotaEvent, quota::QuotaRefusal};
 use proptest::{prelude::*, sample::Index};
 
-use crate::subject::{Subject, order_id, pick};
+use super::subject::{Subject, order_id, pick};
 
 /// A small limit, so that the quota is often exhausted.
 const LIMIT: u64 = 6;

@@ -15,7 +15,7 @@ use agora_domain::{
 };
 use proptest::{collection::vec, prelude::*, sample::Index};
 
-use crate::subject::{at, evolve, opened, order_id, pick};
+use super::subject::{at, evolve, opened, order_id, pick};
 
 const STEPS_MAX: usize = 60;
 const SKUS: usize = 2;
@@ -285,7 +285,7 @@ impl Shop {
             Request::Pay(index) => {
                 let id = pick(&self.rows.orders, *index)?;
                 let order = self.rows.orders[&id].clone()?;
-                let pay = crate::order::pay(PaymentMethod::Balance);
+                let pay = super::order::pay(PaymentMethod::Balance);
                 if self.fault == Fault::PaysWithoutDecision {
                     let events = Order::decide(Some(&order), &pay).ok().filter(|events| !events.is_empty())?;
                     into.changes.extend(events.into_iter().map(|event| Change::Order(id, event)));
@@ -311,7 +311,7 @@ impl Shop {
             }
             Request::Ship(index) => {
                 let id = pick(&self.rows.orders, *index)?;
-                self.actors.ask_order(id, &crate::order::ship(), into)?;
+                self.actors.ask_order(id, &super::order::ship(), into)?;
                 for Line { sku, quantity, .. } in self.rows.orders[&id].clone()?.lines.iter() {
                     self.actors.ask_sku(
                         sku_of(*sku),

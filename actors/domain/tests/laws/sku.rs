@@ -15,7 +15,7 @@ use proptest::{
     sample::{Index, select},
 };
 
-use crate::subject::{Subject, order_id};
+use super::subject::{Subject, order_id};
 
 /// A small number, so that equal events are often in flight together and shortages are frequent.
 const UNITS_MAX: u32 = 4;

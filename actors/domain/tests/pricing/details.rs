@@ -6,7 +6,7 @@ use agora_domain::{
 };
 use serde_json::{Value, json};
 
-use crate::setup::{Setup, merged, ms};
+use super::setup::{Setup, merged, ms};
 
 /// Prices two teas of 100 each. The shop also has one cup of 20, and ships within China for 10.
 fn two_teas(rules: &Value, basket: &Value) -> Result<Priced, Rejection> {

@@ -9,7 +9,7 @@ use agora_domain::{
 };
 use serde_json::{Value, json};
 
-use crate::{
+use super::{
     cases::{each, of_kind, short},
     setup::{Setup, batch_id, id, merged, ms, text},
 };

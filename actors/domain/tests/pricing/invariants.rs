@@ -9,7 +9,7 @@ use agora_domain::{
 };
 use serde_json::{Value, json};
 
-use crate::{random::Dice, setup::Setup};
+use super::{random::Dice, setup::Setup};
 
 const BASKETS_PER_SHOP: u64 = 6;
 

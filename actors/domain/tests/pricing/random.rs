@@ -1,9 +1,9 @@
-//! Random shops and baskets from a seed, in the form of the [`crate::cases`].
+//! Random shops and baskets from a seed, in the form of the [`super::cases`].
 
 use agora_domain::{Uid, money::AMOUNT_MINOR_MAX, shop::Rounding, sku::QUANTITY_UNITS_MAX};
 use serde_json::{Value, json};
 
-use crate::setup::merged;
+use super::setup::merged;
 
 const SKUS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 const CATEGORIES: [&str; 3] = ["food", "tea", "cups"];

@@ -14,7 +14,7 @@ use agora_domain::{
 };
 use serde_json::{Value, json};
 
-use crate::{
+use super::{
     cases::{each, of_kind, short},
     random::Dice,
     setup::{Setup, read},

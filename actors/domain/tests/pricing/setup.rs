@@ -1,4 +1,4 @@
-//! Builds rules, counters and a basket from an input in the form of the [`crate::cases`].
+//! Builds rules, counters and a basket from an input in the form of the [`super::cases`].
 
 use std::{collections::BTreeMap, iter::successors, sync::Arc};
 
@@ -16,7 +16,7 @@ use agora_domain::{
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::cases::{each, rewrite, take};
+use super::cases::{each, rewrite, take};
 
 const HOUR_MS: i64 = 3_600_000;
 

@@ -2,7 +2,7 @@
 
 use agora_domain::Document;
 
-use crate::check;
+use super::check;
 
 #[test]
 fn a_used_document_changes_only_after_its_user_is_journalled() {

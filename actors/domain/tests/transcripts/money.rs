@@ -2,7 +2,7 @@
 
 use agora_domain::Account;
 
-use crate::check;
+use super::check;
 
 #[test]
 fn held_money_cannot_be_spent_elsewhere() {

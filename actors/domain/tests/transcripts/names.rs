@@ -2,7 +2,7 @@
 
 use agora_domain::Claim;
 
-use crate::check;
+use super::check;
 
 #[test]
 fn a_name_is_taken_once_by_concurrent_requests() {

@@ -2,7 +2,7 @@
 
 use agora_domain::Order;
 
-use crate::check;
+use super::check;
 
 #[test]
 fn an_order_is_paid_shipped_and_completed() {

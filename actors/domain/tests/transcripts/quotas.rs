@@ -2,7 +2,7 @@
 
 use agora_domain::Quota;
 
-use crate::check;
+use super::check;
 
 #[test]
 fn the_second_use_of_a_quota_of_one_is_refused() {

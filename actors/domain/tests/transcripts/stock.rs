@@ -3,7 +3,7 @@
 
 use agora_domain::{Sku, sku::SKU_LOCATIONS_MAX};
 
-use crate::check;
+use super::check;
 
 #[test]
 fn last_unit_goes_to_one_order_only() {

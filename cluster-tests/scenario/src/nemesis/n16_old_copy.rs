@@ -7,7 +7,7 @@
 //! data nor counts for entries that it lost.
 //!
 //! A restore while old nodes are running begins another history, which the checkers cannot judge.
-//! `cluster-tests/tests/backup.rs` tests it with real nodes.
+//! `cluster-tests/tests/suite/backup.rs` tests it with real nodes.
 
 use std::time::Duration;
 

@@ -16,7 +16,7 @@ use agora_cluster_tests::{
 use http::Method;
 use serde_json::json;
 
-use crate::{
+use super::{
     BINARY, PRICE, coupon_reason, create_buyers, create_promotion, index, kill_after, order_with_coupon, settle_all,
     total,
 };

@@ -1,6 +1,5 @@
 //! A small cluster in one process: real nodes and loopback sockets, disks in memory, and a state
 //! machine that records transactions.
-#![allow(dead_code)]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;

@@ -25,7 +25,7 @@ use agora_scenario::rng::Rng;
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{BINARY, PRICE, kill_after, run_all, settle_all};
+use super::{BINARY, PRICE, kill_after, run_all, settle_all};
 
 const DELIVERIES: usize = 5;
 /// Of this many orders, one is paid twice and one is not paid.

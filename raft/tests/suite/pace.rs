@@ -3,7 +3,7 @@
 //! It prints the figures and only asserts that entries are shared and fsyncs are grouped, which
 //! does not depend on the machine. `AGORA_PACE_SECONDS` sets the duration.
 
-mod common;
+use crate::common;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -15,7 +15,7 @@ use agora_cluster_tests::{
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{
+use super::{
     BINARY, PRICE, coupon_reason, create_buyers, create_promotion, index, order_with_coupon, settle_all, total,
 };
 

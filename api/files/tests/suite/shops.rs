@@ -5,7 +5,7 @@ use agora_files::{ImportAnswers, ReadFile, read_bytes};
 use serde_json::{Value, json};
 
 fn expected(name: &str) -> Value {
-    let all: Value = serde_json::from_str(include_str!("files/expected.json")).unwrap();
+    let all: Value = serde_json::from_str(include_str!("../files/expected.json")).unwrap();
     all[name].clone()
 }
 
@@ -86,14 +86,14 @@ fn check_catalogue(name: &str, bytes: &[u8]) -> ReadFile {
 
 #[test]
 fn a_shopify_export_is_read() {
-    let file = check_catalogue("shopify-products.csv", include_bytes!("files/shopify-products.csv"));
+    let file = check_catalogue("shopify-products.csv", include_bytes!("../files/shopify-products.csv"));
     assert_eq!((file.format, file.delimiter, file.header_row), ("shopify_products", Some(','), Some(1)));
     assert!(!file.has_open_questions());
 }
 
 #[test]
 fn a_german_woocommerce_export_is_read() {
-    let bytes = include_bytes!("files/woocommerce-products-german.csv");
+    let bytes = include_bytes!("../files/woocommerce-products-german.csv");
     let file = check_catalogue("woocommerce-products-german.csv", bytes);
     assert_eq!((file.format, file.delimiter), ("woocommerce_products", Some(';')));
     // Without answers, the one price with a point makes the decimal mark a question.
@@ -108,14 +108,14 @@ fn a_german_woocommerce_export_is_read() {
 
 #[test]
 fn a_google_feed_is_read() {
-    let file = check_catalogue("google-merchant-feed.xml", include_bytes!("files/google-merchant-feed.xml"));
+    let file = check_catalogue("google-merchant-feed.xml", include_bytes!("../files/google-merchant-feed.xml"));
     assert_eq!((file.format, file.header_row), ("merchant_feed", None));
 }
 
 #[test]
 fn a_shopify_inventory_changes_known_skus_only() {
     let expected = expected("shopify-inventory.csv");
-    let mut file = read(include_bytes!("files/shopify-inventory.csv"), &expected);
+    let mut file = read(include_bytes!("../files/shopify-inventory.csv"), &expected);
     let known = expected["known_skus"].as_array().unwrap();
     file.skip_unknown_skus(|code| known.iter().any(|sku| sku == code));
     let report = serde_json::to_value(file.report(100)).unwrap();

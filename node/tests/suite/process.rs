@@ -1,9 +1,6 @@
 //! A node as the process that an operator runs: signals, logs that cannot be written, few open files,
 //! and commands whose reader leaves early.
 
-mod machine;
-mod tls;
-
 use std::{
     fs::{self, File, Permissions},
     io::{BufRead, BufReader, ErrorKind, Write},
@@ -16,7 +13,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use machine::{Machine, Process, agora, free_ports, wait_for};
+use crate::machine::{Machine, Process, agora, free_ports, wait_for};
 use rustix::process::Signal;
 
 /// A pipe whose reader is closed.

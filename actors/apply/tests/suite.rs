@@ -1,0 +1,4 @@
+//! Applies new entries, and those that earlier releases have recorded.
+
+mod entries;
+mod releases;

@@ -1,0 +1,4 @@
+//! Reads files of every format, and exports of other shops.
+
+mod formats;
+mod shops;

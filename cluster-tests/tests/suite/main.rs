@@ -1,0 +1,24 @@
+//! Clusters of real processes on loopback, with one module per promise. They are one program,
+//! because each program compiles and links the harness again.
+
+mod backup;
+mod bad_input;
+mod bench;
+mod command_line;
+mod consistency;
+mod documents;
+mod group_commit;
+mod idempotency;
+mod large_state;
+mod leader_killed;
+mod life_of_an_order;
+mod membership;
+mod no_oversell;
+mod no_quorum;
+mod overload;
+mod passivation;
+mod races;
+mod released_data;
+mod restart;
+mod snapshot_memory;
+mod upgrade;

@@ -1,0 +1,6 @@
+//! The binary `agora`, started as a process.
+
+mod cli;
+mod machine;
+mod process;
+mod tls;
