@@ -89,7 +89,7 @@ struct OverlayShared<B> {
     /// Number of flushes started (`begun`) and finished (`over`).
     begun: AtomicU64,
     over: AtomicU64,
-    /// Latest statistics of the store, from a moment when no flush was in progress.
+    /// Latest statistics of the store, no older than the flush before the one in progress.
     base_stats: Mutex<RowStats>,
     /// Error after which nothing can be written any more.
     failed: OnceLock<String>,
@@ -129,6 +129,7 @@ impl<B: Base> Overlay<B> {
         let writer =
             OverlayWriter { reader, ingesting: false, urgency: FlushUrgency::Nothing, buckets: buckets_of(&*view) };
         let state = OverlayState { base: view, frozen: Vec::new(), active: Vec::new(), keys, version };
+        let base_stats = Mutex::new(base.stats());
         let shared = Arc::new(OverlayShared {
             base,
             state: RwLock::new(Arc::new(state)),
@@ -142,7 +143,7 @@ impl<B: Base> Overlay<B> {
             commits: AtomicU64::new(0),
             begun: AtomicU64::new(0),
             over: AtomicU64::new(0),
-            base_stats: Mutex::default(),
+            base_stats,
             failed: OnceLock::new(),
             commit_longest_us: AtomicU64::new(0),
         });
@@ -254,6 +255,9 @@ impl<B: Base> OverlayShared<B> {
             (state.active.clone(), state.version)
         };
         self.begun.fetch_add(1, Ordering::AcqRel);
+        // Under load one flush follows the other, and `stats` finds no moment to read them itself.
+        let stats = self.base.stats();
+        *self.base_stats.lock() = stats;
         // Starts with the smallest, so that large runs are merged only once.
         let merge = |newer: Arc<Run>, older: Arc<Run>| Arc::new(Run::merge(&older, &newer));
         let merged = runs.into_iter().rev().reduce(merge).unwrap_or_default();

@@ -120,6 +120,18 @@ fn what_is_committed_is_read_at_once_and_written_together() {
 }
 
 #[test]
+fn statistics_during_a_flush_include_earlier_flushes() {
+    let scene = scene(1_000_000);
+    for index in 1..=2 {
+        scene.rows.commit(batch(index)).unwrap();
+        scene.rows.sync().unwrap();
+    }
+    let _flush_in_progress = scene.rows.shared.flushing.lock();
+    let stats = scene.rows.stats();
+    assert!(stats.bytes_written > 0 && stats.rows_approximate > 0, "{stats:?}");
+}
+
+#[test]
 fn runs_are_few_however_many_batches_there_are() {
     let scene = scene(100_000_000);
     for index in 1..=2_000 {
@@ -144,7 +156,7 @@ fn a_commit_waits_for_room_and_memory_stays_bounded() {
         });
         // Waits until commits block, because frozen and newer runs have both reached their limit.
         let mut last = u64::MAX;
-        while last != done.load(Ordering::Acquire) {
+        while last == 0 || last != done.load(Ordering::Acquire) {
             last = done.load(Ordering::Acquire);
             std::thread::sleep(Duration::from_millis(200));
         }
