@@ -1,7 +1,7 @@
 //! A node and its machine: process, disk, clock and configuration.
 //!
-//! All functions block. The lock of a machine is held for a single action, never while pending for
-//! a node's response.
+//! All functions but [`Machine::is_up`] block. The lock of a machine is held for a single action,
+//! never while waiting for a node's response.
 
 use std::{
     ffi::OsString,
@@ -10,14 +10,17 @@ use std::{
     os::unix::process::{CommandExt, ExitStatusExt},
     path::{Path, PathBuf},
     process::{Child, Command, ExitStatus, Stdio},
-    sync::{Mutex, MutexGuard},
+    sync::{
+        Mutex, MutexGuard,
+        atomic::{AtomicI32, Ordering},
+    },
     thread,
     time::{Duration, Instant, SystemTime},
 };
 
 use agora_history::{Micros, NodeId};
 use agora_scenario::cluster::{Damage, DiskFault, Part, Syscall};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 
 use crate::{
     clock,
@@ -86,6 +89,8 @@ pub struct Machine {
     /// Length of its log before this machine was created.
     log_from: u64,
     state: Mutex<State>,
+    /// Id of its latest process, or 0.
+    last_pid: AtomicI32,
 }
 
 /// A process that exited although it was neither stopped nor killed.
@@ -155,7 +160,7 @@ impl Machine {
             trap: None,
             pending: None,
         };
-        let machine = Machine { node, dir, volume, log_from, state: Mutex::new(state) };
+        let machine = Machine { node, dir, volume, log_from, state: Mutex::new(state), last_pid: AtomicI32::new(0) };
         machine.empty_data()?;
         machine.set_clock(0)?;
         machine.configure(common, common.lineage)?;
@@ -180,8 +185,16 @@ impl Machine {
     }
 
     /// Returns whether its process is running.
+    ///
+    /// The runtime of the clients calls this, so it does not wait for the lock. An action holds that
+    /// for seconds while a tracer detaches or a disk is mounted, which would look like an outage.
     pub fn is_up(&self) -> bool {
-        self.lock().pid().is_some()
+        match self.state.try_lock() {
+            Ok(mut state) => state.pid().is_some(),
+            Err(_) => {
+                Pid::from_raw(self.last_pid.load(Ordering::Relaxed)).is_some_and(|pid| test_kill_process(pid).is_ok())
+            }
+        }
     }
 
     fn configure(&self, common: &Common, lineage: u128) -> Result<(), String> {
@@ -241,7 +254,9 @@ impl Machine {
             // Only this process handles Ctrl-C.
             .process_group(0);
         clock::follow(&mut command, &self.dir.join("clock"));
-        state.child = Some(command.spawn().map_err(|error| format!("nsenter: {error}"))?);
+        let child = command.spawn().map_err(|error| format!("nsenter: {error}"))?;
+        self.last_pid.store(Pid::from_child(&child).as_raw_nonzero().get(), Ordering::Relaxed);
+        state.child = Some(child);
         match state.pending.take() {
             Some(Pending::Fault(fault)) => self.break_now(&mut state, fault),
             Some(Pending::Crash { call, n }) => self.trap_now(&mut state, call, n),
@@ -526,7 +541,9 @@ impl State {
 
     fn mend(&mut self) -> Result<(), String> {
         self.pending = None;
-        self.trap = None;
+        if let Some(trap) = self.trap.take() {
+            trap.detach();
+        }
         match self.broken.take() {
             // The file that filled it was lost with the power.
             Some(Broken::Full(filler)) if !filler.exists() => Ok(()),

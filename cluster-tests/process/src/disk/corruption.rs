@@ -394,7 +394,8 @@ impl Bench {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         self.lab.kill(node);
-        let (_, trace) = tracer.detach_with_trace();
+        let (_, trace) =
+            tokio::task::spawn_blocking(move || tracer.detach_with_trace()).await.map_err(|error| error.to_string())?;
         // A node that writes the rows of each entry while applying it already has the entry in its
         // log.
         Ok(if applied >= last || trace.contains("<agora-apply>") { last } else { 0 })

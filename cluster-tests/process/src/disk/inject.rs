@@ -21,8 +21,7 @@ use agora_scenario::cluster::Syscall;
 
 /// Time to attach on a busy machine.
 const ATTACH_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time for a tracer to detach before it is killed. The wait can block the clients, so it must stay
-/// well below the time without writes that C10 allows.
+/// Time for a tracer to detach before it is killed.
 const DETACH_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum number of paths in a selection.
 pub const PATHS_MAX: usize = 512;
@@ -126,7 +125,11 @@ impl Injection {
     }
 }
 
-/// A running strace. Dropping it removes the fault, and the node continues.
+/// A running strace. [`Tracer::detach`] removes the fault from a running node. It blocks, so it
+/// must not be called on the runtime of the clients.
+///
+/// Dropping it kills strace without waiting for the node, which may then see a wrong result of the
+/// call that was being changed. That is for nodes that have exited or were killed.
 pub struct Tracer {
     child: Child,
     trace: PathBuf,
@@ -168,6 +171,10 @@ impl Tracer {
             }
             std::thread::sleep(POLL);
         }
+        self.kill();
+    }
+
+    fn kill(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -175,7 +182,7 @@ impl Tracer {
 
 impl Drop for Tracer {
     fn drop(&mut self) {
-        self.end();
+        self.kill();
     }
 }
 
