@@ -9,7 +9,7 @@ use std::{
     fs::File,
     ops::Deref,
     path::Path,
-    process::{Child, Command, ExitStatus, Stdio},
+    process::{Child, ExitStatus, Stdio},
     sync::{
         Arc, Weak,
         atomic::{AtomicBool, Ordering},
@@ -24,6 +24,7 @@ use serde_json::Value;
 use crate::{
     client::{Answer, Call, Client, Endpoint, Reply},
     config::{ADMIN_KEY, Overrides, SHOP_KEY},
+    environment,
 };
 
 /// Time to elect a leader on a machine that is busy with other tests.
@@ -340,7 +341,7 @@ impl Killed {
     /// If it does not start.
     pub fn node(binary: &str, config: &Path, log: &Path) -> Killed {
         let log = File::create(log).expect("a log file");
-        let child = Command::new(binary)
+        let child = environment::command(binary)
             .args(["start", "--exit-with-stdin", "--config"])
             .arg(config)
             .stdin(Stdio::piped())

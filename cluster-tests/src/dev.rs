@@ -4,7 +4,7 @@ use std::{
     fs::File,
     io::{BufRead, BufReader},
     path::Path,
-    process::{Command, Stdio},
+    process::Stdio,
     time::Duration,
 };
 
@@ -14,6 +14,7 @@ use serde_json::Value;
 use crate::{
     client::{Client, Endpoint},
     cluster::{Killed, wait_exit},
+    environment,
     shop::text,
 };
 
@@ -26,7 +27,7 @@ pub struct Dev {
 
 impl Dev {
     pub fn start(binary: &str, data: &Path, port: u16, more: &[&str]) -> Dev {
-        let child = Command::new(binary)
+        let child = environment::command(binary)
             .args(["dev", "--json", "--http-port", &port.to_string(), "--data-dir"])
             .arg(data)
             .args(more)

@@ -28,4 +28,4 @@ pub mod raw;
 pub mod settings;
 pub mod shop;
 
-pub use agora_process::{config, ports};
+pub use agora_process::{config, environment, ports};

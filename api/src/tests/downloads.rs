@@ -47,7 +47,11 @@ impl Server {
         let mut hosts: Vec<SocketAddr> = lookup_host(("localhost", 0)).await.unwrap().collect();
         hosts.dedup();
         for host in hosts {
-            let listener = TcpListener::bind(SocketAddr::new(host.ip(), port)).await.unwrap();
+            let listener = match TcpListener::bind(SocketAddr::new(host.ip(), port)).await {
+                // Many containers list `::1` as localhost without having IPv6.
+                Err(error) if host.is_ipv6() && error.kind() != std::io::ErrorKind::AddrInUse => continue,
+                bound => bound.unwrap(),
+            };
             port = listener.local_addr().unwrap().port();
             tokio::spawn(axum::serve(listener, router.clone()).into_future());
         }

@@ -23,6 +23,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     config::{self, Founding, Overrides, Place},
+    environment,
     machine::NodeProgram,
     ports,
     volume::Volume,
@@ -65,6 +66,7 @@ impl Lab {
         overrides: Overrides,
     ) -> Result<Lab, String> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
+        environment::raise_open_files();
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let lineage = u128::from(std::process::id()) << 32 | u128::from(number) | 1 << 100;
         let mut lab = Lab {
@@ -162,7 +164,7 @@ impl Lab {
 
     /// Returns whether a node's process is running. Does not consume its exit status.
     pub fn runs(&self, id: u64) -> bool {
-        self.pid(id).is_some_and(|pid| state_of(pid).is_some_and(|state| state != 'Z'))
+        self.pid(id).is_some_and(is_running)
     }
 
     /// Starts a node with its current directory.
@@ -187,7 +189,7 @@ impl Lab {
     /// If the process cannot be started or does not stop.
     pub fn start_held(&self, id: u64) -> Result<u32, String> {
         let begun = self.command(id, START);
-        let mut command = Command::new("sh");
+        let mut command = environment::command("sh");
         command.args(["-c", "kill -STOP $$; exec \"$0\" \"$@\""]).arg(begun.get_program()).args(begun.get_args());
         command.envs(begun.get_envs().filter_map(|(name, value)| Some((name, value?))));
         self.spawn(id, command)?;
@@ -218,7 +220,7 @@ impl Lab {
     }
 
     fn command_of(&self, program: &NodeProgram, id: u64, words: &[&str]) -> Command {
-        let mut command = Command::new(&program.exe);
+        let mut command = environment::command(&program.exe);
         command.args(&program.prefix).args(words).arg("--config").arg(self.config_path(id));
         command.envs(program.env.iter().map(|(name, value)| (name, value)));
         command
@@ -351,6 +353,12 @@ impl Drop for Lab {
             self.forget(id);
         }
     }
+}
+
+/// Returns whether a process exists and has not exited. In a container without an init process, an
+/// orphan stays a zombie permanently.
+pub fn is_running(pid: u32) -> bool {
+    state_of(pid).is_some_and(|state| state != 'Z')
 }
 
 fn state_of(pid: u32) -> Option<char> {

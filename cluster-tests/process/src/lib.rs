@@ -27,6 +27,7 @@ pub mod client;
 pub mod clock;
 pub mod config;
 pub mod disk;
+pub mod environment;
 pub mod exits;
 pub mod inside;
 mod kernel;

@@ -9,7 +9,7 @@ use std::{
     io,
     os::unix::process::{CommandExt, ExitStatusExt},
     path::{Path, PathBuf},
-    process::{Child, Command, ExitStatus, Stdio},
+    process::{Child, ExitStatus, Stdio},
     sync::{
         Mutex, MutexGuard,
         atomic::{AtomicI32, Ordering},
@@ -30,6 +30,7 @@ use crate::{
         faults::{self, Broken, Target},
         inject::Tracer,
     },
+    environment,
     exits::{self, BugReport, Exit},
     net::Network,
     volume::Volume,
@@ -236,7 +237,7 @@ impl Machine {
         state.life_from = length(&state.log);
         (state.is_stopping, state.was_trapped, state.loses_power) = (false, false, false);
         let program = &common.programs[state.program];
-        let mut command = Command::new("nsenter");
+        let mut command = environment::command("nsenter");
         // `ip netns exec` would keep a copy of all mounts, and so of other nodes' disks.
         command
             .arg(format!("--net={}", Network::space(self.node)))

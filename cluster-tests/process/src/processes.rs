@@ -17,6 +17,7 @@ use tokio::{io::AsyncWriteExt, net::TcpStream, task::JoinSet};
 use crate::{
     client::Clients,
     config::{self, ADMIN_KEY, Overrides, PEER_PORT, SHOP_KEY},
+    environment,
     exits::{BugReport, Exit},
     inside::Inside,
     machine::{Common, Machine, NodeProgram},
@@ -110,7 +111,7 @@ impl Processes {
     pub fn prepare(inside: Inside, settings: Settings) -> Result<Processes, String> {
         let dir = std::path::absolute(&settings.dir).map_err(|error| error.to_string())?;
         std::fs::create_dir_all(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;
-        raise_open_files();
+        environment::raise_open_files();
         let common = Common {
             dir,
             founders: settings.nodes,
@@ -425,11 +426,4 @@ async fn open_raw(address: &str, bytes: &Bytes) -> Result<TcpStream, String> {
     // The node may close the connection, which is a valid response.
     let _ = stream.write_all(bytes).await;
     Ok(stream)
-}
-
-/// Raises the limit of open files, because nodes and clients have thousands of sockets.
-fn raise_open_files() {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limit = getrlimit(Resource::Nofile);
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum });
 }

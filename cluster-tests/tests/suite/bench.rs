@@ -3,7 +3,7 @@
 
 use std::{path::Path, process::Stdio, time::Duration};
 
-use agora_cluster_tests::{cluster::Cluster, config::Overrides};
+use agora_cluster_tests::{cluster::Cluster, config::Overrides, environment};
 use serde_json::Value;
 use tokio::{process::Command, time::timeout};
 
@@ -15,11 +15,8 @@ const SMALL: &str = "--connections 8 --accounts 5 --json";
 
 /// Runs the benchmark and returns its figures.
 async fn bench(words: &str, more: &[&Path]) -> Value {
-    let mut command = Command::new(BINARY);
+    let mut command = Command::from(environment::command(BINARY));
     command.arg("bench").args(words.split(' ')).args(SMALL.split(' ')).args(more);
-    for name in ["AGORA_ENDPOINTS", "AGORA_SHOP_KEY", "AGORA_ADMIN_KEY"] {
-        command.env_remove(name);
-    }
     command.stdin(Stdio::null()).kill_on_drop(true);
     let output = timeout(TIMEOUT, command.output()).await.expect("the run takes too long").expect("it runs");
     let printed = String::from_utf8_lossy(&output.stderr);

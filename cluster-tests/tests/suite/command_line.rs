@@ -4,7 +4,6 @@
 
 use std::{
     path::Path,
-    process::Command,
     time::{Duration, Instant},
 };
 
@@ -13,10 +12,11 @@ use agora_cluster_tests::{
     cluster::{Cluster, Killed, wait_exit},
     config::Overrides,
     dev::Dev,
-    ports,
+    environment, ports,
     shop::{create_account, place, read, stock, stocked_sku, text},
 };
-use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+use agora_process::lab::is_running;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
@@ -68,7 +68,7 @@ async fn nodes_do_not_outlive_a_dev_that_was_killed() {
     dev.child.0.kill().expect("kill -9 of an own child");
     dev.child.0.wait().expect("the end of an own child");
     let deadline = Instant::now() + Duration::from_secs(30);
-    while test_kill_process(pids[0]).is_ok() {
+    while is_running(pids[0].as_raw_nonzero().get().unsigned_abs()) {
         assert!(Instant::now() < deadline, "a node outlives its parent");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
@@ -80,7 +80,7 @@ async fn the_files_of_init_start_a_cluster() {
     let files = dir.path().join("config");
     let (http, peer) = (ports::free_row(3), ports::free_row(3));
     let init = |dir: &Path| {
-        Command::new(BINARY)
+        environment::command(BINARY)
             .args([
                 "init",
                 "--nodes",
@@ -140,7 +140,7 @@ async fn the_command_line_shows_and_changes_a_cluster() {
     let leader = cluster.wait_ready().await;
     let follower = cluster.follower().await;
     let run = |node: u64, words: &[&str]| {
-        let mut command = Command::new(BINARY);
+        let mut command = environment::command(BINARY);
         command.args(words).args([
             "--endpoints",
             &cluster.http(node),
@@ -179,7 +179,7 @@ async fn the_command_line_shows_and_changes_a_cluster() {
         assert!(Instant::now() < deadline, "leadership was not transferred");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let wrong = Command::new(BINARY)
+    let wrong = environment::command(BINARY)
         .args([
             "cluster",
             "status",

@@ -2,13 +2,12 @@
 //! digest, the benchmark runs on a copy without changing it, and its nodes start with the data,
 //! accept orders and still verify.
 
-use std::{
-    path::Path,
-    process::{Command, Stdio},
-    time::Duration,
-};
+use std::{path::Path, process::Stdio, time::Duration};
 
-use agora_cluster_tests::cluster::{Killed, wait_exit};
+use agora_cluster_tests::{
+    cluster::{Killed, wait_exit},
+    environment,
+};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -18,11 +17,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// Runs a command and returns the JSON that it prints.
 fn agora(words: &str, dir: &Path) -> Value {
     let place = dir.to_str().expect("a path");
-    let mut command = Command::new(BINARY);
+    let mut command = environment::command(BINARY);
     command.args(words.split(' ').map(|word| word.replace("DIR", place))).stdin(Stdio::null());
-    for name in ["AGORA_ENDPOINTS", "AGORA_SHOP_KEY", "AGORA_ADMIN_KEY"] {
-        command.env_remove(name);
-    }
     let output = command.output().expect("it runs");
     let printed = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{words}: {printed}");
@@ -57,11 +53,7 @@ fn a_filled_shop_can_be_used_like_any_other() {
     assert_eq!(verified(&dir), before, "the benchmark changed the original");
 
     // Starts the nodes with the original data, as an operator would.
-    let start = |id: u64| {
-        let config = dir.join(format!("n{id}.toml"));
-        let child = Command::new(BINARY).args(["start", "--config"]).arg(config).stdin(Stdio::null()).spawn();
-        Killed(child.expect("a node"))
-    };
+    let start = |id| Killed::node(BINARY, &dir.join(format!("n{id}.toml")), &root.path().join(format!("n{id}.log")));
     let mut nodes = [1, 2, 3].map(start);
     let words = "bench orders --config DIR/n1.toml --skus 3 --accounts 2 --connections 2 --seconds 1 --warmup 0 --json";
     let figures = agora(words, &dir);

@@ -5,7 +5,7 @@
 //! one or all at once, and the command line finds a node that responds.
 
 use std::{
-    process::{Command, Output},
+    process::Output,
     time::{Duration, Instant},
 };
 
@@ -14,6 +14,7 @@ use agora_cluster_tests::{
     client::{Answer, Call, Client, Reply, Verdict},
     cluster::{Cluster, SETTLE_TIMEOUT},
     config::{ADMIN_KEY, Overrides},
+    environment,
     load::{Crowd, rush},
     ports,
     settings::scaled,
@@ -315,7 +316,7 @@ async fn a_command_finds_a_node_that_responds() {
 fn agora(cluster: &Cluster, nodes: &[u64], words: &[&str]) -> Output {
     let endpoints: Vec<String> = nodes.iter().map(|id| cluster.http(*id)).collect();
     let access = ["--endpoints", &endpoints.join(","), "--admin-key", ADMIN_KEY];
-    Command::new(BINARY).arg("cluster").args(words).args(access).output().expect("agora")
+    environment::command(BINARY).arg("cluster").args(words).args(access).output().expect("agora")
 }
 
 /// Replaces an address in the configuration of a node.

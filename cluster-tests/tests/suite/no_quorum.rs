@@ -5,7 +5,7 @@
 //! can be corrected.
 
 use std::{
-    process::{Command, Output},
+    process::Output,
     time::{Duration, Instant},
 };
 
@@ -13,7 +13,7 @@ use agora_cluster_tests::{
     client::{Attempt, Call, Client, Reply, Verdict, fresh_key},
     cluster::{Cluster, SETTLE_TIMEOUT},
     config::{ADMIN_KEY, Overrides},
-    ports,
+    environment, ports,
     shop::{create_account, order_body, place, stock, stocked_sku, text},
 };
 
@@ -158,7 +158,7 @@ fn change_peer_port(cluster: &Cluster, id: u64) -> String {
 fn agora(cluster: &Cluster, words: &[&str]) -> Output {
     let endpoints: Vec<String> = (1..=3).map(|id| cluster.http(id)).collect();
     let access = ["--endpoints", &endpoints.join(","), "--admin-key", ADMIN_KEY];
-    Command::new(BINARY).arg("cluster").args(words).args(access).output().expect("agora")
+    environment::command(BINARY).arg("cluster").args(words).args(access).output().expect("agora")
 }
 
 /// Sends a write to the survivor every 100 ms without waiting for the responses. Returns all keys

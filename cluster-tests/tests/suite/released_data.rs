@@ -9,6 +9,7 @@
 
 use std::{
     fs,
+    net::TcpListener,
     path::{Path, PathBuf},
     process::Command,
     time::{Duration, Instant},
@@ -29,9 +30,13 @@ const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
 const NODES: [u64; 3] = [1, 2, 3];
 /// The first port of every fixture.
 const HTTP_PORT: u16 = 27_081;
-/// Interval of the timer for unpaid orders. The order in each fixture is overdue, so it expires
-/// only after this time, and the state can be compared before.
-const TIMER_TICK_MS: i64 = 60_000;
+/// The process that listens on this port may use those of the fixtures.
+const GUARD_PORT: u16 = HTTP_PORT - 1;
+/// Maximum time to wait for the same test in another checkout.
+const GUARD_TIMEOUT: Duration = Duration::from_secs(600);
+/// Interval of the timer, longer than all timeouts of a fixture together. Unpaid orders, open cases
+/// and shipments of the fixtures are overdue sooner or later, and must stay as they were recorded.
+const TIMER_TICK_MS: i64 = 3_600_000;
 
 /// The nodes of an unpacked fixture, with their original addresses and configurations, which a
 /// `Cluster` would replace.
@@ -266,9 +271,22 @@ async fn refund(client: &Client, request: Value) -> i64 {
     refund["amount"]["amount"].as_i64().expect("an amount")
 }
 
+/// Waits until no other run of this test uses the ports of the fixtures.
+async fn reserve_ports() -> TcpListener {
+    let deadline = Instant::now() + GUARD_TIMEOUT;
+    loop {
+        match TcpListener::bind(("127.0.0.1", GUARD_PORT)) {
+            Ok(guard) => return guard,
+            Err(error) => assert!(Instant::now() < deadline, "port {GUARD_PORT} is not free: {error}"),
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
 /// A single test, because the nodes of all fixtures have the same addresses.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_data_opens_and_reads_as_before() {
+    let _ports = reserve_ports().await;
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/released");
     let entries = fs::read_dir(releases).expect("fixtures").map(|entry| entry.expect("an entry").path());
     for release in entries.filter(|path| path.is_dir()) {

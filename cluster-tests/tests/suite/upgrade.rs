@@ -9,7 +9,6 @@
 use std::{
     collections::BTreeSet,
     path::Path,
-    process::Command,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -22,6 +21,7 @@ use agora_cluster_tests::{
     client::{Call, Client},
     cluster::{Cluster, SETTLE_TIMEOUT},
     config::{ADMIN_KEY, Overrides},
+    environment,
     money::Books,
     settings::scaled,
     shop::{act, create_account, fund, number, order, orders_of, place, stock, stocked_sku, text},
@@ -169,7 +169,7 @@ async fn rejects_new_requests(client: &Client, node: u64, calls: &[Call]) {
 /// Runs `agora cluster upgrade` with all nodes. Returns whether it succeeded, and its output.
 fn upgrade(cluster: &Cluster, options: &[&str]) -> (bool, String) {
     let endpoints: Vec<String> = cluster.endpoints().into_iter().map(|(_, address)| address).collect();
-    let output = Command::new(BINARY)
+    let output = environment::command(BINARY)
         .args(["cluster", "upgrade", "--endpoints", &endpoints.join(","), "--admin-key", ADMIN_KEY])
         .args(options)
         .output()

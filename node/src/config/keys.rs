@@ -301,7 +301,15 @@ pub const KEYS: &[Key] = &[
         "Writes being decided or waiting for their outcome at once, at most; fewer while they take long. Beyond it the \
          answer is 503 OVERLOADED.",
     ),
-    number("shop", "timer_tick_ms", 200, 10, 60_000, "ms", "How often the leader looks for orders whose time ran out."),
+    number(
+        "shop",
+        "timer_tick_ms",
+        200,
+        10,
+        3_600_000,
+        "ms",
+        "How often the leader looks for orders whose time ran out.",
+    ),
     number(
         "limits",
         "shop_key_per_minute",

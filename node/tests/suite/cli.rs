@@ -7,12 +7,10 @@ use std::{
     process::{Command, Output, Stdio},
 };
 
+use crate::machine;
+
 fn agora(words: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_agora"));
-    for name in ["AGORA_ENDPOINTS", "AGORA_SHOP_KEY", "AGORA_ADMIN_KEY", "AGORA_PEER_SECRET"] {
-        command.env_remove(name);
-    }
-    command.args(words).output().expect("the binary runs")
+    machine::agora(&[], words).output().expect("the binary runs")
 }
 
 /// The command ends with `code`, and standard error holds `words`.

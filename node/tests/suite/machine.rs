@@ -22,12 +22,18 @@ const STEP: Duration = Duration::from_millis(20);
 /// Ports below those that the kernel gives to outgoing connections.
 const PORTS: std::ops::Range<u16> = 10_000..27_000;
 
-/// `agora` with arguments, started by another program if one is given, such as `nohup`. Variables that
-/// a developer may have set have no effect.
+/// `agora` with arguments, started by another program if one is given, such as `nohup`.
 pub fn agora(by: &[&str], words: &[&str]) -> Command {
     let line = [by, &[env!("CARGO_BIN_EXE_agora")], words].concat();
-    let mut command = Command::new(line[0]);
-    command.args(&line[1..]).stdin(Stdio::null());
+    let mut command = command(line[0]);
+    command.args(&line[1..]);
+    command
+}
+
+/// A program without input, and without the variables that a developer may have set for `agora`.
+pub fn command(program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.stdin(Stdio::null());
     for name in ["AGORA_ENDPOINTS", "AGORA_SHOP_KEY", "AGORA_ADMIN_KEY", "AGORA_PEER_SECRET"] {
         command.env_remove(name);
     }

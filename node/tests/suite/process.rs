@@ -10,11 +10,13 @@ use std::{
         unix::{fs::PermissionsExt, net::UnixStream},
     },
     path::Path,
-    process::{Command, Stdio},
+    process::Stdio,
 };
 
-use crate::machine::{Machine, Process, agora, free_ports, wait_for};
 use rustix::process::Signal;
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::machine::{Machine, Process, agora, command, free_ports, wait_for};
 
 /// A pipe whose reader is closed.
 fn closed_pipe() -> Stdio {
@@ -31,6 +33,15 @@ fn full_stream() -> (Stdio, UnixStream) {
     assert_eq!(full.kind(), ErrorKind::WouldBlock);
     writer.set_nonblocking(false).unwrap();
     (OwnedFd::from(writer).into(), reader)
+}
+
+/// Gives the processes that are started from now on the default action for SIGHUP. They would
+/// inherit that `nohup` has made this process ignore it, but they cannot inherit a handler.
+fn stop_ignoring_sighup() {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().unwrap();
+    let _entered = runtime.enter();
+    // The handler stays installed for the life of the process.
+    drop(signal(SignalKind::hangup()).unwrap());
 }
 
 #[test]
@@ -81,6 +92,7 @@ fn a_limit_without_room_for_a_node_is_one_line() {
 
 #[test]
 fn sighup_does_not_stop_a_service() {
+    stop_ignoring_sighup();
     let machine = Machine::new();
     fs::set_permissions(&machine.config, Permissions::from_mode(0o644)).unwrap();
     let mut node = Process::start(&mut machine.start(&["setsid"]));
@@ -94,15 +106,12 @@ fn sighup_does_not_stop_a_service() {
 
 #[test]
 fn a_node_stops_in_order_when_its_terminal_is_closed() {
+    stop_ignoring_sighup();
     let machine = Machine::new();
-    let line = format!(
-        "exec {} start --config {} 2> {}",
-        env!("CARGO_BIN_EXE_agora"),
-        machine.config.display(),
-        machine.log_path().display()
-    );
-    let mut script = Command::new("script");
-    script.args(["-qec", &line, "/dev/null"]).stdin(Stdio::null()).stdout(Stdio::null());
+    let mut script = command("script");
+    script.args(["-qec", r#"exec "$NODE" start --config "$CONFIG" 2> "$LOG""#, "/dev/null"]);
+    script.env("SHELL", "/bin/sh").env("NODE", env!("CARGO_BIN_EXE_agora"));
+    script.env("CONFIG", &machine.config).env("LOG", machine.log_path()).stdout(Stdio::null());
     let mut terminal = Process::start(&mut script);
     machine.wait_ready(&mut terminal);
     terminal.stop(Signal::KILL);
@@ -127,6 +136,8 @@ fn a_readable_file_without_secrets_is_no_reason_for_a_warning() {
     let mut secrets = toml::Table::new();
     machine.edit(|config| {
         secrets = config.remove("keys").unwrap().as_table().unwrap().clone();
+        // A node warns if the system allows fewer open files than its connections need.
+        config["http"].as_table_mut().unwrap().insert("connections_max".to_owned(), 100.into());
     });
     fs::set_permissions(&machine.config, Permissions::from_mode(0o644)).unwrap();
     let mut command = machine.start(&[]);
