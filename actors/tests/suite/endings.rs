@@ -124,18 +124,16 @@ async fn the_age_of_a_bounded_read_includes_its_waiting_time() {
     let shop = shop().await;
     let (sku, _) = sku_and_buyer(&shop, 1).await;
     let now = shop.read(Consistency::Linearizable, None, soon()).await.unwrap().index();
-    let writer = tokio::spawn({
-        let shop = shop.clone();
-        async move {
-            tokio::time::sleep(LATER).await;
-            answer(&shop, Command::AdjustStock { sku, delta: 1, reason: String::new() }).await;
-        }
-    });
+    let writer = async {
+        tokio::time::sleep(LATER).await;
+        answer(&shop, Command::AdjustStock { sku, delta: 1, reason: String::new() }).await;
+    };
     let bounded = Consistency::Bounded { max_staleness: Duration::from_secs(20) };
-    let view = shop.read(bounded, Some(now + 1), soon()).await.unwrap();
+    // The read is polled first, so it has begun when the writer's pause begins.
+    let (view, ()) = tokio::join!(shop.read(bounded, Some(now + 1), soon()), writer);
+    let view = view.unwrap();
     assert!(view.index() > now);
     assert!(view.staleness().unwrap() >= LATER - Duration::from_millis(50), "{:?}", view.staleness());
-    writer.await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

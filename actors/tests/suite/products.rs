@@ -5,7 +5,7 @@ use std::{
     collections::BTreeSet,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
 };
@@ -322,9 +322,11 @@ async fn a_product_with_many_skus_is_archived_under_load() {
     let new_account = Command::CreateAccount { name: "A".into(), kind: AccountKind::Customer };
     let Answer::Account(buyer) = submit(&shop, new_account).await.unwrap().answer else { panic!("an account") };
     let (buyer, is_over) = (buyer.id, Arc::new(AtomicBool::new(false)));
+    let all_placed = Arc::new(AtomicUsize::new(0));
     let buyers: Vec<_> = (0..500)
         .map(|turn| {
             let (shop, skus, is_over) = (shop.clone(), skus.clone(), Arc::clone(&is_over));
+            let all_placed = Arc::clone(&all_placed);
             tokio::spawn(async move {
                 let mut placed = 0;
                 while !is_over.load(Ordering::Relaxed) {
@@ -333,7 +335,10 @@ async fn a_product_with_many_skus_is_archived_under_load() {
                     let (coupon_codes, note) = (Vec::new(), String::new());
                     let order = PlaceOrder { account: buyer, items, coupon_codes, hold_balance: false, note };
                     match submit(&shop, Command::PlaceOrder(order)).await.unwrap().answer {
-                        Answer::Order { .. } => placed += 1,
+                        Answer::Order { .. } => {
+                            placed += 1;
+                            all_placed.fetch_add(1, Ordering::Relaxed);
+                        }
                         Answer::Refused(Rejection::NotSellable(_)) => break,
                         other => panic!("{other:?}"),
                     }
@@ -342,7 +347,11 @@ async fn a_product_with_many_skus_is_archived_under_load() {
             })
         })
         .collect();
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    // The load is steady once there are as many orders as buyers.
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while all_placed.load(Ordering::Relaxed) < buyers.len() && Instant::now() < deadline {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
     let started = Instant::now();
     let archived = tokio::time::timeout(Duration::from_secs(5), product(&shop, perform(id, &archive()))).await;
     let took = started.elapsed();

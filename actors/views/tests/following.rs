@@ -171,6 +171,7 @@ async fn a_view_from_the_rows_equals_one_from_the_feed() {
 async fn an_unreachable_index_is_not_waited_for_longer_than_allowed() {
     let shop = shop().await;
     let follower = Follower::<ShopTables>::new(shop.clone());
+    follower.reach(rows(&shop).await.index(), Duration::from_secs(30)).await;
     let reached = follower.reach(u64::MAX, Duration::from_millis(400)).await;
     assert!(reached > 0 && reached <= rows(&shop).await.index(), "{reached}");
     shop.shutdown().await;

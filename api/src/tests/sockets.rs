@@ -82,8 +82,8 @@ async fn the_silent_and_the_slow_are_shown_out() {
     // Who keeps talking keeps the connection.
     let mut stream = TcpStream::connect(served.address).await.unwrap();
     for _ in 0..5 {
-        tokio::time::sleep(Duration::from_millis(100)).await;
         assert_eq!(request(&mut stream, "/livez").await, "HTTP/1.1 200 OK");
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use agora_cluster_tests::{
     check::feed,
     client::{Answer, Auth, Call, Client, fresh_key},
-    cluster::{Cluster, Lease, Shared},
+    cluster::{Cluster, Lease, SETTLE_TIMEOUT, Shared},
     config::Overrides,
     raw::{self, Ending},
     settings::scaled,
@@ -580,6 +580,15 @@ async fn a_foreign_node_is_refused(key: &str, value: &str, named: &str) {
     std::fs::write(foreign.config_path(1), toml::to_string(&config).expect("TOML")).expect("a configuration");
     let grown: Vec<usize> = (1..=3).map(|id| ours.log(id).len()).collect();
     foreign.start_node(1);
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    while !(1..=3).any(|id| ours.log(id)[grown[id as usize - 1]..].to_lowercase().contains(named)) {
+        assert!(
+            Instant::now() < deadline,
+            "no node logged that a node with another {key} was refused\n{}",
+            ours.log_tail(leader)
+        );
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
     tokio::time::sleep(Duration::from_secs(4)).await;
     let theirs = foreign.client();
     if foreign.wait_exit(1, Duration::from_millis(10)).is_none() {
@@ -588,8 +597,6 @@ async fn a_foreign_node_is_refused(key: &str, value: &str, named: &str) {
         let seen = theirs.send(1, &Call::get(&format!("/skus/{sku}/stock")).consistency("local")).await;
         assert_ne!(seen.label(), "200", "a foreign node has rows of the cluster");
     }
-    let is_logged = (1..=3).any(|id| ours.log(id)[grown[id as usize - 1]..].to_lowercase().contains(named));
-    assert!(is_logged, "no node logged that a node with another {key} was refused\n{}", ours.log_tail(leader));
     for (id, before) in (1..=3).zip(&grown) {
         let printed = ours.log(id).len() - before;
         assert!(printed < 32 << 10, "node {id} wrote {printed} bytes of log about one foreign node in four seconds");

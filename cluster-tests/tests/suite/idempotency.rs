@@ -272,7 +272,9 @@ async fn a_storm_of_retries_has_one_effect_per_key() {
             })
         })
         .collect();
-    for _ in 0..scaled(3, 20) {
+    // A slow machine needs more rounds for the same number of keys.
+    let is_needed = |round: &u32| *round < scaled(3, 20) || next.load(Ordering::Relaxed) <= 200;
+    for _ in (0..40).take_while(is_needed) {
         tokio::time::sleep(Duration::from_millis(300)).await;
         let leader = cluster.wait_ready().await;
         cluster.kill(leader);

@@ -40,7 +40,8 @@ pub struct Counter {
     count: u64,
     /// Index from which the state is deliberately wrong.
     pub spoil_at: Option<u64>,
-    /// While it is set, apply does not return.
+    /// While it is set, applying transactions does not return. Checkpoints pass: they come at any
+    /// time, and one that hangs would keep the transaction of the test out of the log.
     pub hang: Arc<AtomicBool>,
     /// Highest feature level that it supports.
     pub level: u32,
@@ -81,9 +82,6 @@ impl Apply for Counter {
     }
 
     fn apply(&mut self, rows: &Arc<dyn Rows>, entry: Committed<'_>) -> Result<Applied<Outcome>, ApplyError> {
-        while self.hang.load(Ordering::Relaxed) {
-            std::thread::sleep(Duration::from_millis(5));
-        }
         let mut batch = Batch::new(entry.index);
         let mut outcomes = Vec::new();
         let at = LogPosition { index: entry.index, term: entry.term };
@@ -107,6 +105,9 @@ impl Apply for Counter {
                     EntryKind::Fence => self.header.reign += 1,
                     EntryKind::Checkpoint => {}
                     EntryKind::Transactions => {
+                        while self.hang.load(Ordering::Relaxed) {
+                            std::thread::sleep(Duration::from_millis(5));
+                        }
                         for (n, transaction) in entry.transactions().enumerate() {
                             if header.reign != self.header.reign {
                                 outcomes.push(Outcome::WrongReign);
