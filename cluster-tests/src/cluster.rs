@@ -25,6 +25,7 @@ use crate::{
     client::{Answer, Call, Client, Endpoint, Reply},
     config::{ADMIN_KEY, Overrides, SHOP_KEY},
     environment,
+    turn::Turn,
 };
 
 /// Time to elect a leader on a machine that is busy with other tests.
@@ -40,6 +41,8 @@ pub struct Cluster {
     dir: Option<tempfile::TempDir>,
     /// A test has failed, so the data directories are kept.
     failed: AtomicBool,
+    /// Returned after the nodes have stopped.
+    _turn: Arc<Turn>,
 }
 
 impl Deref for Cluster {
@@ -64,11 +67,12 @@ impl Cluster {
         cluster
     }
 
-    /// Writes the configurations of `count` nodes and starts none.
+    /// Waits for the test's [`Turn`], writes the configurations of `count` nodes and starts none.
     pub fn prepare(binary: &str, count: u64, overrides: Overrides) -> Cluster {
+        let turn = Turn::busy();
         let dir = tempfile::Builder::new().prefix("agora-test-").tempdir().expect("a temporary directory");
         let lab = Lab::new(&NodeProgram::agora(binary), dir.path(), count, None, overrides);
-        Cluster { lab: lab.expect("the nodes' files"), dir: Some(dir), failed: AtomicBool::new(false) }
+        Cluster { lab: lab.expect("the nodes' files"), dir: Some(dir), failed: AtomicBool::new(false), _turn: turn }
     }
 
     /// Prepares one more node, which is not a founding member and has to be added.
@@ -370,25 +374,27 @@ impl Drop for Cluster {
 }
 
 /// A cluster shared by the tests of a file that do not harm it. The first test starts it, and the
-/// last one to finish stops it.
+/// last one to finish stops it. They use it one at a time, because it has the [`Turn`] of one test.
 pub struct Shared {
     slot: tokio::sync::Mutex<Weak<Cluster>>,
+    in_use: tokio::sync::Mutex<()>,
 }
 
 impl Shared {
     pub const fn new() -> Shared {
-        Shared { slot: tokio::sync::Mutex::const_new(Weak::new()) }
+        Shared { slot: tokio::sync::Mutex::const_new(Weak::new()), in_use: tokio::sync::Mutex::const_new(()) }
     }
 
-    /// Returns the running cluster, or starts one.
-    pub async fn lease(&self, binary: &str, count: u64, overrides: Overrides) -> Lease {
+    /// Returns the running cluster when it is free, or starts one.
+    pub async fn lease(&'static self, binary: &str, count: u64, overrides: Overrides) -> Lease {
         let mut slot = self.slot.lock().await;
-        if let Some(cluster) = slot.upgrade() {
-            return Lease(cluster);
-        }
-        let cluster = Arc::new(Cluster::start(binary, count, overrides).await);
+        let cluster = match slot.upgrade() {
+            Some(cluster) => cluster,
+            None => Arc::new(Cluster::start(binary, count, overrides).await),
+        };
         *slot = Arc::downgrade(&cluster);
-        Lease(cluster)
+        drop(slot);
+        Lease { cluster, _in_use: self.in_use.lock().await }
     }
 }
 
@@ -398,20 +404,23 @@ impl Default for Shared {
     }
 }
 
-pub struct Lease(Arc<Cluster>);
+pub struct Lease {
+    cluster: Arc<Cluster>,
+    _in_use: tokio::sync::MutexGuard<'static, ()>,
+}
 
 impl Deref for Lease {
     type Target = Cluster;
 
     fn deref(&self) -> &Cluster {
-        &self.0
+        &self.cluster
     }
 }
 
 impl Drop for Lease {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.0.failed.store(true, Ordering::Relaxed);
+            self.cluster.failed.store(true, Ordering::Relaxed);
         }
     }
 }

@@ -6,6 +6,7 @@
 //! - [`cluster`]: starts, kills, pauses, stops and restarts the nodes of one cluster.
 //! - [`client`]: the HTTP client of a careful integrator. Every write carries a key and is repeated
 //!   under it on another node until its outcome is definite.
+//! - [`turn`]: decides which tests run at the same time.
 //! - [`dev`]: runs `agora dev`.
 //! - [`shop`]: the few requests that most tests make, as functions.
 //! - [`load`]: many concurrent buyers, and the results that they received.
@@ -27,5 +28,6 @@ pub mod planted;
 pub mod raw;
 pub mod settings;
 pub mod shop;
+pub mod turn;
 
 pub use agora_process::{config, environment, ports};

@@ -15,10 +15,12 @@ use agora_cluster_tests::{
     config::Overrides,
     load::rush,
     shop::{act, create_account, fund, order_body, place, read, stock, stocked_sku, text},
+    turn::Turn,
 };
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const UNITS: u64 = 100_000;
 
 /// Runs a command with the configuration of a node. Returns whether it succeeded, and its output.
@@ -75,6 +77,7 @@ async fn wait_status(client: &Client, node: u64, order: &str, status: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_is_restored_after_all_nodes_were_lost() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none().set("shop", "order_ttl_ms", 5_000)).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "LOST", 100, UNITS).await.id;

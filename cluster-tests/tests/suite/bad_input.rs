@@ -12,9 +12,12 @@ use agora_cluster_tests::{
     raw::{self, Ending},
     settings::scaled,
     shop::{create_account, list, money, order_body, orders_of, place, stock, stocked_sku, text},
+    turn::Turn,
 };
 use http::Method;
 use serde_json::{Value, json};
+
+use crate::BINARY;
 
 static CLUSTER: Shared = Shared::new();
 /// Maximum resident memory of a node in these tests: far more than it needs, far less than it is
@@ -22,7 +25,7 @@ static CLUSTER: Shared = Shared::new();
 const MEMORY_KIB_MAX: u64 = 600 << 10;
 
 async fn cluster() -> Lease {
-    CLUSTER.lease(env!("CARGO_BIN_EXE_agora-test-node"), 3, Overrides::none()).await
+    CLUSTER.lease(BINARY, 3, Overrides::none()).await
 }
 
 /// A write that must be refused.
@@ -253,7 +256,7 @@ async fn a_sku_named_twice_is_summed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_largest_batch_is_one_entry_or_is_rejected() {
-    let cluster = Cluster::start(env!("CARGO_BIN_EXE_agora-test-node"), 3, Overrides::none()).await;
+    let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     // A hundred orders with a hundred lines each, of SKUs with the longest names: about seven
     // megabytes of orders from half a megabyte of request.
@@ -422,7 +425,7 @@ async fn invalid_bytes_on_the_http_port_are_refused() {
 async fn slow_and_idle_clients_do_not_block_others() {
     // A short header timeout shortens the test.
     let overrides = Overrides::none().set("http", "header_timeout_ms", 2_000).set("http", "request_timeout_ms", 5_000);
-    let cluster = Cluster::start(env!("CARGO_BIN_EXE_agora-test-node"), 3, overrides).await;
+    let cluster = Cluster::start(BINARY, 3, overrides).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "PATIENT", 100, 1_000).await.id;
     let account = create_account(&client, "honest").await;
@@ -492,7 +495,7 @@ async fn slow_and_idle_clients_do_not_block_others() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalid_messages_on_the_peer_port_are_refused() {
-    let cluster = Cluster::start(env!("CARGO_BIN_EXE_agora-test-node"), 3, Overrides::none()).await;
+    let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let leader = cluster.wait_ready().await;
     let term = term_of(&cluster, &client).await;
@@ -554,23 +557,24 @@ async fn invalid_messages_on_the_peer_port_are_refused() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_of_another_cluster_is_refused() {
+    let _turn = Turn::idle();
     a_foreign_node_is_refused("name", "theirs", "cluster").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_of_another_lineage_is_refused() {
+    let _turn = Turn::idle();
     a_foreign_node_is_refused("lineage", "0123456789abcdef0123456789abcdef", "lineage").await;
 }
 
 /// Starts a node with the peer secret, the peers and an id of this cluster, but another identity.
 async fn a_foreign_node_is_refused(key: &str, value: &str, named: &str) {
-    let binary = env!("CARGO_BIN_EXE_agora-test-node");
-    let ours = Cluster::start(binary, 3, Overrides::none()).await;
+    let ours = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = ours.client();
     let sku = stocked_sku(&client, "OURS", 100, 10).await.id;
     let leader = ours.wait_ready().await;
     let term = term_of(&ours, &client).await;
-    let foreign = Cluster::prepare(binary, 1, Overrides::none());
+    let foreign = Cluster::prepare(BINARY, 1, Overrides::none());
     let config = std::fs::read_to_string(ours.config_path(1)).expect("a configuration");
     let mut config: toml::Table = config.parse().expect("a table");
     config["cluster"][key] = value.into();

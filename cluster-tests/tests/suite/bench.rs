@@ -3,11 +3,12 @@
 
 use std::{path::Path, process::Stdio, time::Duration};
 
-use agora_cluster_tests::{cluster::Cluster, config::Overrides, environment};
+use agora_cluster_tests::{cluster::Cluster, config::Overrides, environment, turn::Turn};
 use serde_json::Value;
 use tokio::{process::Command, time::timeout};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Timeout of a run of one second with its setup and its own nodes.
 const TIMEOUT: Duration = Duration::from_secs(180);
 /// A small shop, because only the benchmark itself is tested.
@@ -91,6 +92,7 @@ async fn every_scenario_counts_its_operations() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flash_sale_sells_each_unit_once() {
+    let _turn = Turn::busy();
     let dir = tempfile::tempdir().expect("a directory");
     let page = dir.path().join("flash.html");
     let figures = bench("flash --units 200 --seconds 60", &[Path::new("--plot"), page.as_path()]).await;
@@ -110,6 +112,7 @@ async fn a_flash_sale_sells_each_unit_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_benchmark_turns_on_the_mock_provider_in_its_own_cluster() {
+    let _turn = Turn::busy();
     let figures = bench("payments --seconds 3 --warmup 0 --skus 20", &[]).await;
     assert_eq!(figures["operations"][2]["name"], "capture");
     positive(&figures, "/orders_per_second");

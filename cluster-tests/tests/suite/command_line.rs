@@ -14,15 +14,17 @@ use agora_cluster_tests::{
     dev::Dev,
     environment, ports,
     shop::{create_account, place, read, stock, stocked_sku, text},
+    turn::Turn,
 };
 use agora_process::lab::is_running;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_command_starts_a_shop_that_keeps_its_data() {
+    let _turn = Turn::busy();
     let dir = tempfile::tempdir().expect("a directory");
     let data = dir.path().join("data");
     let port = ports::free_row(8);
@@ -61,6 +63,7 @@ async fn one_command_starts_a_shop_that_keeps_its_data() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_do_not_outlive_a_dev_that_was_killed() {
+    let _turn = Turn::busy();
     let dir = tempfile::tempdir().expect("a directory");
     let mut dev = Dev::start(BINARY, &dir.path().join("data"), ports::free_row(8), &["--nodes", "1"]);
     let pids = dev.pids();
@@ -76,6 +79,7 @@ async fn nodes_do_not_outlive_a_dev_that_was_killed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_files_of_init_start_a_cluster() {
+    let _turn = Turn::idle();
     let dir = tempfile::tempdir().expect("a directory");
     let files = dir.path().join("config");
     let (http, peer) = (ports::free_row(3), ports::free_row(3));
@@ -135,6 +139,7 @@ async fn the_files_of_init_start_a_cluster() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_command_line_shows_and_changes_a_cluster() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let leader = cluster.wait_ready().await;

@@ -17,13 +17,16 @@ use agora_cluster_tests::{
     config::Overrides,
     settings::scaled,
     shop::{create_account, create_sku, number, order_body, receive, stock, stocked_sku, text},
+    turn::Turn,
 };
 use serde_json::json;
+
+use crate::BINARY;
 
 static CLUSTER: Shared = Shared::new();
 
 async fn cluster() -> Lease {
-    CLUSTER.lease(env!("CARGO_BIN_EXE_agora-test-node"), 3, Overrides::none()).await
+    CLUSTER.lease(BINARY, 3, Overrides::none()).await
 }
 
 fn header_number(answer: &Answer, name: &str) -> u64 {
@@ -174,7 +177,8 @@ async fn bounded_reads_keep_their_bound_and_local_ones_do_not_go_back() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_resumed_follower_does_not_return_old_rows_as_fresh() {
-    let cluster = Cluster::start(env!("CARGO_BIN_EXE_agora-test-node"), 3, Overrides::none()).await;
+    let _turn = Turn::idle();
+    let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let sku = create_sku(&client, "ASLEEP", 100).await.id;
     let path = format!("/skus/{sku}/stock");

@@ -16,7 +16,8 @@ use agora_scenario::log_time;
 use http::Method;
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const CATEGORIES: &str = "/categories";
 static CLUSTER: Shared = Shared::new();
 

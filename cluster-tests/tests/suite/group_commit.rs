@@ -13,14 +13,17 @@ use agora_cluster_tests::{
     load::rush,
     settings::scaled,
     shop::{create_account, number, order_body, stocked_sku, text},
+    turn::Turn,
 };
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Minimum number of orders per fsync under load.
 const ORDERS_PER_FSYNC_MIN: f64 = 20.0;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn orders_share_entries_and_fsyncs() {
+    let _turn = Turn::alone();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let mut skus = Vec::new();

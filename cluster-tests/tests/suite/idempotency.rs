@@ -18,11 +18,13 @@ use agora_cluster_tests::{
     config::Overrides,
     settings::scaled,
     shop::{create_account, list, money, order_body, orders_of, receive, stock, stocked_sku, text},
+    turn::Turn,
 };
 use http::Method;
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 static CLUSTER: Shared = Shared::new();
 
 async fn cluster() -> Lease {
@@ -196,6 +198,7 @@ async fn an_invalid_request_does_not_use_its_key() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_key_outlives_the_leader() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "OUTLIVES", 100, 5).await.id;

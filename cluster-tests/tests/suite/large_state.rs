@@ -7,11 +7,13 @@ use std::{path::Path, process::Stdio, time::Duration};
 use agora_cluster_tests::{
     cluster::{Killed, wait_exit},
     environment,
+    turn::Turn,
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs a command and returns the JSON that it prints.
@@ -34,6 +36,7 @@ fn verified(dir: &Path) -> Value {
 
 #[test]
 fn a_filled_shop_can_be_used_like_any_other() {
+    let _turn = Turn::busy();
     let root = tempfile::tempdir().expect("a directory");
     let dir = root.path().join("shop");
     let filled = agora("bench fill --dir DIR --skus 300 --accounts 20 --orders 700 --json", &dir);

@@ -19,7 +19,8 @@ use agora_cluster_tests::{
     shop::{create_account, order_body, orders_of, stock, stocked_sku, text},
 };
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Maximum time until orders are accepted again, on any machine.
 const RECOVERY_BOUND: Duration = Duration::from_secs(30);
 

@@ -24,10 +24,12 @@ use agora_cluster_tests::{
         act, create_account, create_sku, fund, list, money, number, order_body, place, read, receive, stock,
         stocked_sku, text,
     },
+    turn::Turn,
 };
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 static CLUSTER: Shared = Shared::new();
 
 async fn cluster() -> Lease {
@@ -382,6 +384,7 @@ async fn items_of_a_batch_are_decided_separately() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_unpaid_order_expires_once_even_if_leaders_die() {
+    let _turn = Turn::idle();
     let overrides = Overrides::none().set("shop", "order_ttl_ms", 8_000);
     let cluster = Cluster::start(BINARY, 3, overrides).await;
     let client = cluster.client();

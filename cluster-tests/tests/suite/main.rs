@@ -22,3 +22,5 @@ mod released_data;
 mod restart;
 mod snapshot_memory;
 mod upgrade;
+
+const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");

@@ -19,10 +19,12 @@ use agora_cluster_tests::{
     ports,
     settings::scaled,
     shop::{create_account, order, order_body, stock, stocked_sku},
+    turn::Turn,
 };
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const UNITS: u64 = 1_000_000;
 
 /// A log so short that a new node needs a snapshot.
@@ -106,6 +108,7 @@ async fn members_change_while_orders_run() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_that_would_lose_the_quorum_is_refused() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let leader = cluster.wait_ready().await;
@@ -154,6 +157,7 @@ async fn leadership_is_transferred_on_request() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wiped_node_is_not_admitted_under_its_old_id() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "WIPED", 100, 100).await.id;
@@ -197,6 +201,7 @@ async fn a_wiped_node_is_not_admitted_under_its_old_id() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_wiped_nodes_do_not_overwrite_the_third() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "THIRD", 100, 100).await.id;
@@ -282,6 +287,7 @@ async fn nodes_move_while_orders_run() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_command_finds_a_node_that_responds() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let leader = cluster.wait_ready().await;

@@ -16,10 +16,12 @@ use agora_cluster_tests::{
 };
 use serde_json::json;
 
+use crate::BINARY;
+
 static CLUSTER: Shared = Shared::new();
 
 async fn cluster() -> Lease {
-    CLUSTER.lease(env!("CARGO_BIN_EXE_agora-test-node"), 3, Overrides::none()).await
+    CLUSTER.lease(BINARY, 3, Overrides::none()).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

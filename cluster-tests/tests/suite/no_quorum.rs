@@ -15,9 +15,11 @@ use agora_cluster_tests::{
     config::{ADMIN_KEY, Overrides},
     environment, ports,
     shop::{create_account, order_body, place, stock, stocked_sku, text},
+    turn::Turn,
 };
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Time for which writes are sent after the kill.
 const WATCHED: Duration = Duration::from_secs(8);
 /// Maximum time until a busy machine detects the lost majority. The goal of 2 s is printed, not
@@ -27,6 +29,7 @@ const UNITS: u64 = 10_000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_are_rejected_without_a_majority() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none().set("http", "request_timeout_ms", 4_000)).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "QUORUM", 300, UNITS).await.id;
@@ -102,6 +105,7 @@ async fn writes_are_rejected_without_a_majority() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_command_line_reports_a_lost_quorum_and_corrects_addresses_without_one() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     assert!(agora(&cluster, &["status"]).status.success());

@@ -11,9 +11,11 @@ use agora_cluster_tests::{
     load::rush,
     settings::scaled,
     shop::{create_account, order_body, stock, stocked_sku, text},
+    turn::Turn,
 };
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Maximum number of writes that a node admits. It is small, so that a small crowd exceeds it on
 /// any machine.
 const ADMITTED: i64 = 32;
@@ -24,6 +26,7 @@ const UNITS: u64 = 1_000_000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn excess_writes_are_rejected_and_admitted_ones_happen_once() {
+    let _turn = Turn::alone();
     let cluster = Cluster::start(BINARY, 3, Overrides::none().set("shop", "admission_max", ADMITTED)).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "CROWD", 100, UNITS).await.id;

@@ -14,15 +14,18 @@ use agora_cluster_tests::{
     config::Overrides,
     settings::scaled,
     shop::{create_account, money, order_body, place, read, receive, stock, text},
+    turn::Turn,
 };
 use serde_json::json;
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Tolerance for entities with a decision in progress, which cannot be removed.
 const OVERSHOOT: f64 = 1.25;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn far_more_skus_are_sold_than_fit_in_memory() {
+    let _turn = Turn::alone();
     let (skus, bound) = scaled((6_000, 500), (200_000, 10_000));
     let overrides = Overrides::none().set("shop", "live_entities_max", bound as i64);
     let cluster = Cluster::start(BINARY, 3, overrides).await;

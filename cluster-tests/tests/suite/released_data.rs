@@ -21,12 +21,14 @@ use agora_cluster_tests::{
     config::Overrides,
     dev::Dev,
     shop::{act, list, money, read},
+    turn::Turn,
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const NODES: [u64; 3] = [1, 2, 3];
 /// The first port of every fixture.
 const HTTP_PORT: u16 = 27_081;
@@ -286,6 +288,7 @@ async fn reserve_ports() -> TcpListener {
 /// A single test, because the nodes of all fixtures have the same addresses.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_data_opens_and_reads_as_before() {
+    let _turn = Turn::idle();
     let _ports = reserve_ports().await;
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/released");
     let entries = fs::read_dir(releases).expect("fixtures").map(|entry| entry.expect("an entry").path());

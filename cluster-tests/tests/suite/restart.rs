@@ -18,10 +18,12 @@ use agora_cluster_tests::{
     load::{Crowd, rush},
     settings::scaled,
     shop::{create_account, order_body, orders_of, place, stock, stocked_sku, text},
+    turn::Turn,
 };
 use serde_json::Value;
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const UNITS: u64 = 1_000_000;
 
 /// A log that is purged often, so that rows and log must agree across snapshots too.
@@ -243,6 +245,7 @@ async fn read_complete_rows(cluster: &Cluster, client: &Client, node: u64, sku: 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_unusable_directory_is_refused_with_a_reason() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "REFUSE", 100, 10).await.id;
@@ -319,6 +322,7 @@ async fn an_unusable_directory_is_refused_with_a_reason() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_invalid_configuration_is_refused_with_a_reason() {
+    let _turn = Turn::idle();
     let cluster = Cluster::prepare(BINARY, 1, Overrides::none());
     let path = cluster.config_path(1);
     let good = fs::read_to_string(&path).expect("a configuration");

@@ -16,7 +16,8 @@ use agora_cluster_tests::{
 };
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Minimum number of rows per order: the order, its facts, two indexes, a timer, and its part in
 /// the outcome of its batch.
 const ROWS_PER_ORDER: usize = 5;

@@ -25,11 +25,13 @@ use agora_cluster_tests::{
     money::Books,
     settings::scaled,
     shop::{act, create_account, fund, number, order, orders_of, place, stock, stocked_sku, text},
+    turn::Turn,
 };
 use agora_process::released::{RELEASES, Release};
 use serde_json::{Value, json};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 const UNITS: u64 = 1_000_000;
 const PRICE: i64 = 100;
 const FUNDS: i64 = 1_000_000_000;
@@ -188,6 +190,7 @@ async fn a_cluster_is_upgraded_from_earlier_releases_and_downgraded_under_load()
         Ok(other) => panic!("AGORA_UPGRADE is {other:?}: give `last` or `older`"),
         Err(_) => return println!("skipped: set AGORA_UPGRADE to `last` or `older`"),
     };
+    let _turn = Turn::alone();
     for release in releases {
         let binary = release.binary().unwrap_or_else(|error| panic!("{error}"));
         upgrade_and_downgrade(*release, &binary).await;

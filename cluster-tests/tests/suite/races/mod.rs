@@ -25,7 +25,8 @@ use agora_cluster_tests::{
 use serde_json::{Value, json};
 use tokio::{sync::Semaphore, task::JoinSet};
 
-const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");
+use crate::BINARY;
+
 /// Maximum number of requests in flight.
 const CONNECTIONS: usize = 64;
 const PRICE: i64 = 1_000;
