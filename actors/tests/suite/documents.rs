@@ -265,14 +265,15 @@ async fn scheduled_work_is_done_once_however_often_epochs_end() {
             }
         }
     });
-    let mut all = BTreeSet::new();
+    let mut last_due_ms = BTreeMap::new();
     for number in 0..COUNT {
         let next =
             |later_ms: i64, status| ScheduledStatus { at: Timestamp::from_ms(now_ms() + later_ms).unwrap(), status };
         // Some are overdue when they are created.
         let later_ms = 10 * i64::try_from(number).unwrap() - 100;
         let schedule = vec![next(later_ms, CategoryStatus::Hidden), next(later_ms + 300, CategoryStatus::Active)];
-        all.insert(create(&shop, &Category { schedule, ..category(None) }).await.unwrap());
+        let due_ms = schedule[1].at.ms();
+        last_due_ms.insert(create(&shop, &Category { schedule, ..category(None) }).await.unwrap(), due_ms);
     }
     tokio::time::sleep(Duration::from_millis(900)).await;
     breaker.abort();
@@ -285,18 +286,25 @@ async fn scheduled_work_is_done_once_however_often_epochs_end() {
         assert!(Instant::now() < deadline, "some are still due: {page:?}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let mut statuses: BTreeMap<Uid, Vec<CategoryStatus>> = BTreeMap::new();
+    let mut statuses: BTreeMap<Uid, Vec<(CategoryStatus, i64)>> = BTreeMap::new();
     for item in view(&shop).await.feed(0, usize::MAX).unwrap() {
         if let Change::Document(id, event) = item.fact.change
             && let DocumentEvent::Written { body, .. } = *event
         {
-            statuses.entry(id).or_default().push(serde_json::from_str::<Category>(&body).unwrap().status);
+            statuses
+                .entry(id)
+                .or_default()
+                .push((serde_json::from_str::<Category>(&body).unwrap().status, item.time_ms));
         }
     }
-    assert_eq!(statuses.keys().copied().collect::<BTreeSet<_>>(), all);
-    for (id, statuses) in statuses {
-        let expected = [CategoryStatus::Active, CategoryStatus::Hidden, CategoryStatus::Active];
-        assert_eq!(statuses, expected, "{id}");
+    assert_eq!(statuses.keys().copied().collect::<BTreeSet<_>>(), last_due_ms.keys().copied().collect());
+    for (id, changes) in statuses {
+        let (statuses, times_ms): (Vec<_>, Vec<_>) = changes.into_iter().unzip();
+        let (active, hidden) = (CategoryStatus::Active, CategoryStatus::Hidden);
+        // A leader that finds both steps due takes them in one change.
+        let is_one_change = statuses == [active, active];
+        assert!(is_one_change || statuses == [active, hidden, active], "{id}: {statuses:?}");
+        assert!(times_ms[times_ms.len() - 1] >= last_due_ms[&id], "{id}: the last step came early: {times_ms:?}");
     }
     assert_eq!(shop.metrics().impossible, 0);
 }
