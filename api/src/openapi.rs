@@ -317,7 +317,7 @@ fn query_schema(name: &str, path: &str) -> Value {
         "details" => json!({"type": "string", "enum": ["0", "1"], "description": "1 adds taxes and addresses."}),
         "flagged" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for those that need a check."}),
         "overdue" => {
-            json!({"type": "string", "enum": ["0", "1"], "description": "1 for returns whose parcel is late."})
+            json!({"type": "string", "enum": ["0", "1"], "description": "1 for those whose goods are late."})
         }
         "uncollected" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for shipped, unpaid orders."}),
         "low" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for SKUs that are low in stock."}),

@@ -7,13 +7,23 @@
 //! spends a wallet. So a plain order adds no row. An order needs no list, because its steps have their
 //! log indexes.
 //!
+//! Staff who have reset a password can sign in as that customer. So the subjects also list what
+//! such a customer does with money and goods that the account already has.
+//!
 //! These rows are part of the digest: a change of what is listed needs a new feature level.
 
 use std::sync::Arc;
 
 use agora_domain::{
-    AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid, aftersales::Aftersale,
-    buyers::Cart, catalogue::ImportPart, document::DocumentBody, people::Actor, shop::QueuePlace, sku::StockHolder,
+    AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
+    aftersales::Aftersale,
+    buyers::{Cart, Customer},
+    catalogue::{ImportPart, Product, ProductVariant},
+    document::DocumentBody,
+    people::Actor,
+    pricing::Coupon,
+    shop::QueuePlace,
+    sku::StockHolder,
     transaction::Outcome,
 };
 use agora_storage::{Batch, Keyspace, Result, rows::Rows};
@@ -29,7 +39,7 @@ pub enum AuditSubject {
     Orders,
     /// The transaction has postings.
     Ledger,
-    /// A SKU was created, or got another price.
+    /// A SKU was created or got another price, or a change has the effect of a new price.
     Prices,
     /// Any of the terms of a SKU.
     Skus,
@@ -40,7 +50,7 @@ pub enum AuditSubject {
     Passwords,
     /// The documents of the kind with this number.
     Documents(u16),
-    /// The shop gives up money or goods without a posting.
+    /// The shop or a buyer may lose money or goods without a posting.
     Losses,
 }
 
@@ -48,7 +58,7 @@ pub enum AuditSubject {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AuditList {
     Actor(Actor),
-    /// Has only transactions of staff and programs.
+    /// Has only transactions of staff and programs, and of customers whose password staff may know.
     Subject(AuditSubject),
     /// The changes of a SKU, an account or a document. Only these rows have a value: a [`Before`].
     Object(Uid),
@@ -111,6 +121,7 @@ impl AuditRows {
         transaction: &Transaction,
         actor: Actor,
         first_sub: u32,
+        now_ms: i64,
     ) -> Result<()> {
         if transaction.changes.is_empty() || is_passed_on(actor, transaction) {
             return Ok(());
@@ -127,7 +138,16 @@ impl AuditRows {
         if !subjects.is_empty() {
             self.rows.push((first_sub, AuditList::Actor(actor), Before::Nothing));
         }
-        if actor.works_for_shop() {
+        let may_be_staff = match actor {
+            Actor::Customer(account) if transaction.changes.iter().any(uses_belongings) => {
+                let document = tables.documents.get(rows, account.0.0)?;
+                let customer = document.and_then(|document| document.read::<Customer>().ok());
+                customer.is_some_and(|customer| customer.open_reset(now_ms).is_some())
+            }
+            _ => false,
+        };
+        subjects.extend(may_be_staff.then_some(AuditSubject::Losses));
+        if actor.works_for_shop() || may_be_staff {
             self.rows.extend(subjects.into_iter().map(|one| (first_sub, AuditList::Subject(one), Before::Nothing)));
         }
         Ok(())
@@ -166,6 +186,34 @@ fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
     actor.is_program()
         && matches!(transaction.outcome, Outcome::Order(_) | Outcome::Orders(_))
         && if changes().any(spends) { actor == Actor::Shop } else { changes().any(places) }
+}
+
+/// Whether a customer's change draws on the wallet, a coupon or an existing order.
+fn uses_belongings(change: &Change) -> bool {
+    match change {
+        Change::Account(..) => true,
+        Change::Order(_, event) => event.changes_address(),
+        Change::Document(_, event) => [Aftersale::KIND.number, Coupon::KIND.number].contains(&event.kind()),
+        Change::Sku(..) | Change::Claim(..) | Change::Quota(..) => false,
+    }
+}
+
+/// Whether a new content changes what somebody pays for the same goods. Discounts depend on a
+/// product's categories and a customer's level, and a variant with other options sells other goods
+/// at its price.
+fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
+    let DocumentEvent::Written { kind, body, .. } = event else { return false };
+    let product = |body: &str| Product::parse(body).ok();
+    let is_repriced = |(old, new): (Product, Product)| {
+        let is_renamed =
+            |was: &ProductVariant| new.variants.iter().any(|is| is.sku_id == was.sku_id && is.options != was.options);
+        old.category_ids != new.category_ids || old.variants.iter().any(is_renamed)
+    };
+    let level = |body: &str| Customer::parse(body).ok().and_then(|customer| customer.level);
+    before.is_some_and(|before| {
+        (*kind == Product::KIND.number && product(before).zip(product(body)).is_some_and(is_repriced))
+            || (*kind == Customer::KIND.number && level(before) != level(body))
+    })
 }
 
 /// Adds the subjects of a change, and returns its object if that has a list.
@@ -218,7 +266,12 @@ fn classify(
             subjects.extend(event_type.ends_with(".password_changed").then_some(AuditSubject::Passwords));
             let inspected = Aftersale::inspected_by(event);
             subjects.extend(inspected.filter(Aftersale::has_unsellable_units).map(|_| AuditSubject::Losses));
+            subjects.extend(
+                Aftersale::abandoned_by(event).or_else(|| Aftersale::replaced_by(event)).map(|_| AuditSubject::Losses),
+            );
             let before = tables.documents.get(rows, id.0)?;
+            let earlier = before.as_ref().map(|document| &*document.body);
+            subjects.extend(acts_like_price(event, earlier).then_some(AuditSubject::Prices));
             Some((*id, before.map_or(Before::Nothing, |document| Before::WrittenAt(document.index))))
         }
         Change::Claim(..) | Change::Quota(..) => None,

@@ -18,6 +18,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
+        approvals,
         document_grants::{again_if_refused, failed},
         documents::{create, perform},
         quotas::change_quota,
@@ -148,11 +149,12 @@ impl CouponIssuer<'_> {
             let details = json!({"code": batch.code, "reason": RejectionReason::UsesExhausted});
             return Err(refuse(checkout, CodedRefusal::new(RefusalCode::CouponExhausted, detail, &details)));
         }
+        let printed_by = approvals::rules(checkout)?.supervised_name();
         for _ in 0..count {
             let coupon = checkout.ids.next(checkout.now_ms, checkout.reign);
             let code = seed.printed_code(&batch.code, coupon);
-            issue(checkout, coupon, &Coupon::claimed(id, batch, &promotion.code, code, None, checkout.now_ms), decided)
-                .await?;
+            let content = Coupon::claimed(id, batch, &promotion.code, code, None, checkout.now_ms);
+            issue(checkout, coupon, &Coupon { printed_by: printed_by.clone(), ..content }, decided).await?;
         }
         Ok(())
     }

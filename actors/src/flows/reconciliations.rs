@@ -9,7 +9,7 @@ use agora_domain::{
     id::PrefixedId,
     payments::{
         Comparison, DIFFERENCES_MAX, Difference, DifferenceStatus, ReconciledPeriod, Reconciliation,
-        ReconciliationRequest, ReversalReport, SignOff,
+        ReconciliationRequest, ReversalReport, SignOff, StatementSource,
     },
     transaction::Outcome,
 };
@@ -18,6 +18,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
+        approvals,
         document_grants::{again_if_refused, failed, journal_applied},
         documents::{self, json_of},
         reversals,
@@ -54,7 +55,8 @@ impl ReconciliationFlow<'_> {
     }
 
     /// Differences that are found again keep their id and their resolution. Open ones that are no
-    /// longer found are removed.
+    /// longer found are removed. One that only an upload has shown is confirmed when a statement
+    /// that needs no second person has it too.
     async fn record(&self, id: Uid, if_version: Option<u64>, comparison: &Comparison) -> FlowResult<Decided> {
         let mut reconciliation: Reconciliation = self.read(id)?;
         let version = self.version(id)?;
@@ -65,6 +67,9 @@ impl ReconciliationFlow<'_> {
         let reconciliation_id = DocumentId::<Reconciliation>::from(id).to_string();
         let (mut new, mut obsolete) = (comparison.mismatches.clone(), Vec::new());
         let (mut open, mut resolved, mut unbooked) = (0, 0, 0);
+        let is_upload = comparison.summary.source == StatementSource::Upload;
+        reconciliation.uploaded_by = approvals::rules(self.checkout)?.supervised_name().filter(|_| is_upload);
+        let mut confirmed = Vec::new();
         for stored_id in self.view.document_ids::<Difference>(Difference::of(&reconciliation_id), None, false) {
             let stored_id = stored_id?.uid();
             let stored: Difference =
@@ -72,6 +77,9 @@ impl ReconciliationFlow<'_> {
             let found = new.iter().position(|mismatch| mismatch.is_same(&stored.mismatch)).map(|at| new.remove(at));
             let is_unbooked = found.as_ref().is_some_and(|mismatch| mismatch.reversal().is_some());
             unbooked += u64::from(is_unbooked && stored.status == DifferenceStatus::Resolved);
+            if found.is_some() && stored.uploaded_by.is_some() && reconciliation.uploaded_by.is_none() {
+                confirmed.push((stored_id, Difference { uploaded_by: None, ..stored.clone() }));
+            }
             match (stored.status, found) {
                 (DifferenceStatus::Resolved, _) => resolved += 1,
                 (DifferenceStatus::Open, Some(_)) => open += 1,
@@ -88,6 +96,9 @@ impl ReconciliationFlow<'_> {
         for difference in obsolete {
             self.change_difference(difference, DocumentOperation::Remove, &mut decided).await?;
         }
+        for (id, difference) in confirmed {
+            self.change_difference(id, DocumentOperation::Put(json_of(&difference)?), &mut decided).await?;
+        }
         for mismatch in new {
             let reconciliation_id = reconciliation_id.clone();
             let difference = Difference {
@@ -95,6 +106,7 @@ impl ReconciliationFlow<'_> {
                 status: DifferenceStatus::Open,
                 resolution: None,
                 reversal_id: None,
+                uploaded_by: reconciliation.uploaded_by.clone(),
                 mismatch,
             };
             documents::create(self.checkout, self.new_id(), &difference, &mut decided).await?;
@@ -113,6 +125,11 @@ impl ReconciliationFlow<'_> {
         match (difference.status, books) {
             (_, true) if reversal.is_none() => {
                 let detail = "only a refund or dispute of a captured payment can be booked: resolve it without book";
+                return Err(self.refuse(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({}))));
+            }
+            (_, true) if difference.uploaded_by.as_ref() == Some(&resolution.by) => {
+                let detail = "only the file that you uploaded has this row: compare again with the provider's, or let \
+                              another person book it";
                 return Err(self.refuse(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({}))));
             }
             (DifferenceStatus::Open, _) => reconciliation.resolve_one(reversal.is_some() && !books),

@@ -177,11 +177,14 @@ impl ReadView {
     fn body_as_of(&self, kind: u16, id: Uid, index: u64) -> Result<Option<Arc<str>>> {
         let list = AuditList::Object(id);
         let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
-        let next = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).next();
-        let Some((_, before)) = next.transpose()? else {
+        let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).take(SCAN_MAX);
+        let mut later = later.map(|row| -> Result<Before> { schema::decode(&row?.1) });
+        // A customer has the id of its account, so the list also has the changes of the wallet.
+        let next = later.find(|before| !matches!(before, Ok(Before::Balance(_))));
+        let Some(before) = next.transpose()? else {
             return Ok(self.document_of_kind(kind, id)?.map(|document| document.body));
         };
-        let Before::WrittenAt(written) = schema::decode(&before)? else { return Ok(None) };
+        let Before::WrittenAt(written) = before else { return Ok(None) };
         self.content_at(id, written, u64::MAX, &mut 0)
     }
 

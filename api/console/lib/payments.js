@@ -68,5 +68,6 @@ export const reconciliationStatuses = ({ provisional }) => ({
   FAILED: [t('Failed'), 'bad', 'alert'],
   DIFFERENCES: [t('Differences'), 'bad', 'alert'],
   MATCHED: provisional ? [t('No differences so far'), 'info', 'half'] : [t('Books match'), 'good', 'half'],
+  UNCONFIRMED: [t('Needs a second person'), 'warn', 'wait'],
   CLOSED: [t('Day closed'), 'good', 'full'],
 });

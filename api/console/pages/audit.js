@@ -57,6 +57,13 @@ const amountNames = () => ({
   SALE_PRICE: t('Price in the sale'),
   USUAL_PRICE: t('Usual price'),
   GIFTS: t('Worth of the gifts'),
+  REDIRECTED: t('Order sent to another address'),
+  NOT_REFUNDED: t('Returned goods that are not refunded'),
+  DISPATCHED: t('Goods sent to another location'),
+  NOT_DELIVERED: t('Goods no longer expected'),
+  REPLACED: t('Goods sent in exchange'),
+  RESTOCKED: t('Goods booked back into stock'),
+  FEES: t('Provider fees'),
 });
 
 /** Returns the money at stake in some changes, as pairs of a label and a value. @param {Change[]} changes */
@@ -79,7 +86,8 @@ const headline = ({ changes }) =>
 /** @param {Change} change */
 function eventName({ type, aggregate, amounts, data }) {
   // The types of movements do not tell a loss from a correction.
-  if (amounts && (aggregate === 'sku' || amounts[0].kind === 'PAID_BACK')) return amountNames()[amounts[0].kind];
+  if (amounts && (aggregate === 'sku' || ['PAID_BACK', 'REDIRECTED'].includes(amounts[0].kind)))
+    return amountNames()[amounts[0].kind];
   if (/** @type {{ movement?: string }} */ (data)?.movement === 'REPAIRED') return t('Damaged goods restored');
   // Signing out and the expiry of a sign-in are the same event.
   return type.endsWith('.session.deleted') ? t('Signed out') : (names()[type] ?? type);
@@ -88,12 +96,24 @@ function eventName({ type, aggregate, amounts, data }) {
 /** @param {Change} change */
 const objectName = ({ aggregate, name }) => (NAMED_BY_ORDER.includes(aggregate) && name ? html`<${OrderNo} short of=${name} />` : name);
 
-/** Shows a value, and a SKU by its name. @param {{ value: unknown, path: string[] }} props */
+/** @param {{ id: string }} props */
+const CategoryName = ({ id }) => useResource(may('catalog:read') && `/categories/${id}`).data?.name ?? id;
+
+/** Shows a value, and SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
 function Value({ value, path }) {
   const isSku = path.at(-1) === 'sku_id' && typeof value === 'string';
   const { data: sku } = useResource(isSku && may('catalog:read') && `/skus/${value}`);
+  if (path.at(-1) === 'category_ids' && Array.isArray(value) && value.length)
+    return value.map((id, at) => html`
+      ${at > 0 && ', '}
+      <${CategoryName} id=${id} />
+    `);
   return isSku && sku ? `${sku.sku_code} ${sku.name}` : valueText(value, path);
 }
+
+/** @param {unknown} value @param {string[]} path */
+const shortValue = (value, path) =>
+  path.at(-1) === 'category_ids' ? html`<${Value} value=${value} path=${path} />` : shortText(value, path);
 
 /** The most telling values of a record, each in one line. @param {AuditRecord} record */
 function summary({ changes }) {
@@ -116,8 +136,8 @@ function summary({ changes }) {
       ${shown.map(({ path, before, after, isNew }) => html`
         <span class="cut">
           <span class="faint">${fieldName(path)}</span>
-          ${isNew ? ' ' : ` ${shortText(before, path)} → `}
-          <b class="strong">${shortText(after, path)}</b>
+          ${isNew ? ' ' : [' ', shortValue(before, path), ' → ']}
+          <b class="strong">${shortValue(after, path)}</b>
         </span>
       `)}
     </span>
@@ -130,7 +150,11 @@ const who = record => html`
     ${record.actor && html`<${Icon} name=${actorKind(record.actor)[1]} size="s" />`}
     <span class="two-lines">
       <span class="audit-name">${actorName(record) ?? t('Not recorded')}</span>
-      <small class="faint mono not-phone">${record.address}</small>
+      ${record.password_reset ? html`
+        <small class="bad">${t('Password reset by staff')}</small>
+      ` : html`
+        <small class="faint mono not-phone">${record.address}</small>
+      `}
     </span>
   </span>
 `;
@@ -207,7 +231,7 @@ export default function Audit() {
 /** @param {{ record: AuditRecord, onClose: () => void }} props */
 function RecordDialog({ record, onClose }) {
   const first = headline(record);
-  const { actor, address } = record;
+  const { actor, address, password_reset: reset } = record;
   const person = actor && html`
     <a href=${href('/audit', { actor })} onClick=${onClose}>
       ${actorName(record)}
@@ -220,6 +244,7 @@ function RecordDialog({ record, onClose }) {
           of=${[
             [t('Who'), person ?? t('Not recorded')],
             [t('When'), time(record.time, { dateStyle: 'long', timeStyle: 'medium' })],
+            reset && [t('Password reset by staff'), `${actorName(reset)} · ${time(reset.time, { dateStyle: 'long' })}`],
             address && [t('IP address'), html`<span class="mono">${address}</span>`],
             [t('Log entry'), html`<${Index} of=${record.log_index} />`],
           ]}

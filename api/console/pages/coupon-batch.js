@@ -135,11 +135,18 @@ function Usage({ of: { id, total_max = null } }) {
   `;
 }
 
-/** Downloads the codes that belong to nobody yet, one per line. @param {string} batch */
+/** Whether the person may not read a code. @param {import('../types').Coupon} coupon */
+const isMasked = ({ code }) => code.endsWith('…');
+
+/** Downloads the readable codes that belong to nobody yet, one per line. @param {string} batch */
 async function saveCodes(batch) {
   const { body } = await getPages('/coupons', { batch, status_in: 'AVAILABLE' }, undefined, PAGES_MAX);
   if (body.has_more) throw new Error(t('This batch is too large to download here. Read its codes through the API.'));
-  const lines = body.data.flatMap((/** @type {import('../types').Coupon} */ one) => (one.customer_id ? [] : `${one.code}\r\n`));
+  const lines = body.data.flatMap((/** @type {import('../types').Coupon} */ one) =>
+    one.customer_id || isMasked(one) ? [] : `${one.code}\r\n`,
+  );
+  if (!lines.length && body.data.some(isMasked))
+    throw new Error(t('Only an owner can read codes that somebody else has printed.'));
   download(new Blob(lines, { type: 'text/plain' }), `${batch}.txt`);
 }
 
@@ -214,7 +221,7 @@ const columns = () => [
     cell: one => html`
       <span class="line">
         <code>${one.code}</code>
-        ${(one.customer_id || may('promotions:write')) && html`<${Copy} text=${one.code} />`}
+        ${!isMasked(one) && html`<${Copy} text=${one.code} />`}
       </span>
     `,
   },

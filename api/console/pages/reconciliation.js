@@ -117,6 +117,11 @@ function Verdict({ of: day }) {
         ? !day.can_close && t('You can close the day when it is over and its statement has been compared.')
         : day.provisional && t('Some refunds made in the provider’s dashboard appear only in tomorrow’s statement.'),
     ],
+    UNCONFIRMED: [
+      'warn',
+      t('The books match a file that staff have uploaded.'),
+      t('Compare again with the provider’s own statement. Otherwise, a second person checks the file and closes the day.'),
+    ],
     CLOSED: ['good', agreed, day.closed?.note],
   }[day.status];
   return html`<${Banner} ...${{ tone, text, detail }} />`;
@@ -171,7 +176,7 @@ function Totals({ of: { totals, in_flight, of_other_days, deferred } }) {
 }
 
 /** @param {{ of: Reconciliation }} props */
-function Facts({ of: { from, to, result, closed, log_index } }) {
+function Facts({ of: { from, to, result, closed, uploaded_by, log_index } }) {
   const sources = { DOWNLOAD: t('Downloaded statement'), UPLOAD: t('Uploaded statement'), QUERY: t('Live queries') };
   const count = (/** @type {string} */ label, n = 0) => n > 0 && [label, number(n)];
   return html`
@@ -182,6 +187,7 @@ function Facts({ of: { from, to, result, closed, log_index } }) {
           [t('From'), time(from)],
           [t('To'), time(to)],
           result && [t('Compared with'), sources[result.source]],
+          uploaded_by && [t('Uploaded by'), html`<${Principal} id=${uploaded_by} />`],
           result && [t('Compared on'), time(result.compared_at)],
           count(t('Matching transactions'), result?.matched),
           count(t('Still in progress'), result?.in_flight),

@@ -60,7 +60,7 @@ export default function Reconciliations() {
         link=${(/** @type {Reconciliation} */ one) => pageOfDocument(one.id)}
         views=${[
           { label: t('All'), query: {} },
-          { label: t('Needs attention'), query: { status_in: 'DIFFERENCES,AWAITING_FILE,FAILED' } },
+          { label: t('Needs attention'), query: { status_in: 'DIFFERENCES,AWAITING_FILE,FAILED,UNCONFIRMED' } },
           { label: t('Books match'), query: { status_in: 'MATCHED' } },
           { label: t('Day closed'), query: { status_in: 'CLOSED' } },
         ]}

@@ -58,7 +58,7 @@ impl Bench {
     }
 }
 
-fn amount(kind: &str, minor: i64) -> Value {
+pub fn amount(kind: &str, minor: i64) -> Value {
     json!({"kind": kind, "amount": money(minor)})
 }
 
@@ -131,7 +131,10 @@ async fn money_prices_stock_and_passwords_name_their_actor_and_both_values() {
     let (customer, _) = register(&bench).await;
     let reset = post(&format!("/api/v2/customers/{customer}/reset-password"), json!({}));
     let change = manager.does(reset, "access", "buyers.customer.password_changed").await;
-    check_fields(&change, json!({"before": {}, "after": {}, "secrets": ["password_hash", "sign_in_epoch"]}));
+    check_fields(
+        &change,
+        json!({"before": {}, "after": {}, "secrets": ["password_hash", "sign_in_epoch", "password_reset"]}),
+    );
     let all = json!(records(&bench, "limit=200").await).to_string();
     assert!(!all.contains("argon2") && !all.contains("\"secret_hash\":"), "{all}");
 }
@@ -441,10 +444,15 @@ async fn units_that_vanish_show_their_value() {
         let path = format!("stock/transfers/{}", text(&send("stock/transfers", new).await["id"]));
         if from.is_some() {
             send(&format!("{path}/ship"), json!({})).await;
+            assert_eq!(bench.latest_amounts("stock").await, [amount("DISPATCHED", 8_000)]);
         }
         for lost in [3, 2] {
             send(&format!("{path}/receive"), json!({"lines": [{"sku_id": sku, "quantity": 1, "lost": lost}]})).await;
             assert_eq!(bench.latest_amounts("stock").await, [amount("LOST_IN_TRANSIT", lost * 1_000)]);
+        }
+        if from.is_none() {
+            send(&format!("{path}/cancel"), json!({})).await;
+            assert_eq!(bench.latest_amounts("stock").await, [amount("NOT_DELIVERED", 1_000)]);
         }
     }
 }
@@ -459,4 +467,65 @@ async fn a_flash_sale_shows_both_prices_and_a_gift_its_worth() {
     let gift = json!({"code": "GIFT", "type": "GIFT", "gifts": [{"sku_id": sku, "quantity": 3, "value_minor": 1}]});
     bench.write(post("/api/v2/promotions", gift)).await.expect(201);
     assert_eq!(bench.latest_amounts("prices").await, [amount("GIFTS", 60_000)]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_reset_the_customer_is_listed_like_staff_when_money_or_goods_move() {
+    let bench = Bench::start().await;
+    let (sku, (customer, own_token)) = (bench.sku("TEA", 1_000, 9).await, register(&bench).await);
+    bench.write(credit(&customer, 5_000)).await.expect(200);
+    let to = |street: &str| json!({"address": {"country": "CN", "name": "Bo", "phone": "1", "city": "Town", "line1": street}});
+    let mut new = order(&customer, &[(&sku, 2)]);
+    new["address"] = to("Lake Road")["address"].take();
+    let bought = bench.write(post("/api/v2/orders", new)).await.expect(201);
+    let own_work = records(&bench, "").await;
+    for request in [step(&bought, "pay", json!({"provider": "balance"})), step(&bought, "address", to("Hill Road"))] {
+        bench.write(with(request, &own_token)).await.expect(200);
+    }
+    assert_eq!(records(&bench, "").await, own_work);
+
+    let manager = Worker::staff(&bench, "MANAGER").await;
+    let reset = post(&format!("/api/v2/customers/{customer}/reset-password"), json!({})).key("reset");
+    let password = bench.send(with(reset.clone(), &manager.token)).await.expect(200)["password"].take();
+    tokio::time::sleep(Duration::from_millis(5)).await;
+    assert_eq!(bench.send(with(reset, &manager.token)).await.expect(200)["password"], password);
+    let sign_in = post("/api/v2/auth/customer/login", json!({"email": "bo@example.com", "password": password}));
+    let token = text(&bench.send(sign_in.without("authorization")).await.expect(200)["access_token"]);
+    assert_eq!(records(&bench, "").await[0]["actor"], manager.id);
+
+    bench.write(with(step(&bought, "address", to("Side Street")), &token)).await.expect(200);
+    assert_eq!(bench.latest_amounts("money").await, [amount("REDIRECTED", 2_000)]);
+    let other = bench.place(&customer, &[(&sku, 1)]).await.expect(201);
+    bench.write(with(step(&other, "pay", json!({"provider": "balance"})), &token)).await.expect(200);
+    for record in &records(&bench, "topic_in=money").await[..2] {
+        assert_eq!((&record["actor"], &record["password_reset"]["actor"]), (&json!(customer), &json!(manager.id)));
+    }
+    let earlier = records(&bench, &format!("actor={customer}&object={}", text(&bought["id"]))).await;
+    assert_eq!(earlier.iter().map(|one| one["password_reset"].is_object()).collect::<Vec<_>>(), [true, false, false]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn categories_options_and_levels_are_listed_with_the_prices() {
+    let bench = Bench::start().await;
+    let category = bench.write(post("/api/v2/categories", json!({"name": "Sale"}))).await.expect(201)["id"].take();
+    let variant = |size: &str, price| json!({"code": size, "price": money(price), "options": [size]});
+    let new = json!({"title": "Pot", "options": ["Size"], "variants": [variant("S", 100), variant("L", 900)]});
+    let product = bench.write(post("/api/v2/products", new)).await.expect(201);
+    let swapped =
+        [(0, "L"), (1, "S")].map(|(at, size)| json!({"sku_id": product["variants"][at]["sku_id"], "options": [size]}));
+    let levels = json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 500}]});
+    bench.write(patch("/api/v2/config/levels", 1, levels)).await.expect(200);
+    let product = format!("/api/v2/products/{}", text(&product["id"]));
+    let customer = format!("/api/v2/customers/{}", register(&bench).await.0);
+    for (path, change, is_listed) in [
+        (&product, json!({"description": "Round"}), false),
+        (&product, json!({"category_ids": [category]}), true),
+        (&product, json!({"variants": swapped}), true),
+        (&customer, json!({"level": "GOLD"}), true),
+        (&customer, json!({"status": "DISABLED"}), false),
+    ] {
+        let count = records(&bench, "topic_in=prices").await.len();
+        bench.write(ask(Method::PATCH, path).json(&change).header("if-match", "*")).await.expect(200);
+        assert_eq!(records(&bench, "topic_in=prices").await.len(), count + usize::from(is_listed), "{change}");
+    }
 }

@@ -180,3 +180,17 @@ async fn staff_read_unused_printed_codes_only_if_they_can_print_them() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn with_four_eyes_staff_read_only_the_codes_that_they_have_printed() {
+    let bench = Bench::start().await;
+    let (marketing, owner) = (bench.signed_in_as("MARKETING").await, bench.signed_in_as("OWNER").await);
+    bench.set_up().await;
+    let (path, _) = batch(&bench, "CARD", json!({"print": 1})).await;
+    bench.write(with(post(&format!("{path}/print"), json!({"count": 1})), &marketing)).await.expect(200);
+    let printed = codes(&bench, "").await;
+    for (token, shown) in [(&marketing, [false, true]), (&owner, [true, true])] {
+        let page = bench.send(with(get("/api/v2/coupons"), token)).await.expect(200).to_string();
+        assert_eq!([0, 1].map(|at| page.contains(&printed[at])), shown);
+    }
+}

@@ -1,5 +1,6 @@
 //! Transfers between locations, and deliveries from suppliers.
 
+use agora_domain::stock::Transfer;
 use futures_util::future::join_all;
 use http::Method;
 use serde_json::{Value, json};
@@ -147,4 +148,30 @@ async fn an_invalid_transfer_moves_nothing() {
     }
     shop.step(&unknown("trf"), "ship").await.expect(404);
     assert_eq!(shop.stock().await, "[on_hand 10] 0 [incoming 3]");
+}
+
+#[tokio::test]
+async fn a_transfer_is_overdue_after_its_date_or_two_weeks_in_transit() {
+    let shop = TwoLocations::start().await;
+    let mut ids = Vec::new();
+    for expected_at in ["2020-01-01T00:00:00Z", "2099-01-01T00:00:00Z"] {
+        let mut body = shop.body(Some("default"), 1);
+        body["expected_at"] = json!(expected_at);
+        ids.push(text(&shop.bench.write(post(PATH, body)).await.expect(201)["id"]));
+    }
+    let overdue = async || {
+        let page = shop.bench.send(get(&format!("{PATH}?overdue=1"))).await.expect(200);
+        page["data"].as_array().unwrap().iter().map(|one| text(&one["id"])).collect::<Vec<_>>()
+    };
+    assert!(overdue().await.is_empty());
+    for id in &ids {
+        shop.step(id, "ship").await.expect(200);
+    }
+    assert_eq!(overdue().await, ids[..1]);
+    shop.step(&ids[0], "receive").await.expect(200);
+    assert!(overdue().await.is_empty());
+
+    let id = ids[1].strip_prefix("trf_").unwrap().parse().unwrap();
+    let slow: Transfer = shop.bench.state.shop.read_local().unwrap().content(id).unwrap().unwrap();
+    assert_eq!([13, 15].map(|days| slow.is_overdue(slow.history[1].at.ms() + days * 86_400_000)), [false, true]);
 }

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::{
     case::{Aftersale, CaseFlag, CaseLine, InspectedUnits, RestockedUnits},
     request::{Disposition, Findings},
+    status::CaseStatus,
 };
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentEvent, RefusalCode},
@@ -62,8 +63,26 @@ impl Aftersale {
 
     /// Returns the case that an event writes, if that event is its inspection.
     pub fn inspected_by(event: &DocumentEvent) -> Option<Self> {
+        Self::written_by(event, &[".inspected"])
+    }
+
+    /// Returns the case that an event writes, if that event ends it without a refund although the
+    /// buyer has sent the goods.
+    pub fn abandoned_by(event: &DocumentEvent) -> Option<Self> {
+        let case = Self::written_by(event, &[".closed", ".rejected"])?;
+        let before = case.history.iter().nth_back(1)?.status;
+        (matches!(before, CaseStatus::InTransit | CaseStatus::Inspected) && case.waived.is_none()).then_some(case)
+    }
+
+    /// Returns the case that an event writes, if that event is the shipment of its replacement.
+    pub fn replaced_by(event: &DocumentEvent) -> Option<Self> {
+        Self::written_by(event, &[".replacement_shipped"])
+    }
+
+    fn written_by(event: &DocumentEvent, endings: &[&str]) -> Option<Self> {
         let DocumentEvent::Written { kind, event_type, body, .. } = event else { return None };
-        (*kind == Self::KIND.number && event_type.ends_with(".inspected")).then(|| Self::parse(body).ok())?
+        let is_meant = *kind == Self::KIND.number && endings.iter().any(|ending| event_type.ends_with(ending));
+        is_meant.then(|| Self::parse(body).ok())?
     }
 
     /// Whether the inspection has found lost or damaged units.

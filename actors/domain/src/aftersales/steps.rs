@@ -19,7 +19,7 @@ use crate::{
     id::Uid,
     money::Money,
     order::Order,
-    payments::{Refund, RefundStatus},
+    payments::{ApprovalRules, Refund, RefundDestination, RefundStatus},
     time::Timestamp,
 };
 
@@ -114,6 +114,29 @@ impl Aftersale {
         let detail =
             format!("the case and the order's refunds come to {sum}, and your limit is {limit}: ask a manager");
         Err(CodedRefusal::new(RefusalCode::LimitExceeded, detail, &json!({"limit": limit.minor})))
+    }
+
+    /// Returns the reason why a requester who needs a second person cannot take the step with this
+    /// [`CaseStep::as_str`], if there is one.
+    pub fn obstacle_to_step(&self, step: &str, rules: &ApprovalRules) -> Option<&'static str> {
+        let person = rules.supervised_name()?;
+        let has_approved = self.history.iter().any(|entry| entry.status == Approved && entry.by == person);
+        let value_minor = self.lines.iter().map(|line| line.value.minor).fold(0, i64::saturating_add);
+        let limit = rules.refund_limit(self.amount.currency, RefundDestination::Original);
+        match (step, self.status) {
+            ("close", Rejected) if !self.appealed => {
+                Some("the buyer can still appeal: the case closes by itself when that time is over")
+            }
+            // An exchange has no refund that a second person would approve.
+            ("inspect", Received)
+                if self.kind == CaseType::Exchange
+                    && has_approved
+                    && limit.is_some_and(|limit| value_minor > limit) =>
+            {
+                Some("you approved this exchange: another person must inspect the goods")
+            }
+            _ => None,
+        }
     }
 
     /// Whether the rules approve a new case. They approve only the first one of a purchase, so that

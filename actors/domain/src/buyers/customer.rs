@@ -10,13 +10,17 @@ use serde_json::json;
 
 use crate::{
     address::Address,
-    document::{CodedRefusal, DocumentBody, DocumentKind, RefusalCode, SELLING_LEVEL},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, RefusalCode, SELLING_LEVEL},
     id::{AccountId, as_text},
     people::{AuditTopic, Permission, email_key},
+    time::Timestamp,
 };
 
 /// Maximum number of addresses in an address book.
 pub const ADDRESSES_MAX: usize = 20;
+/// Time after a reset in which a new password may be that of the person who has reset it, in
+/// milliseconds.
+pub const PASSWORD_WATCH_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -51,6 +55,16 @@ pub struct SavedAddress {
     pub address: Address,
 }
 
+/// A member of staff has received the customer's password, and so can sign in as the customer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PasswordReset {
+    pub by: String,
+    pub at: Timestamp,
+    /// Whether the password has changed since.
+    pub is_replaced: bool,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Customer {
@@ -75,6 +89,8 @@ pub struct Customer {
     pub sign_in_epoch: u32,
     /// [`Registration::code`]
     code: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    password_reset: Option<PasswordReset>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,6 +99,12 @@ pub enum CustomerAction {
     /// Replaces the password, and ends all sessions.
     SetPassword {
         password_hash: String,
+    },
+    /// [`Self::SetPassword`] by a member of staff.
+    ResetPassword {
+        password_hash: String,
+        by: String,
+        at: Timestamp,
     },
     /// Ends all sessions.
     SignOut,
@@ -118,6 +140,7 @@ impl Customer {
             password_hash: None,
             sign_in_epoch: 0,
             code: None,
+            password_reset: None,
         }
     }
 
@@ -136,6 +159,11 @@ impl Customer {
 
     pub fn is_guest(&self) -> bool {
         self.registration == Some(Registration::Guest)
+    }
+
+    /// Returns the reset because of which a member of staff may be acting as this customer.
+    pub fn open_reset(&self, now_ms: i64) -> Option<&PasswordReset> {
+        self.password_reset.as_ref().filter(|reset| !reset.is_replaced || now_ms < reset.at.ms() + PASSWORD_WATCH_MS)
     }
 
     pub fn address(&self, id: &str) -> Option<&Address> {
@@ -181,9 +209,10 @@ impl DocumentBody for Customer {
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
-        additions: &[],
+        additions: &[("password_reset", AUDIT_LEVEL), ("reset_password", AUDIT_LEVEL)],
     };
-    const SECRETS: &'static [&'static str] = &["addresses_added", "password_hash", "sign_in_epoch", "code"];
+    const SECRETS: &'static [&'static str] =
+        &["addresses_added", "password_hash", "sign_in_epoch", "code", "password_reset"];
     type Action = CustomerAction;
 
     fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
@@ -192,7 +221,15 @@ impl DocumentBody for Customer {
                 let detail = format!("{} has not registered, so it has no password", self.account_id);
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
+            CustomerAction::ResetPassword { password_hash, by, at } => {
+                let (customer, verb) = self.perform(CustomerAction::SetPassword { password_hash })?;
+                return Ok((
+                    Self { password_reset: Some(PasswordReset { by, at, is_replaced: false }), ..customer },
+                    verb,
+                ));
+            }
             CustomerAction::SetPassword { password_hash } => {
+                self.password_reset = self.password_reset.map(|reset| PasswordReset { is_replaced: true, ..reset });
                 return Ok((Self { password_hash: Some(password_hash), ..self.signed_out() }, "password_changed"));
             }
             CustomerAction::Manage { level: Some(level), .. } if self.is_guest() && !level.is_empty() => {
@@ -221,5 +258,24 @@ impl DocumentBody for Customer {
 
     fn code(&self) -> Option<&str> {
         self.code.as_deref()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::id::Uid;
+
+    #[test]
+    fn a_reset_is_open_while_its_password_is_valid_and_for_30_days_at_least() {
+        let customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
+        let is_open = |customer: &Customer| [1, PASSWORD_WATCH_MS].map(|now_ms| customer.open_reset(now_ms).is_some());
+        assert_eq!(is_open(&customer), [false, false]);
+        let (by, at) = ("stf_1".into(), Timestamp::clamped(0));
+        let (customer, _) =
+            customer.perform(CustomerAction::ResetPassword { password_hash: "a".into(), by, at }).unwrap();
+        assert_eq!(is_open(&customer), [true, true]);
+        let (customer, _) = customer.perform(CustomerAction::SetPassword { password_hash: "b".into() }).unwrap();
+        assert_eq!(is_open(&customer), [true, false]);
     }
 }

@@ -127,6 +127,11 @@ impl OrderEvent {
         matches!(self, Self::Placed { .. } | Self::PlacedWithPictures { .. } | Self::PlacedWithParts { .. })
     }
 
+    /// Whether the event sends an existing order to another address.
+    pub fn changes_address(&self) -> bool {
+        !self.is_placement() && self.parts().iter().any(|part| matches!(part, Part::Address(_)))
+    }
+
     /// Whether the event pays the rest of the total. At most one event of an order does.
     pub fn completes_payment(&self) -> bool {
         match self {

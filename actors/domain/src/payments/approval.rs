@@ -46,6 +46,11 @@ impl ApprovalRules {
         self.settings.four_eyes && matches!(self.requester.actor, Actor::Staff(_)) && !self.is_owner()
     }
 
+    /// Returns the name of the requester in documents, if they need a second person.
+    pub fn supervised_name(&self) -> Option<String> {
+        self.needs_second_person().then(|| self.requester.actor.to_string())
+    }
+
     /// Returns a limit as it applies to amounts in a currency.
     pub fn limit_in(&self, limit_minor: i64, currency: Currency) -> i64 {
         if self.settings.four_eyes && currency != self.shop_currency { 0 } else { limit_minor }

@@ -27,6 +27,9 @@ pub struct Difference {
     /// The reversal as which it was booked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reversal_id: Option<DocumentId<Reversal>>,
+    /// The member of staff whose file is the only evidence for it. They cannot book it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uploaded_by: Option<String>,
     #[serde(flatten)]
     pub mismatch: Mismatch,
 }
@@ -130,7 +133,7 @@ impl DocumentBody for Difference {
         read_permission: Permission::PaymentsRead,
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
-        additions: &[("reversal_id", AUDIT_LEVEL)],
+        additions: &[("reversal_id", AUDIT_LEVEL), ("uploaded_by", AUDIT_LEVEL)],
     };
     type Action = NoAction;
 

@@ -1,7 +1,8 @@
 //! The comparison of one account's day, or of its last hours, with the provider.
 //!
 //! Invariants: an account has one reconciliation per day, and the fees that were posted for it are
-//! those of its latest result. A day that was closed after its end never changes.
+//! those of its latest result. A day that was closed after its end never changes. With `four_eyes`,
+//! a file that a member of staff has uploaded proves nothing until somebody else closes its day.
 
 use std::collections::BTreeMap;
 
@@ -44,6 +45,9 @@ pub struct Reconciliation {
     /// Resolved differences whose money the books still lack, although it can be booked.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unbooked_differences: u64,
+    /// The member of staff whose file the result rests on, if they need a second person.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uploaded_by: Option<String>,
     /// Number of consecutive attempts that brought no statement.
     pub failures: u32,
     pub last_error: Option<String>,
@@ -75,6 +79,8 @@ pub enum ReconciliationStatus {
     Differences,
     Matched,
     Closed,
+    /// Only [`Reconciliation::uploaded_by`] says that the books match. Used from feature level 8.
+    Unconfirmed,
 }
 
 /// Sent between nodes: append only.
@@ -159,6 +165,7 @@ impl Reconciliation {
             resolved_differences: 0,
             unlisted_differences: 0,
             unbooked_differences: 0,
+            uploaded_by: None,
             failures: 0,
             last_error: None,
             next_at: None,
@@ -196,7 +203,7 @@ impl Reconciliation {
     pub fn record(&mut self, summary: ComparisonSummary) -> Result<Vec<Leg>, CodedRefusal> {
         self.check_changeable()?;
         let before = self.result.take().map(|result| result.totals).unwrap_or_default();
-        if before != summary.totals || self.open_differences > 0 {
+        if before != summary.totals || self.open_differences > 0 || self.uploaded_by.is_some() {
             self.closed = None;
         }
         let mut fees: BTreeMap<_, _> =
@@ -234,8 +241,8 @@ impl Reconciliation {
         }
     }
 
-    /// Returns the reason why the day cannot be closed now, if there is one.
-    pub fn obstacle_to_closing(&self) -> Option<&'static str> {
+    /// Returns the reason why `person` cannot close the day now, if there is one.
+    pub fn obstacle_to_closing(&self, person: &str) -> Option<&'static str> {
         match self.status {
             _ if self.period.date.is_none() => Some("only a day can be closed, not a window"),
             ReconciliationStatus::Closed => Some("the day is closed already"),
@@ -246,6 +253,9 @@ impl Reconciliation {
             _ if !self.is_complete() && self.period.provider != PaymentMethod::Mock => {
                 Some("the day was compared before its end: close it tomorrow")
             }
+            _ if self.uploaded_by.as_deref() == Some(person) => {
+                Some("you uploaded the statement: compare again, or let another person close the day")
+            }
             _ => None,
         }
     }
@@ -253,6 +263,7 @@ impl Reconciliation {
     fn status_of_result(&self) -> ReconciliationStatus {
         match (&self.closed, self.open_differences + self.unlisted_differences + self.unbooked_differences) {
             (Some(_), _) => ReconciliationStatus::Closed,
+            (None, 0) if self.uploaded_by.is_some() => ReconciliationStatus::Unconfirmed,
             (None, 0) => ReconciliationStatus::Matched,
             (None, _) => ReconciliationStatus::Differences,
         }
@@ -293,7 +304,7 @@ impl DocumentBody for Reconciliation {
         read_permission: Permission::PaymentsRead,
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
-        additions: &[("unbooked_differences", AUDIT_LEVEL)],
+        additions: &[("unbooked_differences", AUDIT_LEVEL), ("uploaded_by", AUDIT_LEVEL)],
     };
     type Action = ReconciliationAction;
 
@@ -304,7 +315,7 @@ impl DocumentBody for Reconciliation {
                 Ok((self, "changed"))
             }
             ReconciliationAction::Close(_) if self.status == ReconciliationStatus::Closed => Ok((self, "closed")),
-            ReconciliationAction::Close(sign_off) => match self.obstacle_to_closing() {
+            ReconciliationAction::Close(sign_off) => match self.obstacle_to_closing(&sign_off.by) {
                 Some(obstacle) => Err(self.refusal(obstacle)),
                 None if self.unlisted_differences > 0 && sign_off.note.trim().is_empty() => {
                     Err(self.refusal("the day has more differences than are listed: explain them in a note"))

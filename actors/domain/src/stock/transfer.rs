@@ -25,6 +25,9 @@ use crate::{
 /// Maximum number of entries in the history. The oldest ones are removed, so that no receipt is
 /// refused because of the document's size.
 const HISTORY_MAX: usize = 200;
+/// Time in transit after which the shop's own units are overdue whatever `expected_at` says, in
+/// milliseconds.
+const TRANSIT_MS_MAX: i64 = 14 * 24 * 60 * 60 * 1_000;
 
 const STILL_OPEN: u8 = 1;
 const BY_LOCATION: u8 = 2;
@@ -146,6 +149,15 @@ impl Transfer {
             _ if self.from_location_id.is_some() => &["receive"],
             _ => &["receive", "cancel"],
         }
+    }
+
+    /// Whether outstanding units should have arrived.
+    pub fn is_overdue(&self, now_ms: i64) -> bool {
+        // A history that has lost its beginning starts after the shipment.
+        let shipped = self.history.iter().find(|record| record.step != "created");
+        let latest_ms = shipped.filter(|_| self.from_location_id.is_some()).map(|one| one.at.ms() + TRANSIT_MS_MAX);
+        matches!(self.status, TransferStatus::InTransit | TransferStatus::PartiallyReceived)
+            && self.expected_at.map(Timestamp::ms).into_iter().chain(latest_ms).any(|due_ms| due_ms < now_ms)
     }
 
     fn check_allowed(&self, action: &str) -> Result<(), CodedRefusal> {

@@ -1,6 +1,15 @@
 // Setting up the shop, and credits that need approval.
 
 export default {
+  'Needs a second person': '待他人复核',
+  'The books match a file that staff have uploaded.': '账目与员工上传的文件一致。',
+  'Compare again with the provider’s own statement. Otherwise, a second person checks the file and closes the day.':
+    '请与支付渠道的原始账单重新对账，或由另一人核对该文件后日结。',
+  'Uploaded by': '上传人',
+  'Only an uploaded file has this row.': '这笔记录仅见于上传的文件。',
+  'You uploaded it, so somebody else has to book it.': '文件由您上传，须由另一人入账。',
+  'Look it up at the provider before you book it.': '入账前请先到支付渠道核实。',
+  'Only an owner can read codes that somebody else has printed.': '他人生成的券码仅店主可以查看。',
   'This turns all protections on and test payments off. You can change each of them in the settings.':
     '这将开启全部保护措施并关闭测试支付，之后可在设置中逐项调整。',
   'Your shop is set up': '店铺设置已完成',

@@ -238,6 +238,7 @@ export default {
   Shipments: '发货',
   'order shipping late|orders shipping late': '发货超时订单',
   'request to review|requests to review': '待审核售后',
+  'transfer not arrived|transfers not arrived': '调拨逾期未到',
   'return not arrived|returns not arrived': '退货逾期未到',
   'return to inspect|returns to inspect': '待验收退货',
   'stock alert|stock alerts': '库存预警',

@@ -91,6 +91,8 @@ export const otherFields = () => ({
   goes_first: t('Apply before automatic promotions'),
   inspection: t('Inspection'),
   level: t('Level'),
+  category_ids: t('Categories'),
+  uploaded_by: t('Uploaded by'),
   levels: t('Customer levels'),
   line_quantity_max: t('Units of one item per order'),
   lines: t('Items'),

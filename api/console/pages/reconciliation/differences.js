@@ -4,13 +4,14 @@ import { useList } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
+import { session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
 import { Badge } from '../../components/basic.js';
 import { Text } from '../../components/fields.js';
 import { Card, Pairs } from '../../components/page.js';
 import { copyable, orderLink, Principal } from '../../components/payments.js';
-import { Fault } from '../../components/state.js';
+import { Banner, Fault } from '../../components/state.js';
 
 /** @typedef {import('../../types').Difference} Difference */
 
@@ -77,10 +78,11 @@ function Row({ of: one, path }) {
   };
   const bookedAs = action.endsWith('_REFUND') ? t('Refund at the provider') : t('Dispute');
   const isUnbooked = action.startsWith('BOOK_') && !one.reversal_id;
+  const isOwnUpload = !!one.uploaded_by && one.uploaded_by === session.value?.staff.id;
   /** @type {import('../../components/actions.js').Action} */
   const book = {
     path: 'resolve',
-    when: isUnbooked,
+    when: isUnbooked && !isOwnUpload,
     main: true,
     icon: 'landmark',
     label: t('Book it'),
@@ -102,6 +104,17 @@ function Row({ of: one, path }) {
         `}
       </div>
       ${(!resolution || isUnbooked) && html`<p class="small dim">${advice()[action]}</p>`}
+      ${isUnbooked && one.uploaded_by && html`
+        <${Banner}
+          tone="warn"
+          text=${t('Only an uploaded file has this row.')}
+          detail=${
+            isOwnUpload
+              ? t('You uploaded it, so somebody else has to book it.')
+              : t('Look it up at the provider before you book it.')
+          }
+        />
+      `}
       <${Pairs}
         of=${[
           [t('In the shop'), one.local ? money(one.local) : '–'],
@@ -110,6 +123,7 @@ function Row({ of: one, path }) {
           one.number && [t('Shop’s number'), copyable(one.number)],
           one.provider_ref && [t('Provider’s number'), copyable(one.provider_ref)],
           one.line && [t('Line in the file'), one.line],
+          one.uploaded_by && [t('Uploaded by'), html`<${Principal} id=${one.uploaded_by} />`],
           one.reversal_id && [t('Booked as'), html`<a href=${href(`/reversals/${one.reversal_id}`)}>${bookedAs}</a>`],
           resolution?.note && [t('Explanation'), resolution.note],
           resolution && [t('Reviewed by'), html`<${Principal} id=${resolution.by} />`],

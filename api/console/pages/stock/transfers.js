@@ -68,6 +68,7 @@ export default function Transfers() {
           { label: t('All'), query: {} },
           { label: t('To ship'), query: { status_in: 'CREATED' } },
           { label: t('To receive'), query: { status_in: 'IN_TRANSIT,PARTIALLY_RECEIVED' } },
+          { label: t('Not arrived'), query: { overdue: '1' } },
         ]}
         filters=${[...locationFilters(locations), { id: 'sku_id', label: t('Product'), type: 'exact' }]}
         columns=${columns}

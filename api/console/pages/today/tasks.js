@@ -65,6 +65,9 @@ const useFulfilmentTasks = ({ aftersales_to_review: review, aftersales_to_inspec
     ),
     to: href('/aftersales', { view: 'settle' }),
   },
+  useTask(may('stock:read') && '/stock/transfers', { overdue: 1 }, 'truck', n =>
+    t('transfer not arrived|transfers not arrived', { n }),
+  ),
   useTask(may('stock:read') && '/stock/alerts', { status: 'OPEN', limit: 10 }, 'bell', n => t('stock alert|stock alerts', { n })),
 ];
 
@@ -76,7 +79,7 @@ function useMoneyTasks({ refunds_to_approve: refunds, credits_to_approve: credit
   const mayRead = may('payments:read');
   const statements = useTask(
     mayRead && '/reconciliations',
-    { status_in: 'DIFFERENCES,AWAITING_FILE,FAILED' },
+    { status_in: 'DIFFERENCES,AWAITING_FILE,FAILED,UNCONFIRMED' },
     'clipboard-check',
     n => t('statement to check|statements to check', { n }),
   );

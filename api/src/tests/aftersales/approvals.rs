@@ -1,6 +1,7 @@
 //! Who may approve a case or a refund alone in a shop that is set up.
 
 use super::*;
+use crate::tests::audit::amount;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_an_owner_approves_a_case_that_they_have_opened() {
@@ -146,4 +147,50 @@ async fn only_an_owner_confirms_the_payout_of_a_receipt_that_they_have_recorded(
             assert_eq!(bench.latest_amounts("money").await, [json!({"kind": "PAID_BACK", "amount": money(2_000)})]);
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_return_that_ends_without_a_refund_shows_its_value_and_keeps_its_appeal() {
+    let bench = Bench::start().await;
+    let support = bench.signed_in_as("SUPPORT").await;
+    bench.set_up().await;
+    for (steps, end) in [("approve buyer-ship", "close"), ("approve receive inspect", "reject")] {
+        let case = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
+        case.walk(steps).await;
+        let ended = bench.write(with(case.request(end), &support)).await.expect(200);
+        assert_eq!(bench.latest_amounts("money").await, [amount("NOT_REFUNDED", 1_000)], "{end}");
+        if end == "reject" {
+            assert_eq!(ended["allowed_actions"], json!(["appeal"]));
+            bench.write(with(case.request("close"), &support)).await.problem(409, "INVALID_TRANSITION");
+            case.walk("appeal reject").await;
+            bench.write(with(case.request("close"), &support)).await.expect(200);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_exchange_above_the_limit_needs_a_second_person_and_shows_its_value() {
+    let bench = Bench::start().await;
+    let (manager, warehouse) = (bench.signed_in_as("MANAGER").await, bench.signed_in_as("WAREHOUSE").await);
+    bench.set_up().await;
+    for (limit, status) in [(1_000, 200), (999, 409)] {
+        configure(&bench, "refunds", json!({"approval_above_minor": limit})).await;
+        let case = Bought::shipped(&bench).await.open("EXCHANGE", json!({})).await;
+        for step in ["approve", "receive"] {
+            bench.write(with(case.request(step), &manager)).await.expect(200);
+        }
+        bench.write(with(case.request("inspect"), &manager)).await.expect(status);
+        if status == 409 {
+            bench.write(with(case.request("inspect"), &warehouse)).await.expect(200);
+        }
+        bench.write(with(case.request("ship-replacement"), &manager)).await.expect(200);
+        assert_eq!(bench.latest_amounts("money").await, [amount("REPLACED", 1_000)]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_that_restocks_shows_the_worth_of_the_goods() {
+    let bench = Bench::start().await;
+    Bought::shipped(&bench).await.refund(json!({"lines": units(2), "restock": true})).await.expect(201);
+    assert!(bench.latest_amounts("money").await.contains(&amount("RESTOCKED", 2_000)));
 }

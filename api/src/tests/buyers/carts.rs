@@ -111,3 +111,52 @@ async fn new_accounts_and_quotes_are_limited() {
         ada.send(ask).await.expect(status);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_cannot_read_a_printed_code_from_a_cart() {
+    let (bench, sku) = open_shop().await;
+    let promotion =
+        json!({"code": "CARD", "type": "FIXED", "off_minor": 500, "min_minor": 2_000, "needs_coupon": true});
+    let promotion = bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    let batch = json!({"code": "CARD", "promotion_id": promotion["id"], "print": 1});
+    bench.write(post("/api/v2/coupons/batches", batch)).await.expect(201);
+    let code = text(&bench.send(get("/api/v2/coupons")).await.expect(200)["data"][0]["code"]);
+    let secret = &code[code.len() - 8..];
+    let (buyer, account) = Shopper::customer(&bench, "bo@example.com").await;
+    let entered = json!({"coupon_codes": [code, code.replace('-', ""), "SPRING"]});
+    buyer.send(change(&buyer.cart, entered)).await.expect(200);
+    let (manager, owner) = (bench.signed_in_as("MANAGER").await, bench.signed_in_as("OWNER").await);
+    // The code applies to two units, and is rejected for one.
+    for quantity in [2, 1] {
+        assert!(buyer.put(&sku, quantity).await["quote"].to_string().contains(secret));
+        for request in [
+            get(&buyer.cart),
+            post("/api/v2/carts", json!({"user_id": account})),
+            buyer.line(&sku, json!({"quantity": quantity})),
+            get("/api/v2/changes?types=buyers.cart.changed"),
+            buyer.checkout(json!({"payment_provider": "mock"})),
+        ] {
+            for (token, is_shown) in [(&manager, false), (&owner, true)] {
+                let seen = bench.write(with(request.clone(), token)).await.json().to_string();
+                assert_eq!(seen.contains(secret), is_shown, "{seen}");
+            }
+        }
+    }
+    let seen = bench.send(with(get(&buyer.cart), &manager)).await.expect(200);
+    assert_eq!((&seen["coupon_codes"][0], &seen["coupon_codes"][2]), (&json!("CARD-…"), &json!("SPRING")));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn with_four_eyes_staff_get_no_token_of_a_guest() {
+    let (bench, sku) = open_shop().await;
+    let (manager, owner) = (bench.signed_in_as("MANAGER").await, bench.signed_in_as("OWNER").await);
+    let four_eyes = change("/api/v2/config/refunds", json!({"four_eyes": true}));
+    bench.write(four_eyes.header("if-match", "*")).await.expect(200);
+    for (token, has_tokens) in [(manager, false), (owner, true)] {
+        let cart = bench.send(with(new_cart(), &token)).await.expect(201);
+        let clerk = Shopper::new(&bench, token, &cart);
+        clerk.put(&sku, 1).await;
+        let order = clerk.check_out(as_guest()).await.expect(201);
+        assert_eq!((cart["token"].is_string(), order["order_token"].is_string()), (has_tokens, has_tokens));
+    }
+}

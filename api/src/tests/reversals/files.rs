@@ -29,7 +29,7 @@ async fn upload(shop: &ProviderBench, path: &str) -> Value {
 }
 
 /// Returns the suggested action of each difference, with the path that resolves it.
-async fn differences(shop: &Bench, path: &str) -> Vec<(String, String)> {
+pub(super) async fn differences(shop: &Bench, path: &str) -> Vec<(String, String)> {
     let page = shop.send(get(&format!("{path}/differences?status=OPEN"))).await.expect(200);
     let describe =
         |one: &Value| (text(&one["suggested_action"]), format!("{path}/differences/{}/resolve", text(&one["id"])));

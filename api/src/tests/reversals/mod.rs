@@ -7,6 +7,7 @@ mod late_money;
 mod rounding;
 mod set_off;
 mod upgrading;
+mod uploads;
 
 use agora_api_base::{request::cursor::now_ms, response::time::Time};
 use agora_fake_providers::{Brand, Callback};

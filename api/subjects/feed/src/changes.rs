@@ -17,7 +17,7 @@ use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
     access::{
         auth::{Access, Caller},
-        readers::may_read,
+        readers::{mask_entered_codes, may_read, sees_unused_codes},
         revocation,
     },
     endpoint::{Call, Endpoint},
@@ -35,6 +35,7 @@ use agora_api_orders::orders::{describe_order, order_event_types};
 use agora_api_stock::stock::describe_movement;
 use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
+    buyers::Cart,
     claim::{self, SKU_CODES},
     document::{DocumentBody, DocumentRules, KINDS, hide_secrets},
     people::{Actor, Permission},
@@ -434,6 +435,9 @@ pub fn describe(change: &Change, caller: Caller, is_readable: bool) -> EventDesc
         if ["claim", Coupon::KIND.name].contains(&event.aggregate) {
             event.aggregate_id.clear();
         }
+    }
+    if event.aggregate == Cart::KIND.name && !sees_unused_codes(caller) {
+        mask_entered_codes(&mut event.data);
     }
     if matches!(change, Change::Quota(id, _) if QuotaKey::reveals_address(*id)) {
         event.aggregate_id.clear();

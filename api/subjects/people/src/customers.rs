@@ -5,8 +5,12 @@ use std::{num::NonZeroU64, sync::Arc};
 
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
-    access::{auth::Access, identity, tokens::readable_password},
-    documents::{change, json_text, write_unkeyed},
+    access::{
+        auth::{Access, Principal},
+        identity,
+        tokens::readable_password,
+    },
+    documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint},
     request::{
         body::{Nothing, parse, parse_or_empty},
@@ -27,13 +31,14 @@ use agora_api_base::{
     shared::{account_kind::account_kind, settings::settings_in},
 };
 use agora_domain::{
-    Account, AccountId, Currency, Uid,
+    Account, AccountId, Command, Currency, Uid,
     buyers::{Customer, CustomerAction, CustomerStatus, Registration},
     command::CODE_CHARS_MAX,
-    document::DocumentOperation,
+    document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::Permission,
     quota::QuotaKey,
+    time::Timestamp,
 };
 use agora_views::{
     ShopTables,
@@ -257,7 +262,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     }
     let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));
     let action = check.done(Some(CustomerAction::Manage { level: level.map(Option::unwrap_or_default), status }))?;
-    let written = perform(&call, id, &action).await?;
+    let written = perform(&call, id, &action, &action).await?;
     let shown =
         async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
     // The change was applied, so an error must not claim otherwise.
@@ -269,13 +274,24 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     let password = readable_password(&call.secret("password", &id.to_string())?);
-    let action = CustomerAction::SetPassword { password_hash: salted_hash(&call, password.clone()).await? };
-    let written = perform(&call, id, &action).await?;
+    let password_hash = salted_hash(&call, password.clone()).await?;
+    let plain = CustomerAction::SetPassword { password_hash: password_hash.clone() };
+    let is_named = matches!(call.principal(), Principal::Staff(_))
+        && call.api.shop.cluster().journal().feature_level() >= AUDIT_LEVEL;
+    let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
+    let named = CustomerAction::ResetPassword { password_hash, by, at };
+    let written = perform(&call, id, &plain, if is_named { &named } else { &plain }).await?;
     Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
 }
 
 /// Performs an action. An account without a [`Customer`] first gets an empty one.
-async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResult<Written> {
+/// The fingerprint contains only `requested`, because the action of a retry may have another time.
+async fn perform(
+    call: &Call,
+    id: AccountId,
+    requested: &CustomerAction,
+    action: &CustomerAction,
+) -> ApiResult<Written> {
     let rows = identity::read(&call.api, Consistency::Linearizable, None).await?;
     rows.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     if rows.document::<Customer>(id.0.into())?.is_none() {
@@ -285,5 +301,9 @@ async fn perform(call: &Call, id: AccountId, action: &CustomerAction) -> ApiResu
             _ => {}
         }
     }
-    change::<Customer>(call, id.0.into(), None, DocumentOperation::Perform(json_text(action))).await
+    let command = |action: &CustomerAction| {
+        let operation = DocumentOperation::Perform(json_text(action));
+        Command::Document(DocumentRequest { kind: Customer::KIND.number, id: Some(id.0), if_version: None, operation })
+    };
+    call.write_under(call.key(&command(requested))?, command(action)).await
 }

@@ -66,6 +66,10 @@ pub struct Coupon {
     /// Whether it counts towards [`CouponBatch::total_max`] only through the order that uses it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deferred: bool,
+    /// The member of staff who has printed it, if they need a second person. Such staff read only
+    /// their own unused codes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub printed_by: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -125,6 +129,7 @@ impl Coupon {
             revoke_reason: None,
             provisional: false,
             deferred: false,
+            printed_by: None,
         }
     }
 
@@ -143,6 +148,13 @@ impl Coupon {
     pub fn code_from(batch_code: &str, random: u128) -> String {
         let text = Uid(random).to_string().to_ascii_uppercase();
         format!("{batch_code}-{}", &text[text.len() - RANDOM_CHARS..])
+    }
+
+    /// Returns the harmless beginning of an entered code that is long enough to be a printed one,
+    /// even with a typing error.
+    pub fn masked_code(entered: &str) -> Option<String> {
+        let start: String = entered.chars().take_while(|letter| *letter != '-').take(RANDOM_CHARS).collect();
+        (entered.chars().count() > 2 * RANDOM_CHARS - 2).then(|| format!("{start}-…"))
     }
 
     /// Returns the status that readers see. No timer expires a coupon.
@@ -205,7 +217,7 @@ impl DocumentBody for Coupon {
         read_permission: Permission::PromotionsRead,
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
-        additions: &[("provisional", AUDIT_LEVEL), ("deferred", AUDIT_LEVEL)],
+        additions: &[("provisional", AUDIT_LEVEL), ("deferred", AUDIT_LEVEL), ("printed_by", AUDIT_LEVEL)],
     };
     type Action = CouponAction;
 

@@ -16,9 +16,9 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderStatus, SkuId, Uid,
     aftersales::{Aftersale, InspectedUnits},
-    buyers::Customer,
+    buyers::{Customer, PASSWORD_WATCH_MS},
     document::{DocumentBody, state::parse_body},
-    payments::Refund,
+    payments::{Reconciliation, Refund},
     pricing::{FlashSale, Promotion},
     sku::{MoveKind, StockHolder, StockMovement},
     stock::{SkuPolicy, Transfer},
@@ -28,12 +28,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use AmountKind::{
-    BundleContents, BundlePrice, Damaged, Gifts, InWallet, Lost, LostInTransit, MarkedDamaged, Missing, PaidBack,
-    SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
+    BundleContents, BundlePrice, Damaged, Dispatched, Fees, Gifts, InWallet, Lost, LostInTransit, MarkedDamaged,
+    Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Replaced, Restocked, SalePrice, SpentSince, TakenOut,
+    Unpaid, UsualPrice, Waived, WrittenOff,
 };
-
-/// Time for which a new password shows the wallet that it opens, in milliseconds.
-const PASSWORD_WATCH_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -55,6 +53,13 @@ enum AmountKind {
     SalePrice,
     UsualPrice,
     Gifts,
+    Redirected,
+    NotRefunded,
+    Replaced,
+    Restocked,
+    Dispatched,
+    NotDelivered,
+    Fees,
 }
 
 #[derive(Serialize)]
@@ -84,6 +89,13 @@ pub fn schema() -> Value {
         SalePrice,
         UsualPrice,
         Gifts,
+        Redirected,
+        NotRefunded,
+        Replaced,
+        Restocked,
+        Dispatched,
+        NotDelivered,
+        Fees,
     ];
     object([("kind", json!({"type": "string", "enum": kinds})), ("amount", of("Money"))])
 }
@@ -108,15 +120,20 @@ pub fn amounts_of(
             {
                 of_password(rows, AccountId(*id), record)?
             }
-            written @ DocumentEvent::Written { kind, body, .. } => match Aftersale::inspected_by(written) {
-                Some(case) => of_inspection(&case),
+            written @ DocumentEvent::Written { kind, body, .. } => match of_case(written) {
+                Some(amounts) => amounts,
                 None => of_document(rows, *id, *kind, body, before)?,
             },
             DocumentEvent::Removed { .. } => Vec::new(),
         },
         Change::Sku(id, change) => {
-            let gone = change.movement().and_then(|movement| vanished(&movement));
-            at_present_prices(rows, gone.map(|(kind, units)| (kind, *id, units)))?
+            let is_of_order = || record.events.iter().any(|one| matches!(one.event.change, Change::Order(..)));
+            let moved = change.movement().and_then(|movement| match movement.kind {
+                // Nobody but the author of the refund says that the units are back.
+                MoveKind::Received if is_of_order() => Some((Restocked, movement.quantity)),
+                _ => vanished(&movement),
+            });
+            at_present_prices(rows, moved.map(|(kind, units)| (kind, *id, units)))?
         }
         Change::Account(..) | Change::Claim(..) | Change::Quota(..) => Vec::new(),
     };
@@ -125,6 +142,7 @@ pub fn amounts_of(
         let sum: &mut i64 = sums.entry((kind, amount.currency)).or_default();
         *sum = sum.saturating_add(amount.minor);
     }
+    sums.retain(|(kind, _), minor| *kind != Fees || *minor != 0);
     let view = |((kind, currency), minor)| AuditAmountView { kind, amount: Money::new(minor, currency).into() };
     Ok(sums.into_iter().map(view).collect())
 }
@@ -136,6 +154,7 @@ fn of_order(order: Order, version: u64, step: &OrderEvent) -> KindsAndAmounts {
     let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
+    amounts.extend(step.changes_address().then(|| (Redirected, order.payable())));
     if order.status() == OrderStatus::Cancelled {
         let before = order.at_version(version - 1);
         if before.status() == OrderStatus::Refunding {
@@ -156,13 +175,13 @@ fn vanished(movement: &StockMovement) -> Option<(AmountKind, i64)> {
         (MoveKind::Lost, _) => Some((LostInTransit, units)),
         (MoveKind::Adjusted | MoveKind::Counted, _) => (units < 0).then_some((Missing, units.saturating_neg())),
         (MoveKind::Shipped, _) => Some((TakenOut, units)),
+        (MoveKind::Dispatched, _) => Some((Dispatched, units)),
         (
             MoveKind::Received
             | MoveKind::Returned
             | MoveKind::Reserved
             | MoveKind::Released
             | MoveKind::TakenOver { .. }
-            | MoveKind::Dispatched
             | MoveKind::Expected
             | MoveKind::NoLongerExpected
             | MoveKind::Arrived
@@ -193,18 +212,37 @@ fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &Earlier
         let paid = old.payouts.iter().zip(&new.payouts).filter(|(was, is)| is.has_succeeded() && !was.has_succeeded());
         return Ok(paid.map(|(_, payout)| (PaidBack, payout.amount)).collect());
     }
+    if kind == Reconciliation::KIND.number {
+        let mut amounts = Vec::new();
+        for (content, sign) in [(&**earlier, -1), (body, 1)] {
+            let totals = parse::<Reconciliation>(id, content)?.result.into_iter().flat_map(|result| result.totals);
+            amounts.extend(totals.map(|one| (Fees, Money::new(one.fees_minor.saturating_mul(sign), one.currency))));
+        }
+        return Ok(amounts);
+    }
     if kind == Transfer::KIND.number {
         let (old, new): (Transfer, Transfer) = (parse(id, earlier)?, parse(id, body)?);
-        // The lost units of a supplier were never stock, so no movement tells them.
-        let lines =
-            old.lines.iter().zip(&new.lines).filter(|(was, is)| new.from_location_id.is_none() && is.lost > was.lost);
-        return at_present_prices(rows, lines.map(|(was, is)| (LostInTransit, is.sku_id, (is.lost - was.lost).into())));
+        // The lost and cancelled units of a supplier were never stock, so no movement tells them.
+        let lines = old.lines.iter().zip(&new.lines).filter(|_| new.from_location_id.is_none());
+        let ended = lines.flat_map(|(was, is)| {
+            [(LostInTransit, is.lost - was.lost), (NotDelivered, is.cancelled - was.cancelled)]
+                .map(|(kind, units)| (kind, is.sku_id, i64::from(units)))
+        });
+        return at_present_prices(rows, ended.filter(|(.., units)| *units > 0));
     }
     Ok(Vec::new())
 }
 
 fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
     parse_body(id, body).map_err(|error| Error::corrupt(error.to_string()))
+}
+
+fn of_case(event: &DocumentEvent) -> Option<KindsAndAmounts> {
+    let values = |kind, case: Aftersale| case.lines.iter().map(|line| (kind, line.value)).collect();
+    let inspected = Aftersale::inspected_by(event).map(|case| of_inspection(&case));
+    inspected
+        .or_else(|| Aftersale::abandoned_by(event).map(|case| values(NotRefunded, case)))
+        .or_else(|| Aftersale::replaced_by(event).map(|case| values(Replaced, case)))
 }
 
 fn of_inspection(case: &Aftersale) -> KindsAndAmounts {

@@ -35,6 +35,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Uid,
+    buyers::Customer,
     document::KINDS,
     people::{Actor, AuditTopic, Permission},
 };
@@ -87,6 +88,7 @@ pub fn schemas() -> Value {
             ("log_index", count()),
             ("time", time()),
             ("address?", string()),
+            ("password_reset?", with_actor(object([("time", time())]))),
             ("trace_id", hex(32)),
             ("changes", list("AuditChange")),
         ])),
@@ -104,8 +106,31 @@ struct AuditRecordView {
     actor: ActorView,
     #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<IpAddr>,
+    /// The member of staff who may have acted as this customer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    password_reset: Option<PasswordResetView>,
     trace_id: Text<Trace>,
     changes: Vec<AuditChangeView>,
+}
+
+#[derive(Serialize)]
+struct PasswordResetView {
+    #[serde(flatten)]
+    actor: ActorView,
+    time: Time,
+}
+
+fn password_reset(
+    rows: &ReadView,
+    names: &mut ActorNames<'_>,
+    record: &AuditRecord,
+) -> ApiResult<Option<PasswordResetView>> {
+    let Some(Actor::Customer(account)) = record.origin.map(|origin| origin.actor) else { return Ok(None) };
+    let customer = rows.content_as_of::<Customer>(account.0, record.index)?;
+    let Some(reset) = customer.as_ref().and_then(|customer| customer.open_reset(record.time_ms)) else {
+        return Ok(None);
+    };
+    Ok(Some(PasswordResetView { actor: names.view(reset.by.parse().ok())?, time: Time(reset.at.ms()) }))
 }
 
 /// Parses an id with the prefix of any kind of entity, or an order number.
@@ -155,6 +180,7 @@ fn describe(
         time: Time(record.time_ms),
         actor: names.view(record.origin.map(|origin| origin.actor))?,
         address: shown.and_then(|origin| origin.address),
+        password_reset: password_reset(rows, names, record)?,
         trace_id: Text(Trace(record.trace)),
         changes: changes_of(call, rows, record)?,
     })

@@ -114,7 +114,9 @@ impl CaseView {
         let of_guest = case.replacement_order_id.filter(|_| matches!(call.principal(), Principal::GuestOrder(_)));
         let (links, buyer) = (PhotoLinks::of(&call.api), call.caller.account.map(|_| case.customer_id));
         let needs_other = !rules.may_approve_own_case() && case.is_requested_by(&call.principal().public_name());
-        let is_offered = |step: &&str| may_take(call, step) && !(needs_other && *step == "approve");
+        let is_offered = |step: &&str| {
+            may_take(call, step) && !(needs_other && *step == "approve") && case.obstacle_to_step(step, rules).is_none()
+        };
         Self {
             evidence_urls: case.evidence.iter().map(|hash| links.link(hash.as_ref(), buyer)).collect(),
             order_no: case.order_id.number(),

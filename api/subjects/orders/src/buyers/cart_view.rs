@@ -2,7 +2,10 @@
 
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
-    access::auth::Principal,
+    access::{
+        auth::Principal,
+        readers::{mask_entered_codes, sees_unused_codes},
+    },
     endpoint::Call,
     response::{
         money::MoneyView,
@@ -11,7 +14,7 @@ use agora_api_base::{
         schema::{boolean, count, id, list, object, of, one_of, or_null, string, time},
         text::Text,
     },
-    shared::{bill_views::QuoteView, buyers::cart_access::StoredCart},
+    shared::{approvals::approval_rules, bill_views::QuoteView, buyers::cart_access::StoredCart},
 };
 use agora_api_pricing::quotes::{ShippingOptionView, shipping_options};
 use agora_api_providers::registry::is_connected;
@@ -144,7 +147,8 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let quantity_max = rules.checkout.line_quantity_max.filter(|_| call.caller.is_buyer()).unwrap_or(u32::MAX);
     let body = CartView {
         id: id.into(),
-        token: (is_guest && success == Success::Created).then(|| call.api.tokens.carts.token(id)),
+        token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
+            .then(|| call.api.tokens.carts.token(id)),
         user_id: cart.account().map(Text),
         order_token: order.map(|order| call.api.tokens.orders.token(order.0)),
         lines: cart.lines.iter().map(|line| show_line(call, view, &priced, line)).collect::<ApiResult<_>>()?,
@@ -164,7 +168,18 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         destination: cart.destination,
         shipping_method_id: cart.shipping_method_id,
     };
+    if sees_unused_codes(call.caller) {
+        return Ok(Reply::json(success, &body));
+    }
+    let mut body = json!(body);
+    mask_entered_codes(&mut body);
     Ok(Reply::json(success, &body))
+}
+
+/// Whether the client gets the tokens of a guest. They stay valid after a member of staff has left,
+/// and hide who acts.
+pub fn gets_guest_tokens(call: &Call, view: &ReadView) -> ApiResult<bool> {
+    Ok(call.caller.is_buyer() || !approval_rules(call, view)?.needs_second_person())
 }
 
 fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {

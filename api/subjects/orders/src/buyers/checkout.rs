@@ -5,7 +5,7 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    access::{identity::read, permissions::OpenTo},
+    access::{identity::read, permissions::OpenTo, readers::sees_unused_codes},
     documents::json_text,
     endpoint::{Call, Endpoint, odd_answer, written_document},
     request::{
@@ -35,7 +35,7 @@ use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::cart_quote::purchase_of;
+use super::{cart_quote::purchase_of, cart_view::gets_guest_tokens};
 use crate::orders::{self, OrderView, replies::ORDERS};
 
 /// A version that no cart has.
@@ -141,12 +141,21 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
         // The leader rejects this command, unless it has the outcome of an earlier attempt.
         command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
     };
-    let written = call.write_under(key, command).await?;
+    let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)?;
+    let written = call.write_under(key, command).await.map_err(|problem| without_codes(&call, problem))?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
-    let order_token = cart.account().is_none().then(|| call.api.tokens.orders.token(order.id.0));
+    let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body = CartOrderView { order: OrderView::for_buyer(order, call.language), order_token };
     let reply = Reply::json(Success::Created, &body).at(format!("{ORDERS}/{}", order.id.number()));
     Ok(reply.version(order.version()).written(written.index, written.replayed))
+}
+
+/// Removes the codes of the cart from a rejection, for staff who may not read them.
+fn without_codes(call: &Call, mut problem: Box<Problem>) -> Box<Problem> {
+    if matches!(problem.code, Code::CouponInvalid | Code::CouponExhausted) && !sees_unused_codes(call.caller) {
+        (problem.detail, problem.details) = ("a coupon of the cart is not available: see its quote".into(), None);
+    }
+    problem
 }
 
 /// Combines the request with the cart, and checks the result.

@@ -98,7 +98,7 @@ async fn start(mut call: Call) -> ApiResult<Reply> {
         None => call.write_under(sent.key, Command::Reconciliation(ReconciliationRequest::Start(period?))).await?,
     };
     let location = format!("{PATH}/{}{}", Reconciliation::KIND.id_prefix, written_document(&written)?.id);
-    Ok(show_written(&written, Success::Accepted)?.at(location))
+    Ok(show_written(&call, &written, Success::Accepted)?.at(location))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -110,7 +110,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let Reconciliation { period, status, .. } = document.read()?;
         let is_selected = provider.is_none_or(|provider| provider == period.provider)
             && (statuses.is_empty() || statuses.contains(&status));
-        is_selected.then(|| ReconciliationView::new(document, document.index)).transpose()
+        is_selected.then(|| ReconciliationView::new(&call, document, document.index)).transpose()
     })
     .await
 }
@@ -118,7 +118,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
 async fn read(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let document = find(&call, &view)?;
-    let reply = Reply::json(Success::Ok, &ReconciliationView::new(&document, document.index)?);
+    let reply = Reply::json(Success::Ok, &ReconciliationView::new(&call, &document, document.index)?);
     Ok(reply.version(document.version).read(view.index(), view.staleness()))
 }
 
@@ -127,6 +127,7 @@ async fn close(mut call: Call) -> ApiResult<Reply> {
     let SignOffBody { note } = parse_or_empty(&call.body().await?)?;
     let action = ReconciliationAction::Close(sign_off(&call, note, false)?);
     show_written(
+        &call,
         &documents::change(&call, id, None, DocumentOperation::Perform(json_text(&action))).await?,
         Success::Ok,
     )

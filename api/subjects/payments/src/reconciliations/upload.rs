@@ -52,5 +52,5 @@ pub async fn upload(mut call: Call) -> ApiResult<Reply> {
         Command::Reconciliation(ReconciliationRequest::Record { id: document.id, if_version: None, comparison });
     call.deadline = deadline(&call.api);
     let key = call.key_of_content(content.as_bytes())?;
-    show_written(&call.write_under(key, command).await?, Success::Ok)
+    show_written(&call, &call.write_under(key, command).await?, Success::Ok)
 }

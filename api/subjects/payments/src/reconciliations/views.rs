@@ -21,7 +21,8 @@ use agora_domain::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-pub const STATUSES: [&str; 6] = ["RUNNING", "AWAITING_FILE", "FAILED", "DIFFERENCES", "MATCHED", "CLOSED"];
+pub const STATUSES: [&str; 7] =
+    ["RUNNING", "AWAITING_FILE", "FAILED", "DIFFERENCES", "MATCHED", "CLOSED", "UNCONFIRMED"];
 const ACTIONS: [&str; 13] = [
     "QUERY_PAYMENT",
     "CHECK_REFUND",
@@ -47,10 +48,10 @@ pub struct ReconciliationView {
 }
 
 impl ReconciliationView {
-    pub fn new(document: &Document, log_index: u64) -> ApiResult<Self> {
+    pub fn new(call: &Call, document: &Document, log_index: u64) -> ApiResult<Self> {
         let body: Reconciliation = document.read()?;
         Ok(Self {
-            can_close: body.obstacle_to_closing().is_none(),
+            can_close: body.obstacle_to_closing(&call.principal().public_name()).is_none(),
             provisional: body.is_provisional(),
             document: DocumentView::with(body, document, log_index),
         })
@@ -62,9 +63,9 @@ pub fn find(call: &Call, view: &ReadView) -> ApiResult<Document> {
     documents::find(view, path_id::<Reconciliation>(call)?)
 }
 
-pub fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
+pub fn show_written(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
     let document = written_document(written)?;
-    let reply = Reply::json(success, &ReconciliationView::new(document, written.index)?);
+    let reply = Reply::json(success, &ReconciliationView::new(call, document, written.index)?);
     Ok(reply.version(document.version).written(written.index, written.replayed))
 }
 
@@ -114,6 +115,7 @@ pub fn schemas() -> Value {
             ("resolved_differences", count()),
             ("unlisted_differences", count()),
             ("unbooked_differences?", count()),
+            ("uploaded_by?", string()),
             ("failures", count()),
             ("last_error", or_null(string())),
             ("next_at", or_null(time())),
@@ -127,6 +129,7 @@ pub fn schemas() -> Value {
             ("status", one_of(&["OPEN", "RESOLVED"])),
             ("resolution", or_null(of("SignOff"))),
             ("reversal_id?", id("rev_")),
+            ("uploaded_by?", string()),
             ("class", one_of(&["MISSING_LOCAL", "MISSING_REMOTE", "AMOUNT", "STATUS", "DUPLICATE"])),
             ("kind", one_of(&["PAYMENT", "REFUND", "REVERSAL"])),
             ("number", string()),

@@ -43,7 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Shop, "listTransfers", list)
             .needs(Permission::StockRead)
             .about("Lists transfers, newest first.")
-            .reads(&["status_in", "location_id", "sku_id", "limit", "cursor"])
+            .reads(&["status_in", "location_id", "sku_id", "overdue", "limit", "cursor"])
             .gives("StockTransferPage"),
         Endpoint::get("/api/v2/stock/transfers/{transfer_id}", Access::Shop, "getTransfer", one)
             .needs(Permission::StockRead)
@@ -150,11 +150,13 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let statuses = query.read_choices("status_in", &TransferStatus::ALL, TransferStatus::as_str)?;
     let sku = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
     let of_location = query.location()?.map_or(ListKey::ALL, Transfer::of_location);
-    let are_open = !statuses.is_empty() && statuses.iter().all(|status| status.is_open());
+    let only_overdue = query.read_switch("overdue", "transfers that should have arrived")?;
+    let are_open = only_overdue || (!statuses.is_empty() && statuses.iter().all(|status| status.is_open()));
     sorted_page::<Transfer, _>(&call, if are_open { Transfer::OPEN } else { of_location }, true, |_, document| {
         let transfer: Transfer = document.read()?;
         let is_selected = document.keys.contains(&of_location)
             && (statuses.is_empty() || statuses.contains(&transfer.status))
+            && (!only_overdue || transfer.is_overdue(call.api.shop.wall_ms()))
             && sku.is_none_or(|sku| transfer.lines.iter().any(|line| line.sku_id == sku));
         Ok(is_selected.then(|| TransferView::new(transfer, document)))
     })

@@ -49,7 +49,9 @@ impl PeriodBooks<'_> {
     pub(super) fn number_reversal(&self, row: &mut StatementRow, books: &mut LocalBooks) -> ApiResult<()> {
         let Some(reported) = row.reversal.take().filter(|_| self.has_reversals) else { return Ok(()) };
         let is_own_refund = self.find(&row.number)?.is_some_and(|own| own.kind == TransferKind::Refund);
-        let Some((id, payment)) = self.captured(&reported.payment)?.filter(|_| !is_own_refund) else { return Ok(()) };
+        // No later file would contradict a reversal on a day before its payment began.
+        let is_possible = |(id, _): &(Uid, Payment)| !is_own_refund && id.time_ms() < self.period.settled_ms();
+        let Some((id, payment)) = self.captured(&reported.payment)?.filter(is_possible) else { return Ok(()) };
         if let Some(number) = self.pending_payout(&payment, &reported.provider_ref)? {
             row.number = number;
             return Ok(());
