@@ -78,7 +78,7 @@ providers=$!
 
 echo "installing the tools"
 mkdir "$work/api"
-cp -r "$here" "$here/../src" "$here/../base" "$here/../subjects" "$here/../files" "$here/../storefront" "$work/api/"
+cp -r "$here" "$here/../src" "$here/../base" "$here/../subjects" "$here/../files" "$here/../storefront" "$here/../reference" "$work/api/"
 ln -s "$here/../../actors" "$work/actors"
 cd "$work/api/console"
 npm ci --silent --no-audit --no-fund --ignore-scripts

@@ -1,5 +1,5 @@
-// ESLint's recommended rules, for the console and the storefront. Paths are relative to the folder above,
-// where `npm run lint` starts ESLint so that it reaches both.
+// ESLint's recommended rules, for the console, the storefront and the API reference. Paths are relative to the
+// folder above, where `npm run lint` starts ESLint so that it reaches all of them.
 
 import js from '@eslint/js';
 import globals from 'globals';

@@ -1,47 +1,15 @@
-//! `/api/v2/openapi.json`: the OpenAPI 3.1 document. It is built from the table of endpoints, so it
-//! is always complete.
-
-use std::sync::OnceLock;
+//! The OpenAPI 3.1 document. It is built from the table of endpoints, so it is always complete.
+//! `agora-api-reference` adds its introduction and serves it.
 
 use agora_api_base::{
     access::auth::Access,
-    config::ApiConfig,
-    endpoint::{Call, Endpoint},
-    parts::Part,
+    endpoint::Endpoint,
     request::{
         headers::KEY_CHARS_MAX,
         query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX},
     },
-    response::{problem::ApiResult, reply::Reply},
 };
-use agora_domain::people::Permission;
-use bytes::Bytes;
 use serde_json::{Map, Value, json};
-
-/// `document` builds the document. It is a parameter because the document describes all resources,
-/// and this module does not know them.
-pub fn endpoints(document: fn() -> Value) -> Vec<Endpoint> {
-    let handler = move |call| show(call, document);
-    vec![
-        Endpoint::get("/api/v2/openapi.json", Access::Shop, "getOpenApi", handler)
-            .needs(Permission::SettingsRead)
-            .for_one_account()
-            .about("Returns this document."),
-    ]
-}
-
-struct DocumentText(OnceLock<Bytes>);
-
-impl Part for DocumentText {
-    fn new(_: &ApiConfig) -> Self {
-        Self(OnceLock::new())
-    }
-}
-
-async fn show(call: Call, document: fn() -> Value) -> ApiResult<Reply> {
-    let document = call.api.part::<DocumentText>().0.get_or_init(|| Bytes::from(document().to_string()));
-    Ok(Reply::text(String::from_utf8_lossy(document).into_owned(), "application/json"))
-}
 
 pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
     let mut paths: Map<String, Value> = Map::new();
@@ -56,16 +24,6 @@ pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
         "info": {
             "title": "Agora",
             "version": env!("CARGO_PKG_VERSION"),
-            "description": "A replicated shop back end. Every node accepts every request. A write succeeds (2xx), has \
-                no effect (4xx, and 5xx with `applied: false`), or has an unknown outcome (504). If the outcome is \
-                unknown, repeat the request with the same Idempotency-Key, on any node, until the response is a 2xx, \
-                or a 4xx that is not `retryable`. `applied: false` only describes the request that it answers: if the \
-                outcome of an earlier request with the same key was unknown, it remains unknown.\n\n\
-                A response is stored under the key for 24 hours if the shop has decided the request: 200 and 201, and \
-                404, 409 and 412 with a `log_index`. Repeating the request with the same key then returns the same \
-                response, even if the request would succeed now; use a new key to try again. Other responses are not \
-                stored (400, 401, 403, 413, 415, 422, 428 and 5xx): correct the request or wait, then repeat it with \
-                the same key.",
             "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
         },
         "paths": paths,
@@ -117,7 +75,7 @@ fn operation(endpoint: &Endpoint) -> Value {
         "parameters": parameters(endpoint),
         "responses": responses(endpoint),
         "security": match endpoint.access {
-            Access::Open | Access::SignIn => json!([]),
+            Access::Open | Access::Public | Access::SignIn => json!([]),
             Access::Staff => json!([{"accessToken": []}]),
             Access::Customer => json!([{"buyerToken": []}]),
             Access::Visitor => json!([{}, {"shopKey": []}, {"buyerToken": []}]),
@@ -206,6 +164,7 @@ fn is_stored(status: u16) -> bool {
 fn refusals(endpoint: &Endpoint) -> &'static [u16] {
     match endpoint.access {
         Access::Open => &[503],
+        Access::Public => &[400, 429],
         // A callback can name an unknown account or payment.
         Access::SignIn if endpoint.takes_file => &[400, 401, 404, 409, 413, 415, 429, 500, 503, 504],
         Access::SignIn => &[400, 401, 409, 413, 415, 429, 500, 503, 504],

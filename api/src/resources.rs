@@ -8,42 +8,51 @@ use agora_api_base::{
     endpoint::{self, Endpoint},
     response::{schema, warnings},
     state::ApiState,
-    subject::Subject,
+    subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
 use crate::{lanes, metrics, openapi};
 
+/// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
-    agora_api_base::SUBJECT,
     agora_api_catalogue::SUBJECT,
+    agora_api_pictures::SUBJECT,
     agora_api_stock::SUBJECT,
     agora_api_pricing::SUBJECT,
-    agora_api_providers::SUBJECT,
     agora_api_orders::SUBJECT,
-    agora_api_people::SUBJECT,
     agora_api_payments::SUBJECT,
-    agora_api_pictures::SUBJECT,
     agora_api_fulfilment::SUBJECT,
+    agora_api_people::SUBJECT,
+    agora_api_providers::SUBJECT,
     agora_api_imports::SUBJECT,
     agora_api_feed::SUBJECT,
     agora_api_reports::SUBJECT,
+    agora_api_base::SUBJECT,
     agora_api_cluster::SUBJECT,
-    Subject { write_metrics: lanes::write_metrics, ..Subject::new(lanes::endpoints, lanes::schemas) },
+    Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::new(lanes::endpoints, lanes::schemas) },
 ];
+
+const CHAPTER: Chapter = Chapter {
+    title: "Operation",
+    tags: &[
+        ("lanes", "Lanes", "The calls to providers and carriers, and those that were given up."),
+        ("openapi", "OpenAPI", "The description of this API, for generators of clients."),
+    ],
+};
 
 /// Returns the table of all endpoints.
 pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = SUBJECTS.iter().flat_map(|subject| (subject.endpoints)());
-    of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(openapi::endpoints(document)).collect()
+    of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(agora_api_reference::endpoints(document)).collect()
 }
 
 pub fn document() -> Value {
     let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
-    openapi::document(&endpoints(), &warnings::declare(schemas))
+    agora_api_reference::complete(openapi::document(&endpoints(), &warnings::declare(schemas)), SUBJECTS)
 }
 
-/// Returns a router for all endpoints, the pictures, the console and the storefront.
+/// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.
 pub fn router(state: ApiState) -> axum::Router {
     let endpoints = endpoints();
     let api = endpoint::router(&endpoints, &state);
@@ -52,9 +61,10 @@ pub fn router(state: ApiState) -> axum::Router {
         None => api,
     };
     let console = agora_api_console::router(&state, endpoints.len());
-    let storefront = agora_api_storefront::router(&state, endpoints.len() + 1);
-    let media = agora_api_pictures::router(&state, endpoints.len() + 1 + agora_api_storefront::routes().count());
-    api.merge(media).merge(console).merge(storefront)
+    let reference = agora_api_reference::router(&state, endpoints.len() + 1);
+    let storefront = agora_api_storefront::router(&state, endpoints.len() + 2);
+    let media = agora_api_pictures::router(&state, endpoints.len() + 2 + agora_api_storefront::routes().count());
+    api.merge(media).merge(console).merge(reference).merge(storefront)
 }
 
 /// Creates the state of the API for a shop, and starts the lanes and jobs of all subjects.
@@ -71,8 +81,10 @@ pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
 
 pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
     let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
-    let pages =
-        [agora_api_console::ROUTE].into_iter().chain(agora_api_storefront::routes()).chain(agora_api_pictures::ROUTES);
+    let pages = [agora_api_console::ROUTE, agora_api_reference::ROUTE]
+        .into_iter()
+        .chain(agora_api_storefront::routes())
+        .chain(agora_api_pictures::ROUTES);
     let pages = pages.map(|(method, path)| (method.parse().expect("a method"), path, AccessRules::default()));
     ApiState::with_endpoints(shop, config, endpoints.chain(pages).collect())
 }

@@ -259,6 +259,7 @@ fn welcome(places: &[NodePlace], pids: &[(u64, u32)], config: &Config, demo: &De
             "\n  shop       http://{first}/\n  console    http://{first}/console/   sign in as {email} with {password}\n"
         );
     }
+    let _ = writeln!(out, "  API        http://{first}/api-docs");
     let _ = write!(out, "\n  shop key   {key}\n  admin key  {}\n", config.admin_key.reveal());
     let _ = write!(
         out,

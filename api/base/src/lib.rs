@@ -26,10 +26,23 @@ use crate::{
     request::body,
     response::{money, problem, schema::union},
     shared::{bill_views, items, order_status, postal_address, settings, setup},
-    subject::Subject,
+    subject::{Chapter, Subject},
 };
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Settings",
+    tags: &[
+        (
+            "setup",
+            "Setup",
+            "The country, currency and time zone of a new shop, and its protections of money and stock.",
+        ),
+        ("settings", "Shop", "The name of the shop and its basic settings."),
+        ("config", "Configuration", "The settings of checkout, tax, stock, refunds, after-sales and customer levels."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [settings::endpoints(), setup::endpoints()].concat()

@@ -11,11 +11,21 @@ pub struct Subject {
     /// Starts its lanes and jobs.
     pub start: fn(&ApiState),
     pub write_metrics: fn(&ApiState, &mut MetricsPage),
+    pub chapter: Chapter,
+}
+
+/// Where the endpoints of a subject are in the API reference.
+pub struct Chapter {
+    /// Subjects with the same title share a chapter.
+    pub title: &'static str,
+    /// Name, title and description of each tag. An endpoint's tag is the first part of its path below
+    /// `/api/v2`. If several subjects use a tag, one of them lists it.
+    pub tags: &'static [(&'static str, &'static str, &'static str)],
 }
 
 impl Subject {
-    /// Returns a subject without jobs and metrics.
+    /// Returns a subject without jobs, metrics and tags.
     pub const fn new(endpoints: fn() -> Vec<Endpoint>, schemas: fn() -> Value) -> Self {
-        Self { endpoints, schemas, start: |_| {}, write_metrics: |_, _| {} }
+        Self { endpoints, schemas, start: |_| {}, write_metrics: |_, _| {}, chapter: Chapter { title: "", tags: &[] } }
     }
 }

@@ -1,9 +1,9 @@
-//! What the console and the storefront have in common: files that are embedded in the program, and
-//! the headers of everything that a browser shows.
+//! What the console, the storefront and the API reference have in common: files that are embedded in
+//! the program, and the headers of everything that a browser shows.
 
 use std::{collections::BTreeMap, io::Write};
 
-use axum::{body::Body, extract::Request, response::Response};
+use axum::{body::Body, response::Response};
 use flate2::{Compression, write::GzEncoder};
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
@@ -65,10 +65,17 @@ fn entity_tag(content: &[u8]) -> HeaderValue {
     HeaderValue::try_from(format!("W/\"{}\"", &hash[..16])).expect("hexadecimal digits are valid in a header")
 }
 
+/// Returns a text as a file with its `ETag`. The memory is never freed, so call it once for each text.
+pub fn prepare_file(path: &'static str, text: String) -> (EmbeddedFile, HeaderValue) {
+    let packed = gzip(&text, Compression::default());
+    let plain: &'static [u8] = text.into_bytes().leak();
+    (EmbeddedFile { path, plain, gzip: packed.map_or(plain, |packed| &*packed.leak()) }, entity_tag(plain))
+}
+
 /// Responds to a request for an embedded file.
-pub fn serve_file(request: &Request, file: &EmbeddedFile, tag: &HeaderValue) -> Response {
-    let is_known = has_tag(request.headers(), tag);
-    let is_packed = !is_known && accepts_gzip(request.headers()) && file.gzip.len() < file.plain.len();
+pub fn serve_file(request: &HeaderMap, file: &EmbeddedFile, tag: &HeaderValue) -> Response {
+    let is_known = has_tag(request, tag);
+    let is_packed = !is_known && accepts_gzip(request) && file.gzip.len() < file.plain.len();
     let mut response = match (is_known, is_packed) {
         (true, _) => respond(StatusCode::NOT_MODIFIED, Body::empty()),
         (_, true) => respond(StatusCode::OK, file.gzip.into()),
@@ -96,7 +103,8 @@ pub fn serve_file(request: &Request, file: &EmbeddedFile, tag: &HeaderValue) -> 
 pub fn serve_text(request: &HeaderMap, status: StatusCode, content_type: &'static str, text: String) -> Response {
     let tag = entity_tag(text.as_bytes());
     let is_known = status == StatusCode::OK && has_tag(request, &tag);
-    let packed = if !is_known && accepts_gzip(request) { gzip(&text) } else { None };
+    // Quickly rather than well, because a client waits for it.
+    let packed = if !is_known && accepts_gzip(request) { gzip(&text, Compression::fast()) } else { None };
     let is_packed = packed.is_some();
     let mut response = match packed {
         _ if is_known => respond(StatusCode::NOT_MODIFIED, Body::empty()),
@@ -112,9 +120,8 @@ pub fn serve_text(request: &HeaderMap, status: StatusCode, content_type: &'stati
     response
 }
 
-/// Compresses a text quickly rather than well, because a client waits for it.
-fn gzip(text: &str) -> Option<Vec<u8>> {
-    let mut encoder = GzEncoder::new(Vec::with_capacity(text.len() / 4), Compression::fast());
+fn gzip(text: &str, level: Compression) -> Option<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::with_capacity(text.len() / 4), level);
     encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).ok()
 }
 
@@ -145,6 +152,7 @@ fn content_type(path: &str) -> &'static str {
         Some("html") => "text/html; charset=utf-8",
         Some("js") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
+        Some("json") => "application/json",
         Some("svg") => "image/svg+xml",
         Some("woff2") => "font/woff2",
         _ => "text/plain; charset=utf-8",

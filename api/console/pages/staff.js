@@ -229,6 +229,11 @@ function Keys({ onSecret }) {
           `}
         </div>
       `)}
+      <div class="card-foot">
+        <a href="../api-docs" target="_blank">
+          ${t('API reference')}
+        </a>
+      </div>
       ${adding && html`<${NewKey} onSecret=${onSecret} onClose=${() => setAdding(false)} />`}
       ${removing && html`
         <${Confirm}

@@ -52,7 +52,7 @@ fn serve(request: &Request) -> Response {
     }
     let path = request.uri().path().strip_prefix("/console/").unwrap_or_default();
     match BY_PATH.get(if path.is_empty() { "index.html" } else { path }) {
-        Some((file, tag)) => serve_file(request, file, tag),
+        Some((file, tag)) => serve_file(request.headers(), file, tag),
         None => respond(StatusCode::NOT_FOUND, "the console has no such file: open /console/\n".into()),
     }
 }

@@ -174,7 +174,7 @@ const files = process.argv.slice(2).length
       'app.js',
       'boot.js',
       'eslint.config.js',
-      ...sourcesIn('lib', 'components', 'pages', 'style', 'tools', 'tests', '../storefront'),
+      ...sourcesIn('lib', 'components', 'pages', 'style', 'tools', 'tests', '../storefront', '../reference'),
     ];
 for (const file of files) {
   const path = new URL(file, root),

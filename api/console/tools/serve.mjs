@@ -1,6 +1,6 @@
-// Serves the console from this folder, and the style sheets and the scripts of the storefront, so that a
-// change is visible after a reload. Everything else is forwarded to a running node. The headers are those
-// of a node.
+// Serves the console from this folder, and the style sheets and the scripts of the storefront and the API
+// reference, so that a change is visible after a reload. Everything else is forwarded to a running node. The
+// headers are those of a node.
 //
 //   AGORA=http://127.0.0.1:8081 npm start        then open http://127.0.0.1:8090/console/
 
@@ -15,6 +15,7 @@ const types = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
+  '.json': 'application/json',
   '.svg': 'image/svg+xml',
   '.woff2': 'font/woff2',
 };
@@ -23,7 +24,7 @@ const policy =
 
 createServer(async (request, reply) => {
   const path = normalize(decodeURIComponent(new URL(request.url ?? '/', 'http://local').pathname));
-  const [, base, name] = /^\/(console|assets)\/(.*)$/.exec(path) ?? [];
+  const [, base, name] = /^\/(console|assets|api-docs(?=\/page\/))\/(.*)$/.exec(path) ?? [];
   if (!base) {
     const { method, headers } = request;
     const forwarded = send(new URL(request.url ?? '/', AGORA), { method, headers }, answer => {
@@ -34,7 +35,8 @@ createServer(async (request, reply) => {
     return request.pipe(forwarded);
   }
   // The storefront has files of its own, and shares some with the console.
-  const folder = base === 'assets' && !/^(style|vendor)\//.test(name) ? '../storefront' : '';
+  const isOfStorefront = base === 'assets' && !/^(style|vendor)\//.test(name);
+  const folder = isOfStorefront ? '../storefront' : base === 'api-docs' ? '../reference' : '';
   const [, versioned] = /^[\da-f]{16}\/((?:storefront|console)\/.*)$/.exec(name) ?? [];
   const file = versioned ? join(root, '..', versioned) : join(root, folder, name || 'index.html');
   const type = types[/** @type {keyof types} */ (extname(file))];

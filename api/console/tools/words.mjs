@@ -3,6 +3,7 @@
 //   node tools/words.mjs
 
 import { readFileSync } from 'node:fs';
+import reference from '../../reference/page/zh-CN.js';
 import storefront from '../../storefront/buying/zh-CN.js';
 import first from '../lib/zh-CN/first.js';
 import { root, sourcesIn, withImports } from './sources.mjs';
@@ -37,6 +38,7 @@ const faults = Object.entries({
   'missing in the storefront': [...textsOf([...sourcesIn('../storefront'), 'lib/fulfilment.js']).keys()].filter(
     text => !(text in storefront),
   ),
+  'missing in the reference': [...textsOf(sourcesIn('../reference/page')).keys()].filter(text => !(text in reference)),
   unused: known.filter(text => !used.has(text)),
   twice: known.filter((text, at) => known.indexOf(text) !== at),
   'move to first.js': known.filter(text => early.has(text) && !(text in first)),

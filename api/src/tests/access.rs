@@ -21,7 +21,7 @@ async fn every_route_opens_with_its_own_key_and_no_other() {
         if endpoint.access == Access::SignIn {
             continue;
         }
-        if endpoint.access == Access::Open {
+        if matches!(endpoint.access, Access::Open | Access::Public) {
             for authorization in ["", "Bearer nonsense"] {
                 let got = bench.send(with(authorization)).await;
                 assert!([200, 503].contains(&got.status), "{path}: {}", got.status);

@@ -38,6 +38,7 @@ mod quotes;
 mod real_clients;
 mod reconciliations;
 mod record;
+mod reference;
 mod refunds;
 mod reservations;
 mod reversals;

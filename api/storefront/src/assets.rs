@@ -48,7 +48,7 @@ pub fn serve(request: &Request) -> Response {
     let Some((file, tag)) = BY_PATH.get(path).or_else(|| MODULES_BY_PATH.get(module)) else {
         return respond(StatusCode::NOT_FOUND, "the shop has no such file\n".into());
     };
-    let mut response = serve_file(request, file, tag);
+    let mut response = serve_file(request.headers(), file, tag);
     // During an upgrade, a page of one release may name a file of another one, which must not be kept.
     let named = request.uri().query().and_then(|query| query.strip_prefix("v="));
     let is_this_version = folder == *MODULES_VERSION || (named.is_some() && named == version(path));

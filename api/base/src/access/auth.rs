@@ -30,6 +30,8 @@ use crate::{
 pub enum Access {
     /// Nothing; only for health probes.
     Open,
+    /// Nothing, and a key is ignored. Requests count against the limit of their address.
+    Public,
     /// Nothing, because the request itself proves who sends it; only for signing in and callbacks.
     SignIn,
     /// The session of a member of staff, regardless of the role.
@@ -220,7 +222,7 @@ impl Keys {
 /// 403 when the endpoint requires the other key, or a session.
 pub fn check_key(access: Access, caller: Caller) -> ApiResult<Caller> {
     let detail = match (access, caller.principal) {
-        (Access::Open | Access::SignIn, _)
+        (Access::Open | Access::Public | Access::SignIn, _)
         | (Access::Shop | Access::Visitor, Principal::Shop)
         | (Access::Admin, Principal::Admin) => {
             return Ok(caller);

@@ -37,7 +37,7 @@ pub const KEY_PREFIX: &str = "sk_";
 /// 401 and 403; 503 when this node cannot read the session.
 pub async fn admit(api: &ApiState, access: Access, rules: AccessRules, headers: &HeaderMap) -> ApiResult<Caller> {
     let is_visitor = access == Access::Visitor && !headers.contains_key(AUTHORIZATION);
-    if is_visitor || matches!(access, Access::Open | Access::SignIn) {
+    if is_visitor || matches!(access, Access::Open | Access::Public | Access::SignIn) {
         return Ok(Caller::ANYONE);
     }
     let token = match api.keys.bearer(headers)? {

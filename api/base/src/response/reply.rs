@@ -50,6 +50,8 @@ pub struct Reply {
     cookies: Vec<String>,
     /// Name under which a browser saves the body.
     file_name: Option<Cow<'static, str>>,
+    /// Headers that replace the usual ones.
+    headers: Option<Box<HeaderMap>>,
     log_index: Option<u64>,
     staleness: Option<Duration>,
     replayed: bool,
@@ -79,6 +81,13 @@ impl Reply {
         Self { body, ..Self::bytes(Success::Ok, Vec::new(), HeaderValue::from_static(content_type)) }
     }
 
+    /// A file that is the same for all clients, with its own status and headers.
+    pub fn file(response: Response) -> Self {
+        let (parts, body) = response.into_parts();
+        let headers = Some(Box::new(parts.headers));
+        Self { status: parts.status, body, headers, ..Self::bytes(Success::Ok, Vec::new(), JSON) }
+    }
+
     fn bytes(success: Success, body: Vec<u8>, content_type: HeaderValue) -> Self {
         Self {
             status: success.status(),
@@ -88,6 +97,7 @@ impl Reply {
             location: None,
             cookies: Vec::new(),
             file_name: None,
+            headers: None,
             log_index: None,
             staleness: None,
             replayed: false,
@@ -229,6 +239,9 @@ pub fn respond(reply: Reply, marks: &Marks) -> Response {
         headers.insert(X_STALENESS_MS, HeaderValue::from(staleness_ms));
     }
     marks.put(&mut response, reply.log_index, reply.replayed);
+    if let Some(own) = reply.headers {
+        response.headers_mut().extend(*own);
+    }
     for cookie in reply.cookies.into_iter().filter_map(|cookie| HeaderValue::try_from(cookie).ok()) {
         response.headers_mut().append(SET_COOKIE, cookie);
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -491,6 +491,7 @@ export default {
   Role: '角色',
   'API keys': 'API 密钥',
   'for programs': '供程序使用',
+  'API reference': 'API 参考',
   'New key': '新建密钥',
   'No keys yet': '还没有密钥',
   'A program that uses the API needs a key. Give each its own, with only the permissions that it needs.':

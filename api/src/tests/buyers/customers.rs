@@ -60,7 +60,9 @@ async fn a_new_password_and_disabling_end_all_sessions() {
 async fn buyers_reach_only_their_own_endpoints_and_data() {
     let (bench, tea) = open_shop().await;
     let ((ada, _), guest) = (Shopper::customer(&bench, "ada@example.com").await, Shopper::guest(&bench).await);
-    for endpoint in bench.endpoints.iter().filter(|one| !matches!(one.access, Access::Open | Access::SignIn)) {
+    for endpoint in
+        bench.endpoints.iter().filter(|one| !matches!(one.access, Access::Open | Access::Public | Access::SignIn))
+    {
         let (path, request) = (endpoint.path, ask(endpoint.method.clone(), &example(endpoint.path)));
         let is_open = endpoint.access == Access::Customer || endpoint.rules.open_to.is_some();
         assert_eq!(ada.send(request.clone()).await.status != 403, is_open, "{path}");

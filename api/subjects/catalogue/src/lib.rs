@@ -9,10 +9,25 @@ mod product_search;
 mod products;
 mod skus;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Catalogue",
+    tags: &[
+        ("products", "Products", "What buyers see: texts, pictures and options, with one SKU for each variant."),
+        ("skus", "SKUs", "What is priced, counted and ordered. An order names SKUs, not products."),
+        ("categories", "Categories", "The tree in which products are listed."),
+        ("price-lists", "Price lists", "Prices for customer levels, quantities and periods."),
+        ("prices", "Prices", "Which price applies to a customer, and why."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [

@@ -6,10 +6,22 @@ mod cluster;
 pub mod health;
 mod upgrade;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Operation",
+    tags: &[
+        ("cluster", "Cluster", "Members, leadership, backups and upgrades."),
+        ("node", "Health and metrics", "The state of the node that responds, for load balancers and monitoring."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [cluster::endpoints(), addresses::endpoints(), backups::endpoints(), upgrade::endpoints(), health::endpoints()]

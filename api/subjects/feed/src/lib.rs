@@ -3,10 +3,26 @@
 mod audit;
 pub mod changes;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Data",
+    tags: &[
+        (
+            "changes",
+            "Change feed",
+            "All events, in order and without gaps. Follow it to keep another system up to date.",
+        ),
+        ("audit", "Audit trail", "Who changed what, with the values before and after."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [changes::endpoints(), audit::endpoints()].concat()

@@ -6,11 +6,29 @@ mod jobs;
 mod shipments;
 
 use agora_api_base::{
-    endpoint::Endpoint, prometheus::MetricsPage, response::schema::union, state::ApiState, subject::Subject,
+    endpoint::Endpoint,
+    prometheus::MetricsPage,
+    response::schema::union,
+    state::ApiState,
+    subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { endpoints, schemas, start, write_metrics };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, endpoints, schemas, start, write_metrics };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Fulfilment",
+    tags: &[
+        ("shipments", "Shipments", "Parcels, with their labels and tracking."),
+        (
+            "aftersales",
+            "After-sales",
+            "Returns, exchanges and claims. `allowed_actions` lists the next steps of a case.",
+        ),
+        ("carriers", "Carriers", "The carriers that the shop knows."),
+        ("carrier-accounts", "Carrier accounts", "The accounts of the shop at carriers and tracking services."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [shipments::endpoints(), aftersales::endpoints(), carriers::endpoints()].concat()

@@ -5,10 +5,23 @@ mod exports;
 mod imports;
 mod jobs;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { start: jobs::worker::start, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, start: jobs::worker::start, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Data",
+    tags: &[
+        ("imports", "Imports", "Products, stock and prices from files, also those of other shops."),
+        ("exports", "Exports", "The data of the shop as files."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [imports::endpoints(), exports::endpoints()].concat()

@@ -3,10 +3,26 @@
 mod buyers;
 pub mod orders;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Orders",
+    tags: &[
+        (
+            "orders",
+            "Orders",
+            "An order reserves its stock when it is placed. `allowed_transitions` lists its next statuses.",
+        ),
+        ("carts", "Carts", "The purchase of a guest or a customer, up to its checkout."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [buyers::carts::endpoints(), buyers::checkout::endpoints(), orders::place::endpoints(), orders::endpoints()]

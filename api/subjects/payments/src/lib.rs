@@ -8,13 +8,28 @@ mod refunds;
 mod reversals;
 
 use agora_api_base::{
-    endpoint::Endpoint, prometheus::MetricsPage, response::schema::union, state::ApiState, subject::Subject,
+    endpoint::Endpoint,
+    prometheus::MetricsPage,
+    response::schema::union,
+    state::ApiState,
+    subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
 use crate::reconciliations::backlog::Backlog;
 
-pub const SUBJECT: Subject = Subject { endpoints, schemas, start, write_metrics };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, endpoints, schemas, start, write_metrics };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Payments",
+    tags: &[
+        ("payments", "Payments", "A payment is one attempt to pay an order. An order keeps the money of one."),
+        ("refunds", "Refunds", "Money that the shop returns, with its approval."),
+        ("reversals", "Disputes", "Money that a provider takes back, or refunds from its own dashboard."),
+        ("reconciliations", "Reconciliation", "The daily comparison with the records of each provider."),
+        ("ledger", "Ledger", "The double-entry books of all money."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [

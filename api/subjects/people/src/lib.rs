@@ -15,11 +15,35 @@ mod wallets;
 mod wrong_passwords;
 
 use agora_api_base::{
-    endpoint::Endpoint, prometheus::MetricsPage, response::schema::union, state::ApiState, subject::Subject,
+    endpoint::Endpoint,
+    prometheus::MetricsPage,
+    response::schema::union,
+    state::ApiState,
+    subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, write_metrics, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "People and keys",
+    tags: &[
+        ("customers", "Customers", "Accounts with their level and the number and value of their orders."),
+        ("accounts", "Accounts", "Whoever orders has an account. Its id is the `user_id` of an order."),
+        ("wallets", "Wallets", "The balance that an account can pay with."),
+        ("wallet-credits", "Wallet credits", "Credits that wait for the approval of a second person."),
+        (
+            "auth",
+            "Signing in",
+            "Sessions of staff and customers: a short-lived access token, and a cookie that renews it.",
+        ),
+        ("me", "Own data", "What belongs to the person who has signed in."),
+        ("api-keys", "API keys", "Keys of programs, each with only the permissions that it needs."),
+        ("staff", "Staff", "The people who may use the console."),
+        ("roles", "Roles", "The permissions of each role."),
+        ("sessions", "Sessions", "Where staff are signed in."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [

@@ -17,8 +17,14 @@ pub mod photo_links;
 mod routes;
 mod state;
 
-use agora_api_base::subject::Subject;
+use agora_api_base::subject::{Chapter, Subject};
 
 pub use self::routes::{ROUTES, router};
 
-pub const SUBJECT: Subject = Subject { start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Catalogue",
+    tags: &[("files", "Pictures", "Pictures of products, which name them by their `hash`.")],
+};

@@ -11,10 +11,27 @@ mod shipping;
 mod simulator;
 mod sku_policies;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Pricing",
+    tags: &[
+        ("quotes", "Quotes", "The bill of a purchase before it is ordered."),
+        ("promotions", "Promotions", "Discounts, gifts and presales, and a simulator to try them."),
+        ("coupons", "Coupons", "Codes that unlock a promotion, and the batches that issue them."),
+        ("flash-sales", "Flash sales", "A quota of units at a low price, with an optional queue."),
+        ("shipping-methods", "Shipping methods", "The ways of delivery that buyers choose from."),
+        ("shipping-templates", "Shipping templates", "Shipping fees by region, weight and quantity."),
+        ("shipping", "Shipping fees", "What each method charges for a purchase."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [

@@ -10,7 +10,22 @@ pub mod registry;
 mod routes;
 mod vault;
 
-use agora_api_base::subject::Subject;
+use agora_api_base::subject::{Chapter, Subject};
 
-pub const SUBJECT: Subject =
-    Subject { write_metrics: routes::write_metrics, ..Subject::new(routes::endpoints, routes::schemas) };
+pub const SUBJECT: Subject = Subject {
+    chapter: CHAPTER,
+    write_metrics: routes::write_metrics,
+    ..Subject::new(routes::endpoints, routes::schemas)
+};
+
+const CHAPTER: Chapter = Chapter {
+    title: "Providers",
+    tags: &[
+        ("payment-providers", "Payment accounts", "The accounts of the shop at WeChat Pay, Alipay and Stripe."),
+        (
+            "callbacks",
+            "Callbacks",
+            "Where providers and carriers send their signed reports. Your program never calls these.",
+        ),
+    ],
+};

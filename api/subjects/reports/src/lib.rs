@@ -4,10 +4,23 @@ mod reports;
 mod search;
 pub mod warning_list;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union, subject::Subject};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::schema::union,
+    subject::{Chapter, Subject},
+};
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Data",
+    tags: &[
+        ("search", "Search", "Finds products for buyers, and anything for staff."),
+        ("reports", "Reports", "Sales figures and open tasks."),
+        ("warnings", "Warnings", "What is allowed, but probably a mistake."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [reports::endpoints(), warning_list::endpoints(), search::endpoints()].concat()

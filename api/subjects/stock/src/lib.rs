@@ -6,11 +6,23 @@ mod stock_control;
 mod transfers;
 
 use agora_api_base::{
-    endpoint::Endpoint, prometheus::MetricsPage, response::schema::union, state::ApiState, subject::Subject,
+    endpoint::Endpoint,
+    prometheus::MetricsPage,
+    response::schema::union,
+    state::ApiState,
+    subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, write_metrics, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Stock",
+    tags: &[
+        ("stock", "Stock", "Units on hand and their movements, with reservations, transfers, alerts and checks."),
+        ("locations", "Locations", "The warehouses and stores that hold units."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
     [stock::endpoints(), reservations::endpoints(), transfers::endpoints(), stock_control::endpoints()].concat()

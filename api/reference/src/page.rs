@@ -1,0 +1,66 @@
+//! The routes of the page and its files.
+
+use std::sync::LazyLock;
+
+use agora_api_base::{
+    access::auth::Principal,
+    response::reply::retry_after,
+    state::ApiState,
+    web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
+};
+use axum::{Router, extract::Request, response::Response, routing::any};
+use http::{
+    HeaderValue, StatusCode,
+    header::{LOCATION, RETRY_AFTER},
+};
+use tokio::time::Instant;
+
+/// Method and path under which the metrics count the page and its files.
+pub const ROUTE: (&str, &str) = ("GET", "/api-docs");
+
+static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/reference.rs"));
+
+static BY_PATH: LazyLock<EmbeddedFiles> = LazyLock::new(|| by_path(FILES));
+
+/// Returns the routes of the page. `number` is the place of [`ROUTE`] in the metrics.
+pub fn router(api: &ApiState, number: usize) -> Router {
+    let api = api.clone();
+    let measured = any(move |request: Request| {
+        let started = Instant::now();
+        let response = answer(&api, &request);
+        api.metrics.observe(Some(number), response.status(), started.elapsed());
+        std::future::ready(response)
+    });
+    Router::new()
+        .route("/api-docs", measured.clone())
+        .route("/api-docs/", measured.clone())
+        .route("/api-docs/{*file}", measured)
+}
+
+fn answer(api: &ApiState, request: &Request) -> Response {
+    if let Some(refusal) = refuse_writing(request.method(), "the API reference can only be read\n") {
+        return refusal;
+    }
+    if let Err(problem) = api.limits.count(Principal::Anyone, request.headers(), request.extensions()) {
+        let mut response = respond(problem.code.status(), "too many requests: try again in a moment\n".into());
+        response.headers_mut().extend(problem.retry_after.map(|delay| (RETRY_AFTER, retry_after(delay))));
+        return response;
+    }
+    let path = match request.uri().path().strip_prefix("/api-docs/") {
+        None => "index.html",
+        Some("" | "index.html") => return redirect(),
+        Some(path) => path,
+    };
+    match BY_PATH.get(path) {
+        Some((file, tag)) => serve_file(request.headers(), file, tag),
+        None => respond(StatusCode::NOT_FOUND, "the API reference has no such file: open /api-docs\n".into()),
+    }
+}
+
+/// The links of the page are relative to `/api-docs`. So is this one, which makes all of them right
+/// behind a proxy that adds a prefix.
+fn redirect() -> Response {
+    let mut response = respond(StatusCode::PERMANENT_REDIRECT, "the API reference is at /api-docs\n".into());
+    response.headers_mut().insert(LOCATION, HeaderValue::from_static("../api-docs"));
+    response
+}

@@ -1,0 +1,58 @@
+// The steps about other services and the cluster. None of them makes a node call another host.
+
+/** @typedef {import('./recorder.mjs').Recorder} Recorder */
+
+/** @param {Recorder} tour */
+export async function services(tour) {
+  const { ids } = tour;
+  // A disabled account is never called.
+  const account = { name: 'Main account', public_url: 'https://shop.example.com', status: 'DISABLED' };
+  const keys = { publishable_key: 'pk_test_xxxxxxxx', secret_key: 'sk_test_xxxxxxxx', webhook_secret: 'whsec_xxxxxxxx' };
+  const stripe = await tour.create('createProviderAccount', 'provider_account_id', { provider: 'stripe', ...account, keys });
+  await tour.call('changeProviderAccount', { options: { scenes: ['PAGE'] } });
+  const tracker = { provider: 'kuaidi100', ...account, keys: { customer: 'XXXXXXXXXXXXXXXX', key: 'xxxxxxxxxxxx' } };
+  await tour.create('createCarrierAccount', 'carrier_account_id', tracker);
+  await tour.call('changeCarrierAccount', { name: 'Tracking of all parcels' });
+  for (const name of ['checkProviderAccount', 'checkCarrierAccount']) tour.describe(name, { response: { accepted: true } });
+
+  Object.assign(ids, { provider: 'stripe', account: stripe.callback_url.split('/').at(-1), carrier: 'kuaidi100' });
+  const callback = { file: 'signed-event.json', type: 'application/json', text: '{"received":true}' };
+  for (const name of ['receiveCallback', 'receiveCallbackByAlias']) tour.describe(name, callback);
+  tour.describe('receiveCallbackOfCarrier', {
+    ...callback,
+    file: 'signed-form.txt',
+    text: '{"result":true,"returnCode":"200","message":"成功"}',
+  });
+  const tracking = await tour.call('getTracking');
+  tour.describe('refreshTracking', { response: { ...tracking, service: 'kuaidi100', next_call_at: new Date().toISOString() } });
+
+  const { id, order_no, updated_at, log_index } = tour.examples.createRefund.response;
+  const letter = { id, kind: 'refund', lane: 'mock', order_no, failures: 12, last_error: 'no response within 10s', updated_at };
+  ids.dead_letter_id = id;
+  tour.describe('listDeadLetters', { response: { data: [letter], has_more: false, next_cursor: null, as_of_index: log_index } });
+  tour.describe('redeliverDeadLetter', { response: { id, log_index: log_index + 1 } });
+}
+
+/** @param {Recorder} tour */
+export async function cluster(tour) {
+  const { ids } = tour;
+  ids.name = (await tour.call('createBackup', { keep: 7 })).name;
+  await tour.call('createSnapshot');
+  for (const name of ['listBackups', 'listSnapshots']) delete tour.examples[name];
+  const status = await tour.call('getClusterStatus');
+  const [next, last] = status.members.filter((/** @type {any} */ one) => one.id !== status.leader);
+  ids.id = String(last.id);
+  await tour.readTheRest();
+  await tour.call('verifyBackup');
+  await tour.call('deleteBackup');
+  await tour.call('finishUpgrade');
+  await tour.call('correctAddress', { peer: last.peer, http: last.http });
+  await tour.call('transferLeader', { to: next.id });
+
+  const body = { id: 4, peer: 'n4:7401', http: 'n4:8081' };
+  const withNew = (/** @type {string} */ role) => ({ ...status, members: [...status.members, { ...last, ...body, role }] });
+  ids.id = '4';
+  tour.describe('addMember', { body, response: withNew('learner') });
+  tour.describe('promoteMember', { response: { ...withNew('follower'), voters: 4, voters_reached: 4, quorum: 3 } });
+  tour.describe('removeMember', { response: status });
+}
