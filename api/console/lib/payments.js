@@ -61,7 +61,7 @@ export const reversalStatuses = () => ({
   WON: [t('Dispute won'), 'good', 'full'],
 });
 
-/** @param {import('../types').Reconciliation} reconciliation @returns {Statuses} */
+/** @param {{ provisional: boolean }} reconciliation @returns {Statuses} */
 export const reconciliationStatuses = ({ provisional }) => ({
   RUNNING: [t('Comparing'), 'info', 'half'],
   AWAITING_FILE: [t('Awaiting file'), 'warn', 'wait'],

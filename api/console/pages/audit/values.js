@@ -2,7 +2,7 @@
 
 import { home, money, number, time } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
-import { paymentStatuses, refundStatuses, reversalStatuses } from '../../lib/payments.js';
+import { paymentStatuses, reconciliationStatuses, refundStatuses, reversalStatuses } from '../../lib/payments.js';
 import { states } from '../../components/basic.js';
 import { methodName } from '../../components/payments.js';
 import { caseStatuses } from '../aftersales/words.js';
@@ -45,6 +45,7 @@ function statusName(status, aggregate) {
     reservation: reservationStatuses,
     payment: paymentStatuses,
     reversal: reversalStatuses,
+    reconciliation: () => reconciliationStatuses({ provisional: true }),
   }[aggregate];
   return own?.()[status]?.[0] ?? t(states[status]?.[0] ?? status);
 }
