@@ -27,11 +27,13 @@ use crate::ids::claim_id;
 
 mod aftersales;
 mod audit;
+mod case_review;
 mod documents;
 mod entities;
 mod latest_movements;
 mod ledger;
 mod order_movements;
+mod other_account;
 mod protections;
 mod reservations;
 
@@ -40,6 +42,7 @@ pub use agora_apply::audit::AuditSubject;
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
 pub use entities::StoredEntity;
 pub use ledger::PlacedPosting;
+pub(crate) use other_account::OtherAccount;
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
 
 /// Maximum page size.

@@ -263,7 +263,8 @@ impl Shop {
     ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
         Supply::of_view(view, &*self.rules()?, |supply| {
             let of_buyer = |purchase: &Purchase| {
-                supply.for_buyer(purchase.account, &purchase.items, |supply| quote(supply, purchase, options, None))
+                supply
+                    .for_buyer(purchase.account, &purchase.items, |supply| quote(supply, purchase, options, None, None))
             };
             let quotes = purchases.map(|purchase| match of_buyer(purchase)? {
                 Ok(quote) => Ok(Ok(quote)),

@@ -53,9 +53,9 @@ pub enum QuotaKey {
     UnpaidUnits(SkuId),
     /// Units of a SKU that the unpaid orders from one network hold, for whatever time.
     NetworkUnits(Uid, SkuId),
-    /// Shares of a SKU's stock that the visitors in a network have ordered and not paid, in basis
-    /// points. The id stands for the network and a period.
-    Abandoned(Uid, SkuId),
+    /// Shares of a SKU's stock or of a promotion's limits that the visitors in a network have ordered
+    /// and not paid, in basis points. The first id stands for the network and a period.
+    Abandoned(Uid, Uid),
     /// Orders that have used the limits which a guest shares with this registered customer.
     SharedOrders(AccountId),
 }
@@ -79,7 +79,7 @@ impl QuotaKey {
             Self::PendingGrowth(account) => (10, account.0, none),
             Self::UnpaidOrders(counter) => (20, counter, none),
             Self::UnpaidUnits(sku) => (21, sku.0, none),
-            Self::Abandoned(counter, sku) => (22, counter, sku.0),
+            Self::Abandoned(counter, subject) => (22, counter, subject),
             Self::SharedOrders(account) => (23, account.0, none),
             Self::NetworkUnits(network, sku) => (24, network, sku.0),
         };

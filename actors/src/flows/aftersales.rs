@@ -53,6 +53,9 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &AftersaleRequest)
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     let mut change = CaseChange::begin(checkout, id, &request.by, &mut decided).await?;
     change.case.prepare(id, step, &change.orders).map_err(|why| refuse(checkout, why))?;
+    if change.case.is_unsettled() && !matches!(step, CaseStep::Reject | CaseStep::Cancel) {
+        change.review()?;
+    }
     check_grant(&change, request, step, &mut decided).await?;
     change.take(step, note, &mut decided).await?;
     change.write(&mut decided).await?;
@@ -156,7 +159,7 @@ impl CaseChange<'_> {
                 inspected.map_err(|why| refuse(checkout, why))?;
                 self.move_restocked(INTO_STOCK, "returned from", decided).await?;
                 // The carrier may have collected cash for delivered units, and not have remitted it yet.
-                if self.orders[0].are_undelivered(&self.case.hold(self.id).units()) {
+                if self.case.has_refused_parcels(&self.orders[0]) {
                     self.waive_if_unpaid(decided).await?;
                 }
                 self.enter(CaseStatus::Inspected, note);
@@ -252,7 +255,14 @@ impl CaseChange<'_> {
             .map_err(|error| halt(checkout, error))?;
         self.case.appeal(reason, &self.context);
         self.set_hold(self.case.hold(self.id), decided).await?;
-        self.case.price(self.id, RefundTerms::default(), &self.orders).map_err(|why| refuse(checkout, why))
+        self.case.price(self.id, RefundTerms::default(), &self.orders).map_err(|why| refuse(checkout, why))?;
+        self.review()
+    }
+
+    /// Adds the flags that other cases and refunds have caused since the case was opened.
+    fn review(&mut self) -> FlowResult<()> {
+        let (view, rules) = (ReadView::of(self.checkout.rows.as_ref())?, self.checkout.applied_rules()?);
+        Ok(view.review_case(self.id, &mut self.case, &self.orders, rules.pricing.set())?)
     }
 
     /// Ends the case, and releases what it holds unless it is settled.

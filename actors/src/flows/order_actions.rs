@@ -83,12 +83,17 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
 }
 
 fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
-    let (view, shop_rules, bill) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?, order.bill());
-    let purchased = order.lines.iter().enumerate().filter(|(at, _)| bill.is_none_or(|bill| !bill.lines[*at].gift));
+    let (view, shop_rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    let is_gift = |at: usize| order.bill().is_some_and(|bill| bill.lines[at].gift);
+    let purchased = order.lines.iter().enumerate().filter(|(at, _)| !is_gift(*at));
+    // A replacement travels on the shipping fee of the first order, and earns no free shipping itself.
+    let originals = order.replaces().map_or(Ok(Vec::new()), |exchange| view.order_with_originals(exchange.order))?;
+    let (bill, kept_minor) =
+        originals.last().map_or((order.bill(), order.unshipped_minor()), |first| (first.bill(), 0));
     let items = purchased.map(|(_, line)| (line.sku, line.quantity));
     let lines = Supply::of_view(&view, &shop_rules, |supply| supply.sold_articles(items))?;
     let rules = shop_rules.pricing.set();
-    let goods = PlacedGoods { rules, lines: &lines, bill, now_ms: checkout.now_ms };
+    let goods = PlacedGoods { rules, lines: &lines, bill, kept_minor, now_ms: checkout.now_ms };
     let priced =
         bill.map_or((rules.trade.country.as_str(), None), |bill| (bill.country.as_str(), bill.region.as_deref()));
     // Staff may have accepted the present address at the price of another place.

@@ -199,6 +199,7 @@ fn check_offered(checkout: &Checkout<'_>, order: &Order, method: PaymentMethod) 
     let rules = checkout.applied_rules()?;
     let mut case = payment_case(&rules, order, is_visitor);
     case.exceeds_unpaid_share = is_visitor && would_exceed_share(checkout, order)?;
+    case.carrier_collects = checkout.requester.actor.is_buyer() && order.carrier_collects();
     let checked = rules.checkout.check_method(method, &case);
     checked.map_err(|refusal| Halt::Refuse(refusal.into(), 0))
 }

@@ -13,8 +13,9 @@ use agora_domain::{
     order::{Holdings, Line, Part, PaymentMethod},
     pricing::PromotionTerms,
     purchase::{Destination, OrderEdit, Purchase, PurchaseRequest},
-    shop::SHORT_HOLD_MS,
+    shop::{HeldSupply, SHORT_HOLD_MS},
     sku::LocatedUnits,
+    stock::units_of,
     transaction::Outcome,
 };
 
@@ -148,7 +149,10 @@ async fn place_after(
 ) -> FlowResult<OrderId> {
     let account = purchase.account.ok_or_else(|| failed("an order without a buyer".into()))?;
     let counter = UnpaidCounter::of(checkout, rules, account)?;
-    counter.map_or(Ok(()), |counter| counter.check_abandoned(checkout, rules, &purchase.items))?;
+    if let Some(counter) = counter {
+        let skus = units_of(&rules.policies, purchase.items.iter().copied()).into_keys();
+        counter.check_abandoned(checkout, rules, skus.map(HeldSupply::Stock))?;
+    }
     let reservation = match named {
         // An earlier order of the same batch may have taken it.
         None => reservations::of_buyer(checkout, rules, account, &purchase.items)?
@@ -159,6 +163,10 @@ async fn place_after(
     let own = &own.with_reserved(taken_over);
     let admitted = purchase.admitted(checkout.now_ms);
     let mut quote = checked_quote(checkout, &ReadView::of(checkout.rows.as_ref())?, rules, purchase, own, admitted)?;
+    if let Some(counter) = counter {
+        let promotions = quote.priced.bill.promotions.iter().map(|applied| HeldSupply::Promotion(applied.id));
+        counter.check_abandoned(checkout, rules, promotions)?;
+    }
     let id = OrderId(checkout.ids.next(checkout.now_ms, checkout.reign));
     let (total, method) = (quote.priced.bill.grand_total(), purchase.payment_method);
     // Programs of the first release pay their orders themselves, also those of free SKUs.

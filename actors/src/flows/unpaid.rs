@@ -7,21 +7,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agora_domain::{
-    AccountId, At, Change, Entity, Kind, Order, OrderId, OrderStatus, QuotaCommand, SkuId, Uid,
+    AccountId, At, Change, Entity, Kind, Order, OrderId, QuotaCommand, Uid,
     document::AUDIT_LEVEL,
+    id::PrefixedId,
     order::{Cause, Part, PaymentMethod, VisitorOrder},
     people::Actor,
+    pricing::Coupon,
     quota::QuotaKey,
     shop::{
-        AbandonedStock, MethodObstacle, PaymentCase, SHORT_HOLD_MS, UNPAID_ORDERS_MAX, network_holds_too_much,
-        too_many_unpaid,
+        AbandonedHolds, HeldSupply, MethodObstacle, PaymentCase, SHORT_HOLD_MS, UNPAID_ORDERS_MAX,
+        network_holds_too_much, too_many_unpaid,
     },
-    stock::units_of,
 };
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, Undecided},
-    flows::{document_grants::failed, quotas::change_quota},
+    flows::{document_grants::failed, holdings::present_limits, quotas::change_quota},
     network::network_of,
     read::ReadView,
     rules::ShopRules,
@@ -45,13 +46,12 @@ impl UnpaidCounter {
         if !actor.is_buyer() || checkout.journal.feature_level() < AUDIT_LEVEL {
             return Ok(None);
         }
-        let hash = |name: String| Uid::hash_of(name.as_bytes());
-        let network = address.map_or(account.0, |address| hash(network_of(address).to_string()));
+        let network = network_id(checkout, account);
         let is_guest = actor == Actor::Guest;
         // Anybody can give a guest's e-mail address, so it never counts by itself.
         let (id, limit) = match (address.filter(|_| is_guest), rules.checkout.unpaid_orders_per_network_max) {
             (Some(_), Some(limit)) => (network, limit.into()),
-            (Some(_), None) => (hash(format!("{account} {network}")), UNPAID_ORDERS_MAX),
+            (Some(_), None) => (Uid::hash_of(format!("{account} {network}").as_bytes()), UNPAID_ORDERS_MAX),
             (None, _) => (account.0, UNPAID_ORDERS_MAX),
         };
         let unpaid = ReadView::of(checkout.rows.as_ref())?.quota_used(QuotaKey::UnpaidOrders(id))?;
@@ -61,19 +61,19 @@ impl UnpaidCounter {
         Ok(Some(Self { id, limit, network: rules.checkout.abandoned_holds_max.map(|_| network) }))
     }
 
-    /// Refuses items whose stock the visitor's network has left unpaid too often.
+    /// Refuses stock and promotions that the visitor's network has left unpaid too often.
     pub(super) fn check_abandoned(
         self,
         checkout: &Checkout<'_>,
         rules: &ShopRules,
-        items: &[(SkuId, u32)],
+        supplies: impl Iterator<Item = HeldSupply>,
     ) -> FlowResult<()> {
         let Some((limit, network)) = rules.checkout.abandoned_holds_max.zip(self.network) else { return Ok(()) };
         let view = ReadView::of(checkout.rows.as_ref())?;
-        for sku in units_of(&rules.policies, items.iter().copied()).into_keys() {
-            let stock = AbandonedStock { network, sku };
-            for quota in stock.quotas(checkout.now_ms) {
-                let checked = stock.check(view.quota_used(quota)?, limit);
+        for supply in supplies {
+            let holds = AbandonedHolds { network, supply };
+            for quota in holds.quotas(checkout.now_ms) {
+                let checked = holds.check(view.quota_used(quota)?, limit);
                 checked.map_err(|refusal| Halt::Undecided(Undecided::TooManyUnpaid(refusal)))?;
             }
         }
@@ -96,10 +96,36 @@ impl UnpaidCounter {
         let after = with_changes(None, id, decided)?.unpaid_quotas();
         let mut limits = unit_limits(checkout, rules, &after)?;
         limits.extend(network_limits(checkout, rules, &after)?);
+        self.allow_small_order(checkout, rules, &after, &mut limits)?;
         limits.insert(QuotaKey::UnpaidOrders(self.id), self.limit);
         let full = count(checkout, id, (UnpaidQuotas::new(), after), &limits, decided).await?;
         full.map_or(Ok(()), |quota| Err(Halt::NotNow(Kind::Quota, quota.id().0)))
     }
+
+    /// Lets a small order exceed the unpaid share, as the only one of its network.
+    fn allow_small_order(
+        self,
+        checkout: &Checkout<'_>,
+        rules: &ShopRules,
+        quotas: &UnpaidQuotas,
+        limits: &mut UnpaidQuotas,
+    ) -> FlowResult<()> {
+        for (&quota, &units) in quotas.iter().filter(|(_, units)| rules.for_visitors().may_exceed_share(**units)) {
+            let (QuotaKey::UnpaidUnits(sku), Some(network), Some(&share)) = (quota, self.network, limits.get(&quota))
+            else {
+                continue;
+            };
+            if ReadView::of(checkout.rows.as_ref())?.quota_used(quota)? + units > share {
+                limits.extend([(quota, u64::MAX), (QuotaKey::NetworkUnits(network, sku), units)]);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns [`VisitorOrder::network`] for the request of a buyer.
+pub(super) fn network_id(checkout: &Checkout<'_>, account: AccountId) -> Uid {
+    checkout.requester.address.map_or(account.0, |address| Uid::hash_of(network_of(address).to_string().as_bytes()))
 }
 
 /// Counts the edit that the transaction has made. Only the shop edits orders, so there is no limit.
@@ -121,9 +147,9 @@ pub(super) async fn count_step(
     }
     let rules = checkout.applied_rules()?;
     let is_expired = after.steps.last().is_some_and(|step| step.cause == Cause::Expired);
-    // Cash on delivery never expires, so staff have to cancel a false order.
-    let is_cash = before.step_to(OrderStatus::Confirmed).is_some();
-    let is_abandoned = after.status().is_cancelled() && (is_expired || is_cash || checkout.requester.actor.is_buyer());
+    // Staff cancel a false order that would hold its stock for long, instead of waiting for its expiry.
+    let is_long = holds_long(&was);
+    let is_abandoned = after.status().is_cancelled() && (is_expired || is_long || checkout.requester.actor.is_buyer());
     if is_abandoned && rules.checkout.abandoned_holds_max.is_some() {
         let shares = abandoned_shares(checkout, &rules, before, &was)?;
         count(checkout, before.id, (UnpaidQuotas::new(), shares), &UnpaidQuotas::new(), decided).await?;
@@ -138,6 +164,10 @@ pub(super) async fn count_step(
     Err(Halt::Refuse(refusal.into(), 0))
 }
 
+fn holds_long(quotas: &UnpaidQuotas) -> bool {
+    quotas.keys().any(|quota| matches!(quota, QuotaKey::UnpaidUnits(_)))
+}
+
 /// Returns the amounts with which an order counts if it ends unpaid. `held` are its unpaid quotas.
 fn abandoned_shares(
     checkout: &Checkout<'_>,
@@ -149,6 +179,13 @@ fn abandoned_shares(
     let (Some(VisitorOrder { network: Some(network), .. }), holdings) = (order.visitor(), order.holdings()) else {
         return Ok(shares);
     };
+    let mut add = |supply, share_bps: u64| {
+        let quotas = AbandonedHolds { network, supply }.quotas(checkout.now_ms);
+        for quota in quotas.into_iter().take(if holds_long(held) { 2 } else { 1 }) {
+            let counted = shares.entry(quota).or_default();
+            *counted = share_bps.max(*counted);
+        }
+    };
     for (sku, units) in holdings.units() {
         let all = if holdings.presold.iter().any(|(presold, _)| *presold == sku) {
             rules.policies.get(&sku).and_then(|policy| policy.presale_quota).unwrap_or(0)
@@ -156,10 +193,20 @@ fn abandoned_shares(
             view.unshipped_units(rules, sku)?
         };
         let of_network = view.quota_used(QuotaKey::NetworkUnits(network, sku))?;
-        let Some(share_bps) = AbandonedStock::share_bps(units, of_network, all) else { continue };
-        let [day, month] = AbandonedStock { network, sku }.quotas(checkout.now_ms);
-        shares.insert(day, share_bps);
-        shares.extend(held.contains_key(&QuotaKey::UnpaidUnits(sku)).then_some((month, share_bps)));
+        let Some(share_bps) = AbandonedHolds::stock_share_bps(units, of_network, all) else { continue };
+        add(HeldSupply::Stock(sku), share_bps);
+    }
+    let mut claimed = Vec::new();
+    for &id in &holdings.coupons {
+        claimed.extend(
+            view.content::<Coupon>(id)?.filter(|coupon| coupon.provisional).map(|coupon| coupon.batch_id.uid()),
+        );
+    }
+    for (quota, limit) in present_limits(&view, rules, order)? {
+        let (QuotaKey::Uses(rule) | QuotaKey::Budget(rule)) = quota else { continue };
+        let amount = order.use_of(quota).map_or(claimed.contains(&rule).into(), |(_, amount)| amount);
+        let promotion = rules.pricing.set().batches.get(&rule).map_or(rule, |batch| batch.promotion_id.uid());
+        add(HeldSupply::Promotion(promotion), AbandonedHolds::share_bps(amount, limit));
     }
     Ok(shares)
 }
@@ -190,6 +237,7 @@ pub(super) fn payment_case<'a>(rules: &ShopRules, order: &'a Order, is_visitor: 
         shop_currency,
         is_visitor,
         exceeds_unpaid_share: false,
+        carrier_collects: false,
     }
 }
 

@@ -65,16 +65,26 @@ impl Quote {
     pub fn payment_case(&self, shop_currency: Currency) -> PaymentCase<'_> {
         let (bill, exceeds_unpaid_share) = (&self.priced.bill, self.exceeds_unpaid_share);
         let (total, is_visitor) = (bill.grand_total(), self.for_visitor);
-        PaymentCase { total, due: None, bill: Some(bill), shop_currency, is_visitor, exceeds_unpaid_share }
+        PaymentCase {
+            total,
+            due: None,
+            bill: Some(bill),
+            shop_currency,
+            is_visitor,
+            exceeds_unpaid_share,
+            carrier_collects: false,
+        }
     }
 }
 
-/// `admitted` are the flash sales whose queues the buyer has passed; `None` for all.
+/// `admitted` are the flash sales whose queues the buyer has passed; `None` for all. Only an
+/// order knows the buyer's `network`.
 pub(crate) fn quote(
     supply: &Supply<'_>,
     purchase: &Purchase,
     options: &QuoteOptions,
     admitted: Option<Vec<Uid>>,
+    network: Option<Uid>,
 ) -> Result<Quote, QuoteError> {
     let simulation = options.simulation.as_ref();
     let without_lists;
@@ -135,7 +145,7 @@ pub(crate) fn quote(
         }
         exceeded.extend(excess.into_iter().chain(visitors.obstacles(&priced.bill, address.as_ref())));
     }
-    let exceeds_unpaid_share = for_visitor && visitor::exceeds_unpaid_share(supply, &priced.bill)?;
+    let exceeds_unpaid_share = for_visitor && visitor::exceeds_unpaid_share(supply, &priced.bill, network)?;
     let (mut lines, mut pictures, mut terms) = (Vec::new(), Vec::new(), BTreeMap::new());
     for line in &priced.bill.lines {
         let sku = supply.sku(line.sku)?.ok_or_else(|| Rejection::SkusNotFound(vec![line.sku]))?;

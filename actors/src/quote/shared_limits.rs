@@ -14,16 +14,10 @@ use agora_domain::{
 use agora_storage::Result;
 
 use super::{buyer::coupons_in_batch, supply::Supply};
-use crate::read::OrderFilter;
+use crate::read::{OrderFilter, OtherAccount};
 
 /// Maximum number of orders of the other account that count, the newest first.
 const SHARED_ORDERS_MAX: usize = 100;
-
-/// The other account with a buyer's e-mail address.
-struct OtherAccount {
-    id: AccountId,
-    registration: Registration,
-}
 
 impl Supply<'_> {
     /// Returns the used amount of a quota. That of a customer includes the other account's.
@@ -41,7 +35,7 @@ impl Supply<'_> {
 
     /// See [`agora_domain::pricing::Availability::coupons_shared`].
     pub(crate) fn coupons_shared(&self, buyer: AccountId, batch: Uid) -> Result<u64> {
-        let Some(other) = self.other_account(buyer)? else { return Ok(0) };
+        let Some(other) = self.view.other_account(buyer)? else { return Ok(0) };
         let claimed = coupons_in_batch(self.view, other.id, batch)?;
         if claimed.is_empty() {
             return Ok(0);
@@ -62,7 +56,7 @@ impl Supply<'_> {
     pub(crate) fn shared_turn(&self, buyer: AccountId) -> Result<Option<QuotaUse>> {
         let registered = match self.view.content::<Customer>(buyer.0)?.and_then(|customer| customer.registration) {
             Some(Registration::Registered) => Some(buyer),
-            Some(Registration::Guest) => self.other_account(buyer)?.map(|other| other.id),
+            Some(Registration::Guest) => self.view.other_account(buyer)?.map(|other| other.id),
             None => None,
         };
         let Some(quota) = registered.map(QuotaKey::SharedOrders) else { return Ok(None) };
@@ -70,25 +64,12 @@ impl Supply<'_> {
     }
 
     fn used_by_other(&self, buyer: AccountId, quota_of: impl Fn(AccountId) -> QuotaKey) -> Result<u64> {
-        let Some(other) = self.other_account(buyer)? else { return Ok(0) };
+        let Some(other) = self.view.other_account(buyer)? else { return Ok(0) };
         let quota = quota_of(other.id);
         if self.view.quota_used(quota)? == 0 {
             return Ok(0);
         }
         Ok(self.orders_of(&other)?.iter().filter_map(|order| order.use_of(quota)).map(|(_, amount)| amount).sum())
-    }
-
-    fn other_account(&self, buyer: AccountId) -> Result<Option<OtherAccount>> {
-        let customer = self.view.content::<Customer>(buyer.0)?;
-        let Some((own, email)) = customer.and_then(|customer| customer.registration.zip(customer.email)) else {
-            return Ok(None);
-        };
-        let registration = match own {
-            Registration::Registered => Registration::Guest,
-            Registration::Guest => Registration::Registered,
-        };
-        let found = self.view.document_by_code::<Customer>(&registration.code(&email))?;
-        Ok(found.map(|document| OtherAccount { id: AccountId(document.id), registration }))
     }
 
     /// Returns the orders that count against the buyer.
@@ -102,7 +83,10 @@ impl Supply<'_> {
         };
         let filter = OrderFilter { account: Some(other.id), status: None };
         let mut newest = self.view.orders(filter, None, true, SHARED_ORDERS_MAX)?.0.items;
-        newest.retain(|order| !(order.status().is_cancelled() || order.is_reduced_to_nothing() || is_given_up(order)));
+        // After a chargeback, the buyer has the goods still.
+        let is_undone =
+            |order: &Order| order.status().is_cancelled() && (!order.was_shipped() || order.reversals().is_empty());
+        newest.retain(|order| !(is_undone(order) || order.is_reduced_to_nothing() || is_given_up(order)));
         Ok(newest)
     }
 }

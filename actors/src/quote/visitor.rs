@@ -1,6 +1,6 @@
 //! Applies the rules for visitors to a quote. The rules are in [`agora_domain::shop::VisitorRules`].
 
-use agora_domain::{Sku, SkuId, pricing::Bill, quota::QuotaKey, shop::VisitorRules, stock::units_of};
+use agora_domain::{Sku, SkuId, Uid, pricing::Bill, quota::QuotaKey, shop::VisitorRules, stock::units_of};
 use agora_storage::Result;
 
 use super::supply::Supply;
@@ -34,15 +34,18 @@ impl ReadView {
     }
 }
 
-/// See [`agora_domain::shop::PaymentCase::exceeds_unpaid_share`].
-pub(super) fn exceeds_unpaid_share(supply: &Supply<'_>, bill: &Bill) -> Result<bool> {
+/// See [`agora_domain::shop::PaymentCase::exceeds_unpaid_share`]. An unknown network holds nothing.
+pub(super) fn exceeds_unpaid_share(supply: &Supply<'_>, bill: &Bill, network: Option<Uid>) -> Result<bool> {
     if supply.rules.checkout.unpaid_share_max_bps.is_none() {
         return Ok(false);
     }
     for (sku, units) in units_of(&supply.rules.policies, bill.lines.iter().map(|line| (line.sku, line.quantity))) {
         let held = supply.used(QuotaKey::UnpaidUnits(sku))?.saturating_add(units);
         if held > supply.view.unpaid_units_max(supply.rules, sku)? {
-            return Ok(true);
+            let of_network = network.map_or(Ok(0), |network| supply.used(QuotaKey::NetworkUnits(network, sku)))?;
+            if of_network > 0 || !supply.rules.for_visitors().may_exceed_share(units) {
+                return Ok(true);
+            }
         }
     }
     Ok(false)

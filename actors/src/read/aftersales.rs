@@ -1,6 +1,6 @@
 //! Builds a new after-sales case from the rows, for the leader and for previews on any node.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use agora_domain::{
     Order, OrderId, Sku, SkuId, Uid,
@@ -18,11 +18,9 @@ use agora_domain::{
 use agora_storage::{Error, Result as StorageResult};
 use serde_json::json;
 
-use super::{OrderFilter, ReadView};
+use super::ReadView;
 use crate::rules::ShopRules;
 
-/// Number of a buyer's latest orders in which patterns are searched.
-const RECENT_ORDERS: usize = 50;
 /// Maximum number of cases in transit that are read to count the overdue ones, the oldest first.
 const IN_TRANSIT_READS_MAX: usize = 1_000;
 
@@ -105,7 +103,6 @@ impl ReadView {
         ReturnWindow::of(&orders[0], &rules.checkout, &context.settings, context.now_ms)
             .check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
-        let mut new_prices = BTreeMap::new();
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
             let new = wanted.exchange_sku.unwrap_or(line.sku_id);
             if context.by == BUYER && !self.exchange_choices(line.sku_id)?.contains(&new) {
@@ -117,18 +114,15 @@ impl ReadView {
             }
             let (old, new) = (self.named_sku(line.sku_id)?, self.named_sku(new)?);
             line.exchange = Some(exchange_line(orders, line, &old, &new)?);
-            new_prices.extend((new.terms.price != old.terms.price).then_some((line.line_id, new.terms.price)));
         }
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
             case.compensated = None;
-        } else if case.loses_threshold(orders, &new_prices, rules.pricing.set()) {
-            case.flag(CaseFlag::ThresholdLost);
         }
-        if orders.iter().any(|order| !order.reversals().is_empty()) {
-            case.flag(CaseFlag::PaymentReversed);
-        }
-        case.flags.extend(self.buyer_patterns(&orders[0], context)?);
+        let mut with_hold = orders.to_vec();
+        with_hold[0] = Arc::new(orders[0].with_case(&case.hold(id))?);
+        self.review_case(id, &mut case, &with_hold, rules.pricing.set())?;
+        case.flags.extend(self.buyer_patterns(orders, context)?);
         self.add_evidence(&mut case, &request.evidence)?;
         case.enter(CaseStatus::Requested, "", context);
         Ok(case)
@@ -150,18 +144,6 @@ impl ReadView {
 
     fn named_sku(&self, id: SkuId) -> Result<Sku, CaseError> {
         Ok(self.sku(id)?.ok_or_else(|| CodedRefusal::not_found(SkuId::KIND, &id.to_string()))?)
-    }
-
-    fn buyer_patterns(
-        &self,
-        order: &Order,
-        CaseContext { settings, now_ms, .. }: &CaseContext,
-    ) -> StorageResult<Vec<CaseFlag>> {
-        let recent =
-            self.orders(OrderFilter { account: Some(order.account), status: None }, None, true, RECENT_ORDERS)?.0;
-        let cases = self.document_ids::<Aftersale>(Aftersale::of_customer(order.account), None, true);
-        let cases_ms = cases.take(settings.flag_cases_per_month as usize).map(|id| Ok(id?.uid().time_ms()));
-        Ok(settings.flags(order.id, &recent.items, &cases_ms.collect::<StorageResult<Vec<_>>>()?, *now_ms))
     }
 
     pub(crate) fn add_evidence(&self, case: &mut Aftersale, photos: &[String]) -> Result<(), CaseError> {

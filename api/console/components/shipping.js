@@ -145,3 +145,15 @@ export function PrintButtons({ ids, size }) {
     `}
   `;
 }
+
+/** Fails if an order has got another address since it was read. @param {import('../types').Order[]} orders */
+export async function checkAddresses(orders) {
+  const check = async (/** @type {import('../types').Order} */ { order_no: no, address }) => {
+    const [now] = (await get('/shipments/pending', { order_no: no })).body.data;
+    if (now && JSON.stringify(now.order.address) !== JSON.stringify(address))
+      throw new Error(
+        t('The address of order {no} has just changed. Close this dialog, check the label, and ship again.', { no }),
+      );
+  };
+  await Promise.all(orders.map(check));
+}

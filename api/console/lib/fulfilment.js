@@ -77,12 +77,12 @@ export function outcomeOf({ status, history }) {
 export const linesFor = ({ lines }, kind) =>
   lines
     .map(line => ({ ...line, max: kind === 'UNSHIPPED' ? line.unshipped : line.shipped }))
-    .filter(line => line.max > 0 && !(line.gift && ['EXCHANGE', 'CLAIM'].includes(kind)))
+    .filter(line => line.max > 0 && !(line.gift && kind === 'CLAIM'))
     .filter(line => kind !== 'EXCHANGE' || line.exchanges.length > 0);
 
 /** @param {Returnable} returnable */
 export const kindsFor = returnable =>
-  Object.keys(caseKinds()).filter(kind => linesFor(returnable, kind).some(line => !line.gift));
+  Object.keys(caseKinds()).filter(kind => linesFor(returnable, kind).some(line => !line.gift || kind === 'EXCHANGE'));
 
 /** Returns the chosen SKU, or else one that is in stock, preferably the same. @param {Returnable['lines'][number]} line @param {Record<string, string>} chosen */
 export function replacementOf({ line_id, sku_id, exchanges }, chosen) {

@@ -169,6 +169,19 @@ test('an order arrives in two parcels, one item is returned, one exchanged, and 
   await see('No differences');
 });
 
+test('no parcel is recorded for an address that has changed while its dialog was open', async () => {
+  const { no } = await paidOrder(await product());
+  await visit(WITH_AXE);
+  await signIn();
+  await open(`/orders/${no}`);
+  await step('Ship');
+  await dialog().getByLabel('Carrier').selectOption('ZTO Express');
+  await api('POST', `/orders/${no}/address`, { address: { country: 'CN', name: 'Ada', line1: 'Hill Road' }, keep_price: true });
+  await step('Ship 1 unit');
+  await dialog().getByText(`The address of order ${no} has just changed`).waitFor();
+  assert.equal((await api('GET', `/orders/${no}`)).status, 'PAID');
+});
+
 test('scanned numbers ship many orders, and a duplicate stays to be corrected', async () => {
   const tea = await product();
   await paidOrder(tea);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { assertAccessible, dialog, open, page, said, signIn, visit } from './browser.mjs';
-import { beginToBuy, button, fill, newEmail, press, product, see } from './buyer.mjs';
+import { beginToBuy, button, fill, follow, newEmail, orderPath, press, product, see } from './buyer.mjs';
 import { api, home, signInApi } from './shop.mjs';
 
 const configure = settings => api('PATCH', '/config/checkout', settings, { 'if-match': '*' });
@@ -75,4 +75,23 @@ test('disabling an owner offers to revoke their keys', async () => {
   await said('Revoked');
   const ids = (await api('GET', '/api-keys')).data.map(key => key.id);
   assert.deepEqual([ids.includes(kept.id), ids.includes(revoked.id)], [true, false]);
+});
+
+test('in a shop without online payments, a buyer pays the surcharge of an exchange by transfer', async () => {
+  await configure({ payment_methods: ['cash_on_delivery', 'bank_transfer'], bank_details: 'IBAN DE00 1234' });
+  const [item, dearer] = [await product(10, 1_000), await product(10, 1_500)];
+  await beginToBuy(item);
+  await page.getByText('Bank transfer').click();
+  await press(/^Place order/);
+  await see('IBAN DE00 1234');
+  const { order_no } = await api('POST', `${orderPath()}/confirm-payment`, { provider: 'bank_transfer' });
+  await api('POST', `${orderPath()}/ship`, {});
+  const lines = [{ line_id: 1, quantity: 1, exchange_sku_id: dearer.sku }];
+  const { id } = await api('POST', '/aftersales', { order_no, type: 'EXCHANGE', lines, reason: 'Too small' });
+  const { replacement_order_no: replacement } = await api('POST', `/aftersales/${id}/approve`, {});
+  await page.reload();
+  await follow('Pay the difference of ¥5.00');
+  for (const text of ['Transfer ¥5.00', 'IBAN DE00 1234', `Reference: ${replacement}`]) await see(text);
+  await api('POST', `/orders/${replacement}/confirm-payment`, { provider: 'bank_transfer' });
+  await see('Your replacement is reserved');
 });

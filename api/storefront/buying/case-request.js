@@ -149,7 +149,11 @@ function Line({ line, choice: { kind, units, replacements }, choose }) {
       <span class="two-lines">
         <b dir="auto">${line.name}</b>
         <small class="faint">
-          ${line.gift ? t('Gift: only together with other items') : `${line.max} × ${money(line.unit_value)}`}
+          ${line.gift
+            ? kind === 'EXCHANGE'
+              ? t('Gift')
+              : t('Gift: only together with other items')
+            : `${line.max} × ${money(line.unit_value)}`}
         </small>
       </span>
       <${Stepper}

@@ -50,8 +50,8 @@ function refundText({ refund_due, payment_status }) {
   return payment_status === 'REFUNDED' ? t('Your payment has been refunded.') : t('Nothing was charged.');
 }
 
-/** @param {{ first: any, bank: string, methods: string, regions: string, countries: string }} props */
-function Order({ first, bank, methods, regions, countries }) {
+/** @param {{ first: any, bank: string, transfers?: string, methods: string, regions: string, countries: string }} props */
+function Order({ first, bank, transfers, methods, regions, countries }) {
   const { order, reload, isLive } = useLiveOrder(first);
   const { isBusy, problem, on } = useAction();
   /** What could be returned when the form was opened. */
@@ -127,7 +127,7 @@ function Order({ first, bank, methods, regions, countries }) {
         !order.refunds.length && html`<${Notice} text=${refundText(order)} />`
       ) : html`
         <${Stages} order=${order} />
-        <${Due} ...${{ order, token, bank, methods }} onChange=${reload} />
+        <${Due} ...${{ order, token, bank, transfers, methods }} onChange=${reload} />
       `}
       <div class="stack panels">
         ${order.cases.map((/** @type {any} */ one, /** @type {number} */ at) => html`

@@ -22,8 +22,8 @@ const COUNTDOWN_MS_MAX = 3_600_000;
  *   `methods`: those that pay at once, separated by blanks.
  */
 
-/** @param {Props & { bank: string }} props */
-export function Due({ bank, ...props }) {
+/** @param {Props & { bank: string, transfers?: string }} props `transfers` is present if the shop offers them. */
+export function Due({ bank, transfers, ...props }) {
   const { order } = props;
   const { status, deadlines = {}, payment_provider: provider, amount_due: due = order.totals.grand_total } = order;
   const amount = money(due);
@@ -52,6 +52,15 @@ export function Due({ bank, ...props }) {
     `;
   const until = Date.parse(isFirst ? order.expire_time : deadlines.balance_until);
   const kind = order.payments?.[isFirst ? 0 : 1]?.kind;
+  // A replacement has had no checkout in which the buyer could choose a transfer.
+  const mayTransfer = !!order.replaces && transfers !== undefined;
+  const transfer = html`
+    <div>
+      <b>${t('Transfer {amount}', { amount })}</b>
+      <p class="as-typed">${bank}</p>
+      <p>${t('Reference: {no}', { no: order.order_no })}</p>
+    </div>
+  `;
   return html`
     <section class="pay-now">
       <div>
@@ -70,18 +79,18 @@ export function Due({ bank, ...props }) {
       </div>
       ${due.amount === 0 ? html`
         <${ConfirmFree} kind=${kind} ...${props} />
-      ` : provider === 'bank_transfer' ? html`
-        <div>
-          <b>${t('Transfer {amount}', { amount })}</b>
-          <p class="as-typed">${bank}</p>
-          <p>${t('Reference: {no}', { no: order.order_no })}</p>
-        </div>
-      ` : html`
+      ` : provider === 'bank_transfer' || (mayTransfer && !offeredBy(props).length) ? (
+        transfer
+      ) : html`
         <${PayNow} key=${kind} kind=${kind} due=${due} ...${props} />
+        ${mayTransfer && html`<div class="stack ways">${transfer}</div>`}
       `}
     </section>
   `;
 }
+
+/** Guests have no wallet. @param {Pick<Props, 'methods' | 'token'>} props */
+const offeredBy = ({ methods, token }) => methods.split(' ').filter(id => id && hasWayToPay(id) && !(token && id === 'balance'));
 
 /** Any attempt completes an order that has nothing left to pay. @param {Props & { kind?: string }} props */
 function ConfirmFree({ order, token, onChange, kind }) {
@@ -111,8 +120,7 @@ function PayNow({ order, token, methods, onChange, kind, due }) {
   const [chosenMonths, chooseMonths] = useState(/** @type {number | undefined} */ (undefined));
   // A slow provider must not take away a buyer who has chosen another method since.
   useEffect(stay, [chosen]);
-  // Guests have no wallet.
-  const offered = methods.split(' ').filter(id => id && hasWayToPay(id) && !(token && id === 'balance'));
+  const offered = offeredBy({ methods, token });
   const provider =
     [chosen, latest?.provider, order.payment_provider ?? 'balance'].find(id => offered.includes(id ?? '')) ?? offered[0];
   const plans = huabeiPlans(provider, due);
@@ -131,7 +139,7 @@ function PayNow({ order, token, methods, onChange, kind, due }) {
     // Only on arrival: a page that stays open for days would use up the attempts of the order.
     if (showsCode && hasExpired(attempt)) startWithCode();
   }, [!latest]);
-  if (!provider) return html`<${Notice} tone="warn" text=${t('No payment method is available for this order.')} />`;
+  if (!provider) return html`<${Notice} tone="warn" text=${t('This order can’t be paid here. Please contact the shop to pay it.')} />`;
 
   const pay = (scene = sceneOf(provider), more = {}) =>
     on(() =>

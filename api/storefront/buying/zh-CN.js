@@ -81,6 +81,7 @@ export default {
   'Save this address': '保存此地址',
   'Delivery method': '配送方式',
   'Payment method': '支付方式',
+  'This order can’t be paid here. Please contact the shop to pay it.': '此订单无法在此支付，请联系商家付款。',
   'No payment method is available for this order.': '此订单没有可用的支付方式。',
   'You need an account to pay in this shop.': '本店需要登录后才能付款。',
   'Note for the shop (optional)': '给商家留言（选填）',

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use agora_actors::ShopRules;
 use agora_api_base::response::problem::ApiResult;
-use agora_domain::pricing::RuleSet;
+use agora_domain::{order::PaymentMethod, pricing::RuleSet};
 use maud::{Markup, html};
 
 use crate::{
@@ -37,13 +37,14 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
     let rules = &rows.offers.rules;
     let is_order = which == BuyingPage::Order;
     let methods = if is_order { Some(rows.instant_payment_methods()?.join(" ")) } else { None };
+    let has_transfers = is_order && rules.checkout.payment_methods.contains(&PaymentMethod::BankTransfer);
     let has_payment = is_order || which == BuyingPage::Checkout;
     let options = if has_payment { Some(rows.payment_options()?.to_string()) } else { None };
     let set = rules.pricing.set();
     let main = html! {
         div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
             data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
-            data-methods=[methods] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
+            data-methods=[methods] data-transfers[has_transfers] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }
         }
     };

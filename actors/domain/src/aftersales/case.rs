@@ -70,6 +70,10 @@ pub enum CaseFlag {
     ThresholdLost,
     /// A payment for the goods was disputed, or refunded at its provider.
     PaymentReversed,
+    /// The refund includes the deposit of a presale, which a cancellation would keep.
+    DepositReturned,
+    /// A payment for another recent order of the buyer was disputed, or refunded at its provider.
+    EarlierReversal,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{
     case::{Aftersale, CaseFlag, CaseLine, InspectedUnits, RestockedUnits},
-    request::{Disposition, Findings},
+    request::{BUYER, Disposition, Findings},
     status::CaseStatus,
 };
 use crate::{
@@ -59,6 +59,14 @@ impl Aftersale {
             .map(|((sku_id, location_id), [good, damaged])| RestockedUnits { sku_id, location_id, good, damaged })
             .collect();
         Ok(())
+    }
+
+    /// Whether the units of the case have come back without reaching the buyer. Many parcels have no
+    /// tracking, so a missing report of their delivery is not enough.
+    pub fn has_refused_parcels(&self, order: &Order) -> bool {
+        let is_from_buyer = self.is_requested_by(BUYER) || self.return_parcel.is_some();
+        let units = self.hold(Uid(0)).units();
+        !is_from_buyer && order.are_undelivered(&units) && order.fill_parcels(&units)
     }
 
     /// Returns the case that an event writes, if that event is its inspection.

@@ -11,6 +11,7 @@ mod case;
 mod exchange;
 mod grants;
 mod inspection;
+mod kept_units;
 mod opening;
 mod payback;
 mod request;
@@ -25,6 +26,7 @@ pub use self::{
         ReturnParcel,
     },
     exchange::exchange_line,
+    kept_units::{KeptUnits, UnitsFate},
     opening::{CaseObstacle, ReturnWindow},
     payback::Payback,
     request::{

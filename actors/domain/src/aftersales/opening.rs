@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::{
     case::{Aftersale, CaseFlag, CaseLine, CaseType, short_name},
-    payback::value_of,
+    payback::{first_line, value_of},
     request::{NewCase, NewCaseLine},
     settings::AftersaleSettings,
     status::CaseStatus,
@@ -123,8 +123,10 @@ impl CaseLine {
         })
     }
 
-    pub fn is_gift(&self, order: &Order) -> bool {
-        order.bill().is_some_and(|bill| bill.lines[self.line_id as usize - 1].gift)
+    /// Whether the units are a gift, or replace one.
+    pub fn is_gift(&self, orders: &[Arc<Order>]) -> bool {
+        let bill = orders.last().and_then(|order| order.bill());
+        bill.is_some_and(|bill| bill.lines[first_line(orders, self.line_id) as usize - 1].gift)
     }
 }
 
@@ -184,20 +186,29 @@ impl Aftersale {
             waived: None,
         };
         order.with_case(&case.hold(id))?;
-        case.check_gifts(order)?;
+        case.check_gifts(request, orders)?;
         Ok(case)
     }
 
     /// Checks that gifts come back only with purchased goods, or for money that was withheld for them.
-    fn check_gifts(&self, order: &Order) -> Result<(), CodedRefusal> {
-        let Some(gift) = self.lines.iter().find(|line| line.is_gift(order)) else { return Ok(()) };
-        let has_purchase = self.lines.iter().any(|line| !line.is_gift(order));
+    /// A broken one can be exchanged for the same SKU.
+    fn check_gifts(&self, request: &NewCase, orders: &[Arc<Order>]) -> Result<(), CodedRefusal> {
+        let is_replaced = |line: &CaseLine, wanted: &NewCaseLine| {
+            self.kind == CaseType::Exchange && wanted.exchange_sku.is_none_or(|sku| sku == line.sku_id)
+        };
+        let mut lines = self.lines.iter().zip(&request.lines);
+        let gift = lines.find(|(line, wanted)| line.is_gift(orders) && !is_replaced(line, wanted));
+        let (Some((gift, _)), Some(order)) = (gift, orders.last()) else { return Ok(()) };
+        let has_purchase = self.lines.iter().any(|line| !line.is_gift(orders));
         let earlier = order.refunds().map(|refund| &refund.shares).chain(order.reductions().map(|less| &less.shares));
         let is_charged = earlier.map(|shares| shares.withheld_minor).sum::<i64>() > 0;
         if (self.kind == CaseType::ReturnRefund || !self.shipped) && (has_purchase || is_charged) {
             return Ok(());
         }
-        let detail = format!("line {} is a gift: it can only be returned together with purchased goods", gift.line_id);
+        let detail = format!(
+            "line {} is a gift: return it together with purchased goods, or exchange it for the same SKU",
+            gift.line_id
+        );
         Err(CodedRefusal::new(RefusalCode::NotReturnable, detail, &json!({"line_id": gift.line_id})))
     }
 }

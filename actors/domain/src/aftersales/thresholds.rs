@@ -3,14 +3,21 @@
 //! A bill does not record thresholds, so they come from the present rules. The result only sends a
 //! case to a person and changes no amount.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
-use super::{case::Aftersale, payback::first_line};
+use super::{
+    case::Aftersale,
+    kept_units::{KeptUnits, UnitsFate},
+    payback::first_line,
+};
 use crate::{
-    id::PrefixedId,
+    id::{PrefixedId, SkuId},
     money::Money,
     order::Order,
-    pricing::{AppliedPromotion, Bill, Promotion, PromotionType, RuleSet, round, share_of_units},
+    pricing::{
+        AppliedPromotion, Bill, BillLine, Promotion, PromotionType, RuleSet, ShippingCoverage, ThresholdMode, round,
+        share_of_units,
+    },
     shop::Rounding,
 };
 
@@ -21,63 +28,87 @@ struct Counted {
     minor: i64,
 }
 
-/// The units that a case takes from a line of the purchase.
-#[derive(Clone, Copy, Default)]
-struct LostUnits {
-    quantity: u32,
-    /// The lower price of the units that replace them.
-    new_price_minor: Option<i64>,
-}
-
-/// A purchase after a case.
+/// A purchase after all its cases.
 struct KeptGoods<'a> {
     order: &'a Order,
     bill: &'a Bill,
-    /// By line id.
-    lost: BTreeMap<u32, LostUnits>,
+    units: &'a [KeptUnits],
+    prices: &'a BTreeMap<SkuId, Money>,
 }
 
 impl Aftersale {
-    /// Whether this case takes the purchase below the threshold of one of its discounts or of its free
-    /// shipping. Gifts count only in an exchange or a compensation, because a refund of units withholds
-    /// their price. `new_prices` has those of an exchange by line id, if they differ from the old SKU's.
-    pub fn loses_threshold(&self, orders: &[Arc<Order>], new_prices: &BTreeMap<u32, Money>, rules: &RuleSet) -> bool {
+    /// Whether this case, together with the others of its purchase, takes that below the threshold of a
+    /// discount, a quantity price or its free shipping. `units` are those of the first order and of all
+    /// shipped replacements. `prices` has the own prices of exchanged SKUs and of their replacements.
+    pub fn loses_threshold(
+        &self,
+        orders: &[Arc<Order>],
+        units: &[KeptUnits],
+        prices: &BTreeMap<SkuId, Money>,
+        rules: &RuleSet,
+    ) -> bool {
         // A replacement has no promotions of its own.
         let Some((order, bill)) = orders.last().and_then(|order| Some((order, order.bill()?))) else { return false };
-        // One cent less than the whole value must not avoid the review.
-        let value_minor: i64 = self.lines.iter().map(|line| line.value.minor).sum();
-        let is_mostly_refunded = self.agreed_amount.is_some_and(|amount| amount.minor > value_minor / 2);
-        let lost = self.lines.iter().filter_map(|line| {
+        let goods = KeptGoods { order, bill, units, prices };
+        let is_cheaper = self.lines.iter().any(|line| {
             let line_id = first_line(orders, line.line_id);
-            let new_price_minor = new_prices.get(&line.line_id).map(|price| price.minor);
-            let is_cheaper = new_price_minor.is_some_and(|new| new < bill.lines[line_id as usize - 1].list_price_minor);
-            (is_cheaper || is_mostly_refunded || self.refunds_units())
-                .then_some((line_id, LostUnits { quantity: line.quantity, new_price_minor }))
+            line.exchange
+                .as_ref()
+                .is_some_and(|new| new.sku_id != line.sku_id && goods.lower_price_minor(line_id, new.sku_id).is_some())
         });
-        let goods = KeptGoods { order, bill, lost: lost.collect() };
-        let keeps_units = !self.refunds_units();
+        // A refund of units withholds the price of gifts and free units, but knows only refunded units.
+        let misses_gifts = units.iter().any(|units| units.fate != UnitsFate::Pending && !goods.is_unchanged(units));
         let loses = |(position, applied): (usize, &AppliedPromotion)| {
-            (keeps_units || applied.kind != PromotionType::Gift) && goods.lose_level(applied, position, rules)
+            // A gift that buyers may keep after a return is not meant for a cancellation.
+            let is_free = !self.shipped && applied.keep.is_none() && goods.may_keep(&applied.gift_line_ids);
+            (applied.kind != PromotionType::Gift || misses_gifts || is_free)
+                && goods.lose_level(applied, position, rules)
         };
-        !goods.lost.is_empty()
+        (is_cheaper || self.is_large_compensation() || self.refunds_units())
             && (bill.promotions.iter().enumerate().any(loses)
+                || bill.lines.iter().zip(1..).any(|(line, id)| goods.lose_quantity_price(line, id, rules))
                 || goods.lose_free_shipping(rules)
-                || (keeps_units && order.earns_fewer_units(|id| goods.before(id), |id| goods.unchanged(id))))
+                || (misses_gifts && order.earns_fewer_units(|id| goods.unrefunded(id), |id| goods.unchanged(id))))
     }
 }
 
 impl KeptGoods<'_> {
-    /// Returns the units of a line that the buyer has before the case.
-    fn before(&self, line_id: u32) -> u32 {
+    fn of_line(&self, line_id: u32) -> impl Iterator<Item = &KeptUnits> {
+        self.units.iter().filter(move |units| units.line_id == line_id)
+    }
+
+    /// Whether the buyer has units of some lines, or will have them if other cases are not granted.
+    fn may_keep(&self, line_ids: &[u32]) -> bool {
+        line_ids.iter().flat_map(|id| self.of_line(*id)).any(|units| units.fate != UnitsFate::Compensated)
+    }
+
+    /// Returns the price of a SKU that replaces units of a line, if it is lower than theirs.
+    fn lower_price_minor(&self, line_id: u32, sku: SkuId) -> Option<i64> {
+        let line = &self.bill.lines[line_id as usize - 1];
+        let new = self.prices.get(&sku).filter(|new| Some(*new) != self.prices.get(&line.sku))?;
+        (new.minor < line.list_price_minor).then_some(new.minor)
+    }
+
+    fn is_unchanged(&self, units: &KeptUnits) -> bool {
+        matches!(units.fate, UnitsFate::Kept(sku) if self.lower_price_minor(units.line_id, sku).is_none())
+    }
+
+    fn unrefunded(&self, line_id: u32) -> u32 {
         self.bill.lines[line_id as usize - 1].quantity.saturating_sub(self.order.unsold_quantity(line_id))
     }
 
     fn unchanged(&self, line_id: u32) -> u32 {
-        self.before(line_id).saturating_sub(self.lost.get(&line_id).map_or(0, |lost| lost.quantity))
+        let units = self.of_line(line_id).filter(|units| self.is_unchanged(units));
+        units.map(|units| units.quantity).sum::<u32>().min(self.unrefunded(line_id))
     }
 
     fn lose_level(&self, applied: &AppliedPromotion, position: usize, rules: &RuleSet) -> bool {
         let rule = rules.promotions.get(&applied.id);
+        if !self.may_keep(&applied.line_ids) {
+            let frees_parcel = applied.kind == PromotionType::FreeShipping
+                && rule.is_none_or(|rule| rule.covers != Some(ShippingCoverage::ItsLines));
+            return applied.kind == PromotionType::Gift || (frees_parcel && self.may_keep(&self.purchased()));
+        }
         // The free units are the cheapest ones, so a cheaper unit cannot stand in for any of them.
         let unit_min_minor = match applied.kind {
             PromotionType::BuyXGetY => i64::MAX,
@@ -89,30 +120,60 @@ impl KeptGoods<'_> {
             | PromotionType::Gift
             | PromotionType::FreeShipping => rule.and_then(|rule| rule.unit_min_minor).unwrap_or(0),
         };
-        let [sold, kept] = self.counted(&applied.line_ids, position, unit_min_minor);
         let has_threshold = matches!(applied.kind, PromotionType::ThresholdOff | PromotionType::BuyXGetY);
-        if kept.minor.max(kept.units) == 0 {
-            return applied.kind == PromotionType::Gift;
-        }
-        (kept.units < sold.units || kept.minor < sold.minor)
-            && rule.map_or(has_threshold, |rule| level(rule, kept) < level(rule, sold))
+        self.positions(position).any(|position| {
+            let [sold, kept] = self.counted(&applied.line_ids, position, unit_min_minor);
+            (kept.units < sold.units || kept.minor < sold.minor)
+                && rule.map_or(has_threshold, |rule| level(rule, kept) < level(rule, sold))
+        })
+    }
+
+    /// Returns the numbers of promotions after which amounts may have been compared with the threshold of
+    /// a rule that was applied at a position of the bill.
+    fn positions(&self, position: usize) -> RangeInclusive<usize> {
+        if self.bill.settings.thresholds == ThresholdMode::Parallel { 0..=position } else { position..=position }
+    }
+
+    fn purchased(&self) -> Vec<u32> {
+        (1..).zip(&self.bill.lines).filter(|(_, line)| !line.gift).map(|(id, _)| id).collect()
+    }
+
+    fn lose_quantity_price(&self, line: &BillLine, line_id: u32, rules: &RuleSet) -> bool {
+        let list = rules.price_lists.values().find(|list| Some(&list.code) == line.price_list.as_ref());
+        let price_minor = |quantity: u32| {
+            let prices = list.into_iter().flat_map(|list| &list.prices);
+            let reached = prices.filter(|price| price.sku_id == line.sku && price.min_quantity <= quantity);
+            reached.map(|price| price.price_minor).min().unwrap_or(i64::MAX)
+        };
+        self.may_keep(&[line_id]) && price_minor(self.unchanged(line_id).max(1)) > price_minor(line.quantity)
     }
 
     fn lose_free_shipping(&self, rules: &RuleSet) -> bool {
         let bill = self.bill;
-        let needed = || {
+        let needed = |(country, region): (&String, &Option<String>)| {
             let shipping = bill.shipping.as_ref().filter(|shipping| shipping.fee_minor == 0)?;
             let template =
                 rules.shipping_templates.get(&rules.shipping_methods.get(&shipping.method)?.template_id.uid())?;
-            template.zone(&bill.country, bill.region.as_deref())?.free_over_minor
+            template.zone(country, region.as_deref())?.free_over_minor
         };
-        let purchased: Vec<u32> = (1..).zip(&bill.lines).filter(|(_, line)| !line.gift).map(|(id, _)| id).collect();
-        let [sold, kept] = self.counted(&purchased, 0, 0);
-        kept.units > 0 && needed().is_some_and(|needed| kept.minor < needed && needed <= sold.minor)
+        // The address may have moved to a zone with another threshold.
+        let present = self.order.address().map(|address| (&address.country, &address.region));
+        let mut thresholds = [(&bill.country, &bill.region)].into_iter().chain(present).filter_map(needed);
+        // The fee is calculated before the round of the coupons.
+        let is_after_fee = |applied: &AppliedPromotion| {
+            applied.coupon_code.is_some() && rules.promotions.get(&applied.id).is_none_or(|rule| !rule.goes_first)
+        };
+        let position = bill.promotions.iter().take_while(|applied| !is_after_fee(applied)).count();
+        let purchased = self.purchased();
+        let is_lost = |needed: i64| {
+            let mut counted = self.positions(position).map(|position| self.counted(&purchased, position, 0));
+            counted.any(|[sold, kept]| kept.minor < needed && needed <= sold.minor)
+        };
+        self.may_keep(&purchased) && thresholds.any(is_lost)
     }
 
     /// Returns how some lines have counted for the promotion at a position of the bill, and how they
-    /// count after the case. Replacements below `unit_min_minor` add their amount, but no units.
+    /// count after the cases. Replacements below `unit_min_minor` add their amount, but no units.
     fn counted(&self, line_ids: &[u32], position: usize, unit_min_minor: i64) -> [Counted; 2] {
         let [mut sold, mut kept] = [Counted::default(); 2];
         for &line_id in line_ids {
@@ -123,7 +184,9 @@ impl KeptGoods<'_> {
             sold.minor += minor;
             kept.units += i64::from(self.unchanged(line_id));
             kept.minor += share_of_units(minor, self.unchanged(line_id), line.quantity);
-            if let Some(&LostUnits { quantity, new_price_minor: Some(new) }) = self.lost.get(&line_id) {
+            for &KeptUnits { quantity, fate, .. } in self.of_line(line_id) {
+                let UnitsFate::Kept(sku) = fate else { continue };
+                let Some(new) = self.lower_price_minor(line_id, sku) else { continue };
                 let old_minor = share_of_units(minor, quantity, line.quantity);
                 kept.units += if new < unit_min_minor { 0 } else { i64::from(quantity) };
                 kept.minor += round(old_minor, new, line.list_price_minor, Rounding::HalfEven);

@@ -92,6 +92,12 @@ pub(super) fn capture(order: &Order, captured: CapturedPayment, now_ms: i64, lev
     if (unpaid.amount_due(), unpaid.instalment_due()) != (Some(amount), instalment) {
         return Err(not_allowed(order, &format!("does not wait for this payment of {amount}")));
     }
+    let opened = Part::AttemptOpened(OpenAttempt { payment, method });
+    if order.carrier_collects()
+        && order.parts.iter().any(|(step, part)| *part == opened && !order.was_shipped_by(*step))
+    {
+        return Err(not_allowed(order, "has been shipped for cash on delivery since this payment began"));
+    }
     let events = receive(unpaid, &PaymentRequest { instalment, ..method.into() }, now_ms, levels)?;
     let events = extended(order, events, source(order, payment));
     Ok(if is_test { extended(order, events, Part::TestPayment(payment)) } else { events })
@@ -174,4 +180,14 @@ pub(super) fn pay_on_delivery(order: &Order, expected_total: Option<Money>) -> O
         _ => return Err(invalid_transition(order, OrderStatus::Confirmed)),
     }
     transition(order, OrderStatus::Confirmed, Cause::Request, "", vec![Part::PaymentMethod(method)])
+}
+
+impl Order {
+    /// Whether a parcel has left for which the carrier collects cash, and the shop still expects it.
+    pub fn carrier_collects(&self) -> bool {
+        self.step_to(OrderStatus::Confirmed).is_some()
+            && self.was_shipped()
+            && self.amount_due().is_some()
+            && self.step_to(OrderStatus::Closed).is_none_or(|step| step.cause != Cause::Request)
+    }
 }

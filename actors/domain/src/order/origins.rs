@@ -33,6 +33,21 @@ impl Order {
         })
     }
 
+    /// Whether some units are all shipped ones that are left, or the contents of whole parcels.
+    pub fn fill_parcels(&self, lines: &[LineUnits]) -> bool {
+        let mut left = vec![0; self.lines.len()];
+        lines.iter().for_each(|line| left[line.line_id as usize - 1] += line.quantity);
+        if self.line_progress().iter().map(|line| line.kept).eq(left.iter().copied()) {
+            return true;
+        }
+        for parcel in self.parcels().filter(|parcel| !self.is_parcel_delivered(parcel.shipment)) {
+            if parcel.lines.iter().all(|line| line.quantity <= left[line.line_id as usize - 1]) {
+                parcel.lines.iter().for_each(|line| left[line.line_id as usize - 1] -= line.quantity);
+            }
+        }
+        left.iter().all(|quantity| *quantity == 0)
+    }
+
     /// Returns the parcels whose tracking decides whether the order can be completed: the buyer has no
     /// refund, reduction or replacement for their units, and staff have not reported them delivered.
     /// A delivered parcel is among them, because its report may have been for a wrong number.

@@ -3,7 +3,7 @@
 //! Invariant: the reductions and the receipts of an order together never exceed its total.
 
 use super::{parts::Part, reduction::Reduction, refund_shares::RefundShares, state::Order, status::OrderStatus};
-use crate::money::Money;
+use crate::{money::Money, pricing::share_of_units};
 
 impl Order {
     /// Returns the reductions, oldest first.
@@ -26,6 +26,17 @@ impl Order {
     /// Returns the units of a line that were refunded or removed.
     pub fn unsold_quantity(&self, line_id: u32) -> u32 {
         self.refunded_quantity(line_id) + self.removed_quantity(line_id)
+    }
+
+    /// Returns the price after discounts of the purchased units that are neither cancelled nor in a case.
+    pub fn unshipped_minor(&self) -> i64 {
+        let lines = self.bill().into_iter().flat_map(|bill| &bill.lines).zip(self.line_progress());
+        let purchased = lines.filter(|(line, _)| !line.gift);
+        purchased
+            .map(|(line, left)| {
+                share_of_units(line.total_minor - line.discount_minor(), left.free(false), line.quantity)
+            })
+            .sum()
     }
 
     /// Returns the deposit that a cancellation after the balance has kept.

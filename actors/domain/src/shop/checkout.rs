@@ -53,7 +53,7 @@ pub struct CheckoutSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpaid_orders_per_network_max: Option<u32>,
     /// Maximum number of times that visitors in one network leave a SKU's whole stock unpaid, see
-    /// [`super::AbandonedStock`]. With it, the unpaid share also limits the short holds of each network.
+    /// [`super::AbandonedHolds`]. With it, the unpaid share also limits the short holds of each network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub abandoned_holds_max: Option<u32>,
     /// Maximum quantity of one SKU in a visitor's order.

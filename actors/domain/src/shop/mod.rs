@@ -8,7 +8,7 @@ mod settings;
 mod setup;
 mod visitors;
 
-pub use abandoned::{AbandonedStock, network_holds_too_much};
+pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
 pub use checkout::CheckoutSettings;
 pub use payment_choice::{MethodObstacle, PaymentCase};
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};

@@ -26,6 +26,8 @@ pub struct PaymentCase<'a> {
     pub is_visitor: bool,
     /// Whether unpaid orders would hold too much of a SKU, if this one had long to pay.
     pub exceeds_unpaid_share: bool,
+    /// Whether the buyer would pay twice with any method but cash on delivery.
+    pub carrier_collects: bool,
 }
 
 impl PaymentCase<'_> {
@@ -47,6 +49,8 @@ pub enum MethodObstacle {
     TotalAbove(Money),
     UnpaidStock,
     BelowMinimum(Money),
+    /// See [`crate::order::Order::carrier_collects`].
+    CarrierCollects,
 }
 
 impl MethodObstacle {
@@ -62,6 +66,7 @@ impl MethodObstacle {
                 json!({"provider": method, "reason": "TOTAL_ABOVE", "max": money_object::value(max)})
             }
             Self::UnpaidStock => because("UNPAID_STOCK"),
+            Self::CarrierCollects => because("CARRIER_COLLECTS"),
             Self::BelowMinimum(minimum) => {
                 json!({"provider": method, "reason": "BELOW_MINIMUM", "minimum": money_object::value(minimum)})
             }
@@ -76,6 +81,7 @@ impl MethodObstacle {
             Self::Currency => format!("in {}", total.currency),
             Self::TotalAbove(max) => format!("for {total}, only up to {max}"),
             Self::UnpaidStock => "for so many units, because unpaid orders may hold only a part of the stock".into(),
+            Self::CarrierCollects => "for a parcel whose carrier collects the money".into(),
             Self::BelowMinimum(minimum) => format!("for a payment below {minimum}"),
         }
     }
@@ -114,6 +120,9 @@ impl CheckoutSettings {
         let unpaid_stock = case.exceeds_unpaid_share.then_some(MethodObstacle::UnpaidStock);
         match method {
             _ if !self.payment_methods.contains(&method) => Some(MethodObstacle::NotOffered),
+            _ if case.carrier_collects && method != PaymentMethod::CashOnDelivery => {
+                Some(MethodObstacle::CarrierCollects)
+            }
             PaymentMethod::CashOnDelivery if bill.is_some_and(|bill| bill.presale.is_some()) => {
                 Some(MethodObstacle::Presale)
             }

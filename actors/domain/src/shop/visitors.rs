@@ -8,6 +8,7 @@ use super::checkout::CheckoutSettings;
 use crate::{
     address::Address,
     document::{CodedRefusal, RefusalCode},
+    order::PaymentMethod,
     pricing::{Bill, BillLine, RuleSet, RuleStatus, is_known_country, place_codes},
 };
 
@@ -166,6 +167,15 @@ impl VisitorRules<'_> {
         }
         obstacles.extend(address.and_then(|address| self.check_country(address).err()));
         obstacles
+    }
+
+    /// Whether a network that holds none of a SKU may order some units beyond the unpaid share. In a shop
+    /// that guests cannot pay at once, one unpaid order would otherwise stop all sales.
+    pub fn may_exceed_share(self, units: u64) -> bool {
+        let mut methods = self.settings.payment_methods.iter();
+        units <= UNPAID_UNITS_MIN
+            && self.settings.abandoned_holds_max.is_some()
+            && methods.all(|method| method.is_manual() || *method == PaymentMethod::Balance)
     }
 
     /// Returns how many of the units that the shop can sell may be held by unpaid orders.

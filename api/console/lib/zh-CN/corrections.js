@@ -28,8 +28,14 @@ export default {
   '{amount} is due. Check the amount that has arrived.': '应收 {amount}，请核对实收金额。',
   'Shipping or tax differ there. Keep the price, use “Edit order” before payment, or place a new order.':
     '该地址的运费或税费不同。请选择保持原价，或在付款前使用“修改订单”，或重新下单。',
-  'The items that the buyer keeps would not have earned the order’s discount or free shipping.':
-    '买家保留的商品未达到本单优惠或包邮的门槛。',
+  'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.':
+    '计入本单的全部售后申请后，买家保留的商品未达到优惠、阶梯价或包邮的门槛。',
+  'If this is an unpaid parcel that was not delivered, its items are no longer charged.':
+    '如果这是未付款且未签收的包裹，其中的商品将不再计费。',
+  'This refund includes the deposit. To keep it, reject the request and cancel the order.':
+    '此退款包含定金。如需保留定金，请拒绝申请并取消订单。',
+  'The address of order {no} has just changed. Close this dialog, check the label, and ship again.':
+    '订单 {no} 的收货地址刚刚变更。请关闭此窗口，核对面单后重新发货。',
   'Already refunded for these items': '这些商品此前已退款',
   'The items are no longer charged. If the buyer has paid for them, confirm the order’s payment and refund them instead.':
     '这些商品将不再收款。如买家已付款，请先确认订单收款，再办理退款。',

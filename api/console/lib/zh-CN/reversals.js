@@ -2,6 +2,8 @@
 
 export default {
   'The buyer may have the money back already: see the order’s disputes.': '买家可能已取回款项，请查看该订单的争议。',
+  'Another recent order of this buyer was disputed, or refunded at its provider.':
+    '该买家近期另有订单发生争议，或已在支付渠道退款。',
   Dispute: '争议',
   'Refund at the provider': '支付渠道退款',
   'Respond by {time}.': '请在 {time} 前回复。',

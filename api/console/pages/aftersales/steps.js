@@ -25,6 +25,9 @@ import { isDecided } from './decisions.js';
 /** Returns what the buyer paid for the units of a case. @param {Case} one */
 const valueOf = one => ({ ...one.amount, amount: one.lines.reduce((sum, line) => sum + line.value.amount, 0) });
 
+/** @param {Case} one */
+const isFromBuyer = one => !!one.return_parcel || one.history[0].by === 'buyer';
+
 /** @param {Case} one @param {string} step */
 const allows = (one, step) => !!one.allowed_actions?.includes(step);
 
@@ -147,7 +150,12 @@ const handling = (one, awaitsSurcharge) => [
     label: t('Inspect'),
     verb: t('Finish inspection'),
     done: t('Inspected'),
-    note: t('Units that are neither damaged nor missing go back on sale.'),
+    note: [
+      t('Units that are neither damaged nor missing go back on sale.'),
+      one.type === 'RETURN_REFUND' && !valueOf(one).amount && !isFromBuyer(one)
+        ? t('If this is an unpaid parcel that was not delivered, its items are no longer charged.')
+        : '',
+    ].join(' '),
     initial: { lines: one.lines.map(({ line_id, quantity }) => ({ line_id, good: quantity, damaged: 0, lost: 0 })) },
     form: field => html`
       ${one.lines.map((line, at) => html`
@@ -245,7 +253,8 @@ function settling(one) {
     { path: 'cancel', danger: true, icon: 'circle-x', label: t('Withdraw for the buyer'), done: t('Withdrawn'), form: message },
     {
       path: 'close',
-      main: isUnpaidReturn,
+      // A buyer who has sent the items back has probably paid the carrier for them.
+      main: isUnpaidReturn && (!!one.waived || !isFromBuyer(one)),
       icon: 'archive',
       label: t('Close case'),
       note:

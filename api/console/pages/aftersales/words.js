@@ -42,7 +42,11 @@ export const flagTexts = () => ({
   REUSED_PHOTO: t('One of the photos is from another order, or from your catalogue.'),
   COMPENSATED: t('The buyer has already received money for these items.'),
   PAYMENT_REVERSED: t('The buyer may have the money back already: see the order’s disputes.'),
-  THRESHOLD_LOST: t('The items that the buyer keeps would not have earned the order’s discount or free shipping.'),
+  EARLIER_REVERSAL: t('Another recent order of this buyer was disputed, or refunded at its provider.'),
+  DEPOSIT_RETURNED: t('This refund includes the deposit. To keep it, reject the request and cancel the order.'),
+  THRESHOLD_LOST: t(
+    'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.',
+  ),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });
 

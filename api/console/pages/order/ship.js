@@ -13,7 +13,7 @@ import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { LocationField } from '../../components/locations.js';
 import { ActionDialog, Dialog } from '../../components/overlay.js';
-import { parcelFields, shipWhole, usualCarrier } from '../../components/shipping.js';
+import { checkAddresses, parcelFields, shipWhole, usualCarrier } from '../../components/shipping.js';
 import { Banner, Loading, Reason } from '../../components/state.js';
 
 /** @typedef {import('../../types').PendingOrder} Pending */
@@ -100,7 +100,7 @@ function ParcelForm({ order, parcels, onClose, onDone }) {
       verb=${t('Ship {n} unit|Ship {n} units', { n: unitsOf(lines) })}
       ready=${lines.length > 0 && !!values.carrier}
       ...${{ busy, problem, onClose }}
-      onRun=${() => run(write, t('Shipped'))}>
+      onRun=${() => run(() => checkAddresses([order]).then(write), t('Shipped'))}>
       <${LocationField}
         ...${field('location_id', t('Ship from'))}
         onInput=${moveTo}

@@ -8,7 +8,7 @@ import { html, useState } from '../../lib/ui.js';
 import { OrderNo } from '../../components/basic.js';
 import { locationName, useLocations } from '../../components/locations.js';
 import { ActionDialog, Dialog } from '../../components/overlay.js';
-import { CarrierField, PrintButtons, shipWhole, TrackingField, usualCarrier } from '../../components/shipping.js';
+import { CarrierField, checkAddresses, PrintButtons, shipWhole, TrackingField, usualCarrier } from '../../components/shipping.js';
 import { Banner } from '../../components/state.js';
 
 /** Maximum number of parcels in one request, and in one PDF. */
@@ -47,6 +47,7 @@ export function BatchDialog({ pending, onClose }) {
   const ship = async () => {
     setWrite({ busy: true });
     try {
+      await checkAddresses(rows.map(row => row.order));
       const results = await shipAll(
         rows.map(({ order, parcel, number }) => ({
           order_no: order.order_no,

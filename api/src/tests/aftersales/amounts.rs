@@ -25,7 +25,7 @@ async fn a_gift_comes_back_with_its_goods_or_is_charged_even_after_an_exchange()
     let promotion = json!({"code": "CUP", "type": "GIFT", "min_minor": 2_000, "gifts": items(&[(&cup, 1)])});
     bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
     let (bought, gift) = (Bought::shipped(&bench).await, json!({"line_id": 2, "quantity": 1}));
-    for kind in ["REFUND_ONLY", "RETURN_REFUND", "EXCHANGE", "CLAIM"] {
+    for kind in ["REFUND_ONLY", "RETURN_REFUND", "CLAIM"] {
         bought.try_open(kind, json!({"lines": [gift]})).await.problem(409, "NOT_RETURNABLE");
     }
     let both = bought.open("RETURN_REFUND", json!({"lines": [gift, units(1)[0]]})).await;
@@ -34,6 +34,26 @@ async fn a_gift_comes_back_with_its_goods_or_is_charged_even_after_an_exchange()
     assert_eq!(bought.replacement(&exchange).return_one().await, money(700));
     let late = bought.open("RETURN_REFUND", json!({"lines": [gift]})).await;
     assert_eq!(late.walk("approve receive inspect refund").await["amount"], money(300));
+    assert_eq!((bench.stock(&cup).await, bench.books().await), ((5, 0, 5), json!({"sales_revenue": -1_000})));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_broken_gift_is_exchanged_for_the_same_sku_and_stays_a_gift() {
+    let bench = Bench::start().await;
+    let cup = bench.sku("CUP", 300, 5).await;
+    let promotion = json!({"code": "CUP", "type": "GIFT", "min_minor": 2_000, "gifts": items(&[(&cup, 1)])});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    let bought = Bought::shipped(&bench).await;
+    let gift_for = |sku: &str| json!({"lines": [{"line_id": 2, "quantity": 1, "exchange_sku_id": sku}]});
+    bought.try_open("EXCHANGE", gift_for(&bought.sku)).await.problem(409, "NOT_RETURNABLE");
+    assert_eq!(words(&bought.returnable().await["lines"][1]["exchanges"], "sku_id"), cup);
+    let exchange = bought.open("EXCHANGE", gift_for(&cup)).await.walk("approve receive inspect ship-replacement").await;
+    check_fields(&exchange, json!({"amount": money(0), "surcharge": money(0), "flags": []}));
+    let replacement = bought.replacement(&exchange);
+    for kind in ["REFUND_ONLY", "RETURN_REFUND", "CLAIM"] {
+        replacement.try_open(kind, json!({})).await.problem(409, "NOT_RETURNABLE");
+    }
+    assert_eq!([bought.return_one().await, replacement.return_one().await], [money(700), money(300)]);
     assert_eq!((bench.stock(&cup).await, bench.books().await), ((5, 0, 5), json!({"sales_revenue": -1_000})));
 }
 
@@ -99,6 +119,21 @@ async fn goods_for_cash_on_delivery_come_back_with_money_only_if_they_were_paid(
         case.walk("close").await;
         bought.try_open("RETURN_REFUND", json!({})).await.expect(409);
         assert_eq!((bench.stock(&bought.sku).await, bench.books().await), ((10, 0, 10), json!({})));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_who_has_paid_the_carrier_of_an_untracked_parcel_is_refunded() {
+    let bench = Bench::start().await;
+    bench.offer_all_methods().await;
+    for (returned, steps) in [(1, "approve receive inspect"), (2, "approve buyer-ship receive inspect")] {
+        let bought = Bought::unpaid(&bench, 1_000, json!({"payment_provider": "cash_on_delivery"})).await;
+        bought.ship().await;
+        let case = bought.open("RETURN_REFUND", json!({"lines": units(returned)})).await;
+        assert_eq!(case.walk(steps).await.get("waived"), None);
+        let cash = json!({"provider": "cash_on_delivery", "amount": money(2_000)});
+        bought.step("confirm-payment", cash).await.expect(200);
+        assert_eq!(case.walk("refund").await["refunds"][0]["amount"], money(1_000 * returned));
     }
 }
 

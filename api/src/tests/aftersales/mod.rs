@@ -7,6 +7,7 @@ mod exchanges;
 mod requests;
 mod reversals;
 mod review;
+mod thresholds;
 mod transitions;
 
 use agora_api_base::response::schema::merge;

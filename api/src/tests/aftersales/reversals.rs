@@ -49,7 +49,10 @@ async fn a_case_that_was_opened_before_a_chargeback_is_flagged_too() {
     let case = bought.open("EXCHANGE", json!({"lines": units(2)})).await;
     let lost = json!({"provider_ref": "dispute", "status": "LOST", "amount": money(1_999)});
     bench.write(post(&reversals, lost)).await.expect(200);
-    assert_eq!(case.walk("approve").await["flags"], json!(["PAYMENT_REVERSED"]));
+    let flagged = bench.send(get(&format!("{CASES}?flagged=1"))).await.expect(200);
+    for shown in [&flagged["data"][0], &case.read().await, &case.walk("approve").await] {
+        assert_eq!(shown["flags"], json!(["PAYMENT_REVERSED"]));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -79,6 +82,17 @@ async fn a_surcharge_that_was_refunded_at_the_provider_is_not_refunded_again() {
     case.walk("reject").await;
     bench.until(&format!("/api/v2/refunds?order_no={}", replacement.order_no), is_paid).await;
     assert_eq!(bench.books().await, json!({"sales_revenue": -2_000}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_case_is_flagged_after_a_chargeback_of_another_order_of_its_buyer() {
+    let bench = Bench::start().await;
+    let (first, reversals) = paid_online(&bench).await;
+    bench.write(dispute(&reversals, "LOST")).await.expect(200);
+    let order_no = text(&bench.place(&first.buyer, &[(&first.sku, 1)]).await.expect(201)["order_no"]);
+    let second = Bought { order_no, ..first };
+    second.pay().await;
+    assert_eq!(second.open("REFUND_ONLY", json!({})).await.read().await["flags"], json!(["EARLIER_REVERSAL"]));
 }
 
 fn is_paid(refunds: &Value) -> bool {

@@ -392,9 +392,11 @@ async fn direct_debits_keep_their_orders_only_within_the_unpaid_share() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_network_cannot_hold_a_small_stock_again_and_again() {
     let bench = shop_with(json!({"abandoned_holds_max": 3})).await;
+    let (rare, tea) = (bench.sku("RARE", 100, 4).await, bench.sku("TEA", 100, 100).await);
+    // A cancellation by the shop counts only for an order with long to pay.
+    bench.write(step(&buy(&bench, &rare, 4, "mock").await.expect(201), "cancel", json!({}))).await.expect(200);
     let overtime = change("/api/v2/settings", json!({"normal_order_overtime": "1s"})).header("if-match", "*");
     bench.write(overtime).await.expect(200);
-    let (rare, tea) = (bench.sku("RARE", 100, 4).await, bench.sku("TEA", 100, 100).await);
     let as_customer = async |email: &str| {
         let (customer, _) = Shopper::customer(&bench, email).await;
         customer.put(&rare, 4).await;
@@ -404,12 +406,9 @@ async fn a_network_cannot_hold_a_small_stock_again_and_again() {
     let expiring = buy(&bench, &rare, 4, "mock").await.expect(201);
     let path = format!("/api/v2/orders/{}", text(&expiring["order_no"]));
     bench.until(&path, |order| order["status"] == "CANCELLED").await;
-    // A cancellation by the shop does not count.
     bench.write(step(&as_customer("kim@example.com").await.1.expect(201), "cancel", json!({}))).await.expect(200);
-    for email in ["bob@example.com", "eve@example.com"] {
-        let (customer, placed) = as_customer(email).await;
-        customer.send(step(&placed.expect(201), "cancel", json!({}))).await.expect(200);
-    }
+    let (customer, placed) = as_customer("bob@example.com").await;
+    customer.send(step(&placed.expect(201), "cancel", json!({}))).await.expect(200);
     for refused in [buy(&bench, &rare, 1, "mock").await, as_customer("new@example.com").await.1] {
         assert_eq!(reason(&refused, "LIMIT_EXCEEDED"), "ABANDONED");
     }
@@ -475,4 +474,19 @@ async fn small_orders_for_cash_that_staff_cancel_add_up_to_abandoned_stock() {
         }
     }
     assert_eq!(reason(&buy(&bench, &tea, 1, COD).await, "LIMIT_EXCEEDED"), "ABANDONED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_without_instant_payments_sells_a_few_units_to_each_network_beyond_the_unpaid_share() {
+    let settings = json!({"payment_methods": [COD, TRANSFER], "unpaid_share_max_bps": 5000, "abandoned_holds_max": 3});
+    let bench = shop_with(settings).await;
+    let tea = bench.sku("TEA", 100, 40).await;
+    buy(&bench, &tea, 20, TRANSFER).await.expect(201);
+    let elsewhere = |units| guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&tea, units), TRANSFER);
+    for refused in [buy(&bench, &tea, 1, TRANSFER).await, elsewhere(6).await] {
+        assert_eq!(reason(&refused, UNAVAILABLE), "UNPAID_STOCK");
+    }
+    assert_eq!(Shopper::guest(&bench).await.put(&tea, 5).await["payment_methods"], json!([COD, TRANSFER]));
+    assert_eq!(accepted(&join_all([5; 4].map(elsewhere)).await, UNAVAILABLE).len(), 1);
+    assert_eq!(bench.stock(&tea).await, (40, 25, 15));
 }

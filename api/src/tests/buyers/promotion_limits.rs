@@ -296,3 +296,58 @@ async fn a_late_payment_claims_its_released_coupon_again_if_one_is_left() {
         assert_eq!(bench.send(get(&usage)).await.expect(200)["claimed"], 1);
     }
 }
+
+#[tokio::test]
+async fn a_network_cannot_hold_a_quota_a_budget_or_a_code_again_and_again() {
+    for limit in ["quota", "uses_max", "budget_minor", "total_max"] {
+        let (bench, sku) = open_shop().await;
+        let protection = change("/api/v2/config/checkout", json!({"abandoned_holds_max": 2}));
+        bench.write(protection.header("if-match", "*")).await.expect(200);
+        release_claimed_coupons(&bench).await;
+        // Each order holds half of the limit.
+        match limit {
+            "quota" => {
+                let sale = json!({"code": "NOON", "sku_id": sku, "price_minor": 100, "quota": 2});
+                create(&bench, "/api/v2/flash-sales", sale).await.0
+            }
+            "uses_max" => public_code(&bench, json!({"uses_max": 2}), json!({})).await,
+            "budget_minor" => public_code(&bench, json!({"budget_minor": 200}), json!({})).await,
+            _ => public_code(&bench, json!({}), json!({"total_max": 2})).await,
+        };
+        // The orders hold too little of the stock to count for that.
+        let stock = json!({"lines": items(&[(&sku, 500)])});
+        bench.write(post("/api/v2/stock/receive", stock)).await.expect(200);
+        let place = async |number: u32, peer: &str| {
+            let guest = Shopper::guest(&bench).await;
+            guest.put(&sku, 1).await;
+            let codes = if limit == "quota" { json!([]) } else { json!(["TEN"]) };
+            guest.send(change(&guest.cart, json!({"coupon_codes": codes}))).await.expect(200);
+            let fields = json!({"email": format!("guest{number}@example.com"), "payment_provider": "mock"});
+            guest.send(guest.checkout(fields).from(peer)).await
+        };
+        for number in 0..4 {
+            let order = place(number, "203.0.113.1").await.expect(201);
+            let cancel = post(&format!("/api/v2/orders/{}/cancel", text(&order["order_no"])), json!({}));
+            bench.write(with(cancel, &text(&order["order_token"]))).await.expect(200);
+        }
+        let refused = place(4, "203.0.113.1").await.problem(409, "LIMIT_EXCEEDED");
+        assert_eq!(refused["details"], json!({"reason": "ABANDONED", "limit": 2}), "{limit}");
+        assert!(place(5, "198.51.100.1").await.expect(201)["promotions"][0].is_object(), "{limit}");
+    }
+}
+
+#[tokio::test]
+async fn a_chargeback_of_shipped_goods_gives_the_other_account_no_further_use() {
+    for (promotion, batch) in limits_of_one() {
+        let (bench, sku) = open_shop().await;
+        public_code(&bench, promotion, batch).await;
+        let order = order_as_guest(&bench, &sku, &["TEN"], EMAIL).await.expect(201);
+        let payment = post("/api/v2/payments", json!({"order_no": order["order_no"], "provider": "mock"}));
+        let pay_no = text(&bench.write(payment).await.expect(201)["pay_no"]);
+        bench.until(&format!("/api/v2/orders/{}", text(&order["order_no"])), |order| order["status"] == "PAID").await;
+        step(&bench, &order, "ship", json!({})).await;
+        let lost = json!({"provider_ref": "dispute", "status": "LOST"});
+        bench.write(post(&format!("/api/v2/payments/{pay_no}/reversals"), lost)).await.expect(200);
+        check_refused(&order_as_customer(&bench, &sku, &["TEN"]).await, "CUSTOMER_LIMIT");
+    }
+}

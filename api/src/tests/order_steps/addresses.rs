@@ -67,3 +67,58 @@ async fn a_buyer_cannot_move_an_order_on_hold_or_decide_about_its_price() {
     sale.take(&order, "release").await;
     request(to(Some("CN-SH"))).await.expect(200);
 }
+
+/// Returns a paid order of three units at 1,000.
+async fn shipped_for_free(sale: &Sale, method: &Value) -> Value {
+    let fields = json!({"address": to(Some("CN-SH"))["address"], "shipping_method_id": method});
+    let order = sale
+        .create("orders", agora_api_base::response::schema::merge([order(&sale.buyer, &[(&sale.sku, 3)]), fields]))
+        .await;
+    sale.pay(&order, "balance").await.expect(200)
+}
+
+#[tokio::test(start_paused = true)]
+async fn neither_cancelled_units_nor_a_replacement_earn_free_shipping_to_a_dearer_zone() {
+    let sale = Sale::at_price(1_000).await;
+    let zone = |region, fee, free| json!({"regions": [region], "first_fee_minor": fee, "free_over_minor": free});
+    let method = sale.shipping_method(json!([zone("CN", 500, 1_000), zone("CN-XZ", 2_500, 3_000)])).await;
+    let open = async |order: &Value, kind: &str| {
+        let lines = json!([{"line_id": 1, "quantity": 2}]);
+        sale.create("aftersales", json!({"order_no": order["order_no"], "type": kind, "lines": lines, "reason": "No"}))
+            .await
+    };
+    let approve = async |case: &Value| {
+        sale.bench
+            .write(post(&format!("/api/v2/aftersales/{}/approve", text(&case["id"])), json!({})))
+            .await
+            .expect(200)
+    };
+    let move_far = async |order: &Value| sale.step(order, "address", to(Some("CN-XZ"))).await;
+
+    let cancelled_first = shipped_for_free(&sale, &method).await;
+    let case = open(&cancelled_first, "REFUND_ONLY").await;
+    move_far(&cancelled_first).await.problem(409, "PRICE_CHANGED");
+    assert_eq!(approve(&case).await["flags"], json!([]));
+    move_far(&cancelled_first).await.problem(409, "PRICE_CHANGED");
+
+    let moved_first = shipped_for_free(&sale, &method).await;
+    move_far(&moved_first).await.expect(200);
+    assert_eq!(open(&moved_first, "REFUND_ONLY").await["flags"], json!(["THRESHOLD_LOST"]));
+
+    let exchanged = shipped_for_free(&sale, &method).await;
+    sale.take(&exchanged, "ship").await;
+    let replacement = json!({"order_no": approve(&open(&exchanged, "EXCHANGE").await).await["replacement_order_no"]});
+    move_far(&replacement).await.problem(409, "PRICE_CHANGED");
+    sale.step(&replacement, "address", to(Some("CN-JS"))).await.expect(200);
+}
+
+#[tokio::test(start_paused = true)]
+async fn free_shipping_with_a_budget_pays_no_more_than_it_has_counted() {
+    let sale = Sale::at_price(1_000).await;
+    sale.create("promotions", json!({"code": "FREE", "type": "FREE_SHIPPING", "budget_minor": 1_000})).await;
+    let zone = |region, fee| json!({"regions": [region], "first_fee_minor": fee});
+    let method = sale.shipping_method(json!([zone("CN", 800), zone("CN-JS", 500), zone("CN-GS", 1_200)])).await;
+    let order = sale.place(json!({"address": to(None)["address"], "shipping_method_id": method})).await;
+    sale.step(&order, "address", to(Some("CN-JS"))).await.expect(200);
+    sale.step(&order, "address", to(Some("CN-GS"))).await.problem(409, "PRICE_CHANGED");
+}

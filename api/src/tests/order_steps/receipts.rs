@@ -119,7 +119,8 @@ async fn a_deposit_that_is_always_forfeited_stays_after_the_balance() {
     assert_eq!((sale.bench.books().await, sale.available_money()), (json!({"forfeited_deposits": -1_000}), 99_000));
     assert_eq!(sale.bench.stock(&sale.sku).await, (10, 0, 10));
     let case = json!({"order_no": paid().await["order_no"], "type": "REFUND_ONLY", "lines": units(1)["lines"], "reason": "No"});
-    assert_eq!(sale.create("aftersales", case).await["status"], "REQUESTED");
+    let case = sale.create("aftersales", case).await;
+    assert_eq!((&case["status"], &case["flags"]), (&json!("REQUESTED"), &json!(["DEPOSIT_RETURNED"])));
 }
 
 #[tokio::test(start_paused = true)]

@@ -149,6 +149,18 @@ async fn an_attempt_expires_even_if_its_order_does_not() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_payment_that_arrives_after_the_shipment_for_cash_is_refunded() {
+    let bench = mock_shop().await;
+    let sale = Sale::of(&bench, 1_003).await;
+    sale.start("cash_on_delivery").await;
+    let pay_no = sale.start("mock").await;
+    sale.step("ship", json!({})).await;
+    report_paid(&bench, &pay_no, "late", 1_003).await;
+    assert_eq!(payment(&bench, &pay_no).await["surplus"], true);
+    sale.step("confirm-payment", json!({"provider": "cash_on_delivery"})).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn callbacks_of_the_mock_are_verified_like_real_ones() {
     let bench = mock_shop().await;
     let sale = Sale::of(&bench, 1_006).await;

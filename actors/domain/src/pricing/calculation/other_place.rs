@@ -27,6 +27,8 @@ pub struct PlacedGoods<'a> {
     pub rules: &'a RuleSet,
     pub lines: &'a [(Article, u32)],
     pub bill: Option<&'a Bill>,
+    /// The amount that still counts towards free shipping, without cancelled units.
+    pub kept_minor: i64,
     pub now_ms: i64,
 }
 
@@ -56,14 +58,14 @@ impl PlacedGoods<'_> {
     }
 
     /// Returns the buyer's fee in a zone for the lowest and the highest amount that can have counted
-    /// towards free shipping. The bill does not record that amount.
-    fn fees(&self, bill: &Bill, template: &ShippingTemplate, zone: &ShippingZone) -> [i64; 2] {
+    /// towards free shipping, which the bill does not record, and for the amount that is left.
+    fn fees(&self, bill: &Bill, template: &ShippingTemplate, zone: &ShippingZone) -> [i64; 3] {
         let purchased = || bill.lines.iter().filter(|line| !line.gift);
         let highest: i64 = purchased().map(|line| line.total_minor).sum();
         let lowest = highest - purchased().map(|line| line.discount_minor()).sum::<i64>();
         let fee_minor = fee(zone, size(self.lines.iter(), template.by));
         let off_minor = if zone.never_free { 0 } else { self.discount_max_minor(bill) };
-        [lowest, highest].map(|counted| {
+        [lowest, highest, self.kept_minor].map(|counted| {
             let is_free = zone.free_over_minor.is_some_and(|needed| counted >= needed);
             if is_free { 0 } else { fee_minor.saturating_sub(off_minor).max(0) }
         })
@@ -73,7 +75,10 @@ impl PlacedGoods<'_> {
     fn discount_max_minor(&self, bill: &Bill) -> i64 {
         let applied = bill.promotions.iter().filter(|applied| applied.kind == PromotionType::FreeShipping);
         let limits = applied.map(|applied| match self.rules.promotions.get(&applied.id) {
-            Some(promotion) if bill.shipping_minor() == 0 => promotion.off_max_minor.unwrap_or(i64::MAX),
+            // A budget has paid only for the present fee.
+            Some(promotion) if bill.shipping_minor() == 0 && promotion.budget_minor.is_none() => {
+                promotion.off_max_minor.unwrap_or(i64::MAX)
+            }
             _ => applied.amount_minor,
         });
         limits.fold(0, i64::saturating_add)

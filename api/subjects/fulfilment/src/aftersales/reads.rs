@@ -46,7 +46,8 @@ pub fn own_orders(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Vec<Ar
 pub async fn one(call: Call) -> ApiResult<Reply> {
     let id = path_id(&call)?;
     let view = call.view(Reading::One).await?;
-    let (case, document) = own_case(&call, &view, id)?;
+    let (mut case, document) = own_case(&call, &view, id)?;
+    add_present_flags(&call, &view, &mut case, &document)?;
     let reply = if headers::has_already(&call.headers, document.version) {
         Reply::not_modified(document.version)
     } else {
@@ -71,7 +72,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         _ => statuses.iter().copied().map(Aftersale::with_status).collect(),
     };
     merged_page::<Aftersale, _>(&call, &keys, newest_first, |view, document| {
-        let case: Aftersale = document.read()?;
+        let mut case: Aftersale = document.read()?;
+        add_present_flags(&call, view, &mut case, document)?;
         let is_selected = call.may_use_order(case.order_id, case.customer_id)
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
@@ -80,6 +82,14 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         is_selected.then(|| show(&call, view, case, document)).transpose()
     })
     .await
+}
+
+fn add_present_flags(call: &Call, view: &ReadView, case: &mut Aftersale, document: &Document) -> ApiResult<()> {
+    if call.caller.account.is_none() {
+        let rules = call.api.shop.rules()?;
+        view.add_present_flags(document.id, case, rules.pricing.set())?;
+    }
+    Ok(())
 }
 
 fn show(call: &Call, view: &ReadView, case: Aftersale, document: &Document) -> ApiResult<CaseView> {

@@ -92,9 +92,9 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
     let (order, mut lines) = (&orders[0], Vec::new());
     for (progress, line_id) in order.line_progress().into_iter().zip(1..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
-        let (gift, shipped, unshipped) = (unit.is_gift(order), progress.free(true), progress.free(false));
+        let (gift, shipped, unshipped) = (unit.is_gift(&orders), progress.free(true), progress.free(false));
         let exchanges =
-            if shipped > 0 && !gift && order.is_paid() { choices(&view, &rules, &orders, &unit)? } else { Vec::new() };
+            if shipped > 0 && order.is_paid() { choices(&view, &rules, &orders, &unit)? } else { Vec::new() };
         lines.push(ReturnableLine {
             line_id,
             sku_id: Text(unit.sku_id),
@@ -123,7 +123,8 @@ fn choices(
     unit: &CaseLine,
 ) -> ApiResult<Vec<ExchangeChoice>> {
     let (ids, mut skus) = (view.exchange_choices(unit.sku_id)?, Vec::new());
-    for id in ids.into_iter().take(CHOICES_MAX / orders[0].lines.len()) {
+    // A gift is replaced only by its own SKU, which comes first.
+    for id in ids.into_iter().take(if unit.is_gift(orders) { 1 } else { CHOICES_MAX / orders[0].lines.len() }) {
         skus.extend(view.sku(id)?);
     }
     let choice = |exchange: ExchangeLine| {

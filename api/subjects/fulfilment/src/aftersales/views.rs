@@ -52,6 +52,8 @@ pub fn schemas() -> Value {
                 "COMPENSATED",
                 "THRESHOLD_LOST",
                 "PAYMENT_REVERSED",
+                "DEPOSIT_RETURNED",
+                "EARLIER_REVERSAL",
             ])),
         ),
         ("appealed", boolean()),

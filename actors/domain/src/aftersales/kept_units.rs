@@ -1,0 +1,77 @@
+//! The units that a buyer has of a purchase once all its cases are granted.
+//!
+//! The result is the same however the buyer divides a request into cases, and in whatever order they
+//! are settled.
+
+use std::sync::Arc;
+
+use super::{
+    case::{Aftersale, CaseType},
+    payback::first_line,
+};
+use crate::{
+    id::{SkuId, Uid},
+    order::Order,
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnitsFate {
+    /// The buyer has them as this SKU, which may be a replacement.
+    Kept(SkuId),
+    /// The buyer has them, and more than half of their money back.
+    Compensated,
+    /// Another open case refunds them, unless it is withdrawn or rejected.
+    Pending,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct KeptUnits {
+    /// The line of the first order of the purchase.
+    pub line_id: u32,
+    pub quantity: u32,
+    pub fate: UnitsFate,
+}
+
+impl KeptUnits {
+    /// Returns the units in `orders[0]`, without those that a shipped replacement has taken over and
+    /// those that the case `own` refunds. `cases` has the case of each hold of that order.
+    pub fn of(orders: &[Arc<Order>], cases: &[(Uid, Aftersale)], own: Uid) -> Vec<Self> {
+        let order = &orders[0];
+        let sku_of = |line_id: u32| order.lines[line_id as usize - 1].sku;
+        let mut free: Vec<u32> = order.line_progress().iter().map(|line| line.free(true) + line.free(false)).collect();
+        let (holds, mut kept) = (order.cases(), Vec::new());
+        for (id, case) in cases {
+            let is_open = holds.iter().any(|hold| hold.case == *id && hold.is_open);
+            for line in &case.lines {
+                let mut quantity = line.quantity;
+                let fate = match &line.exchange {
+                    Some(exchange) if is_open => UnitsFate::Kept(exchange.sku_id),
+                    None if is_open && case.refunds_units() && *id == own => continue,
+                    None if is_open && case.refunds_units() => UnitsFate::Pending,
+                    None if is_open && case.is_large_compensation() => UnitsFate::Compensated,
+                    None if is_open => UnitsFate::Kept(line.sku_id),
+                    None if case.is_large_compensation() && !case.refunds.is_empty() => {
+                        // After a compensation, the order counts the units as free again.
+                        let free = &mut free[line.line_id as usize - 1];
+                        quantity = quantity.min(*free);
+                        *free -= quantity;
+                        UnitsFate::Compensated
+                    }
+                    _ => continue,
+                };
+                kept.push((line.line_id, quantity, fate));
+            }
+        }
+        kept.extend((1..).zip(free).map(|(line_id, quantity)| (line_id, quantity, UnitsFate::Kept(sku_of(line_id)))));
+        let kept = kept.into_iter().filter(|(_, quantity, _)| *quantity > 0);
+        kept.map(|(line_id, quantity, fate)| Self { line_id: first_line(orders, line_id), quantity, fate }).collect()
+    }
+}
+
+impl Aftersale {
+    /// One cent less than the whole value must not avoid the review of a refund.
+    pub(super) fn is_large_compensation(&self) -> bool {
+        matches!(self.kind, CaseType::RefundOnly | CaseType::Claim)
+            && self.agreed_amount.is_some_and(|amount| amount.minor > self.value().minor / 2)
+    }
+}

@@ -1,0 +1,108 @@
+//! Finds the reasons why a person should decide an after-sales case: in the other cases of its
+//! purchase, and in the other orders of its buyer.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use agora_domain::{
+    Order, Uid,
+    aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
+    document::AUDIT_LEVEL,
+    id::PrefixedId,
+    pricing::RuleSet,
+};
+use agora_storage::Result;
+
+use super::{OrderFilter, ReadView};
+
+/// Number of an account's latest orders in which patterns are searched.
+const RECENT_ORDERS: usize = 50;
+/// Maximum number of orders of one purchase that are read. The units in others count as returned.
+const PURCHASE_ORDERS_MAX: usize = 50;
+
+impl ReadView {
+    /// Adds the flags that an unsettled case will get with its next step, so that staff see them before it.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn add_present_flags(&self, id: Uid, case: &mut Aftersale, rules: &RuleSet) -> Result<()> {
+        if case.is_unsettled() {
+            self.review_case(id, case, &self.order_with_originals(case.order_id)?, rules)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Adds the flags that follow from the present state of the purchase. `orders[0]` has the open hold
+    /// of the case `id`.
+    pub(crate) fn review_case(
+        &self,
+        id: Uid,
+        case: &mut Aftersale,
+        orders: &[Arc<Order>],
+        rules: &RuleSet,
+    ) -> Result<()> {
+        let Some(first) = orders.last().filter(|_| self.state().feature_level >= AUDIT_LEVEL) else { return Ok(()) };
+        if orders.iter().any(|order| !order.reversals().is_empty()) {
+            case.flag(CaseFlag::PaymentReversed);
+        }
+        let Some(bill) = first.bill() else { return Ok(()) };
+        if !case.shipped && first.deposit_to_keep().is_some() {
+            case.flag(CaseFlag::DepositReturned);
+        }
+        let (units, mut prices) = (self.kept_units(id, case, orders)?, BTreeMap::new());
+        for kept in &units {
+            let old = bill.lines[kept.line_id as usize - 1].sku;
+            let UnitsFate::Kept(new) = kept.fate else { continue };
+            for sku in [old, new].into_iter().filter(|_| old != new) {
+                prices.extend(self.sku(sku)?.map(|stored| (sku, stored.terms.price)));
+            }
+        }
+        if case.loses_threshold(orders, &units, &prices, rules) {
+            case.flag(CaseFlag::ThresholdLost);
+        }
+        Ok(())
+    }
+
+    /// Follows the first order of a purchase through all its shipped replacements.
+    fn kept_units(&self, id: Uid, own: &Aftersale, orders: &[Arc<Order>]) -> Result<Vec<KeptUnits>> {
+        let (mut waiting, mut units) = (vec![orders[orders.len() - 1..].to_vec()], Vec::new());
+        for _ in 0..PURCHASE_ORDERS_MAX {
+            let Some(chain) = waiting.pop() else { break };
+            let mut cases = Vec::new();
+            for hold in chain[0].cases() {
+                let case = if hold.case == id { Some(own.clone()) } else { self.content::<Aftersale>(hold.case)? };
+                let Some(case) = case else { continue };
+                if let Some(next) = case.replacement_order_id.filter(|_| !hold.is_open) {
+                    let held = orders.iter().find(|order| order.id == next).cloned();
+                    let next = if held.is_some() { held } else { self.order(next)?.map(Arc::new) };
+                    let shipped = next.filter(|order| order.was_shipped());
+                    waiting.extend(shipped.map(|order| [&[order], chain.as_slice()].concat()));
+                }
+                cases.push((hold.case, case));
+            }
+            units.extend(KeptUnits::of(&chain, &cases, id));
+        }
+        Ok(units)
+    }
+
+    /// Returns the patterns in the accounts with the buyer's e-mail address.
+    pub(super) fn buyer_patterns(&self, orders: &[Arc<Order>], context: &CaseContext) -> Result<Vec<CaseFlag>> {
+        let (order, settings) = (&orders[0], &context.settings);
+        let (mut recent, mut cases_ms) = (Vec::new(), Vec::new());
+        for account in [order.account].into_iter().chain(self.other_account(order.account)?.map(|other| other.id)) {
+            let filter = OrderFilter { account: Some(account), status: None };
+            recent.extend(self.orders(filter, None, true, RECENT_ORDERS)?.0.items);
+            let cases = self.document_ids::<Aftersale>(Aftersale::of_customer(account), None, true);
+            for id in cases.take(settings.flag_cases_per_month as usize) {
+                cases_ms.push(id?.uid().time_ms());
+            }
+        }
+        cases_ms.sort_unstable_by(|first, next| next.cmp(first));
+        let mut flags = settings.flags(order.id, &recent, &cases_ms, context.now_ms);
+        let is_reversed = |other: &Order| !other.reversals().is_empty() && orders.iter().all(|own| own.id != other.id);
+        if recent.iter().any(is_reversed) {
+            flags.push(CaseFlag::EarlierReversal);
+        }
+        Ok(flags)
+    }
+}

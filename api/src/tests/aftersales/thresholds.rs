@@ -1,0 +1,162 @@
+//! Discounts that a buyer would keep by dividing a request into cases, or through a quantity price.
+
+use super::*;
+
+/// Returns a shipped order of four units at 1,000.
+async fn four_of<'a>(bench: &'a Bench, sku: &str) -> Bought<'a> {
+    let buyer = bench.account(100_000).await;
+    let order_no = text(&bench.place(&buyer, &[(sku, 4)]).await.expect(201)["order_no"]);
+    let bought = Bought { bench, sku: sku.to_owned(), buyer, order_no };
+    bought.pay().await;
+    bought.ship().await;
+    bought
+}
+
+/// Returns a SKU at 1,000 in a shop that gives a discount from 2,500.
+async fn discounted_sku(bench: &Bench) -> String {
+    configure(bench, "aftersales", json!({"flag_cases_per_month": 100})).await;
+    let rule = json!({"code": "BIG", "type": "FIXED", "off_minor": 800, "min_minor": 2_500});
+    bench.write(post("/api/v2/promotions", rule)).await.expect(201);
+    bench.sku("HAT", 1_000, 99).await
+}
+
+async fn is_flagged(case: &Case<'_>) -> bool {
+    case.read().await["flags"].as_array().unwrap().contains(&json!("THRESHOLD_LOST"))
+}
+
+fn exchange_for(sku: &str) -> Value {
+    json!({"lines": [{"line_id": 1, "quantity": 1, "exchange_sku_id": sku}]})
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cases_that_lose_a_threshold_together_are_flagged_whether_open_or_settled() {
+    let bench = Bench::start().await;
+    let (hat, pin) = (discounted_sku(&bench).await, bench.sku("PIN", 100, 99).await);
+    for (kind, fields, steps) in [
+        ("RETURN_REFUND", json!({}), "approve receive inspect refund"),
+        ("REFUND_ONLY", json!({}), "approve"),
+        ("CLAIM", json!({"amount": money(600)}), "approve"),
+        ("EXCHANGE", exchange_for(&pin), "approve receive inspect ship-replacement"),
+    ] {
+        for steps in ["", steps] {
+            let bought = four_of(&bench, &hat).await;
+            let first = bought.open(kind, fields.clone()).await;
+            first.walk(steps).await;
+            assert!(!is_flagged(&first).await, "{kind} {steps}");
+            let second = bought.open(kind, fields.clone()).await;
+            assert_eq!(
+                [is_flagged(&first).await, is_flagged(&second).await],
+                [steps.is_empty(), true],
+                "{kind} {steps}"
+            );
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn withdrawing_or_appealing_a_case_hides_no_lost_threshold() {
+    let bench = Bench::start().await;
+    let hat = discounted_sku(&bench).await;
+    let bought = four_of(&bench, &hat).await;
+    let rejected = bought.open("REFUND_ONLY", json!({})).await;
+    rejected.walk("reject").await;
+    let second = bought.open("RETURN_REFUND", json!({})).await;
+    assert!(!is_flagged(&second).await);
+    rejected.walk("appeal").await;
+    assert!(is_flagged(&rejected).await && is_flagged(&second).await);
+
+    // The buyer keeps nothing only as long as the first case is not withdrawn.
+    let bought = four_of(&bench, &hat).await;
+    bought.open("REFUND_ONLY", json!({"lines": units(2)})).await;
+    assert!(is_flagged(&bought.open("REFUND_ONLY", json!({"lines": units(2)})).await).await);
+    let bought = four_of(&bench, &hat).await;
+    bought.return_one().await;
+    assert!(!is_flagged(&bought.open("RETURN_REFUND", json!({"lines": units(3)})).await).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_cases_of_different_replacements_count_together() {
+    let bench = Bench::start().await;
+    let (bought, mut replacements) = (four_of(&bench, &discounted_sku(&bench).await).await, Vec::new());
+    for _ in 0..2 {
+        let exchange = bought.open("EXCHANGE", json!({})).await;
+        replacements.push(bought.replacement(&exchange.walk("approve receive inspect ship-replacement").await));
+        assert!(!is_flagged(&exchange).await);
+    }
+    for (replacement, expected) in replacements.iter().zip([false, true]) {
+        assert_eq!(is_flagged(&replacement.open("RETURN_REFUND", json!({})).await).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gift_that_exchanges_and_returns_lose_together_is_flagged() {
+    let bench = Bench::start().await;
+    let (hat, pin) = (bench.sku("HAT", 1_000, 99).await, bench.sku("PIN", 100, 99).await);
+    let gifts = items(&[(&bench.sku("MUG", 1_500, 9).await, 1)]);
+    let gift = json!({"code": "MUG", "type": "GIFT", "min_minor": 3_000, "gifts": gifts});
+    bench.write(post("/api/v2/promotions", gift)).await.expect(201);
+    for (kind, fields) in [("EXCHANGE", exchange_for(&pin)), ("RETURN_REFUND", json!({}))] {
+        let bought = four_of(&bench, &hat).await;
+        assert!(!is_flagged(&bought.open("EXCHANGE", exchange_for(&pin)).await).await);
+        assert!(is_flagged(&bought.open(kind, fields).await).await, "{kind}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_return_below_the_quantity_of_a_price_is_flagged() {
+    let bench = Bench::start().await;
+    let hat = bench.sku("HAT", 1_000, 99).await;
+    let list = json!({"code": "BULK", "name": "Bulk", "currency": "CNY"});
+    let list = text(&bench.write(post("/api/v2/price-lists", list)).await.expect(201)["id"]);
+    let price = |quantity, minor| json!({"sku_id": hat, "min_quantity": quantity, "price_minor": minor});
+    let prices = ask(Method::PUT, &format!("/api/v2/price-lists/{list}/prices"))
+        .json(&json!({"prices": [price(1, 900), price(3, 500)]}));
+    bench.write(prices.header("if-match", "*")).await.expect(200);
+    for (returned, expected) in [(1, false), (2, true), (4, false)] {
+        let case = four_of(&bench, &hat).await.open("REFUND_ONLY", json!({"lines": units(returned)})).await;
+        assert_eq!((is_flagged(&case).await, &case.read().await["amount"]), (expected, &money(500 * returned)));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn free_shipping_and_gifts_are_lost_behind_a_sale_or_with_the_only_item_that_earns_them() {
+    for (offer, price, lines) in [("PERCENT", 8_000, 2), ("FREE_SHIPPING", 1_000, 2), ("GIFT", 1_000, 1)] {
+        let bench = Bench::start().await;
+        let (hat, cap) = (bench.sku("HAT", price, 9).await, bench.sku("CAP", price, 9).await);
+        let rule = match offer {
+            "PERCENT" => json!({"off_bps": 5_000}),
+            "FREE_SHIPPING" => json!({"scope": {"sku_ids": [hat]}}),
+            _ => json!({"gift_is_kept": true, "gifts": items(&[(&cap, 1)])}),
+        };
+        bench
+            .write(post("/api/v2/promotions", merge([json!({"code": "OFFER", "type": offer}), rule])))
+            .await
+            .expect(201);
+        let zone = json!({"regions": ["*"], "first": 9, "first_fee_minor": 500, "free_over_minor": 7_000});
+        let template = json!({"code": "FLAT", "by": "QUANTITY", "zones": [zone]});
+        let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
+        let method = json!({"code": "POST", "template_id": template["id"]});
+        let method = bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
+        let buyer = bench.account(100_000).await;
+        let delivery = json!({"address": {"country": "CN"}, "shipping_method_id": method["id"]});
+        let request = merge([order(&buyer, &[(hat.as_str(), 1), (cap.as_str(), 1)][..lines]), delivery]);
+        let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+        let bought = Bought { bench: &bench, sku: hat, buyer, order_no };
+        bought.pay().await;
+        assert!(is_flagged(&bought.open("REFUND_ONLY", json!({})).await).await, "{offer}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_free_unit_that_an_exchange_and_a_return_lose_together_is_flagged() {
+    let bench = Bench::start().await;
+    let (hat, pin) = (bench.sku("HAT", 1_000, 99).await, bench.sku("PIN", 100, 99).await);
+    let offer = json!({
+        "code": "TWO", "type": "BUY_X_GET_Y", "buy_quantity": 2, "get_quantity": 1, "allocation": "GET_LINES",
+    });
+    bench.write(post("/api/v2/promotions", offer)).await.expect(201);
+    let bought = four_of(&bench, &hat).await;
+    let exchange = bought.open("EXCHANGE", exchange_for(&pin)).await;
+    assert_eq!(exchange.walk("approve receive inspect ship-replacement").await["flags"], json!([]));
+    assert!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await);
+}
