@@ -624,6 +624,23 @@ fn nothing_is_unfinished_or_hidden() {
 }
 
 #[test]
+fn no_test_is_switched_off() {
+    for (folder, name, _) in CRATES.iter() {
+        let manifest = manifest(folder);
+        if manifest.get("lib").and_then(|lib| lib.get("test")?.as_bool()) == Some(false) {
+            let src = Path::new(folder).join("src");
+            for (path, text) in sources(folder).iter().filter(|(path, _)| path.starts_with(&src)) {
+                assert!(
+                    !code(text).contains("#[cfg(test)]"),
+                    "{name} has `test = false`, but {} has tests",
+                    path.display()
+                );
+            }
+        }
+    }
+}
+
+#[test]
 fn every_crate_obeys_the_workspace_lints() {
     for (folder, name, _) in CRATES.iter() {
         let manifest = manifest(folder);
