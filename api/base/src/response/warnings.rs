@@ -3,7 +3,7 @@
 //!
 //! Rejecting them would break programs that use levels without defining them. One table says where
 //! each resource has such names. It serves the responses to writes, their schemas, and
-//! [`agora_api_reports::warning_list`], so no handler knows about warnings.
+//! `GET /warnings`, so no handler knows about warnings.
 
 use agora_actors::{Consistency, ReadView, ShopRules};
 use agora_domain::{

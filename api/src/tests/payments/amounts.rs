@@ -2,6 +2,7 @@
 
 use agora_api_base::response::time::Time;
 use agora_fake_providers::Brand;
+use agora_raft::Clock;
 
 use super::*;
 use crate::tests::provider_bench::ProviderBench;
@@ -11,7 +12,9 @@ fn of(currency: &str, amount: i64) -> Value {
 }
 
 async fn shop_in(currency: &str, brand: Brand) -> ProviderBench {
-    let shop = ProviderBench::start(brand).await;
+    let (world, clock) = crate::tests::reconciliations::world_at_dawn();
+    let shop = ProviderBench::in_world(brand, world).await;
+    shop.fake.set_clock(clock.wall_ms());
     let change = |path, body| shop.write(ask(Method::PATCH, path).json(&body).header("if-match", "*"));
     change("/api/v2/settings", json!({"currency": currency})).await.expect(200);
     change("/api/v2/config/checkout", json!({"payment_methods": [brand.name()]})).await.expect(200);

@@ -39,7 +39,7 @@ fn schemas() -> Value {
 }
 
 fn start(api: &ApiState) {
-    tokio::spawn(jobs::carrier_calls::start_when_used(api.clone()));
+    jobs::carrier_calls::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

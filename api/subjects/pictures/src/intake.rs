@@ -67,7 +67,7 @@ pub async fn receive(call: &mut Call) -> ApiResult<Bytes> {
 /// 400 and 415 for a picture that cannot be used.
 pub async fn smaller_copy(api: &ApiState, picture: Bytes) -> ApiResult<Bytes> {
     media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
-    let thumbnails = library(&api).worker.scale(picture).await.map_err(not_scaled)?.thumbnails;
+    let thumbnails = library(api).worker.scale(picture).await.map_err(not_scaled)?.thumbnails;
     let too_tall = || not_scaled(NotScaled::Refused("the picture is too tall: crop it".to_owned()));
     thumbnails.into_iter().find(|copy| copy.len() <= COPY_BYTES_MAX).map(Bytes::from).ok_or_else(too_tall)
 }
@@ -128,8 +128,8 @@ pub async fn store(
 ) -> ApiResult<StoredPicture> {
     let media_type = media_type(&picture).map_err(|why| Problem::new(Code::UnsupportedMedia, why))?;
     let (hash, bytes) = (blake3::hash(&picture), picture.len() as u64);
-    let scaled = library(&api).scale(&hash, picture.clone()).await.map_err(not_scaled)?;
-    library(&api).put(&hash, picture).await.map_err(store_problem)?;
+    let scaled = library(api).scale(&hash, picture.clone()).await.map_err(not_scaled)?;
+    library(api).put(&hash, picture).await.map_err(store_problem)?;
     // Receiving and decoding the picture have time limits of their own.
     let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
     let (width, height) = (scaled.width, scaled.height);
@@ -139,7 +139,7 @@ pub async fn store(
         Command::Document(DocumentRequest { kind: MediaFile::KIND.number, id: None, if_version: None, operation });
     let request = WriteRequest { key: key(&command)?, trace, command, requester };
     let stored = create(api, request, &file.hash, deadline).await?;
-    if library(&api).is_shared() {
+    if library(api).is_shared() {
         return Ok(stored);
     }
     let others = others(api);

@@ -116,7 +116,7 @@ async fn send(
     }
     let is_from_member = headers.get(CACHE_CONTROL).is_some_and(|value| value == ONLY_IF_CACHED);
     let (size, small) = if is_from_member {
-        let stored = library(&api).check(&hash).await.map_err(store_problem)?;
+        let stored = library(api).check(&hash).await.map_err(store_problem)?;
         stored.ok_or_else(|| Problem::new(Code::NotFound, "this node does not have the picture"))?
     } else {
         copies::picture(api, wanted).await?

@@ -2,7 +2,7 @@
 
 mod reports;
 mod search;
-pub mod warning_list;
+mod warning_list;
 
 use agora_api_base::{
     endpoint::Endpoint,

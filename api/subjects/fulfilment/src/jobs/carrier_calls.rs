@@ -1,8 +1,11 @@
 //! Turns shipments that are due into calls to their tracking service.
 
-use std::time::Duration;
+use std::{future::pending, time::Duration};
 
-use agora_actors::external::{CallFailure, Connector, LaneConfig};
+use agora_actors::{
+    JobResult,
+    external::{CallFailure, Connector, LaneConfig},
+};
 use agora_api_base::{
     response::problem::{ApiResult, Code},
     state::ApiState,
@@ -16,7 +19,7 @@ use agora_domain::{
 };
 use agora_files::papers::ParcelPapers;
 use futures_util::future::BoxFuture;
-use tokio::time::timeout;
+use tokio::time::sleep;
 
 use crate::carriers::{papers::papers_of, tracking::track};
 
@@ -28,22 +31,26 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(15);
 const ACCOUNT_CHECK_PAUSE: Duration = Duration::from_secs(1);
 
 /// Starts the lanes once the shop has an account, so that other shops neither see nor run them.
-pub async fn start_when_used(api: ApiState) {
-    let mut stop = api.stop.subscribe();
+pub fn start(api: &ApiState) {
+    let state = api.clone();
+    api.shop.start_node_job("carrier lanes", move || start_when_used(state.clone()));
+}
+
+async fn start_when_used(api: ApiState) -> JobResult {
     let has_account = || {
         let view = api.shop.read_local();
         view.is_ok_and(|view| view.document_ids::<CarrierAccount>(ListKey::ALL, None, false).next().is_some())
     };
     while !has_account() {
-        if timeout(ACCOUNT_CHECK_PAUSE, stop.wait_for(|stop| *stop)).await.is_ok() {
-            return;
-        }
+        sleep(ACCOUNT_CHECK_PAUSE).await;
     }
     for service in CarrierService::ALL {
         let config =
             LaneConfig { number: service.lane(), name: service.as_str(), calls_max: CALLS_MAX, timeout: CALL_TIMEOUT };
         api.shop.start_lane(config, CarrierConnector { api: api.clone(), service });
     }
+    // A job that returns is started again.
+    pending().await
 }
 
 struct CarrierConnector {

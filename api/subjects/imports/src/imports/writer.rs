@@ -89,7 +89,7 @@ pub struct ImportWriter {
     /// The sender of the file, to whom the changes of the shop are attributed.
     pub requester: Requester,
     pub pace: Pace,
-    /// Whether another node, or this one before a restart, may have done some of the next steps.
+    /// Whether another node, or this one in an earlier epoch, may have done some of the next steps.
     pub is_resumed: bool,
 }
 

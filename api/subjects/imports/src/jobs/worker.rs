@@ -130,6 +130,7 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
         return Ok(());
     }
     // Only the rows that failed are read again. Without this, regular imports would fill the disks.
+    // If the epoch ends first, the parts expire.
     let owner = import.parts.parse().map_err(Problem::storage)?;
     let file = part_ids(&api.shop.read_local()?, owner)?;
     writer.remove_parts(file).await

@@ -4,9 +4,8 @@
 //! This is no lane, because one download may take minutes, and a file that is not ready yet is no
 //! failure of the provider.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
-use agora_actors::JobResult;
 use agora_api_base::{
     documents::json_text,
     response::problem::{ApiResult, Code, Problem},
@@ -20,7 +19,8 @@ use agora_domain::{
     order::PaymentMethod,
     payments::{ProviderAccount, ReconciledPeriod, Reconciliation, ReconciliationAction, ReconciliationRequest},
 };
-use tokio::time::sleep;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::reconciliations::{
     backlog,
@@ -44,28 +44,35 @@ const ACCOUNTS_MAX: usize = 200;
 /// Each provider has its own job, so one that is down delays no other.
 pub fn start(api: &ApiState) {
     for provider in PaymentMethod::providers() {
-        let state = api.clone();
-        api.shop.start_job("reconciliation", move |_| {
-            repeat(state.clone(), DUE_INTERVAL, move |api| async move { compare_next(&api, provider).await })
-        });
+        repeat(api, "reconciliation", DUE_INTERVAL, move |api| async move { compare_next(&api, provider).await });
     }
-    let state = api.clone();
-    api.shop.start_job("days to reconcile", move |_| {
-        repeat(state.clone(), DAYS_INTERVAL, |api| async move { start_ended_days(&api).await })
-    });
+    repeat(api, "days to reconcile", DAYS_INTERVAL, |api| async move { start_ended_days(&api).await });
 }
 
-async fn repeat<F>(api: ApiState, interval: Duration, step: impl Fn(ApiState) -> F) -> JobResult
-where
-    F: Future<Output = ApiResult<()>>,
+fn repeat<F>(
+    api: &ApiState,
+    name: &'static str,
+    interval: Duration,
+    step: impl Fn(ApiState) -> F + Copy + Send + 'static,
+) where
+    F: Future<Output = ApiResult<()>> + Send,
 {
-    loop {
-        sleep(interval).await;
-        if let Err(problem) = step(api.clone()).await {
-            tracing::info!(event = "reconciliation_paused", reason = %problem.detail, "a reconciliation was interrupted; trying again");
-            sleep(PAUSE).await;
+    // The pause continues across epochs, which may be shorter than it.
+    let (state, due) = (api.clone(), Arc::new(Mutex::new(Instant::now() + interval)));
+    api.shop.start_job(name, move |_| {
+        let (api, due) = (state.clone(), Arc::clone(&due));
+        async move {
+            loop {
+                let next = *due.lock();
+                sleep_until(next).await;
+                if let Err(problem) = step(api.clone()).await {
+                    tracing::info!(event = "reconciliation_paused", reason = %problem.detail, "a reconciliation was interrupted; trying again");
+                    sleep(PAUSE).await;
+                }
+                *due.lock() = Instant::now() + interval;
+            }
         }
-    }
+    });
 }
 
 pub async fn start_ended_days(api: &ApiState) -> ApiResult<()> {

@@ -1,7 +1,7 @@
 //! `/reconciliations`: whether the shop's payments and refunds are those that the providers report.
 //!
 //! Reading order: [`periods`] (days and windows), [`books`] (the shop's side), [`comparer`], then
-//! [`sources`] and [`upload`] (the provider's side), and [`worker`] (the leader's daily work).
+//! [`sources`] and [`upload`] (the provider's side). The leader's daily work is in `jobs`.
 
 pub mod backlog;
 pub mod books;
