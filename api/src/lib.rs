@@ -13,6 +13,7 @@
 mod lanes;
 mod metrics;
 mod openapi;
+mod parameters;
 mod resources;
 mod scheme;
 mod serve;

@@ -1,22 +1,18 @@
 //! The OpenAPI 3.1 document. It is built from the table of endpoints, so it is always complete.
 //! `agora-api-reference` adds its introduction and serves it.
 
-use agora_api_base::{
-    access::auth::Access,
-    endpoint::Endpoint,
-    request::{
-        headers::KEY_CHARS_MAX,
-        query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX},
-    },
-};
+use agora_api_base::{access::auth::Access, endpoint::Endpoint};
 use serde_json::{Map, Value, json};
+
+use crate::parameters;
 
 pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
     let mut paths: Map<String, Value> = Map::new();
     for endpoint in endpoints {
+        let is_versioned = endpoints.iter().any(|other| other.needs_version && other.path == endpoint.path);
         let path = paths.entry(endpoint.path).or_insert_with(|| json!({}));
         if let Some(methods) = path.as_object_mut() {
-            methods.insert(endpoint.method.as_str().to_ascii_lowercase(), operation(endpoint));
+            methods.insert(endpoint.method.as_str().to_ascii_lowercase(), operation(endpoint, is_versioned));
         }
     }
     json!({
@@ -29,6 +25,8 @@ pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
         "paths": paths,
         "components": {
             "schemas": schemas,
+            "parameters": parameters::request_headers(),
+            "headers": parameters::response_headers(),
             "responses": {
                 "Problem": problem("The request failed; see `code` and `applied`. Not stored under the key."),
                 "Refused": problem(
@@ -62,18 +60,19 @@ pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
 fn problem(description: &str) -> Value {
     json!({
         "description": description,
+        "headers": parameters::headers_of_problem(),
         "content": {"application/problem+json": {"schema": reference("Problem")}},
     })
 }
 
-fn operation(endpoint: &Endpoint) -> Value {
+fn operation(endpoint: &Endpoint, is_versioned: bool) -> Value {
     let mut operation = json!({
         "operationId": endpoint.operation,
         // Generators create one module for each tag.
         "tags": [tag(endpoint.path)],
         "summary": endpoint.summary,
-        "parameters": parameters(endpoint),
-        "responses": responses(endpoint),
+        "parameters": parameters::of(endpoint),
+        "responses": responses(endpoint, is_versioned),
         "security": match endpoint.access {
             Access::Open | Access::Public | Access::SignIn => json!([]),
             Access::Staff => json!([{"accessToken": []}]),
@@ -84,6 +83,10 @@ fn operation(endpoint: &Endpoint) -> Value {
             Access::Admin => json!([{"adminKey": []}]),
         },
     });
+    if let Some(successor) = endpoint.successor {
+        operation["deprecated"] = true.into();
+        operation["description"] = format!("Deprecated: use `{successor}`.").into();
+    }
     if let Some(permission) = endpoint.rules.permission {
         operation["x-permission"] = permission.as_str().into();
     }
@@ -110,8 +113,8 @@ fn reference(schema: &str) -> Value {
     json!({"$ref": format!("#/components/schemas/{schema}")})
 }
 
-fn responses(endpoint: &Endpoint) -> Value {
-    let (status, response) = match endpoint.gives {
+fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
+    let (status, mut response) = match endpoint.gives {
         Some((schema, is_new)) => {
             let content = json!({"application/json": {"schema": reference(schema)}});
             (
@@ -131,6 +134,7 @@ fn responses(endpoint: &Endpoint) -> Value {
         }
         None => ("200", json!({"description": endpoint.summary})),
     };
+    response["headers"] = parameters::headers_of_success(endpoint, is_versioned);
     let mut responses = Map::new();
     responses.insert(status.to_owned(), response);
     if let Some(schema) = endpoint.may_accept {
@@ -185,152 +189,6 @@ fn refusals(endpoint: &Endpoint) -> &'static [u16] {
             &[400, 401, 403, 410, 429, 500, 503]
         }
         _ => &[400, 401, 403, 429, 500, 503],
-    }
-}
-
-fn parameters(endpoint: &Endpoint) -> Vec<Value> {
-    let mut parameters = Vec::new();
-    for name in endpoint.path.split('{').skip(1).filter_map(|rest| rest.split('}').next()) {
-        parameters.push(json!({"name": name, "in": "path", "required": true, "schema": {"type": "string"}}));
-    }
-    for name in endpoint.query {
-        let schema = (endpoint.parameter)(name).unwrap_or_else(|| query_schema(name, endpoint.path));
-        parameters.push(json!({"name": name, "in": "query", "schema": schema}));
-    }
-    let header = |name: &str, required: bool, schema: Value| json!({"name": name, "in": "header", "required": required, "schema": schema});
-    if endpoint.is_keyed {
-        let schema = json!({"type": "string", "minLength": 1, "maxLength": KEY_CHARS_MAX});
-        parameters.push(header("Idempotency-Key", true, schema));
-    }
-    if endpoint.needs_version {
-        let schema = json!({
-            "type": "string",
-            "examples": ["\"v42\""],
-            "description": "The ETag of the version to change, a list of ETags, or * for any version.",
-        });
-        parameters.push(header("If-Match", true, schema));
-    }
-    if endpoint.access != Access::Open {
-        let schema = json!({
-            "type": "string",
-            "examples": ["en", "zh-CN, en"],
-            "description": "Language of `message` and `status_text`: zh or en. Default: zh.",
-        });
-        parameters.push(header("Accept-Language", false, schema));
-    }
-    if endpoint.access == Access::Shop && endpoint.method == http::Method::GET && endpoint.gives.is_some() {
-        let levels = json!({"type": "string", "enum": ["linearizable", "leader", "bounded", "local"]});
-        parameters.push(header("Consistency", false, levels));
-        parameters.push(header("Max-Staleness", false, json!({"type": "string", "examples": ["500ms", "2s"]})));
-        parameters.push(header("Min-Index", false, json!({"type": "integer", "minimum": 0})));
-    }
-    parameters
-}
-
-fn query_schema(name: &str, path: &str) -> Value {
-    match name {
-        "limit" if path.ends_with("/changes") => {
-            json!({
-                "type": "integer",
-                "minimum": 1,
-                "maximum": agora_api_feed::changes::EVENTS_MAX,
-                "default": agora_api_feed::changes::EVENTS_DEFAULT,
-            })
-        }
-        "limit" => json!({"type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT_DEFAULT}),
-        "index" => json!({"type": "integer", "minimum": 0, "description": "A log index. Default: the latest."}),
-        "after" => json!({"type": "integer", "minimum": 0, "default": 0}),
-        "lineage" => json!({
-            "type": "string",
-            "description": "The `lineage` of the previous page. 410 if the cluster has a different history now.",
-        }),
-        "types" => json!({"type": "string", "description": "Event types, separated by commas. Default: all."}),
-        "wait" => {
-            json!({"type": "string", "examples": ["30s"], "description": "Time to wait for a change, at most 30s."})
-        }
-        "until" => json!({"type": "string", "enum": ["action"], "description": "Waits only for the `action`."}),
-        "sort" => sort_schema(path),
-        "count" => json!({
-            "type": "string",
-            "enum": ["estimated"],
-            "description": "Adds `count`, the number of items on all pages.",
-        }),
-        "dry_run" => json!({"type": "boolean", "description": "Changes nothing, and ignores the idempotency key."}),
-        "expand" => json!({"type": "string", "enum": ["customer"], "description": "Adds the customer's name."}),
-        "q" => json!({"type": "string", "maxLength": SEARCH_CHARS_MAX, "description": search_description(path)}),
-        "status_in" => json!({"type": "string", "description": "Statuses, separated by commas."}),
-        "type_in" => json!({"type": "string", "description": "Types, separated by commas."}),
-        "sku_id_in" => json!({"type": "string", "description": "Ids of SKUs, separated by commas."}),
-        "created_gte" | "created_lt" | "created_lte" => json!({
-            "type": "string",
-            "examples": ["2026-11-20", "2026-11-20T08:00:00Z"],
-            "description": "A time, or a date, which is a whole day in the time zone of the shop.",
-        }),
-        "total_gte" | "total_lte" => {
-            json!({"type": "integer", "minimum": 0, "description": "An amount in minor units."})
-        }
-        "refunds" => json!({"type": "string", "enum": ["0", "1"], "description": "1 adds details and refunds."}),
-        "reductions" => {
-            json!({"type": "string", "enum": ["0", "1"], "description": "1 adds details, refunds and reductions."})
-        }
-        "details" => json!({"type": "string", "enum": ["0", "1"], "description": "1 adds taxes and addresses."}),
-        "flagged" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for those that need a check."}),
-        "overdue" => {
-            json!({"type": "string", "enum": ["0", "1"], "description": "1 for those whose goods are late."})
-        }
-        "uncollected" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for shipped, unpaid orders."}),
-        "low" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for SKUs that are low in stock."}),
-        "stocked" => json!({"type": "boolean", "description": "Only SKUs that are or were at the location."}),
-        "span" => json!({"type": "string", "enum": ["hour", "day", "week", "month"], "default": "day"}),
-        "kind" => json!({"type": "string", "enum": ["customer", "house"]}),
-        "price_gte" | "price_lte" => {
-            json!({"type": "integer", "minimum": 0, "description": "An amount in minor units."})
-        }
-        "available" => json!({"type": "string", "enum": ["0", "1"], "description": "1 for products in stock."}),
-        "facets" => json!({
-            "type": "string",
-            "examples": ["category_id,tag,attribute"],
-            "description": "Properties by which to count the found products.",
-        }),
-        "status" if path.ends_with("/products") => json!({"$ref": "#/components/schemas/ProductStatus"}),
-        "status" if path.ends_with("/alerts") => reference("StockAlertStatus"),
-        "status" => json!({"$ref": "#/components/schemas/OrderStatus"}),
-        "hours" => json!({"type": "integer", "minimum": 0}),
-        "qty" => json!({"type": "integer", "minimum": 1, "default": 1}),
-        "parent_id" => json!({
-            "type": "string",
-            "description": "Id of the category above the listed ones, or `null` for those at the top.",
-        }),
-        "root_id" => {
-            json!({"type": "string", "description": "Id of the category above the listed ones. Default: all."})
-        }
-        _ => json!({"type": "string"}),
-    }
-}
-
-/// The fields by which a list can be sorted. The first one is the default.
-fn sort_schema(path: &str) -> Value {
-    let fields: &[&str] = match path.rsplit('/').next() {
-        Some("customers") => &["-created_at", "created_at", "-last_order_at", "-spent"],
-        Some("products") if path.contains("/search/") => &["relevance", "price", "-price", "-created_at", "title"],
-        Some("products") => &["created_at", "-created_at", "-updated_at", "title"],
-        Some("movements") => &["time", "-time"],
-        Some("stock") => &["name", "sku_code", "available", "-available"],
-        _ => &["-created_at", "created_at"],
-    };
-    json!({"type": "string", "enum": fields, "default": fields[0]})
-}
-
-fn search_description(path: &str) -> &'static str {
-    match path.rsplit('/').next() {
-        Some("orders" | "export") => {
-            "The beginning or the end of an order number, or a part of a customer's name, a SKU code or a SKU name."
-        }
-        Some("products") if !path.contains("/search/") => "A part of a title, a tag or a SKU code.",
-        Some("payments") => "A whole payment number, order number or transaction id.",
-        Some("stock") => "A part of a SKU code or a SKU name.",
-        Some("accounts" | "customers") => "An id, or a part of a name.",
-        _ => "A part of a number, a code or a name.",
     }
 }
 

@@ -6,7 +6,7 @@ use agora_api_base::{
     config::ApiConfig,
     cors,
     endpoint::{self, Endpoint},
-    response::{schema, warnings},
+    response::{descriptions, schema, warnings},
     state::ApiState,
     subject::{Chapter, Subject},
 };
@@ -49,7 +49,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn document() -> Value {
     let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
-    agora_api_reference::complete(openapi::document(&endpoints(), &warnings::declare(schemas)), SUBJECTS)
+    let schemas = descriptions::with_common_fields(warnings::declare(schemas));
+    agora_api_reference::complete(openapi::document(&endpoints(), &schemas), SUBJECTS)
 }
 
 /// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.

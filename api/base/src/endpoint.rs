@@ -71,8 +71,11 @@ pub struct Endpoint {
     pub summary: &'static str,
     /// Names of the accepted query parameters; any other is rejected.
     pub query: &'static [&'static str],
-    /// Returns the schema of a query parameter, unless it is one that many endpoints share.
+    /// Returns the schema of a path or query parameter, unless it is one of
+    /// [`crate::request::parameters`] that many endpoints share.
     pub parameter: fn(&str) -> Option<serde_json::Value>,
+    /// Method and path of the endpoint that new programs should use instead.
+    pub successor: Option<&'static str>,
     /// Whether an idempotency key is required, as for all writes to the shop.
     pub is_keyed: bool,
     /// Whether `If-Match` is required.
@@ -111,6 +114,7 @@ impl Endpoint {
             summary: "",
             query: &[],
             parameter: |_| None,
+            successor: None,
             is_keyed: false,
             needs_version: false,
             takes: None,
@@ -223,9 +227,15 @@ impl Endpoint {
         self
     }
 
-    /// Sets the schemas of the query parameters that are this endpoint's own.
+    /// Sets the schemas of the path and query parameters that are this endpoint's own.
     pub fn describes(mut self, parameter: fn(&str) -> Option<serde_json::Value>) -> Self {
         self.parameter = parameter;
+        self
+    }
+
+    /// Marks the endpoint as deprecated. It keeps working.
+    pub fn replaced_by(mut self, successor: &'static str) -> Self {
+        self.successor = Some(successor);
         self
     }
 

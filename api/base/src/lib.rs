@@ -24,7 +24,7 @@ use serde_json::Value;
 use crate::{
     endpoint::Endpoint,
     request::body,
-    response::{money, problem, schema::union},
+    response::{descriptions::described, money, problem, schema::union},
     shared::{bill_views, items, order_status, postal_address, settings, setup},
     subject::{Chapter, Subject},
 };
@@ -49,7 +49,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([
+    let schemas = union([
         bill_views::schemas(),
         body::schemas(),
         documents::schemas(),
@@ -60,5 +60,6 @@ fn schemas() -> Value {
         problem::schemas(),
         settings::schemas(),
         setup::schemas(),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }

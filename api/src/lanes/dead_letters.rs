@@ -14,7 +14,7 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, object, one_of, string, time},
+        schema::{about, count, id, object, one_of, string, time},
         time::Time,
     },
 };
@@ -42,6 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PaymentsRead)
             .about("Lists the payments, refunds and shipments whose calls are no longer repeated, newest first.")
             .reads(&["lane", "limit", "cursor"])
+            .describes(parameter)
             .gives("DeadLetterPage"),
         Endpoint::write(
             Method::POST,
@@ -51,8 +52,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::PaymentsWrite)
         .about("Repeats the call of a dead letter under the same number, so it cannot move money twice.")
+        .describes(parameter)
         .gives("Redelivery"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "lane" => about(one_of(&lane_names()), "Selects by provider or carrier service."),
+        "dead_letter_id" => about(id("(pay_|ref_|shp_)"), "The id of the payment, the refund or the shipment."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {
@@ -127,9 +137,7 @@ fn of_kind<T: DocumentBody>(
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
-    let lanes =
-        PaymentMethod::providers().map(PaymentMethod::as_str).chain(CarrierService::ALL.map(CarrierService::as_str));
-    let lane = query.read_choice("lane", &lanes.collect::<Vec<_>>(), |name| name)?;
+    let lane = query.read_choice("lane", &lane_names(), |name| name)?;
     let (limit, cursor) = (query.limit()?, call.cursor(&query, call.route())?);
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let mut letters = newest(&view, cursor.map(|cursor| Uid(cursor.after)))?;
@@ -147,6 +155,13 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let next_cursor = next.map(|next| call.api.cursors.seal(call.route(), next, now_s()));
     let body = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+fn lane_names() -> Vec<&'static str> {
+    PaymentMethod::providers()
+        .map(PaymentMethod::as_str)
+        .chain(CarrierService::ALL.map(CarrierService::as_str))
+        .collect()
 }
 
 async fn redeliver(call: Call) -> ApiResult<Reply> {

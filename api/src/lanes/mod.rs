@@ -3,7 +3,10 @@
 mod dead_letters;
 mod status;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::merge};
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::{descriptions::described, schema::merge},
+};
 use serde_json::Value;
 pub use status::write_metrics;
 
@@ -12,5 +15,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    merge([status::schemas(), dead_letters::schemas()])
+    let schemas = merge([status::schemas(), dead_letters::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }

@@ -12,9 +12,6 @@ use crate::{
     time::Timestamp,
 };
 
-/// Maximum number of permissions of a key.
-pub const PERMISSIONS_MAX: usize = Permission::ALL.len();
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ApiKey {

@@ -11,7 +11,7 @@ mod staff;
 
 pub use self::{
     actor::{Actor, BadActor, Credential, Origin, Requester},
-    api_key::{ApiKey, PERMISSIONS_MAX},
+    api_key::ApiKey,
     audit_topic::AuditTopic,
     permission::{Permission, Permissions},
     role::Role,

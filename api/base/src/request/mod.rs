@@ -8,5 +8,6 @@ pub mod fields;
 pub mod fingerprint;
 pub mod headers;
 pub mod language;
+pub mod parameters;
 pub mod query;
 pub mod seal;

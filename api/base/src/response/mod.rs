@@ -1,5 +1,6 @@
 //! Responses, errors, and the schemas that describe them.
 
+pub mod descriptions;
 pub mod download;
 pub mod money;
 pub mod page;

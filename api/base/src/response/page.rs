@@ -8,7 +8,7 @@ use crate::{
     request::query::Query,
     response::{
         problem::ApiResult,
-        schema::{boolean, count, list, object},
+        schema::{about, boolean, count, list, object},
     },
 };
 
@@ -51,7 +51,7 @@ pub fn is_counted(query: &Query<'_>) -> ApiResult<bool> {
 /// Returns the schema of a page with an optional count.
 pub fn counted_schema(name: &str) -> Value {
     let mut page = schema(name);
-    page["properties"]["count"] = object([("value", count()), ("exact", boolean())]);
+    page["properties"]["count"] = object([("value", about(count(), "The number of items.")), ("exact", boolean())]);
     page
 }
 

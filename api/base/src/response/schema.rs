@@ -1,6 +1,7 @@
 //! Building blocks for the schemas of the OpenAPI document. Each resource defines its own schemas.
 //! Tests of the router compare the responses of a real shop with them, so they always match.
 
+use agora_domain::money::AMOUNT_MINOR_MAX;
 use serde_json::{Map, Value, json};
 
 /// Merges groups of schemas into one.
@@ -34,6 +35,10 @@ pub fn of(name: &str) -> Value {
 
 pub fn list(name: &str) -> Value {
     json!({"type": "array", "items": of(name)})
+}
+
+pub fn list_of(items: Value, min: usize, max: usize) -> Value {
+    json!({"type": "array", "items": items, "minItems": min, "maxItems": max})
 }
 
 /// An object in a response. All fields are required unless their name ends in `?`. A later release
@@ -74,12 +79,23 @@ pub fn or_null(schema: Value) -> Value {
     json!({"oneOf": [schema, {"type": "null"}]})
 }
 
+/// Returns the schema with a description.
+pub fn about(mut schema: Value, description: &str) -> Value {
+    schema["description"] = description.into();
+    schema
+}
+
 pub fn string() -> Value {
     json!({"type": "string"})
 }
 
 pub fn text(chars_max: usize) -> Value {
     json!({"type": "string", "maxLength": chars_max})
+}
+
+/// A text that must not be empty.
+pub fn filled_text(chars_max: usize) -> Value {
+    json!({"type": "string", "minLength": 1, "maxLength": chars_max})
 }
 
 /// A name or a code, with the rules of [`crate::request::check`].
@@ -94,7 +110,7 @@ pub fn label(chars_max: usize) -> Value {
 
 /// A code that consists of capital letters, digits, `-` and `_`.
 pub fn code(chars_max: usize) -> Value {
-    json!({"type": "string", "pattern": "^[A-Z0-9_-]+$", "maxLength": chars_max})
+    json!({"type": "string", "pattern": "^[A-Z0-9_-]+$", "minLength": 1, "maxLength": chars_max})
 }
 
 pub fn boolean() -> Value {
@@ -103,6 +119,28 @@ pub fn boolean() -> Value {
 
 pub fn integer() -> Value {
     json!({"type": "integer"})
+}
+
+pub fn whole(min: i64, max: i64) -> Value {
+    json!({"type": "integer", "minimum": min, "maximum": max})
+}
+
+pub fn maybe_whole(min: i64, max: i64) -> Value {
+    json!({"type": ["integer", "null"], "minimum": min, "maximum": max})
+}
+
+/// `Money` in a request, with the smallest amount that it accepts.
+pub fn money(minor_min: i64) -> Value {
+    let mut schema = of("Money");
+    schema["properties"] = json!({
+        "amount": about(whole(minor_min, AMOUNT_MINOR_MAX), "In minor units, such as 4900 for 49.00."),
+        "currency": currency(),
+    });
+    schema
+}
+
+pub fn currency() -> Value {
+    json!({"type": "string", "pattern": "^[A-Z]{3}$"})
 }
 
 pub fn count() -> Value {
@@ -123,6 +161,11 @@ pub fn one_of(names: &[&str]) -> Value {
 
 pub fn id(prefix: &str) -> Value {
     json!({"type": "string", "pattern": format!("^{prefix}[0-7][0-9a-hjkmnp-tv-z]{{25}}$")})
+}
+
+/// The number or the id of an order in a request.
+pub fn order_no() -> Value {
+    id("(ord_)?")
 }
 
 pub fn location_id() -> Value {

@@ -22,7 +22,7 @@ use crate::{
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
-        schema::{list, object, one_of, string},
+        schema::{about, list, object, one_of, string},
     },
     state::ApiState,
 };
@@ -159,7 +159,13 @@ pub fn schema<'a>(more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
     let codes = one_of(
         &[Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory].map(|one| one.warning("", "").code),
     );
-    object([("code", codes), ("pointer", string()), ("value", string()), ("message", string())].into_iter().chain(more))
+    let fields = [
+        ("code", about(codes, "For programs.")),
+        ("pointer", about(string(), "JSON pointer into the resource.")),
+        ("value", about(string(), "The name that is probably misspelt.")),
+        ("message", string()),
+    ];
+    object(fields.into_iter().chain(more))
 }
 
 /// Adds the field `warnings` to the schemas of the resources that can have it.

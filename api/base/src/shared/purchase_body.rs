@@ -18,7 +18,7 @@ use crate::{
     request::{check::Check, fields::Object},
     response::{
         money::Amount,
-        schema::{body, id, label, of, string, text},
+        schema::{body, currency, filled_text, id, label, money, of, string, text},
     },
     shared::{
         items::{self, Item},
@@ -34,10 +34,10 @@ pub fn purchase_fields() -> Value {
         ("items", items::lines_schema()),
         ("coupon_codes?", json!({"type": ["array", "null"], "items": label(CODE_CHARS_MAX), "maxItems": COUPONS_MAX})),
         ("address?", of("NewAddress")),
-        ("address_id?", string()),
+        ("address_id?", filled_text(CODE_CHARS_MAX)),
         ("shipping_method_id?", id(ShippingMethod::KIND.id_prefix)),
-        ("currency?", string()),
-        ("expected_total?", of("Money")),
+        ("currency?", currency()),
+        ("expected_total?", money(0)),
         ("payment_provider?", of("PaymentMethod")),
         ("queue_tokens?", json!({"type": "array", "items": string(), "maxItems": QUEUE_PASSES_MAX})),
         ("note?", text(TEXT_CHARS_MAX)),

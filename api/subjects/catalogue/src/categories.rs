@@ -16,7 +16,7 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, id, label, list, object, of, one_of, string, time},
+        schema::{about, body, id, label, list, object, of, one_of, string, time},
     },
 };
 use agora_domain::{
@@ -48,6 +48,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Lists all categories, or those directly below `parent_id`, oldest first.")
             .reads(&["parent_id", "limit", "cursor"])
+            .describes(parameter)
             .gives("CategoryPage"),
         // Before the endpoints of one category, whose paths also match this one.
         Endpoint::get("/api/v2/categories/tree", Access::Shop, "listCategoryTree", tree)
@@ -58,6 +59,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  what is below its older siblings.",
             )
             .reads(&["root_id", "limit", "cursor"])
+            .describes(parameter)
             .gives("CategoryTreePage"),
         documents::read::<Category>(ONE, "getCategory")
             .needs(Permission::CatalogRead)
@@ -82,6 +84,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogWrite)
             .about("Deletes a category that has no subcategories, if `If-Match` names its version."),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "parent_id" => about(string(), "Id of the category above the listed ones, or `null` for those at the top."),
+        "root_id" => {
+            about(id(Category::KIND.id_prefix), "The category above the listed ones. Default: the whole tree.")
+        }
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -11,7 +11,7 @@ mod skus;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -43,7 +43,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([
+    let schemas = union([
         skus::schemas(),
         product_search::schemas(),
         products::schemas(),
@@ -51,5 +51,6 @@ fn schemas() -> Value {
         price_lists::schemas(),
         prices::schemas(),
         categories::schemas(),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }

@@ -3,12 +3,12 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{cursor::now_ms, headers::Reading},
+    request::{cursor::now_ms, headers::Reading, parameters},
     response::{
         money::MoneyView,
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
-        schema::{count, list, object, of, one_of},
+        schema::{about, count, currency, filled_text, id, list, object, of, one_of, time, whole},
         time::timestamp,
     },
 };
@@ -31,8 +31,24 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogRead)
             .about("Returns the price of a SKU for a customer, with all other prices and why they do not apply.")
             .reads(&["sku_id", "customer_id", "level", "tier", "qty", "at", "currency"])
+            .describes(parameter)
             .gives("ResolvedPrice"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "sku_id" => parameters::required(about(id(SkuId::PREFIX), "The SKU to price.")),
+        "customer_id" => about(id(AccountId::PREFIX), "The buyer, whose level applies unless `level` is given."),
+        "level" => about(filled_text(PRICE_CODE_CHARS_MAX), "The code of a customer level."),
+        "tier" => about(filled_text(PRICE_CODE_CHARS_MAX), "The code of an agent tier."),
+        "qty" => {
+            parameters::with_default(about(whole(1, QUANTITY_UNITS_MAX.into()), "Units of the SKU in the order."), 1)
+        }
+        "at" => about(time(), "The time of the order. Default: now."),
+        "currency" => about(currency(), "Default: that of the shop."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

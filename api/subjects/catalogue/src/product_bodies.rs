@@ -25,7 +25,7 @@ use serde::Deserialize;
 /// the description of a picture.
 pub const PROPERTY_CHARS_MAX: usize = 200;
 /// Maximum weight of a unit: one tonne.
-const WEIGHT_G_MAX: i64 = 1_000_000;
+pub const WEIGHT_G_MAX: i64 = 1_000_000;
 
 /// `POST /products` and `PATCH /products/{product_id}`
 #[derive(Debug, Default, Deserialize)]

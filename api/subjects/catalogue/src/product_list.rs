@@ -10,18 +10,20 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
         query::Query,
     },
     response::{
         page::{self, CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
+        schema::{about, id, of},
     },
 };
 use agora_domain::{
     SkuId, Uid,
     catalogue::{Category, Product, ProductStatus},
-    document::DocumentId,
+    document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::Permission,
 };
@@ -46,8 +48,21 @@ pub fn endpoints() -> Vec<Endpoint> {
         .for_one_account()
         .about("Lists products with the lowest price and the stock of their SKUs, oldest first.")
         .reads(&["status", "status_in", "category_id", "sku_id", "q", "low", "sort", "count", "limit", "cursor"])
+        .describes(parameter)
         .gives("ProductPage");
     vec![endpoint]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status" => about(of("ProductStatus"), "Selects by status."),
+        "status_in" => parameters::statuses(&STATUSES.map(|(name, _)| name)),
+        "category_id" => about(id(Category::KIND.id_prefix), "Selects a category with all below it."),
+        "q" => parameters::search("A part of a title, a tag or a SKU code."),
+        "low" => parameters::switch(&format!("1 selects products with at most {LOW_STOCK_UNITS} available units.")),
+        "sort" => parameters::sorting(&["created_at", "-created_at", "-updated_at", "title"]),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

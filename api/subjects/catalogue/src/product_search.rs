@@ -6,18 +6,24 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
     },
     response::{
         money::MoneyView,
         page::{self, CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, id, list, object, of, one_of, string},
+        schema::{about, count, id, list, object, of, one_of, string},
         text::Text,
     },
 };
 use agora_domain::{
-    Uid, catalogue::Category, document::DocumentId, id::PrefixedId, money::AMOUNT_MINOR_MAX, people::Permission,
+    Uid,
+    catalogue::Category,
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    money::AMOUNT_MINOR_MAX,
+    people::Permission,
 };
 use agora_views::{
     ShopTables,
@@ -47,8 +53,22 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "limit",
                 "cursor",
             ])
+            .describes(parameter)
             .gives("FoundProducts"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "q" => parameters::search("Beginnings of words, or Chinese text."),
+        "category" => about(id(Category::KIND.id_prefix), "Selects a category with all below it."),
+        "price_gte" => parameters::amount("Minimum price, in minor units."),
+        "price_lte" => parameters::amount("Maximum price, in minor units."),
+        "available" => parameters::switch("1 selects products in stock."),
+        "facets" => parameters::choices(&FACETS.map(|(name, _)| name), "Counts the found products by properties."),
+        "sort" => parameters::sorting(&["relevance", "price", "-price", "-created_at", "title"]),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

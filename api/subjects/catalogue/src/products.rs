@@ -8,12 +8,13 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         headers::{self, Expected, NO_VERSION, Reading},
+        parameters,
     },
     response::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, count, hex, id, label, list, object, of, one_of, or_null, string, text},
+        schema::{body, count, hex, id, label, list, money, object, of, one_of, or_null, string, text, whole},
     },
     shared::opening_stock::check_opening_stock,
 };
@@ -34,7 +35,7 @@ use http::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::product_bodies::{PROPERTY_CHARS_MAX, ProductBody};
+use crate::product_bodies::{PROPERTY_CHARS_MAX, ProductBody, WEIGHT_G_MAX};
 
 pub const PATH: &str = "/api/v2/products";
 const ONE: &str = "/api/v2/products/{product_id}";
@@ -53,6 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Returns a product by its id or its slug.")
+            .describes(parameter)
             .gives("Product"),
         Endpoint::write(Method::PATCH, ONE, "changeProduct", patch)
             .needs(Permission::CatalogWrite)
@@ -73,10 +75,14 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+fn parameter(name: &str) -> Option<Value> {
+    (name == "product_id").then(|| parameters::like("longjing-green-tea", "The id or the slug of the product."))
+}
+
 pub fn schemas() -> Value {
     let texts = |schema: Value, max: usize| json!({"type": "array", "items": schema, "maxItems": max});
     let attributes = || json!({"type": "object", "additionalProperties": text(PROPERTY_CHARS_MAX)});
-    let slug = || json!({"type": ["string", "null"], "maxLength": SLUG_CHARS_MAX, "examples": ["longjing-green-tea"]});
+    let slug = || json!({"type": ["string", "null"], "minLength": 1, "maxLength": SLUG_CHARS_MAX, "examples": ["longjing-green-tea"]});
     let barcode = || or_null(label(CODE_CHARS_MAX));
     let fields = |title: &'static str| {
         body([
@@ -107,11 +113,11 @@ pub fn schemas() -> Value {
         "RequestedVariant": body([
             ("sku_id?", id("sku_")),
             ("code?", label(CODE_CHARS_MAX)),
-            ("price?", of("Money")),
+            ("price?", money(0)),
             ("on_hand?", json!({"type": "integer", "minimum": 0, "maximum": QUANTITY_UNITS_MAX})),
             ("options?", or_null(texts(text(PROPERTY_CHARS_MAX), OPTIONS_MAX))),
             ("barcode?", barcode()),
-            ("weight_g?", or_null(count())),
+            ("weight_g?", or_null(whole(0, WEIGHT_G_MAX))),
             ("picture?", or_null(hex(64))),
         ]),
         "ProductVariant": object([

@@ -18,7 +18,7 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, label, of},
+        schema::{about, body, boolean, filled_text, label, money},
     },
     shared::sku_view::{self, SkuView},
 };
@@ -52,14 +52,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Sku"),
         Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code).needs(Permission::CatalogRead).for_one_account()
             .about("Returns the SKU with the given code.")
+            .describes(parameter)
             .gives("Sku"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "code").then(|| about(filled_text(CODE_CHARS_MAX), "The `sku_code`."))
 }
 
 pub fn schemas() -> Value {
     let mut patch = body([
         ("name?", label(NAME_CHARS_MAX)),
-        ("price?", of("Money")),
+        ("price?", money(0)),
         ("sellable?", boolean()),
         ("listed?", boolean()),
     ]);
@@ -68,7 +73,7 @@ pub fn schemas() -> Value {
         "NewSku": body([
             ("sku_code", label(CODE_CHARS_MAX)),
             ("name", label(NAME_CHARS_MAX)),
-            ("price", of("Money")),
+            ("price", money(0)),
             ("sellable?", boolean()),
         ]),
         "SkuPatch": patch,

@@ -19,7 +19,7 @@ use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::cluster::{NewMember, node_of, refused};
+use crate::cluster::{NewMember, member_parameter, node_of, refused};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -28,6 +28,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Corrects the addresses of a member, even if there is no leader. `http` is unchanged if it is missing.",
             )
+            .describes(member_parameter)
             .takes("NewMemberAddress")
             .gives("MemberAddress"),
     ]

@@ -13,7 +13,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, hex, list, object, string, time},
+        schema::{about, boolean, count, hex, list, object, string, time},
         time::Time,
     },
 };
@@ -38,22 +38,30 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/cluster/backups/{name}/verify", "verifyBackup", verify)
             .needs(Permission::ClusterWrite)
             .about("Reads a whole backup and compares it with its digest.")
+            .describes(parameter)
             .may_take("Nothing")
             .gives("BackupCheck"),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", delete)
             .needs(Permission::ClusterWrite)
             .about("Deletes a backup.")
+            .describes(parameter)
             .gives("Backups"),
         Endpoint::get("/api/v2/cluster/snapshots", Access::Admin, "listSnapshots", snapshots)
             .needs(Permission::ClusterRead)
             .about("Lists the backups with fewer fields than listBackups.")
+            .replaced_by("GET /api/v2/cluster/backups")
             .gives("Snapshots"),
         Endpoint::act(Method::POST, "/api/v2/cluster/snapshots", "createSnapshot", create_snapshot)
             .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, like createBackup.")
+            .replaced_by("POST /api/v2/cluster/backups")
             .may_take("Nothing")
             .makes("Snapshot"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "name").then(|| about(string(), "The `name` of a backup on this node."))
 }
 
 pub fn schemas() -> Value {

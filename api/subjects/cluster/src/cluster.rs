@@ -51,14 +51,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/members/{id}", Access::Admin, "getMember", member)
             .needs(Permission::ClusterRead)
             .about("Returns a member of the cluster.")
+            .describes(member_parameter)
             .gives("Member"),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/members/{id}", "removeMember", remove)
             .needs(Permission::ClusterWrite)
             .about("Removes a node from the cluster. Rejected if the cluster would lose its quorum.")
+            .describes(member_parameter)
             .gives("ClusterStatus"),
         Endpoint::act(Method::POST, "/api/v2/cluster/members/{id}/promote", "promoteMember", promote)
             .needs(Permission::ClusterWrite)
             .about("Promotes a learner that has caught up to a voter.")
+            .describes(member_parameter)
             .may_take("Nothing")
             .gives("ClusterStatus"),
         Endpoint::act(Method::POST, "/api/v2/cluster/leader/transfer", "transferLeader", transfer)
@@ -67,6 +70,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_take("Transfer")
             .gives("ClusterStatus"),
     ]
+}
+
+pub(crate) fn member_parameter(name: &str) -> Option<Value> {
+    (name == "id").then(|| json!({"type": "integer", "minimum": 1, "description": "The id of the node."}))
 }
 
 pub fn schemas() -> Value {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    request::parameters,
     response::{
         problem::{ApiResult, Code, Details, Problem, Success},
         reply::Reply,
@@ -33,8 +34,15 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/healthz", Access::Open, "healthz", health)
             .about("Returns the state of the node in detail, always with status 200.")
             .reads(&["verbose"])
+            .describes(parameter)
             .gives("Healthz"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "verbose").then(|| {
+        parameters::like("1", "With any value, adds the term, the log indexes and the state of clock and quorum.")
+    })
 }
 
 pub fn schemas() -> Value {

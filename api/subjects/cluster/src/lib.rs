@@ -8,7 +8,7 @@ mod upgrade;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -29,5 +29,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([cluster::schemas(), addresses::schemas(), backups::schemas(), upgrade::schemas(), health::schemas()])
+    let schemas =
+        union([cluster::schemas(), addresses::schemas(), backups::schemas(), upgrade::schemas(), health::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }

@@ -21,11 +21,11 @@ use agora_api_base::{
         revocation,
     },
     endpoint::{Call, Endpoint},
-    request::headers::Reading,
+    request::{headers::Reading, parameters},
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
-        schema::{self, count, object, one_of, open_object, string, time},
+        schema::{self, about, count, object, one_of, open_object, string, time, whole},
         text::{Text, Trace},
         time::Time,
     },
@@ -48,7 +48,7 @@ use tokio::time::Instant;
 
 /// Default number of events on a page. A page may have more, because its last log entry is returned
 /// whole.
-pub const EVENTS_DEFAULT: usize = 100;
+const EVENTS_DEFAULT: usize = 100;
 /// Maximum number of events that a request may ask for.
 pub const EVENTS_MAX: usize = 1_000;
 /// Maximum number of event types in one request.
@@ -104,9 +104,34 @@ pub fn endpoints() -> Vec<Endpoint> {
                  continue from `next_after`.",
             )
             .reads(&["after", "limit", "wait", "types", "actor", "lineage"])
-            .describes(|name| (name == "actor").then(actor_schema))
+            .describes(parameter)
             .gives("Changes"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "after" => parameters::with_default(
+            about(count(), "`next_after` of the previous page: the log index after which events are returned."),
+            0,
+        ),
+        "limit" => parameters::with_default(
+            about(
+                whole(1, EVENTS_MAX as i64),
+                "Number of events. A page can be longer, because entries are not divided.",
+            ),
+            EVENTS_DEFAULT,
+        ),
+        "wait" => parameters::wait("0s", "Time to wait for an event, if there is none."),
+        "types" => parameters::like("order.order.paid", "Event types, separated by commas. Default: all."),
+        "actor" => actor_schema(),
+        "lineage" => json!({
+            "type": "string",
+            "pattern": "^([0-9a-f]{32})?$",
+            "description": "The `lineage` of the previous page. 410 if the cluster has a different history now.",
+        }),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -5,7 +5,7 @@ pub mod changes;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -29,5 +29,6 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([changes::schemas(), audit::schemas()])
+    let schemas = union([changes::schemas(), audit::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }

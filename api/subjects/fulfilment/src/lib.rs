@@ -8,7 +8,7 @@ mod shipments;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
@@ -35,7 +35,8 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([shipments::schemas(), aftersales::schemas(), carriers::schemas()])
+    let schemas = union([shipments::schemas(), aftersales::schemas(), carriers::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn start(api: &ApiState) {

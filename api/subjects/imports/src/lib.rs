@@ -7,7 +7,7 @@ mod jobs;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -28,5 +28,6 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([imports::schemas(), exports::schemas()])
+    let schemas = union([imports::schemas(), exports::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }

@@ -5,7 +5,7 @@ pub mod orders;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -30,11 +30,12 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([
+    let schemas = union([
         buyers::carts::schemas(),
         buyers::cart_view::schemas(),
         buyers::checkout::schemas(),
         orders::place::schemas(),
         orders::schemas(),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }

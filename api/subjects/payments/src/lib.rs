@@ -10,7 +10,7 @@ mod reversals;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
@@ -43,13 +43,14 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([
+    let schemas = union([
         payments::schemas(),
         refunds::schemas(),
         reversals::schemas(),
         reconciliations::schemas(),
         ledger::schemas(),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn start(api: &ApiState) {

@@ -10,13 +10,14 @@ use agora_api_base::{
         check::Check,
         cursor::{Cursor, now_s},
         headers::{self, Reading},
+        parameters,
         query::Query,
     },
     response::{
         page::{self, PageView},
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{self, body, count, id, label, object, one_of, string, time},
+        schema::{self, about, body, count, id, label, object, one_of, string, time},
         text::Text,
         time::Time,
     },
@@ -51,6 +52,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Lists accounts, oldest first.")
             .reads(&["q", "kind", "limit", "cursor"])
+            .describes(parameter)
             .gives("AccountPage"),
         Endpoint::get("/api/v2/accounts/{account_id}", Access::Shop, "getAccount", read)
             .needs(Permission::CustomersRead)
@@ -58,6 +60,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns an account.")
             .gives("Account"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "q" => parameters::search("An id, or a part of a name."),
+        "kind" => about(one_of(&["customer", "house"]), "Selects by kind."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

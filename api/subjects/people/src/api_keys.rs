@@ -17,7 +17,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
-    people::{ApiKey, PERMISSIONS_MAX, Permission, Permissions},
+    people::{ApiKey, Permission, Permissions},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::Method;
@@ -59,7 +59,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     let account = || id(AccountId::PREFIX);
-    let permissions = || json!({"type": "array", "items": of("Permission"), "maxItems": PERMISSIONS_MAX});
+    let permissions = || json!({"type": "array", "items": of("Permission"), "minItems": 1});
     let or_null = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
     let key = documents::schema::<ApiKey>(object([
         ("name", string()),

@@ -18,13 +18,14 @@ use agora_api_base::{
         cursor::{Cursor, now_s},
         fields::{nullable, present},
         headers::Reading,
+        parameters,
     },
     response::{
         money::MoneyView,
         page::{self, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{self, body, code, count, id, object, of, one_of, or_null, string, time},
+        schema::{self, about, body, code, count, id, object, of, one_of, or_null, string, time},
         text::Text,
         time::Time,
     },
@@ -62,6 +63,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Lists accounts with the number and the value of their orders, by default the newest first.")
             .reads(&["q", "kind", "sort", "count", "limit", "cursor"])
+            .describes(parameter)
             .gives("CustomerPage"),
         Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
             .needs(Permission::CustomersRead)
@@ -84,6 +86,15 @@ pub fn endpoints() -> Vec<Endpoint> {
         .may_take("Nothing")
         .gives("CustomerPassword"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "q" => parameters::search("An id, a part of a name, or a whole e-mail address or telephone number."),
+        "kind" => about(one_of(&["customer", "house"]), "Selects by kind."),
+        "sort" => parameters::sorting(&["-created_at", "created_at", "-last_order_at", "-spent"]),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

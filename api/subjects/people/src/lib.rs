@@ -17,7 +17,7 @@ mod wrong_passwords;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
@@ -61,7 +61,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([
+    let schemas = union([
         accounts::schemas(),
         customers::schemas(),
         buyers::schemas(),
@@ -71,7 +71,8 @@ fn schemas() -> Value {
         staff::schemas(),
         sessions::schemas(),
         api_keys::schemas(),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -10,12 +10,12 @@ use agora_api_base::{
         page,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{id, object, one_of, string, time},
+        schema::{about, id, object, one_of, string, time},
     },
 };
 use agora_domain::{
     Document,
-    document::{DocumentId, ListKey},
+    document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     people::{Permission, Session, SessionDocument, SessionEnd, SessionStatus, Staff},
 };
@@ -31,6 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StaffRead)
             .about("Lists the sessions of all staff, or of one member, oldest first.")
             .reads(&["staff_id", "limit", "cursor"])
+            .describes(parameter)
             .gives("SessionPage"),
         Endpoint::get(ONE, Access::Shop, "getSession", read)
             .needs(Permission::StaffRead)
@@ -40,6 +41,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StaffWrite)
             .about("Ends a session, if `If-Match` names its version. Use `*` for any version."),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "staff_id").then(|| about(id(Staff::KIND.id_prefix), "Selects the sessions of one member of staff."))
 }
 
 pub fn schemas() -> Value {

@@ -8,6 +8,7 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse_or_empty},
         check::Check,
+        parameters,
     },
     response::{
         page,
@@ -39,6 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Lists the credits to wallets that have needed approval, newest first.")
             .reads(&["status_in", "limit", "cursor"])
+            .describes(parameter)
             .gives("WalletCreditPage"),
         documents::read::<WalletCredit>("/api/v2/wallet-credits/{wallet_credit_id}", "getWalletCredit")
             .needs(Permission::CustomersRead)
@@ -53,6 +55,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Rejects a credit that waits for approval.")
             .may_take("CreditRejection"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "status_in").then(|| parameters::statuses(&CreditStatus::ALL.map(CreditStatus::as_str)))
 }
 
 pub fn schemas() -> Value {

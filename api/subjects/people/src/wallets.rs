@@ -14,7 +14,7 @@ use agora_api_base::{
         money::{Amount, MoneyView},
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, count, id, list, object, of, string, text},
+        schema::{about, body, count, currency, id, list, object, of, string, text},
         text::Text,
     },
 };
@@ -36,6 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Returns the wallets of an account. `currency` selects the amounts at the top level.")
             .reads(&["currency"])
+            .describes(parameter)
             .gives("Wallet"),
         Endpoint::write(Method::POST, "/api/v2/wallets/{account_id}/adjust", "adjustWallet", adjust)
             .needs(Permission::WalletsWrite)
@@ -44,6 +45,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Wallet")
             .may_accept("WalletCredit"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "currency").then(|| {
+        about(currency(), "The wallet that `balance`, `held` and `available` describe. Default: the only one.")
+    })
 }
 
 pub fn schemas() -> Value {

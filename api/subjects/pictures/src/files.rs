@@ -12,10 +12,11 @@ use agora_api_base::{
         headers,
     },
     response::{
+        descriptions::described,
         page,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, count, hex, id, object, one_of, string, text},
+        schema::{about, body, count, hex, id, object, one_of, string, text},
     },
 };
 use agora_domain::{
@@ -46,6 +47,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  the shop downloads it. The same picture is always the same file.",
             )
             .reads(&["name"])
+            .describes(parameter)
             .takes("PictureAddress")
             .takes_file()
             .makes("File"),
@@ -61,8 +63,13 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+fn parameter(name: &str) -> Option<Value> {
+    (name == "name")
+        .then(|| about(text(FILE_NAME_CHARS_MAX), "The name of the file, unless the picture is known already."))
+}
+
 pub fn schemas() -> Value {
-    json!({
+    let schemas = json!({
         "File": documents::schema::<MediaFile>(object([
             ("hash", hex(64)),
             ("name", string()),
@@ -74,7 +81,8 @@ pub fn schemas() -> Value {
         ])),
         "FilePage": page::schema("File"),
         "PictureAddress": body([("url", text(URL_CHARS_MAX)), ("name?", text(FILE_NAME_CHARS_MAX))]),
-    })
+    });
+    described(schemas, include_str!("descriptions.txt"))
 }
 
 /// `GET /files`, without the photos of buyers.

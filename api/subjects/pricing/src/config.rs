@@ -115,8 +115,8 @@ fn tax_fields() -> Vec<FormField> {
         optional("starts_at", FieldType::Start),
         optional("ends_at", FieldType::End),
     ]);
-    let class = vec![required("code", FieldType::Text(STANDARD_TAX_CLASS)), several("rates", rate)];
-    vec![required("classes", FieldType::Object(class).list())]
+    let class = vec![required("code", FieldType::Line(STANDARD_TAX_CLASS)), several("rates", rate).items(0..=500)];
+    vec![required("classes", FieldType::Object(class).list()).items(0..=50)]
 }
 
 async fn read_tax(call: Call) -> ApiResult<Reply> {

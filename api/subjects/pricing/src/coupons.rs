@@ -16,12 +16,13 @@ use agora_api_base::{
         check::Check,
         cursor::now_ms,
         headers::Reading,
+        parameters,
     },
     response::{
         page,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, id, label, object, one_of, or_null, string, text, time},
+        schema::{about, body, boolean, id, label, object, one_of, or_null, string, text, time},
     },
     shared::approvals::approval_rules,
 };
@@ -57,23 +58,37 @@ pub fn endpoints() -> Vec<Endpoint> {
         .for_one_account()
         .about("Lists coupons, oldest first. With `status_in`, a page may be short although more follow.")
         .reads(&["limit", "cursor", "customer_id", "batch", "status_in"])
+        .describes(parameter)
         .gives("CouponPage"),
         Endpoint::get("/api/v2/me/coupons", Access::Customer, "listMyCoupons", async |call: Call| {
             list_coupons(&call, call.caller.account).await
         })
         .about("Lists the customer's coupons.")
         .reads(&["status_in", "limit", "cursor"])
+        .describes(parameter)
         .gives("CouponPage"),
         Endpoint::get("/api/v2/coupons/{code}", Access::Shop, "getCoupon", read)
             .needs(Permission::PromotionsRead)
             .about("Returns a coupon.")
+            .describes(parameter)
             .gives("Coupon"),
         Endpoint::write(Method::POST, "/api/v2/coupons/{code}/revoke", "revokeCoupon", revoke)
             .needs(Permission::PromotionsWrite)
             .about("Revokes a coupon that is available.")
+            .describes(parameter)
             .may_take("CouponRevocation")
             .gives("Coupon"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "code" => parameters::like("NEW50-7K3F9Q2M", "The code of the coupon, in any case."),
+        "customer_id" => about(id(AccountId::PREFIX), "Selects the coupons of one customer."),
+        "batch" => parameters::like("NEW50", "Selects by the code of the batch, in any case."),
+        "status_in" => parameters::statuses(STATUSES),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

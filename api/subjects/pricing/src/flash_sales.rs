@@ -98,7 +98,7 @@ fn fields() -> Vec<FormField> {
         optional("starts_at", FieldType::Start),
         optional("ends_at", FieldType::End),
         flag("queue"),
-        optional("admissions_per_second", FieldType::POSITIVE_COUNT),
+        optional("admissions_per_second", FieldType::Whole(1..=100_000)),
         status(),
         optional("released_on_cancel", FieldType::Flag),
     ]

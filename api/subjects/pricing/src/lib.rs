@@ -13,7 +13,7 @@ mod sku_policies;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -49,7 +49,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([
+    let schemas = union([
         quotes::schemas(),
         simulator::schemas(),
         promotions::schemas(),
@@ -59,5 +59,6 @@ fn schemas() -> Value {
         shipping::schemas(),
         config::schemas(),
         sku_policies::schemas(),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }

@@ -24,7 +24,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Money, SkuId, Uid,
-    catalogue::{Category, Product},
+    catalogue::{Category, LIST_CUSTOMERS_MAX, LIST_PRICES_MAX, Product},
     id::PrefixedId,
     people::Permission,
     pricing::{CatalogueTree, CheckedRule, Promotion, PromotionType, conflicts},
@@ -83,9 +83,9 @@ const FORM: Form<Promotion> = Form::new(fields, checked).checking_changes(check_
 fn fields() -> Vec<FormField> {
     let scope = FieldType::Object(vec![
         several("sku_ids", FieldType::SKU),
-        several("category_ids", FieldType::document::<Category>()),
+        several("category_ids", FieldType::document::<Category>()).items(0..=100),
         several("except_sku_ids", FieldType::SKU),
-        several("except_category_ids", FieldType::document::<Category>()),
+        several("except_category_ids", FieldType::document::<Category>()).items(0..=100),
         optional("all", FieldType::Flag),
     ]);
     let percentage = FieldType::Whole(1..=10_000);
@@ -107,11 +107,11 @@ fn fields() -> Vec<FormField> {
         preset("scope", scope.clone(), json!({})),
         optional("starts_at", FieldType::Start),
         optional("ends_at", FieldType::End),
-        several("customer_levels", FieldType::Code),
-        several("agent_tiers", FieldType::Code),
+        several("customer_levels", FieldType::Code).items(0..=LIST_CUSTOMERS_MAX),
+        several("agent_tiers", FieldType::Code).items(0..=LIST_CUSTOMERS_MAX),
         optional("stage", FieldType::Choice(&["PRESALE", "PRICE", "ITEM", "ORDER", "GIFT", "SHIPPING"])),
         preset("priority", FieldType::Whole(i32::MIN.into()..=i32::MAX.into()), 0),
-        optional("stack_group", FieldType::Text("seasonal")),
+        optional("stack_group", FieldType::Line("seasonal")),
         flag("exclusive"),
         flag("needs_coupon"),
         flag("goes_first"),
@@ -125,7 +125,7 @@ fn fields() -> Vec<FormField> {
         optional("unit_min_minor", FieldType::POSITIVE_AMOUNT),
         optional("except_components", FieldType::Flag),
         optional("each", FieldType::Flag),
-        optional("prices", per_sku(&[required("price_minor", FieldType::PRICE)])),
+        optional("prices", per_sku(&[required("price_minor", FieldType::PRICE)])).items(0..=LIST_PRICES_MAX),
         optional("buy_quantity", FieldType::QUANTITY),
         optional("get_quantity", FieldType::QUANTITY),
         optional("get_off_bps", percentage),
@@ -133,12 +133,13 @@ fn fields() -> Vec<FormField> {
         optional("times_max", FieldType::COUNT),
         optional("allocation", FieldType::Choice(&["SPREAD", "GET_LINES"])),
         optional("covers", FieldType::Choice(&["PARCEL", "ITS_LINES"])),
-        optional("tiers", FieldType::Object(tier.clone()).list()),
+        optional("tiers", FieldType::Object(tier.clone()).list()).items(0..=20),
         optional("repeat", FieldType::Flag),
         optional(
             "gifts",
             per_sku(&[preset("quantity", FieldType::QUANTITY, 1), optional("value_minor", FieldType::PRICE)]),
-        ),
+        )
+        .items(0..=10),
         optional("gift_is_kept", FieldType::Flag),
         optional("minimum_after_coupons", FieldType::Flag),
         optional("deposit_minor", FieldType::POSITIVE_AMOUNT),

@@ -78,7 +78,7 @@ const TEMPLATE_FORM: Form<ShippingTemplate> = Form::new(template_fields, without
 
 fn template_fields() -> Vec<FormField> {
     let zone = FieldType::Object(vec![
-        required("regions", FieldType::Text("CN-54").list()),
+        required("regions", FieldType::Text("CN-54").list()).items(1..=300),
         preset("first", FieldType::COUNT, 0),
         required("first_fee_minor", FieldType::PRICE),
         optional("step", FieldType::POSITIVE_COUNT),
@@ -90,8 +90,8 @@ fn template_fields() -> Vec<FormField> {
         required("code", FieldType::Code),
         required("by", FieldType::Choice(&["WEIGHT", "QUANTITY"])),
         currency(),
-        preset("tax_class", FieldType::Text(STANDARD_TAX_CLASS), STANDARD_TAX_CLASS),
-        required("zones", zone.list()),
+        preset("tax_class", FieldType::Line(STANDARD_TAX_CLASS), STANDARD_TAX_CLASS),
+        required("zones", zone.list()).items(1..=100),
         optional("tax_like_goods", FieldType::Flag),
     ]
 }
@@ -103,7 +103,7 @@ fn method_fields() -> Vec<FormField> {
         required("code", FieldType::Code),
         name(),
         required("template_id", FieldType::document::<ShippingTemplate>()),
-        optional("carrier", FieldType::Text("manual")),
+        optional("carrier", FieldType::Line("manual")),
         status(),
     ]
 }

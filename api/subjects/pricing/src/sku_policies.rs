@@ -52,7 +52,7 @@ fn fields() -> Vec<FormField> {
         optional("purchase_cap_per_user", FieldType::COUNT),
         optional("backorder_cap", FieldType::COUNT),
         optional("presale_quota", FieldType::COUNT),
-        several("bundle", FieldType::Object(component)),
+        several("bundle", FieldType::Object(component)).items(0..=BUNDLE_COMPONENTS_MAX),
     ]
 }
 

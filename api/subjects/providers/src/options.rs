@@ -4,7 +4,7 @@ use std::fmt;
 
 use agora_api_base::{
     request::check::Check,
-    response::schema::{body, boolean, count, list, of},
+    response::schema::{body, boolean, list, of, whole},
 };
 use agora_domain::{
     money::AMOUNT_MINOR_MAX,
@@ -14,9 +14,10 @@ use agora_domain::{
 use serde_json::{Value, json};
 
 pub fn schemas() -> Value {
+    let scenes = json!({"type": "array", "items": of("PaymentScene"), "minItems": 1});
     json!({
-        "AccountOptions": body([("scenes?", list("PaymentScene")), ("huabei?", list("HuabeiPlan")), ("order_codes?", boolean())]),
-        "HuabeiPlan": body([("months", of("HuabeiMonths")), ("interest_free?", boolean()), ("min_minor?", count())]),
+        "AccountOptions": body([("scenes?", scenes), ("huabei?", list("HuabeiPlan")), ("order_codes?", boolean())]),
+        "HuabeiPlan": body([("months", of("HuabeiMonths")), ("interest_free?", boolean()), ("min_minor?", whole(0, AMOUNT_MINOR_MAX))]),
     })
 }
 

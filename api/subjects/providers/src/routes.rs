@@ -13,6 +13,7 @@ use agora_api_base::{
         headers::{self, Reading},
     },
     response::{
+        descriptions::described,
         page,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
@@ -136,12 +137,13 @@ pub fn schemas() -> Value {
         ]),
         "ProviderAccountCheck": object([("accepted", boolean())]),
     });
-    merge([
+    let schemas = merge([
         shared,
         options::schemas(),
         schemas_of::<PaymentMethod>(&PAYMENTS, string()),
         schemas_of::<CarrierService>(&CARRIERS, or_null(string())),
-    ])
+    ]);
+    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn schemas_of<S: ServiceFamily>(routes: &AccountRoutes, callback_url: Value) -> Value {

@@ -6,7 +6,7 @@ mod warning_list;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
@@ -27,5 +27,6 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([reports::schemas(), warning_list::schemas(), search::schemas()])
+    let schemas = union([reports::schemas(), warning_list::schemas(), search::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }

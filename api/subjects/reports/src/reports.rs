@@ -10,12 +10,13 @@ use agora_api_base::{
     request::{
         cursor::{now_ms, now_s},
         headers::Reading,
+        parameters,
     },
     response::{
         money::MoneyView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, count, id, list, object, of, one_of, string, time},
+        schema::{about, boolean, count, id, list, object, of, one_of, string, time},
         text::Text,
         time::{ShopZone, Time},
     },
@@ -49,12 +50,25 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .about("Returns orders, revenue and best sellers of a period up to now, compared with one week earlier.")
             .reads(&["span"])
+            .describes(parameter)
             .gives("LiveSales"),
         Endpoint::get("/api/v2/reports/tasks", Access::Shop, "getTasks", tasks)
             .needs(Permission::SettingsRead)
             .about("Returns how many orders, cases, refunds, credits and SKUs wait for somebody.")
             .gives("Tasks"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "span").then(|| {
+        parameters::with_default(
+            about(
+                one_of(&ReportSpan::ALL.map(|(name, _)| name)),
+                "The period, which is compared with that of a week earlier.",
+            ),
+            "day",
+        )
+    })
 }
 
 pub fn schemas() -> Value {

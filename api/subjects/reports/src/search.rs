@@ -3,7 +3,7 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::headers::Reading,
+    request::{headers::Reading, parameters},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
@@ -26,8 +26,13 @@ pub fn endpoints() -> Vec<Endpoint> {
                  read them.",
             )
             .reads(&["q", "limit"])
+            .describes(parameter)
             .gives("SearchResults"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "q").then(|| parameters::search("A part of a number, a code or a name."))
 }
 
 pub fn schemas() -> Value {

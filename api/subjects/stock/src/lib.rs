@@ -8,7 +8,7 @@ mod transfers;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::schema::union,
+    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
@@ -29,7 +29,8 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    union([stock::schemas(), reservations::schemas(), transfers::schemas(), stock_control::schemas()])
+    let schemas = union([stock::schemas(), reservations::schemas(), transfers::schemas(), stock_control::schemas()]);
+    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -9,6 +9,7 @@ use agora_api_base::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         fields::{Object, Whole},
+        parameters,
     },
     response::{
         page,
@@ -50,6 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists reservations, newest first.")
             .reads(&["status_in", "owner", "sku_id", "limit", "cursor"])
+            .describes(parameter)
             .gives("ReservationPage"),
         documents::read::<Reservation>(ONE, "getReservation")
             .needs(Permission::StockRead)
@@ -80,6 +82,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         .may_take("Nothing")
         .gives("Reservation"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&ReservationStatus::ALL.map(ReservationStatus::as_str)),
+        "owner" => parameters::like("till-1", "Selects by `owner`."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -19,12 +19,16 @@ use agora_domain::{
 use serde_json::{Value, json};
 
 use crate::response::{
+    descriptions,
     problem::{ApiResult, Problem},
     schema,
 };
 
 /// Maximum of a limit on uses, coupons or units.
 const COUNT_MAX: i64 = 1_000_000_000;
+
+/// Maximum number of items in any list. Each may cost a read.
+pub(super) const LIST_ITEMS_MAX: usize = 1_000;
 
 pub const STATUSES: &[&str] = &["ACTIVE", "PAUSED"];
 
@@ -38,6 +42,8 @@ pub enum FieldType {
     Choice(&'static [&'static str]),
     Currency,
     TimeZone,
+    /// One line of the length of a code, with an example.
+    Line(&'static str),
     /// Any other text, with an example.
     Text(&'static str),
     /// The start of a window: a time, or its first day.
@@ -90,12 +96,15 @@ impl FieldType {
         let described = |description: &str| json!({"type": "string", "description": description});
         match self {
             Self::Flag => schema::boolean(),
-            Self::Whole(range) => json!({"type": "integer", "minimum": range.start(), "maximum": range.end()}),
+            Self::Whole(range) => schema::whole(*range.start(), *range.end()),
             Self::Code => schema::code(PRICE_CODE_CHARS_MAX),
             Self::Name => schema::label(NAME_CHARS_MAX),
             Self::Choice(names) => schema::one_of(names),
-            Self::Currency => json!({"type": "string", "pattern": "^[A-Z]{3}$"}),
+            Self::Currency => schema::currency(),
             Self::TimeZone => described("IANA name, such as Asia/Shanghai."),
+            Self::Line(example) => {
+                json!({"type": "string", "minLength": 1, "maxLength": PRICE_CODE_CHARS_MAX, "examples": [example]})
+            }
             Self::Text(example) => json!({"type": "string", "examples": [example]}),
             Self::Start | Self::End if purpose == SchemaPurpose::Response => schema::time(),
             Self::Start => described("A time, or a date in the time zone of the shop: the first day."),
@@ -105,7 +114,7 @@ impl FieldType {
             Self::List(item) => {
                 // A patch replaces a list as a whole.
                 let items = item.schema(if purpose == SchemaPurpose::Patch { SchemaPurpose::New } else { purpose });
-                json!({"type": "array", "items": items})
+                json!({"type": "array", "items": items, "maxItems": LIST_ITEMS_MAX})
             }
             Self::Object(fields) => form_schema(fields, purpose),
         }
@@ -133,15 +142,28 @@ pub struct FormField {
     pub when_missing: WhenMissing,
     /// Whether the field keeps the value with which the rule was created.
     pub is_fixed: bool,
+    /// The number of items that the domain accepts in a list.
+    items: Option<RangeInclusive<usize>>,
+    description: Option<&'static str>,
 }
 
 impl FormField {
     pub fn new(name: &'static str, accepts: FieldType, when_missing: WhenMissing) -> Self {
-        Self { name, accepts, when_missing, is_fixed: false }
+        Self { name, accepts, when_missing, is_fixed: false, items: None, description: None }
     }
 
     pub fn fixed(self) -> Self {
         Self { is_fixed: true, ..self }
+    }
+
+    /// States in the schemas how many items the domain accepts in this list.
+    pub fn items(self, items: RangeInclusive<usize>) -> Self {
+        Self { items: Some(items), ..self }
+    }
+
+    /// Describes the field in all schemas of the form.
+    pub fn about(self, description: &'static str) -> Self {
+        Self { description: Some(description), ..self }
     }
 }
 
@@ -168,15 +190,16 @@ pub fn several(name: &'static str, item: FieldType) -> FormField {
 }
 
 pub fn name() -> FormField {
-    FormField::new("name", FieldType::Name, WhenMissing::Code)
+    FormField::new("name", FieldType::Name, WhenMissing::Code).about("Default: the code.")
 }
 
 pub fn currency() -> FormField {
     FormField::new("currency", FieldType::Currency, WhenMissing::ShopCurrency)
+        .about("The currency of its amounts. Default: that of the shop.")
 }
 
 pub fn status() -> FormField {
-    preset("status", FieldType::Choice(STATUSES), "ACTIVE")
+    preset("status", FieldType::Choice(STATUSES), "ACTIVE").about("A paused rule applies to no new order.")
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -191,6 +214,13 @@ pub fn form_schema(fields: &[FormField], purpose: SchemaPurpose) -> Value {
     let mut required = Vec::new();
     for field in fields {
         let mut schema = field.accepts.schema(purpose);
+        if let Some(items) = &field.items {
+            schema["minItems"] = json!(items.start());
+            schema["maxItems"] = json!(items.end());
+        }
+        if let Some(description) = field.description {
+            descriptions::add(&mut schema, description);
+        }
         if matches!(field.when_missing, WhenMissing::Nothing | WhenMissing::Limit(_)) {
             schema = schema::or_null(schema);
         }

@@ -12,7 +12,7 @@ use agora_domain::{
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::form::{FieldType, FormField, WhenMissing};
+use super::form::{FieldType, FormField, LIST_ITEMS_MAX, WhenMissing};
 use crate::{
     request::{body::pointer_step, check::Check, fields::Whole},
     response::{
@@ -20,9 +20,6 @@ use crate::{
         time::{ShopZone, time_span},
     },
 };
-
-/// Maximum number of items in any list. Each may cost a read.
-const LIST_ITEMS_MAX: usize = 1_000;
 
 /// How clients write a kind of documents.
 pub struct Form<T> {
@@ -151,7 +148,7 @@ impl RuleReader<'_> {
                 Err(_) => self.wrong_type(at, "a whole number"),
             },
             (_, None) => self.wrong_type(at, "a string"),
-            (FieldType::Code | FieldType::Name | FieldType::Text(_), Some(_)) => given.clone(),
+            (FieldType::Code | FieldType::Name | FieldType::Line(_) | FieldType::Text(_), Some(_)) => given.clone(),
             (FieldType::Currency, Some(text)) => self.check.currency(here, text).map(|code| code.to_string()).into(),
             (FieldType::TimeZone, Some(text)) => self.check.time_zone(here, text).into(),
             (FieldType::Duration, Some(text)) => {

@@ -18,7 +18,7 @@ use crate::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
-    request::headers::Reading,
+    request::{headers::Reading, parameters},
     response::{
         page,
         problem::{ApiResult, Success},
@@ -104,6 +104,7 @@ pub fn list<T: DocumentBody>(
         documents::page::<T, _>(&call, ListKey::ALL, show).await
     });
     let can_pause = (form.fields)().iter().any(|field| field.name == "status");
+    let endpoint = endpoint.describes(|name| (name == "status_in").then(|| parameters::statuses(STATUSES)));
     endpoint.reads(if can_pause { &["limit", "cursor", "status_in"] } else { &["limit", "cursor"] })
 }
 

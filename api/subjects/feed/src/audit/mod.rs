@@ -18,6 +18,7 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
         query::Query,
     },
     response::{
@@ -59,11 +60,11 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 fn parameter(name: &str) -> Option<Value> {
-    let topics = AuditTopic::ALL.map(AuditTopic::as_str).join(", ");
+    let topics = AuditTopic::ALL.map(AuditTopic::as_str);
     match name {
         "actor" => Some(actor_schema()),
         "object" => Some(json!({"type": "string", "description": "The id of any object, or an order number."})),
-        "topic_in" => Some(json!({"type": "string", "description": format!("Some of {topics}, separated by commas.")})),
+        "topic_in" => Some(parameters::choices(&topics, "Selects what staff and programs did, by topic.")),
         _ => None,
     }
 }

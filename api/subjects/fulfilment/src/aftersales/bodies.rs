@@ -10,7 +10,7 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, boolean, hex, id, of, string, text},
+        schema::{body, boolean, filled_text, hex, id, money, of, order_no, whole},
     },
     shared::items::ITEMS_MAX,
 };
@@ -25,16 +25,19 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 pub fn schemas() -> Value {
-    let positive = || json!({"type": "integer", "minimum": 1});
-    let line = body([("line_id", positive()), ("quantity", positive()), ("exchange_sku_id?", id("sku_"))]);
+    let line = body([
+        ("line_id", whole(1, ITEMS_MAX as i64)),
+        ("quantity", whole(1, QUANTITY_UNITS_MAX.into())),
+        ("exchange_sku_id?", id("sku_")),
+    ]);
     json!({
         "NewAftersale": body([
-            ("order_no", string()),
+            ("order_no", order_no()),
             ("type", of("CaseType")),
             ("lines", json!({"type": "array", "items": line, "minItems": 1, "maxItems": CASE_LINES_MAX})),
-            ("reason", text(TEXT_CHARS_MAX)),
+            ("reason", filled_text(TEXT_CHARS_MAX)),
             ("evidence?", of("Evidence")),
-            ("amount?", of("Money")),
+            ("amount?", money(1)),
             ("shipped?", boolean()),
             ("ignore_window?", boolean()),
         ]),

@@ -12,9 +12,13 @@ mod writes;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::Endpoint,
-    response::schema::merge,
+    request::parameters,
+    response::schema::{about, merge, order_no},
 };
-use agora_domain::{aftersales::CaseStep, people::Permission};
+use agora_domain::{
+    aftersales::{CaseStatus, CaseStep, CaseType},
+    people::Permission,
+};
 use http::Method;
 use serde_json::Value;
 
@@ -39,6 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .about("Stores a photo for a case of an order, scaled down and without metadata. The body is the picture.")
             .reads(&["order_no"])
+            .describes(photo_parameter)
             .takes_file()
             .makes("CasePhoto"),
         Endpoint::write(Method::POST, PATH, "createAftersale", writes::open)
@@ -54,6 +59,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Lists after-sales cases. Buyers see their own.")
             .reads(&["order_no", "status_in", "type_in", "flagged", "overdue", "sort", "limit", "cursor"])
+            .describes(list_parameter)
             .gives("AftersalePage"),
         Endpoint::get("/api/v2/aftersales/{aftersale_id}", Access::Shop, "getAftersale", reads::one)
             .needs(Permission::OrdersRead)
@@ -64,6 +70,21 @@ pub fn endpoints() -> Vec<Endpoint> {
     ];
     all.extend(steps().into_iter().chain(settings::endpoints()));
     all
+}
+
+fn photo_parameter(name: &str) -> Option<Value> {
+    (name == "order_no").then(|| parameters::required(about(order_no(), "The order that the photo is for.")))
+}
+
+fn list_parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&CaseStatus::ALL.map(CaseStatus::as_str)),
+        "type_in" => parameters::choices(&CaseType::ALL.map(CaseType::as_str), "Selects by type."),
+        "flagged" => parameters::switch("1 selects cases with `flags`. Ignored for buyers."),
+        "overdue" => parameters::switch("1 selects returns whose parcel is later than `expected_by`."),
+        "sort" => parameters::sorting(&["-created_at", "created_at"]),
+        _ => return None,
+    })
 }
 
 fn steps() -> [Endpoint; 10] {

@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        schema::{body, boolean, count, list, object, or_null, text},
+        schema::{body, boolean, list, object, or_null, text, whole},
     },
 };
 use agora_domain::{
@@ -46,17 +46,17 @@ pub fn schemas() -> Value {
     let span = || json!({"type": "string", "description": format!("From {SPAN_MIN} to {SPAN_MAX}.")});
     let fields = [
         ("return_address", text(TEXT_CHARS_MAX)),
-        ("support_limit_minor", count()),
+        ("support_limit_minor", whole(0, AMOUNT_MINOR_MAX)),
         ("auto_approve_types", list("CaseType")),
-        ("auto_approve_max_minor", count()),
+        ("auto_approve_max_minor", whole(0, AMOUNT_MINOR_MAX)),
         ("decide_within", span()),
         ("return_within", span()),
         ("close_after", span()),
-        ("flag_cases_per_month", count()),
-        ("flag_rate_bps", count()),
+        ("flag_cases_per_month", whole(1, FLAG_CASES_MAX)),
+        ("flag_rate_bps", whole(0, 10_000)),
         ("auto_approve_shipped?", boolean()),
         ("return_window?", or_null(span())),
-        ("support_daily_limit_minor?", or_null(count())),
+        ("support_daily_limit_minor?", or_null(whole(0, AMOUNT_MINOR_MAX))),
         ("private_photos?", boolean()),
     ];
     let mut patch = body([]);

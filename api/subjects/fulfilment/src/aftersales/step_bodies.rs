@@ -9,11 +9,12 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, boolean, count, list, location_id, of, one_of, string, text},
+        schema::{body, boolean, filled_text, list_of, location_id, money, of, one_of, string, text, whole},
     },
+    shared::items::ITEMS_MAX,
 };
 use agora_domain::{
-    aftersales::{CaseStep, Disposition, Findings, InspectedUnits, RefundTerms, ReturnParcel},
+    aftersales::{CASE_LINES_MAX, CaseStep, Disposition, Findings, InspectedUnits, RefundTerms, ReturnParcel},
     command::TEXT_CHARS_MAX,
     sku::QUANTITY_UNITS_MAX,
 };
@@ -26,20 +27,21 @@ use super::bodies::{check_case_lines, check_case_reason, check_evidence};
 pub type NotedStep = ApiResult<(CaseStep, String)>;
 
 pub fn schemas() -> Value {
-    let (note, reason) = (|| ("note?", text(TEXT_CHARS_MAX)), || ("reason", text(TEXT_CHARS_MAX)));
+    let units = || whole(0, QUANTITY_UNITS_MAX.into());
+    let (note, reason) = (|| ("note?", text(TEXT_CHARS_MAX)), || ("reason", filled_text(TEXT_CHARS_MAX)));
     json!({
         "CaseNote": body([note()]),
-        "CaseDecision": body([("amount?", of("Money")), ("shipping?", boolean()), note()]),
+        "CaseDecision": body([("amount?", money(1)), ("shipping?", boolean()), note()]),
         "CaseRejection": body([reason()]),
         "CaseAppeal": body([reason(), ("evidence?", of("Evidence"))]),
         "ReturnParcel": body([("carrier", string()), ("tracking_no", string())]),
         "Inspection": body([
             ("disposition?", one_of(&["GOOD", "DAMAGED", "LOST"])),
-            ("lines?", list("InspectedLine")),
+            ("lines?", list_of(of("InspectedLine"), 1, CASE_LINES_MAX)),
             ("location_id?", location_id()),
             note(),
         ]),
-        "InspectedLine": body([("line_id", count()), ("good?", count()), ("damaged?", count()), ("lost?", count())]),
+        "InspectedLine": body([("line_id", whole(1, ITEMS_MAX as i64)), ("good?", units()), ("damaged?", units()), ("lost?", units())]),
         "ReplacementParcel": body([
             ("carrier", string()),
             ("tracking_no?", string()),

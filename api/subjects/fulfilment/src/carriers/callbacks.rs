@@ -12,6 +12,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
+        schema::{about, one_of},
     },
     state::ApiState,
 };
@@ -26,6 +27,7 @@ use agora_domain::{
     fulfilment::{CarrierResult, CarrierService, Shipment},
     people::Actor,
 };
+use serde_json::Value;
 
 use super::tracking::track;
 
@@ -34,6 +36,11 @@ const SENDER: CarrierService = CarrierService::Kuaidi100;
 pub fn endpoint() -> Endpoint {
     Endpoint::callback("/api/v2/callbacks/carriers/{carrier}", "receiveCallbackOfCarrier", respond)
         .about("Receives signed tracking events from `kuaidi100`.")
+        .describes(parameter)
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "carrier").then(|| about(one_of(&[SENDER.as_str()]), "The service that sends the callback."))
 }
 
 async fn respond(mut call: Call) -> ApiResult<Reply> {

@@ -6,10 +6,11 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, path_id},
     endpoint::{Call, Endpoint},
-    request::{headers::Reading, language::Language},
+    request::{headers::Reading, language::Language, parameters},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
+        schema::{about, one_of, string},
     },
 };
 use agora_domain::{
@@ -20,6 +21,7 @@ use agora_domain::{
 };
 use agora_files::papers::{labels, packing_slips};
 use http::Method;
+use serde_json::Value;
 use tokio::{task::spawn_blocking, time::timeout};
 
 use super::{
@@ -69,8 +71,29 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Orders the waybill if the parcel lacks one, and returns the label as PDF. Can be repeated.")
             .reads(&["language", "layout"]),
     ]
-    .map(|endpoint| endpoint.gives_pdf().may_fail_with(&[Code::NotFound, Code::InvalidTransition, Code::ProviderError]))
+    .map(|endpoint| {
+        endpoint.describes(parameter).gives_pdf().may_fail_with(&[
+            Code::NotFound,
+            Code::InvalidTransition,
+            Code::ProviderError,
+        ])
+    })
     .into()
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "ids" => {
+            let description = format!("Ids of 1 to {SHIPMENTS_MAX} shipments, separated by commas.");
+            parameters::required(about(string(), &description))
+        }
+        "language" => about(one_of(&["en", "zh-CN"]), "Default: that of `Accept-Language`."),
+        "layout" => about(
+            one_of(&["carrier", "shop"]),
+            "Whose label a waybill of SF Express gets. Default: the carrier's, if it can print.",
+        ),
+        _ => return None,
+    })
 }
 
 async fn order_label(call: Call) -> ApiResult<Reply> {

@@ -4,7 +4,7 @@ use agora_api_base::{
     request::{check::Check, fields::Object},
     response::{
         problem::ApiResult,
-        schema::{body, count, location_id, of, string, text},
+        schema::{body, location_id, of, order_no, string, text, whole},
     },
     shared::{
         items::ITEMS_MAX,
@@ -15,6 +15,7 @@ use agora_domain::{
     Uid,
     command::TEXT_CHARS_MAX,
     fulfilment::{NewShipment, ShipmentRequest},
+    sku::QUANTITY_UNITS_MAX,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -23,10 +24,11 @@ const BATCH_SHIPMENTS_MAX: usize = 100;
 
 pub fn schemas() -> Value {
     let up_to = |max: usize, items: Value| json!({"type": "array", "items": items, "minItems": 1, "maxItems": max});
-    let line = json!({"oneOf": (["quantity", "qty"].map(|name| body([("line_id", count()), (name, count())])))});
+    let line = |name| body([("line_id", whole(1, ITEMS_MAX as i64)), (name, whole(1, QUANTITY_UNITS_MAX.into()))]);
+    let line = json!({"oneOf": [line("quantity"), line("qty")]});
     json!({
         "NewShipment": body([
-            ("order_no", string()),
+            ("order_no", order_no()),
             ("lines?", up_to(ITEMS_MAX, line)),
             ("location_id?", location_id()),
             ("carrier", string()),

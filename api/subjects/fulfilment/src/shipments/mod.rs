@@ -10,9 +10,10 @@ mod writes;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::Endpoint,
+    request::parameters,
     response::schema::merge,
 };
-use agora_domain::people::Permission;
+use agora_domain::{fulfilment::TrackingStatus, people::Permission};
 use http::Method;
 use serde_json::Value;
 
@@ -42,6 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Lists shipments, newest first. Buyers must name one of their orders.")
             .reads(&["order_no", "status_in", "tracking_no", "carrier", "limit", "cursor"])
+            .describes(parameter)
             .gives("ParcelPage"),
         Endpoint::get("/api/v2/shipments/{shipment_id}", Access::Shop, "getShipment", reads::one)
             .needs(Permission::OrdersRead)
@@ -58,8 +60,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .about("Lists the orders that have waited for a parcel for some hours, by default 48.")
             .reads(&["hours", "order_no", "location_id", "limit", "cursor"])
+            .describes(pending::parameter)
             .gives("PendingOrderPage"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&TrackingStatus::ALL.map(TrackingStatus::as_str)),
+        "tracking_no" => parameters::like("SF12345678", "Selects by number. Case, spaces and hyphens do not matter."),
+        "carrier" => parameters::like("sf", "Selects by the code or the name of the carrier."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -7,13 +7,14 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
         query::LIMIT_MAX,
     },
     response::{
         page::{self, PageView},
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{list, location_id, object, of, time},
+        schema::{about, list, location_id, object, of, time, whole},
         time::Time,
     },
 };
@@ -23,6 +24,15 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 const LATE_HOURS_DEFAULT: u16 = 48;
+
+pub(super) fn parameter(name: &str) -> Option<Value> {
+    (name == "hours").then(|| {
+        parameters::with_default(
+            about(whole(0, u16::MAX.into()), "Minimum time since the order was paid or confirmed."),
+            LATE_HOURS_DEFAULT,
+        )
+    })
+}
 
 pub fn schemas() -> Value {
     json!({

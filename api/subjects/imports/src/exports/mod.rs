@@ -6,8 +6,13 @@
 mod catalogue;
 mod customers;
 
-use agora_api_base::{access::auth::Access, endpoint::Endpoint};
-use agora_api_orders::orders::{EXPORT_PARAMETERS, export_orders};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::Endpoint,
+    request::parameters,
+    response::schema::{about, one_of},
+};
+use agora_api_orders::orders::{EXPORT_PARAMETERS, export_orders, order_parameter};
 use agora_domain::people::Permission;
 use serde_json::{Value, json};
 
@@ -16,7 +21,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/products", Access::Shop, "exportProducts", catalogue::products)
             .needs(Permission::CatalogRead)
             .about("Returns all products as a file that can be imported. `format` can also be `shopify`.")
-            .reads(&["format", "bom"]),
+            .reads(&["format", "bom"])
+            .describes(products_parameter),
         Endpoint::get("/api/v2/exports/stock", Access::Shop, "exportStock", catalogue::stock)
             .needs(Permission::StockRead)
             .about("Returns the stock of all SKUs as a file that can be edited and imported.")
@@ -29,12 +35,22 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .for_one_account()
             .about("Returns the orders of a list as a file with one row per line item.")
-            .reads(EXPORT_PARAMETERS),
+            .reads(EXPORT_PARAMETERS)
+            .describes(order_parameter),
         Endpoint::get("/api/v2/exports/customers", Access::Shop, "exportCustomers", customers::export)
             .needs(Permission::CustomersRead)
             .about("Returns all customers as a file, with the number and the value of their orders.")
             .reads(&["format", "bom"]),
     ]
+}
+
+fn products_parameter(name: &str) -> Option<Value> {
+    (name == "format").then(|| {
+        parameters::with_default(
+            about(one_of(&["csv", "xlsx", "shopify"]), "`shopify` is CSV with the columns of Shopify."),
+            "csv",
+        )
+    })
 }
 
 pub fn schemas() -> Value {

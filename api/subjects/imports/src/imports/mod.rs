@@ -42,11 +42,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogWrite)
             .about("Shows the products, stock or prices in a file of another shop, its problems, and open questions.")
             .reads(&["encoding", "decimal", "currency", "unit", "products"])
+            .describes(preview::parameter)
             .gives("ImportPreview"),
         Endpoint::write(Method::POST, start::PATH, "startImport", start::start)
             .needs(Permission::CatalogWrite)
             .about("Imports products, stock or prices from a file. The import continues after the response.")
             .reads(&["encoding", "decimal", "currency", "unit", "update_prices", "pictures", "name"])
+            .describes(preview::parameter)
             .takes_file()
             .accepts("Import"),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)

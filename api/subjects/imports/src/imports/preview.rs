@@ -4,14 +4,16 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     endpoint::Call,
-    request::query::Query,
+    request::{parameters, query::Query},
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
+        schema::{about, boolean, currency, one_of, whole},
     },
 };
 use agora_domain::{Currency, document::DocumentBody, shop::GeneralSettings};
 use agora_files::{AmountUnit, DecimalMark, ImportAnswers, TextEncoding};
+use serde_json::Value;
 
 use super::packed;
 
@@ -19,6 +21,29 @@ use super::packed;
 const LISTED_DEFAULT: usize = 50;
 /// Maximum of the parameter `products`.
 const LISTED_MAX: usize = 100_000;
+
+pub(super) fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "encoding" => parameters::like("gb18030", "The encoding of a text file, if the preview asks for it."),
+        "decimal" => about(one_of(&["point", "comma"]), "The decimal mark of the prices, if the preview asks for it."),
+        "currency" => about(currency(), "The currency of prices that do not name one."),
+        "unit" => {
+            about(one_of(&["major", "minor"]), "Whether the prices of a file of Medusa 1 are in euros or in cents.")
+        }
+        "products" => parameters::with_default(
+            about(whole(0, LISTED_MAX as i64), "Maximum number of products that the preview lists."),
+            LISTED_DEFAULT,
+        ),
+        "update_prices" => {
+            parameters::with_default(about(boolean(), "Whether the prices of existing SKUs change too."), false)
+        }
+        "pictures" => {
+            parameters::with_default(about(boolean(), "Whether the pictures of new products are downloaded."), false)
+        }
+        "name" => parameters::like("products.csv", "The name of the file, for the list of imports."),
+        _ => return None,
+    })
+}
 
 /// Returns the answers in the query.
 ///

@@ -19,18 +19,18 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, id, of, or_null, string},
+        schema::{body, filled_text, id, of, or_null, string},
     },
     shared::{buyers::cart_access::StoredCart, postal_address::AddressBody},
 };
 use agora_domain::{
     AccountId, Command, SkuId, Uid,
     buyers::{BuyerRequest, Cart, CartAction, CartArea, CartChoice, CartLine},
-    command::COUPONS_MAX,
+    command::{CODE_CHARS_MAX, COUPONS_MAX},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::Permission,
-    pricing::Coupon,
+    pricing::{Coupon, ShippingMethod},
     sku::QUANTITY_UNITS_MAX,
     time::Timestamp,
 };
@@ -94,9 +94,9 @@ pub fn schemas() -> Value {
         "CartQuantity": body([("quantity", json!({"type": "integer", "minimum": 0, "maximum": QUANTITY_UNITS_MAX}))]),
         "CartMerge": body([("cart_token", string())]),
         "CartPatch": body([
-            ("coupon_codes?", json!({"type": ["array", "null"], "items": string(), "maxItems": COUPONS_MAX})),
+            ("coupon_codes?", json!({"type": ["array", "null"], "items": filled_text(CODE_CHARS_MAX), "maxItems": COUPONS_MAX})),
             ("destination?", or_null(of("NewAddress"))),
-            ("shipping_method_id?", or_null(string())),
+            ("shipping_method_id?", or_null(id(ShippingMethod::KIND.id_prefix))),
             ("email?", or_null(string())),
         ]),
     })

@@ -17,7 +17,7 @@ use agora_api_base::{
         money::Amount,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, count, of, string, text},
+        schema::{body, filled_text, id, money, of, string, text},
     },
     shared::{
         buyers::cart_access::{StoredCart, check_not_disabled, guest_with},
@@ -27,8 +27,10 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Answer, Command,
     buyers::{BuyerRequest, Cart},
-    command::TEXT_CHARS_MAX,
+    command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
+    document::DocumentBody,
     people::Permission,
+    pricing::ShippingMethod,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
 };
 use http::Method;
@@ -58,12 +60,12 @@ pub fn schemas() -> Value {
     json!({
         "CartOrder": order,
         "CartCheckout": body([
-            ("cart_version?", count()),
-            ("expected_total?", of("Money")),
+            ("cart_version?", json!({"type": "integer", "minimum": 1})),
+            ("expected_total?", money(0)),
             ("email?", string()),
             ("address?", of("NewAddress")),
-            ("address_id?", string()),
-            ("shipping_method_id?", string()),
+            ("address_id?", filled_text(CODE_CHARS_MAX)),
+            ("shipping_method_id?", id(ShippingMethod::KIND.id_prefix)),
             ("payment_provider?", of("PaymentMethod")),
             ("queue_tokens?", json!({"type": "array", "items": string(), "maxItems": QUEUE_PASSES_MAX})),
             ("note?", text(TEXT_CHARS_MAX)),

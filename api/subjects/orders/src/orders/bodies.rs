@@ -5,7 +5,7 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, boolean, of, one_of, string, text},
+        schema::{body, boolean, money, of, one_of, text},
     },
     shared::postal_address::AddressBody,
 };
@@ -24,13 +24,13 @@ pub fn schemas() -> Value {
         "Cancellation": body([("reason?", text(TEXT_CHARS_MAX)), ("refund_deposit?", boolean())]),
         "Payment": body([
             ("provider", one_of(&["balance", "cash_on_delivery", "mock"])),
-            ("expected_total?", of("Money")),
+            ("expected_total?", money(0)),
             ("kind?", of("Instalment")),
         ]),
         "PaymentMethod": one_of(&PaymentMethod::ALL.map(PaymentMethod::as_str)),
         "Instalment": one_of(&["DEPOSIT", "BALANCE"]),
         "AddressChange": body([("address", of("NewAddress")), ("keep_price?", boolean())]),
-        "Shipment": body([("carrier?", string()), ("tracking_no?", string()), ("note?", text(TEXT_CHARS_MAX))]),
+        "Shipment": body(["carrier?", "tracking_no?", "note?"].map(|name| (name, text(TEXT_CHARS_MAX)))),
     })
 }
 

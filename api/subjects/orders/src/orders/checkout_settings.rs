@@ -12,7 +12,7 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        schema::{body, boolean, count, list, object, or_null, text},
+        schema::{body, boolean, object, of, or_null, text, whole},
     },
 };
 use agora_domain::{
@@ -61,9 +61,9 @@ pub fn endpoints() -> Vec<Endpoint> {
 pub fn schemas() -> Value {
     let span = |max: TimeSpan| json!({"type": "string", "description": format!("From {ORDER_OVERTIME_MIN} to {max}.")});
     let fields = [
-        ("payment_methods", list("PaymentMethod")),
+        ("payment_methods", json!({"type": "array", "items": of("PaymentMethod"), "minItems": 1, "uniqueItems": true})),
         ("public_checkout", boolean()),
-        ("cash_on_delivery_max_minor", count()),
+        ("cash_on_delivery_max_minor", whole(0, AMOUNT_MINOR_MAX)),
         ("bank_details", text(TEXT_CHARS_MAX)),
         ("flash_order_overtime", span(ORDER_OVERTIME_MAX)),
         ("bank_transfer_overtime", span(ORDER_OVERTIME_MAX)),
@@ -78,13 +78,14 @@ pub fn schemas() -> Value {
     let mut settings = only_document::schema(object(fields));
     settings["properties"]["finish_overtime"] = patch["properties"]["finish_overtime"].clone();
     let limits = LIMITS.map(|(name, min, max)| (name, json!({"type": "integer", "minimum": min, "maximum": max})));
-    let by_currency = json!({"type": "object", "additionalProperties": or_null(count()), "maxProperties": CODES_MAX});
+    let by_currency = json!({"type": "object", "additionalProperties": or_null(whole(0, AMOUNT_MINOR_MAX)), "maxProperties": CODES_MAX});
+    let country = json!({"type": "string", "pattern": "^[A-Z]{2}$"});
     let others = [
         ("cash_on_delivery_max", by_currency),
         ("cash_on_delivery_listed_only", boolean()),
         ("free_skus_blocked", boolean()),
         ("paused_shipping_blocked", boolean()),
-        ("countries", json!({"type": "array", "items": text(2), "maxItems": CODES_MAX})),
+        ("countries", json!({"type": "array", "items": country, "maxItems": CODES_MAX})),
     ];
     for (name, schema) in limits.into_iter().chain(others) {
         patch["properties"][name] = or_null(schema);

@@ -23,16 +23,19 @@ use agora_api_base::{
         permissions::OpenTo,
     },
     endpoint::{Call, Endpoint},
-    request::headers::{self, Reading},
+    request::{
+        headers::{self, Reading},
+        parameters,
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::merge,
+        schema::{about, filled_text, id, merge, of, one_of},
     },
 };
-use agora_domain::{Answer, Order, OrderId, id::PrefixedId, people::Permission};
+use agora_domain::{AccountId, Answer, Order, OrderId, OrderStatus, id::PrefixedId, people::Permission};
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use list::{LIST_PARAMETERS, expands_customer, list};
 use replies::{ORDERS, order_of};
@@ -50,32 +53,34 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Lists orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
+            .describes(order_parameter)
             .gives("OrderPage"),
         Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
             .about("Lists the customer's orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
+            .describes(order_parameter)
             .gives("OrderPage"),
         Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
             .needs(Permission::OrdersRead)
             .for_one_account()
             .about("The older name of `GET /exports/orders`.")
-            .reads(EXPORT_PARAMETERS),
+            .replaced_by("GET /api/v2/exports/orders")
+            .reads(EXPORT_PARAMETERS)
+            .describes(order_parameter),
         Endpoint::get("/api/v2/orders/{order_no}", Access::Shop, "getOrder", read)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Returns an order by its number or id.")
             .reads(&["expand", "actors"])
-            .describes(|name| {
-                let description = "1 adds the actors to `history`, which staff always get.";
-                (name == "actors").then(|| json!({"type": "string", "enum": ["0", "1"], "description": description}))
-            })
+            .describes(order_parameter)
             .gives("Order"),
         Endpoint::get("/api/v2/orders/by-idempotency-key/{key}", Access::Shop, "getOrderByKey", by_key)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .for_one_account()
             .about("Returns the order that was placed under an idempotency key, or the rejection of the request.")
+            .describes(order_parameter)
             .gives("Order"),
     ];
     reads
@@ -84,6 +89,29 @@ pub fn endpoints() -> Vec<Endpoint> {
         .chain([removals::endpoint()])
         .chain(checkout_settings::endpoints())
         .collect()
+}
+
+pub fn order_parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "user_id" => about(id(AccountId::PREFIX), "Selects the orders of one account."),
+        "status" => about(of("OrderStatus"), "Selects by status."),
+        "status_in" => parameters::statuses(&OrderStatus::ALL.map(OrderStatus::as_str)),
+        "q" => parameters::search(
+            "The beginning or the end of an order number, or a part of a customer's name, a SKU code or a SKU name.",
+        ),
+        "tag" => parameters::like("vip", "Selects by one of the `tags`. Not for buyers."),
+        "uncollected" => parameters::switch("1 selects shipped orders that wait for their cash."),
+        "total_gte" => parameters::amount("Minimum total, in minor units."),
+        "total_lte" => parameters::amount("Maximum total, in minor units."),
+        "sort" => parameters::sorting(&["-created_at", "created_at"]),
+        "expand" => about(one_of(&["customer"]), "Adds `customer`, if the client has `customers:read`."),
+        "actors" => parameters::switch("1 adds the actors to `history`, which staff always get."),
+        "details" => parameters::switch("1 adds columns for discounts, taxes, shipping, payment and address."),
+        "refunds" => parameters::switch("1 adds the columns of `details`, and refunded units, amounts and taxes."),
+        "reductions" => parameters::switch("1 adds the columns of `refunds`, and removed units and amounts."),
+        "key" => about(filled_text(headers::KEY_CHARS_MAX), "The `Idempotency-Key` of the `POST /orders`."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -5,7 +5,7 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, label, of, one_of, text},
+        schema::{body, filled_text, label, money, of, one_of, text},
     },
 };
 use agora_domain::{
@@ -25,14 +25,14 @@ pub fn schemas() -> Value {
     json!({
         "PaymentConfirmation": body([
             ("provider", one_of(&["cash_on_delivery", "bank_transfer"])),
-            ("amount?", of("Money")),
-            ("expected_total?", of("Money")),
+            ("amount?", money(1)),
+            ("expected_total?", money(0)),
             ("kind?", of("Instalment")),
             ("reference?", text(TEXT_CHARS_MAX)),
         ]),
         "RefundConfirmation": body([("reference?", text(TEXT_CHARS_MAX))]),
         "HoldReason": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "NewStaffNote": body([("text", text(TEXT_CHARS_MAX))]),
+        "NewStaffNote": body([("text", filled_text(TEXT_CHARS_MAX))]),
         "OrderTags": body([("tags", json!({"type": "array", "items": label(TAG_CHARS_MAX), "maxItems": TAGS_MAX}))]),
     })
 }

@@ -7,6 +7,7 @@ mod sums;
 use agora_api_base::{
     access::auth::Access,
     endpoint::Endpoint,
+    request::parameters,
     response::{
         page,
         schema::{boolean, count, id, integer, list, object, one_of, or_null, string, time},
@@ -22,18 +23,32 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Returns the totals of the ledger at one log index. Debits equal credits in every currency.")
             .reads(&["as_of"])
+            .describes(parameter)
             .gives("TrialBalance"),
         Endpoint::get("/api/v2/ledger/accounts", Access::Shop, "listLedgerAccounts", sums::accounts)
             .needs(Permission::PaymentsRead)
             .about("Lists the accounts of the ledger with their types and balances. All wallets are one account.")
             .reads(&["as_of"])
+            .describes(parameter)
             .gives("LedgerAccounts"),
         Endpoint::get("/api/v2/ledger/entries", Access::Shop, "listLedgerEntries", entries::list)
             .needs(Permission::PaymentsRead)
             .about("Lists postings, newest first. The legs of each are balanced.")
             .reads(&["order_no", "account", "limit", "cursor"])
+            .describes(parameter)
             .gives("LedgerEntryPage"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "as_of" => parameters::like(
+            "2026-11-20",
+            "A log index, a time, or the end of a day in the shop's time zone. Default: now.",
+        ),
+        "account" => parameters::like("sales_revenue", "Selects postings with a leg in this ledger account."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

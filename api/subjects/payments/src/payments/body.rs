@@ -7,7 +7,7 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, boolean, label, of, one_of, string, text},
+        schema::{body, boolean, label, money, of, one_of, order_no, string, text},
     },
 };
 use agora_api_providers::options::check_huabei_months;
@@ -32,12 +32,12 @@ pub fn schemas() -> Value {
     json!({
         "PaymentScene": one_of(&PaymentScene::ALL.map(PaymentScene::as_str)),
         "NewPayment": body([
-            ("order_no", string()),
+            ("order_no", order_no()),
             ("provider", of("PaymentMethod")),
             ("scene?", of("PaymentScene")),
             ("payer?", body([("openid?", label(OPENID_CHARS_MAX)), ("client_ip?", string())])),
             ("return_url?", text(URL_CHARS_MAX)),
-            ("expected_total?", of("Money")),
+            ("expected_total?", money(0)),
             ("kind?", of("Instalment")),
             ("huabei_months?", of("HuabeiMonths")),
             ("renew?", boolean()),

@@ -5,6 +5,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
+        schema::{about, one_of, string},
     },
 };
 use agora_api_providers::{
@@ -14,16 +15,32 @@ use agora_api_providers::{
 use agora_connectors::callback_reply;
 use agora_domain::{Uid, document::DocumentId, id::PrefixedId, order::PaymentMethod, payments::ProviderAccount};
 use http::{HeaderMap, header::CONTENT_TYPE};
+use serde_json::Value;
 
 use super::callbacks::{ReceivedCallback, receive_callback};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::callback("/api/v2/callbacks/{provider}/{account}", "receiveCallback", for_account)
-            .about("Receives a provider's signed report about a payment or a refund."),
+            .about("Receives a provider's signed report about a payment or a refund.")
+            .describes(parameter),
         Endpoint::callback("/api/payment/callback", "receiveCallbackByAlias", for_active_account)
-            .about("Receives a callback for the active account of the provider that the headers indicate."),
+            .about("Receives a callback for the active account of the provider that the headers indicate.")
+            .replaced_by("POST /api/v2/callbacks/{provider}/{account}"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "provider" => {
+            let names = Vec::from_iter(PaymentMethod::providers().map(PaymentMethod::as_str));
+            about(one_of(&names), "The provider that sends the callback.")
+        }
+        "account" => {
+            about(string(), "The id of the provider account, as in its `callback_url`. Any text for the mock.")
+        }
+        _ => return None,
+    })
 }
 
 async fn for_account(call: Call) -> ApiResult<Reply> {

@@ -8,7 +8,7 @@ use agora_api_base::{
         money::Amount,
         problem::{ApiResult, Code, Problem},
         reply::Reply,
-        schema::{body, label, of, text},
+        schema::{body, label, money, of, text},
     },
 };
 use agora_domain::{
@@ -38,7 +38,7 @@ pub fn schemas() -> Value {
     json!({"MockReversal": body([
         ("provider_ref", label(CODE_CHARS_MAX)),
         ("status", of("ReversalStatus")),
-        ("amount?", of("Money")),
+        ("amount?", money(1)),
         ("reason?", text(TEXT_CHARS_MAX)),
     ])})
 }

@@ -9,10 +9,12 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         headers::{self, Reading},
+        parameters,
     },
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
+        schema::{about, of, one_of},
     },
 };
 use agora_domain::{
@@ -23,6 +25,7 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use serde_json::Value;
 
 use super::{
     body::{NewPaymentBody, complete},
@@ -49,18 +52,22 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
-            .about("Starts an attempt to pay an order, and returns the action with which the buyer completes it."),
+            .about("Starts an attempt to pay an order, and returns the action with which the buyer completes it.")
+            .describes(parameter),
         starting("/api/payment/create", "createPaymentByAlias", Some(PaymentMethod::Wechat))
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
-            .about("Another name of `POST /payments`. Without `provider`, it uses WeChat Pay."),
+            .about("Another name of `POST /payments`. Without `provider`, it uses WeChat Pay.")
+            .replaced_by("POST /api/v2/payments")
+            .describes(parameter),
         Endpoint::get(PAYMENTS, Access::Shop, "listPayments", list)
             .needs(Permission::PaymentsRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Lists attempts to pay, the newest first.")
             .reads(&["order_no", "status_in", "provider", "q", "limit", "cursor"])
+            .describes(parameter)
             .gives("PaymentAttemptPage"),
         Endpoint::get("/api/v2/payments/{pay_no}", Access::Shop, "getPayment", read)
             .needs(Permission::OrdersRead)
@@ -68,6 +75,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Returns an attempt. With `wait`, the response is delayed until the attempt is no longer open.")
             .reads(&["wait", "until"])
+            .describes(read_parameter)
             .gives("PaymentAttempt"),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/query", "queryPayment", query)
             .needs(Permission::PaymentsWrite)
@@ -75,6 +83,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Requests the state of an attempt from its provider now, with its refunds and disputes there.")
             .reads(&["wait"])
+            .describes(parameter)
             .may_take("Nothing")
             .gives("PaymentAttempt"),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/close", "closePayment", close)
@@ -83,6 +92,24 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_take("Nothing")
             .gives("PaymentAttempt"),
     ]
+}
+
+fn read_parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "wait" => parameters::wait("0s", "Time to wait while the attempt is `CREATED` or `PENDING`."),
+        "until" => about(one_of(&["action"]), "Waits only until the attempt has its `action`."),
+        _ => return None,
+    })
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&AttemptStatus::ALL.map(AttemptStatus::as_str)),
+        "provider" => about(of("PaymentMethod"), "Selects by payment method."),
+        "q" => parameters::search("A whole payment number, order number or transaction id."),
+        "wait" => parameters::wait("3s", "Time to wait for the response of the provider."),
+        _ => return None,
+    })
 }
 
 async fn start(mut call: Call, default_provider: Option<PaymentMethod>) -> ApiResult<Reply> {

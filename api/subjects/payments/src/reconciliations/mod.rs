@@ -21,10 +21,12 @@ use agora_api_base::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        parameters,
     },
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
+        schema::{about, one_of},
     },
 };
 use agora_domain::{
@@ -41,6 +43,7 @@ use agora_domain::{
 };
 use http::Method;
 use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::Value;
 
 pub use self::views::schemas;
 use self::{
@@ -59,6 +62,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Shop, "listReconciliations", list).needs(Permission::PaymentsRead)
             .about("Lists reconciliations, the latest day first.")
             .reads(&["provider", "status_in", "limit", "cursor"])
+            .describes(parameter)
             .gives("ReconciliationPage"),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read).needs(Permission::PaymentsRead)
             .about("Returns a reconciliation with the totals of both sides.")
@@ -66,6 +70,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload).needs(Permission::PaymentsWrite)
             .about("Compares a day with the provider's file in the body, and posts its fees once.")
             .reads(&["time_zone"])
+            .describes(parameter)
             .takes_file()
             .gives("Reconciliation"),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close).needs(Permission::PaymentsWrite)
@@ -75,6 +80,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences).needs(Permission::PaymentsRead)
             .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
             .reads(&["status", "limit", "cursor"])
+            .describes(parameter)
             .gives("DifferencePage"),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference).needs(Permission::PaymentsRead)
             .about("Returns a difference.")
@@ -84,6 +90,21 @@ pub fn endpoints() -> Vec<Endpoint> {
             .takes("DifferenceResolution")
             .gives("Difference"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "provider" => {
+            let names = Vec::from_iter(PaymentMethod::providers().map(PaymentMethod::as_str));
+            about(one_of(&names), "Selects by provider.")
+        }
+        "status_in" => parameters::statuses(&STATUSES),
+        "status" => about(one_of(&["OPEN", "RESOLVED"]), "Selects by status."),
+        "time_zone" => {
+            parameters::like("Europe/Berlin", "The zone of the times in a file of Stripe that has no column in UTC.")
+        }
+        _ => return None,
+    })
 }
 
 async fn start(mut call: Call) -> ApiResult<Reply> {

@@ -5,7 +5,7 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, boolean, label, of, string, text},
+        schema::{body, boolean, label, money, of, order_no, text},
     },
     shared::{items::ITEMS_MAX, order_lines::LineUnitsBody},
 };
@@ -21,15 +21,15 @@ use serde_json::{Value, json};
 pub fn schemas() -> Value {
     let up_to = |max: u32| json!({"type": "integer", "minimum": 1, "maximum": max});
     let mut new = body([
-        ("order_no", string()),
+        ("order_no", order_no()),
         ("lines?", json!({"type": "array", "items": of("ReturnedLine"), "maxItems": ITEMS_MAX})),
         ("shipping?", boolean()),
-        ("amount?", of("Money")),
+        ("amount?", money(1)),
         ("all?", boolean()),
         ("to?", of("RefundDestination")),
         ("restock?", boolean()),
         ("reason?", text(TEXT_CHARS_MAX)),
-        ("expected_amount?", of("Money")),
+        ("expected_amount?", money(0)),
     ]);
     new["description"] = "Has `lines`, `shipping` or both; or `amount`; or `all` for everything that is left.".into();
     json!({

@@ -11,11 +11,14 @@ use agora_api_base::{
     access::{auth::Access, identity, permissions::OpenTo},
     documents::path_id,
     endpoint::{Call, Endpoint, written_document},
-    request::body::{Nothing, parse, parse_or_empty},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        parameters,
+    },
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::merge,
+        schema::{about, merge, of},
     },
     shared::approvals::{approval_rules, local_approval_rules, own_approval},
 };
@@ -50,6 +53,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Lists refunds, newest first. Buyers must name one of their orders.")
             .reads(&["order_no", "status_in", "provider", "limit", "cursor"])
+            .describes(parameter)
             .gives("RefundPage"),
         Endpoint::get("/api/v2/refunds/{refund_id}", Access::Shop, "getRefund", reads::one)
             .needs(Permission::PaymentsRead)
@@ -80,6 +84,14 @@ pub fn endpoints() -> Vec<Endpoint> {
     ];
     all.extend(settings::endpoints());
     all
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&RefundStatus::ALL.map(RefundStatus::as_str)),
+        "provider" => about(of("PaymentMethod"), "Selects by payment method."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

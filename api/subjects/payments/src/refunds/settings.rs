@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        schema::{body, boolean, maybe_count, object},
+        schema::{body, boolean, maybe_whole, object},
     },
 };
 use agora_domain::{money::AMOUNT_MINOR_MAX, payments::RefundSettings, people::Permission};
@@ -35,8 +35,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 pub fn schemas() -> Value {
     let fields = |limit| {
         [
-            (limit, maybe_count()),
-            ("wallet_approval_above_minor?", maybe_count()),
+            (limit, maybe_whole(0, AMOUNT_MINOR_MAX)),
+            ("wallet_approval_above_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("four_eyes?", boolean()),
             ("test_money_blocked?", boolean()),
         ]

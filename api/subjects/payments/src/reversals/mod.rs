@@ -8,7 +8,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, path_id},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse_or_empty, check::Check, headers::Reading},
+    request::{body::parse_or_empty, check::Check, headers::Reading, parameters},
     response::{
         page,
         problem::{ApiResult, Success},
@@ -36,6 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PaymentsRead)
             .about("Lists disputes and refunds that were made at a provider, the newest first.")
             .reads(&["order_no", "status_in", "flagged", "limit", "cursor"])
+            .describes(parameter)
             .gives("ReversalPage"),
         Endpoint::get("/api/v2/reversals/{reversal_id}", Access::Shop, "getReversal", read)
             .needs(Permission::PaymentsRead)
@@ -47,6 +48,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_take("ReversalReview")
             .gives("Reversal"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&ReversalStatus::ALL.map(ReversalStatus::as_str)),
+        "flagged" => parameters::switch("1 selects those without a review."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, boolean, list, object, of, string},
+        schema::{about, body, boolean, list, object, of, string},
     },
     shared::postal_address::AddressBody,
 };
@@ -41,13 +41,19 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::PUT, ONE, "replaceMyAddress", save)
             .requires(Access::Customer)
             .about("Replaces an address. Orders keep the address with which they were placed.")
+            .describes(parameter)
             .takes("AddressToSave")
             .gives("AddressBook"),
         Endpoint::write(Method::DELETE, ONE, "deleteMyAddress", remove)
             .requires(Access::Customer)
             .about("Removes an address.")
+            .describes(parameter)
             .gives("AddressBook"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "address_id").then(|| about(string(), "The `id` of a saved address."))
 }
 
 pub fn schemas() -> Value {

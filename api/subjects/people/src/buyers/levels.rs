@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        schema::{body, code, count, label, list, maybe_count, object},
+        schema::{body, code, label, list_of, maybe_whole, object, of, whole},
     },
 };
 use agora_domain::{
@@ -41,13 +41,17 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    let level =
-        object([("code", code(CODE_CHARS_MAX)), ("name", label(NAME_CHARS_MAX)), ("min_growth?", maybe_count())]);
-    let levels = object([("levels", list("CustomerLevel")), ("growth_per_unit", count())]);
+    let (all, rate) = (|| list_of(of("CustomerLevel"), 0, LEVELS_MAX), || whole(0, GROWTH_PER_UNIT_MAX));
+    let level = object([
+        ("code", code(CODE_CHARS_MAX)),
+        ("name", label(NAME_CHARS_MAX)),
+        ("min_growth?", maybe_whole(0, LEVEL_GROWTH_MAX)),
+    ]);
+    let levels = object([("levels", all()), ("growth_per_unit", rate())]);
     json!({
         "CustomerLevel": level,
         "CustomerLevels": only_document::schema(levels),
-        "CustomerLevelsPatch": body([("levels?", list("CustomerLevel")), ("growth_per_unit?", count())]),
+        "CustomerLevelsPatch": body([("levels?", all()), ("growth_per_unit?", rate())]),
     })
 }
 

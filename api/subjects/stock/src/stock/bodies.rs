@@ -12,7 +12,7 @@ use agora_api_base::{
     },
     response::{
         problem::{ApiResult, Code, Problem},
-        schema::{body, count, id, location_id, text},
+        schema::{body, count, filled_text, id, location_id, text},
     },
     shared::items::{self, Item},
 };
@@ -39,15 +39,15 @@ pub fn schemas() -> Value {
             sku(),
             location(),
             ("quantity", units(0, UNITS_MAX)),
-            ("expected_quantity?", count()),
+            ("expected_quantity?", units(0, UNITS_MAX)),
             ("expected_version?", count()),
-            ("reason", text(TEXT_CHARS_MAX)),
+            ("reason", filled_text(TEXT_CHARS_MAX)),
         ]),
         "DamagedUnits": body([
             sku(),
             location(),
             ("quantity", units(1, QUANTITY_UNITS_MAX.into())),
-            ("reason", text(TEXT_CHARS_MAX)),
+            ("reason", filled_text(TEXT_CHARS_MAX)),
         ]),
     })
 }

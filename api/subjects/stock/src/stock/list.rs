@@ -7,13 +7,14 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
     },
     response::{
         money::MoneyView,
         page::{self, CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, boolean, count, id, object, of, string, time},
+        schema::{self, about, boolean, count, id, location_id, object, of, string, time},
         text::Text,
         time::Time,
     },
@@ -46,8 +47,22 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "limit",
                 "cursor",
             ])
+            .describes(parameter)
             .gives("StockLevelPage"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "q" => parameters::search("A part of a SKU code or a SKU name."),
+        "sku_id_in" => about(string(), "Ids of up to 200 SKUs, separated by commas."),
+        "product_id" => about(id("prd_"), "Selects the SKUs of one product."),
+        "location_id" => about(location_id(), "Adds `location`, the figures there."),
+        "stocked" => parameters::switch("1 selects SKUs that have had a movement at `location_id`."),
+        "low" => parameters::switch(&format!("1 selects SKUs with at most {LOW_STOCK_UNITS} available units.")),
+        "sort" => parameters::sorting(&["name", "sku_code", "available", "-available"]),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

@@ -7,6 +7,7 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
         query::Query,
     },
     response::{
@@ -42,8 +43,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists the stock movements of one SKU or of all SKUs, by default the oldest first.")
             .reads(&["sku_id", "location_id", "order_no", "type_in", "created_gte", "sort", "limit", "cursor"])
+            .describes(parameter)
             .gives("MovementPage"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "type_in" => parameters::choices(&MOVEMENT_TYPES, "Selects by type."),
+        "sort" => parameters::sorting(&["time", "-time"]),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {

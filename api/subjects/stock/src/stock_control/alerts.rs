@@ -13,7 +13,7 @@ use agora_api_base::{
         page,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, count, id, maybe_count, object, of, one_of, or_null, string},
+        schema::{about, body, count, id, maybe_count, maybe_whole, object, of, one_of, or_null, string, whole},
     },
 };
 use agora_domain::{
@@ -36,6 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists the alerts of low, empty and refilled stock, newest first.")
             .reads(&["status", "sku_id", "limit", "cursor"])
+            .describes(parameter)
             .gives("StockAlertPage"),
         documents::read::<StockAlert>("/api/v2/stock/alerts/{stock_alert_id}", "getStockAlert")
             .needs(Permission::StockRead)
@@ -63,7 +64,12 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+fn parameter(name: &str) -> Option<Value> {
+    (name == "status").then(|| about(of("StockAlertStatus"), "Selects by status."))
+}
+
 pub fn schemas() -> Value {
+    let units_max = i64::from(QUANTITY_UNITS_MAX);
     json!({
         "StockAlert": documents::schema::<StockAlert>(object([
             ("sku_id", id(SkuId::PREFIX)),
@@ -79,7 +85,7 @@ pub fn schemas() -> Value {
         "StockAlertStatus": one_of(&["OPEN", "ACKNOWLEDGED", "CLOSED"]),
         "StockAlertPage": page::schema("StockAlert"),
         "AlertSettings": only_document::schema(object([("low_threshold", maybe_count()), ("hysteresis", count())])),
-        "AlertSettingsPatch": body([("low_threshold?", maybe_count()), ("hysteresis?", count())]),
+        "AlertSettingsPatch": body([("low_threshold?", maybe_whole(0, units_max)), ("hysteresis?", whole(0, units_max))]),
     })
 }
 

@@ -14,7 +14,8 @@ use agora_api_base::{
         problem::{ApiResult, Success},
         reply::Reply,
         schema::{
-            self, body, boolean, count, id, integer, location_id, maybe_count, object, one_of, or_null, string, text,
+            self, body, boolean, count, filled_text, id, integer, location_id, maybe_count, object, one_of, or_null,
+            string,
         },
     },
     shared::approvals::{approval_rules, own_approval},
@@ -109,7 +110,7 @@ pub fn schemas() -> Value {
             ("repairable", boolean()),
         ]),
         "StockCheckPage": page::schema("StockCheck"),
-        "NewStockRepair": body([("note", text(TEXT_CHARS_MAX))]),
+        "NewStockRepair": body([("note", filled_text(TEXT_CHARS_MAX))]),
     })
 }
 

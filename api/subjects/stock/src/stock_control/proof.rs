@@ -8,7 +8,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, id, integer, object},
+        schema::{about, boolean, count, id, integer, object},
         text::Text,
     },
 };
@@ -25,8 +25,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Shows that received + adjusted = shipped + damaged + in_transit + on_hand at a log index.")
             .reads(&["index"])
+            .describes(parameter)
             .gives("StockProof"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "index").then(|| about(count(), "The log index of the figures. Default: the latest."))
 }
 
 pub fn schemas() -> Value {

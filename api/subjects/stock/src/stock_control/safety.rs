@@ -14,7 +14,10 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, count, id, list, location_id, maybe_count, merge, object, one_of, or_null},
+        schema::{
+            self, body, count, id, list, list_of, location_id, maybe_count, maybe_whole, merge, object, of, one_of,
+            or_null,
+        },
         time::Time,
     },
 };
@@ -53,9 +56,10 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
+    let units_max = i64::from(QUANTITY_UNITS_MAX);
     let (number, mode) = (|| json!({"type": "number"}), || one_of(&["MANUAL", "DYNAMIC"]));
     json!({
-        "SafetyLevel": object([("location_id", location_id()), ("quantity", count())]),
+        "SafetyLevel": object([("location_id", location_id()), ("quantity", schema::whole(0, units_max))]),
         "SafetyInputs": object([
             ("location_id", location_id()),
             ("days", count()),
@@ -79,13 +83,13 @@ pub fn schemas() -> Value {
         ])),
         "NewSafetyPolicy": body([
             ("mode", mode()),
-            ("low_threshold?", maybe_count()),
-            ("quantity?", count()),
-            ("locations?", list("SafetyLevel")),
+            ("low_threshold?", maybe_whole(0, units_max)),
+            ("quantity?", schema::whole(0, units_max)),
+            ("locations?", list_of(of("SafetyLevel"), 0, SKU_LOCATIONS_MAX)),
             ("service_level?", number()),
-            ("lead_time_days?", count()),
-            ("window_days?", count()),
-            ("quantity_max?", maybe_count()),
+            ("lead_time_days?", schema::whole(1, DAYS_MAX.into())),
+            ("window_days?", schema::whole(WINDOW_DAYS_MIN.into(), DAYS_MAX.into())),
+            ("quantity_max?", maybe_whole(0, units_max)),
         ]),
     })
 }

@@ -7,7 +7,7 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        schema::{body, count, id, label, location_id, of, or_null, text, time},
+        schema::{body, id, label, location_id, of, or_null, text, time},
     },
     shared::items::{Item, lines_schema},
 };
@@ -34,7 +34,7 @@ pub fn schemas() -> Value {
         "TransferDispatch": body([("lines?", lines_schema())]),
         "TransferReceipt": body([
             ("lines?", json!({"type": "array", "items": of("ArrivedLine"), "minItems": 1, "maxItems": LINES_MAX})),
-            ("expected_version?", count()),
+            ("expected_version?", json!({"type": "integer", "minimum": 1})),
         ]),
         "ArrivedLine": body([("sku_id", id("sku_")), ("quantity?", units()), ("damaged?", units()), ("lost?", units())]),
     })

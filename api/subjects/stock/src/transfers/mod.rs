@@ -10,6 +10,7 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         headers::Reading,
+        parameters,
     },
     response::{
         page,
@@ -44,6 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StockRead)
             .about("Lists transfers, newest first.")
             .reads(&["status_in", "location_id", "sku_id", "overdue", "limit", "cursor"])
+            .describes(parameter)
             .gives("StockTransferPage"),
         Endpoint::get("/api/v2/stock/transfers/{transfer_id}", Access::Shop, "getTransfer", one)
             .needs(Permission::StockRead)
@@ -66,6 +68,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_take("Nothing")
             .gives("StockTransfer"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status_in" => parameters::statuses(&TransferStatus::ALL.map(TransferStatus::as_str)),
+        "overdue" => parameters::switch("1 selects those in transit after `expected_at`, or for more than 14 days."),
+        _ => return None,
+    })
 }
 
 pub fn schemas() -> Value {
