@@ -141,6 +141,8 @@ impl AuditRows {
         let may_be_staff = match actor {
             Actor::Customer(account) if transaction.changes.iter().any(uses_belongings) => {
                 let document = tables.documents.get(rows, account.0.0)?;
+                // Few customers have a reset, and parsing the others would slow down their orders.
+                let document = document.filter(|document| document.body.contains("\"password_reset\""));
                 let customer = document.and_then(|document| document.read::<Customer>().ok());
                 customer.is_some_and(|customer| customer.open_reset(now_ms).is_some())
             }
@@ -192,7 +194,7 @@ fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
 fn uses_belongings(change: &Change) -> bool {
     match change {
         Change::Account(..) => true,
-        Change::Order(_, event) => event.changes_address(),
+        Change::Order(_, event) => event.sets_address(),
         Change::Document(_, event) => [Aftersale::KIND.number, Coupon::KIND.number].contains(&event.kind()),
         Change::Sku(..) | Change::Claim(..) | Change::Quota(..) => false,
     }

@@ -74,7 +74,8 @@ async fn check_grant(
     if case.is_own_approval(step, &request.by) && !rules.may_approve_own_case() {
         return Err(refuse(checkout, own_request("case")));
     }
-    if let Some(detail) = case.obstacle_to_step(step.as_str(), &rules) {
+    let exchanged_minor = ReadView::of(checkout.rows.as_ref())?.exchanged_minor(case)?;
+    if let Some(detail) = case.obstacle_to_step(step.as_str(), &rules, exchanged_minor) {
         let details = json!({"from": case.status});
         return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)));
     }

@@ -142,6 +142,26 @@ impl ReadView {
         Ok(restocked)
     }
 
+    /// Returns the worth of an exchange that waits for its inspection, together with the accepted
+    /// exchanges of its order and of those that this replaces. 0 for any other case.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn exchanged_minor(&self, case: &Aftersale) -> StorageResult<i64> {
+        if (case.kind, case.status) != (CaseType::Exchange, CaseStatus::Received) {
+            return Ok(0);
+        }
+        let orders = self.order_with_originals(case.order_id)?;
+        let mut sum = case.worth(&orders).minor;
+        for (at, order) in orders.iter().enumerate() {
+            for hold in order.cases() {
+                let earlier = self.content::<Aftersale>(hold.case)?.filter(Aftersale::is_accepted_exchange);
+                sum = sum.saturating_add(earlier.map_or(0, |earlier| earlier.worth(&orders[at..]).minor));
+            }
+        }
+        Ok(sum)
+    }
+
     fn named_sku(&self, id: SkuId) -> Result<Sku, CaseError> {
         Ok(self.sku(id)?.ok_or_else(|| CodedRefusal::not_found(SkuId::KIND, &id.to_string()))?)
     }

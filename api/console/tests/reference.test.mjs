@@ -40,6 +40,11 @@ test('every operation has an example that is valid', () => {
   assert.notDeepEqual(faultsOf(openapi, named('placeOrder').body, { ...recorded.placeOrder.body, user_id: 'string' }), []);
 });
 
+test('no link in an example has a valid token', () => {
+  const tokens = JSON.stringify(recorded).match(/(?<=token=)[\w.-]+/g);
+  for (const token of tokens) assert.match(token, /^.{8}[x_.-]+$/);
+});
+
 test('an operation that is newer than the recording gets an example from the others', () => {
   const { createFlashSale, ...older } = recorded;
   const example = examplesOf(openapi, older)(named('createFlashSale'));

@@ -23,14 +23,16 @@ export const cny = amount => ({ amount, currency: 'CNY' });
 /** The start of a day in the future. @param {number} days */
 export const inDays = days => `${new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10)}T00:00:00Z`;
 
-/** Returns a copy in which secrets have their length and their beginning, but are no longer valid. @param {any} value */
+/** Keeps the length and the beginning of a secret. @param {string} secret */
+const spoiled = secret => secret.slice(0, 8) + secret.slice(8).replace(/[a-z\d]/gi, 'x');
+
+/** Returns a copy in which secrets are no longer valid, also those in links. @param {any} value */
 const masked = value =>
   value &&
-  JSON.parse(JSON.stringify(value), (name, one) =>
-    SECRET.test(name) && typeof one === 'string' && !one.includes(' ')
-      ? one.slice(0, 8) + one.slice(8).replace(/[a-z\d]/gi, 'x')
-      : one,
-  );
+  JSON.parse(JSON.stringify(value), (name, one) => {
+    if (typeof one !== 'string') return one;
+    return SECRET.test(name) && !one.includes(' ') ? spoiled(one) : one.replace(/(?<=token=)[\w.-]+/g, spoiled);
+  });
 
 export class Recorder {
   /** @type {Record<string, Example>} */

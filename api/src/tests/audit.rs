@@ -529,3 +529,21 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
         assert_eq!(records(&bench, "topic_in=prices").await.len(), count + usize::from(is_listed), "{change}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_edit_redirects_an_order_only_if_the_address_differs() {
+    let bench = Bench::start().await;
+    let (sku, customer) = (bench.sku("TEA", 1_000, 9).await, bench.account(0).await);
+    let to = |street: &str| json!({"country": "CN", "name": "Bo", "phone": "1", "city": "Town", "line1": street});
+    let mut new = order(&customer, &[(&sku, 1)]);
+    new["address"] = to("Lake Road");
+    let bought = bench.write(post("/api/v2/orders", new)).await.expect(201);
+    let manager = bench.signed_in_as("MANAGER").await;
+    for (edit, amounts) in [
+        (json!({"items": items(&[(&sku, 2)])}), vec![]),
+        (json!({"items": items(&[(&sku, 3)]), "address": to("Hill Road")}), vec![amount("REDIRECTED", 3_000)]),
+    ] {
+        bench.write(with(step(&bought, "lines:edit", edit), &manager)).await.expect(200);
+        assert_eq!(bench.latest_amounts("orders").await, amounts);
+    }
+}

@@ -11,8 +11,9 @@ use std::sync::Arc;
 use serde_json::json;
 
 use super::{
-    case::{Aftersale, CaseType},
+    case::{Aftersale, CaseLine, CaseType},
     request::RefundTerms,
+    status::CaseStatus,
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
@@ -130,6 +131,25 @@ impl Aftersale {
 
     pub(super) fn value(&self) -> Money {
         Money::new(self.lines.iter().map(|line| line.value.minor).sum(), self.amount.currency)
+    }
+
+    /// Returns the worth of the units before any discount, or what was paid for them if that is more.
+    pub fn worth(&self, orders: &[Arc<Order>]) -> Money {
+        let of_line = |line: &CaseLine| {
+            let at = first_line(orders, line.line_id) as usize - 1;
+            let price_minor = orders.last().and_then(|first| match first.bill() {
+                Some(bill) => bill.lines.get(at).map(|billed| billed.list_price_minor),
+                None => first.lines.get(at).map(|ordered| ordered.unit_price.minor),
+            });
+            price_minor.unwrap_or(0).saturating_mul(line.quantity.into()).max(line.value.minor)
+        };
+        Money::new(self.lines.iter().map(of_line).fold(0, i64::saturating_add), self.amount.currency)
+    }
+
+    /// Whether it is an exchange whose replacement has been shipped, or can be shipped now.
+    pub fn is_accepted_exchange(&self) -> bool {
+        (self.kind, self.status) == (CaseType::Exchange, CaseStatus::Inspected)
+            || self.history.iter().any(|entry| entry.status == CaseStatus::ReplacementShipped)
     }
 
     fn differences(&self) -> impl Iterator<Item = i64> {

@@ -117,21 +117,29 @@ impl Aftersale {
     }
 
     /// Returns the reason why a requester who needs a second person cannot take the step with this
-    /// [`CaseStep::as_str`], if there is one.
-    pub fn obstacle_to_step(&self, step: &str, rules: &ApprovalRules) -> Option<&'static str> {
+    /// [`CaseStep::as_str`], if there is one. `exchanged_minor` is the worth of the goods of this
+    /// exchange and of the earlier ones of its purchase.
+    pub fn obstacle_to_step(&self, step: &str, rules: &ApprovalRules, exchanged_minor: i64) -> Option<&'static str> {
         let person = rules.supervised_name()?;
         let has_approved = self.history.iter().any(|entry| entry.status == Approved && entry.by == person);
-        let value_minor = self.lines.iter().map(|line| line.value.minor).fold(0, i64::saturating_add);
+        let has_appealed = self
+            .history
+            .windows(2)
+            .any(|pair| (pair[0].status, pair[1].status) == (Rejected, Requested) && pair[1].by == person);
         let limit = rules.refund_limit(self.amount.currency, RefundDestination::Original);
         match (step, self.status) {
             ("close", Rejected) if !self.appealed => {
                 Some("the buyer can still appeal: the case closes by itself when that time is over")
             }
+            // The buyer has no second appeal.
+            ("reject", _) | ("cancel", Requested) if has_appealed => {
+                Some("you appealed: another person must decide the case")
+            }
             // An exchange has no refund that a second person would approve.
             ("inspect", Received)
                 if self.kind == CaseType::Exchange
                     && has_approved
-                    && limit.is_some_and(|limit| value_minor > limit) =>
+                    && limit.is_some_and(|limit| exchanged_minor > limit) =>
             {
                 Some("you approved this exchange: another person must inspect the goods")
             }

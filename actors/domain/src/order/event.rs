@@ -127,8 +127,8 @@ impl OrderEvent {
         matches!(self, Self::Placed { .. } | Self::PlacedWithPictures { .. } | Self::PlacedWithParts { .. })
     }
 
-    /// Whether the event sends an existing order to another address.
-    pub fn changes_address(&self) -> bool {
+    /// Whether the event gives an existing order an address. An edit repeats an unchanged one.
+    pub fn sets_address(&self) -> bool {
         !self.is_placement() && self.parts().iter().any(|part| matches!(part, Part::Address(_)))
     }
 

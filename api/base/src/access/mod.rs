@@ -1,6 +1,7 @@
 //! Who sends a request, what they may do and see, and how many requests they may send.
 
 pub mod auth;
+pub mod code_masks;
 mod contact_data;
 pub mod identity;
 pub mod limits;

@@ -13,7 +13,6 @@ use agora_domain::{
 
 use AuditTopic::{Access, Catalog, Customers, Money, Orders, Prices, Settings, SignIns, Stock};
 use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRead};
-use serde_json::Value;
 
 use crate::access::auth::{Caller, Principal};
 
@@ -37,22 +36,6 @@ pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
 /// money, so among staff only those do who can print them.
 pub fn sees_unused_codes(caller: Caller) -> bool {
     !matches!(caller.principal, Principal::Staff(_)) || caller.permissions.has(Permission::PromotionsWrite)
-}
-
-/// Masks the codes that a buyer has entered and that may be printed ones, wherever a cart repeats
-/// them.
-pub fn mask_entered_codes(cart: &mut Value) {
-    let entered = cart["coupon_codes"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let masks: Vec<_> = entered.filter_map(|code| Some((code.to_owned(), Coupon::masked_code(code)?))).collect();
-    let mut pending = vec![cart];
-    while let Some(value) = pending.pop() {
-        match value {
-            Value::String(text) => masks.iter().for_each(|(code, mask)| *text = text.replace(code, mask)),
-            Value::Array(items) => pending.extend(items),
-            Value::Object(fields) => pending.extend(fields.values_mut()),
-            Value::Null | Value::Bool(_) | Value::Number(_) => {}
-        }
-    }
 }
 
 /// Whether a client may read the data of an event.

@@ -194,3 +194,41 @@ async fn a_refund_that_restocks_shows_the_worth_of_the_goods() {
     Bought::shipped(&bench).await.refund(json!({"lines": units(2), "restock": true})).await.expect(201);
     assert!(bench.latest_amounts("money").await.contains(&amount("RESTOCKED", 2_000)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_cannot_use_up_the_appeal_of_a_buyer_alone() {
+    let bench = Bench::start().await;
+    let (support, manager) = (bench.signed_in_as("SUPPORT").await, bench.signed_in_as("MANAGER").await);
+    bench.set_up().await;
+    let case = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
+    for (step, status) in [("reject", 200), ("appeal", 200), ("reject", 409), ("cancel", 409)] {
+        bench.write(with(case.request(step), &support)).await.expect(status);
+    }
+    bench.write(with(case.request("reject"), &manager)).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_limit_for_exchanges_counts_goods_before_discounts_and_earlier_exchanges() {
+    let bench = Bench::start().await;
+    let manager = bench.signed_in_as("MANAGER").await;
+    let promotion = json!({"code": "GIFT", "type": "FIXED", "off_minor": 1_900});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    bench.set_up().await;
+    configure(&bench, "refunds", json!({"approval_above_minor": 1_500})).await;
+    let exchange = async |bought: &Bought<'_>, is_allowed: bool| {
+        let case = bought.open("EXCHANGE", json!({})).await;
+        bench.write(with(case.request("approve"), &manager)).await.expect(200);
+        let received = bench.write(with(case.request("receive"), &manager)).await.expect(200);
+        assert_eq!(received["lines"][0]["value"], money(50));
+        assert_eq!(received["allowed_actions"] == json!(["inspect"]), is_allowed);
+        bench.write(with(case.request("inspect"), &manager)).await.expect(if is_allowed { 200 } else { 409 });
+        case.walk(if is_allowed { "ship-replacement" } else { "inspect ship-replacement" }).await
+    };
+    let bought = Bought::shipped(&bench).await;
+    exchange(&bought, true).await;
+    exchange(&bought, false).await;
+    let bought = Bought::shipped(&bench).await;
+    let first = exchange(&bought, true).await;
+    assert_eq!(bench.latest_amounts("money").await, [amount("REPLACED", 1_000)]);
+    exchange(&bought.replacement(&first), false).await;
+}

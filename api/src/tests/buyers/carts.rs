@@ -146,6 +146,56 @@ async fn staff_cannot_read_a_printed_code_from_a_cart() {
     assert_eq!((&seen["coupon_codes"][0], &seen["coupon_codes"][2]), (&json!("CARD-…"), &json!("SPRING")));
 }
 
+/// Returns two printed codes of the batch `CARD`, for orders from 100,000. `public` become batches too.
+async fn printed_codes(bench: &Bench, public: &[&str]) -> [String; 2] {
+    let promotion =
+        json!({"code": "CARD", "type": "FIXED", "off_minor": 500, "min_minor": 100_000, "needs_coupon": true});
+    let id = bench.write(post("/api/v2/promotions", promotion)).await.expect(201)["id"].take();
+    let public = public.iter().map(|code| json!({"code": code, "promotion_id": id, "public": true}));
+    for batch in public.chain([json!({"code": "CARD", "promotion_id": id, "print": 2})]) {
+        bench.write(post("/api/v2/coupons/batches", batch)).await.expect(201);
+    }
+    let page = bench.send(get("/api/v2/coupons")).await.expect(200);
+    [0, 1].map(|at| text(&page["data"][at]["code"]))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rejected_checkout_keeps_its_details_but_shows_staff_no_printed_code() {
+    let (bench, sku) = open_shop().await;
+    let ([code, _], manager) = (printed_codes(&bench, &[]).await, bench.signed_in_as("MANAGER").await);
+    let (buyer, _) = Shopper::customer(&bench, "bo@example.com").await;
+    for (quantity, problem) in [(1, "COUPON_INVALID"), (11, "INVENTORY_SHORTAGE")] {
+        buyer.put(&sku, quantity).await;
+        let checkout = with(buyer.checkout(json!({"payment_provider": "mock"})).key(problem), &manager);
+        // The second request gets the stored rejection.
+        for codes in [json!([code]), json!([])] {
+            buyer.send(change(&buyer.cart, json!({"coupon_codes": codes}))).await.expect(200);
+            let seen = bench.send(checkout.clone()).await.json();
+            assert!(seen["code"] == problem && !seen.to_string().contains(&code[5..]), "{seen}");
+            assert_eq!(column(&seen["details"]["invalid_coupons"], "code"), json!(["CARD-…"]));
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_printed_codes_are_masked_and_staff_can_send_the_masks_back() {
+    let (bench, _) = open_shop().await;
+    let public = ["BLACKFRIDAY2026", "CARD-NOVEMBER-DECEMBER"];
+    let ([one, two], manager) = (printed_codes(&bench, &public).await, bench.signed_in_as("MANAGER").await);
+    let (buyer, _) = Shopper::customer(&bench, "bo@example.com").await;
+    for (entered, shown) in [
+        (json!([public[0], public[1], "NOSUCHCODEINTHISSHOP"]), None),
+        (json!([one, public[0], two]), Some(json!(["CARD-…", public[0], "CARD-…"]))),
+        (json!([one[..one.len() - 2], one, two[1..]]), Some(json!(["CARD-…", "CARD-…", "ARD-…"]))),
+    ] {
+        buyer.send(change(&buyer.cart, json!({"coupon_codes": entered}))).await.expect(200);
+        let seen = bench.send(with(get(&buyer.cart), &manager)).await.expect(200)["coupon_codes"].take();
+        assert_eq!(&seen, shown.as_ref().unwrap_or(&entered));
+        bench.write(with(change(&buyer.cart, json!({"coupon_codes": seen})), &manager)).await.expect(200);
+        assert_eq!(buyer.read().await["coupon_codes"], entered);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn with_four_eyes_staff_get_no_token_of_a_guest() {
     let (bench, sku) = open_shop().await;

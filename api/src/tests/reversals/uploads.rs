@@ -90,3 +90,14 @@ async fn a_refund_before_the_day_of_its_payment_cannot_be_booked() {
     assert_eq!(upload(&shop, &path, invented_refund(&sale, &day).await, &owner).await["open_differences"], 1);
     assert!(bookings(&shop, &path).await.is_empty());
 }
+
+#[tokio::test]
+async fn a_late_file_does_not_erase_the_differences_of_an_upload() {
+    let shop = office(Brand::Stripe).await;
+    let (sale, finance) = (Sale::paid(&shop, Brand::Stripe).await, finance(&shop).await);
+    let (path, day) = compare(&shop, "stripe", "date", "yesterday").await;
+    assert_eq!(upload(&shop, &path, invented_refund(&sale, &day).await, &finance).await["open_differences"], 1);
+    let day = compare(&shop, "stripe", "date", "yesterday").await.1;
+    assert!(day["last_error"].is_string() && day["status"] != "MATCHED", "{day}");
+    assert_eq!(differences(&shop, &path).await.len(), 1);
+}

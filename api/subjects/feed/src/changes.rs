@@ -17,7 +17,8 @@ use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
     access::{
         auth::{Access, Caller},
-        readers::{mask_entered_codes, may_read, sees_unused_codes},
+        code_masks::CodeMasks,
+        readers::may_read,
         revocation,
     },
     endpoint::{Call, Endpoint},
@@ -231,7 +232,7 @@ impl Wanted {
 
     /// Appends events of the requested types to a page, and moves `after` past the entries that
     /// were read. Returns true when the page is full and entries are left. Entries are never split.
-    fn take(&mut self, items: Vec<FeedItem>, page: &mut Vec<EventView>) -> bool {
+    fn take(&mut self, items: Vec<FeedItem>, masks: Option<&CodeMasks>, page: &mut Vec<EventView>) -> bool {
         for item in items {
             if page.len() >= self.limit && item.index != self.after {
                 return true;
@@ -240,7 +241,10 @@ impl Wanted {
             if self.actor.is_some() && self.actor != item.fact.origin.map(|origin| origin.actor) {
                 continue;
             }
-            let event = event(item, self.caller);
+            let mut event = event(item, self.caller);
+            if let Some(masks) = masks.filter(|_| event.aggregate == Cart::KIND.name) {
+                masks.mask_cart(&mut event.data);
+            }
             if self.types.is_empty() || self.types.contains(&event.kind) {
                 page.push(event);
             }
@@ -302,7 +306,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         applied.mark_unchanged();
         let view = call.view(Reading::Many).await?;
         revocation::check(&view, call.caller.credential)?;
-        let body = page(&view, lineage, &mut wanted).await?;
+        let body = page(&call, &view, lineage, &mut wanted).await?;
         let has_something = !body.data.is_empty() || body.next_after < body.head_index;
         if has_something || wanted.events_left == 0 || Instant::now() >= until {
             return Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()));
@@ -368,7 +372,7 @@ fn other_history(
 /// Reads the feed from `wanted.after`, which moves past the entries that were read, up to the last
 /// applied one. Stops at the first events of the requested types, at the end of the feed, or when
 /// `wanted.events_left` is used up.
-async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
+async fn page(call: &Call, view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
     let head_index = view.index();
     let oldest = view.feed_oldest()?;
     if wanted.after.saturating_add(1) < oldest && is_cut(view, oldest)? {
@@ -376,12 +380,12 @@ async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<
     }
     // Most events of a filtered feed are skipped, so it is read in large steps.
     let step = if wanted.is_filtered() { EVENTS_MAX } else { wanted.limit };
-    let mut data = Vec::new();
+    let (mut data, masks) = (Vec::new(), CodeMasks::of(call)?);
     loop {
         let items = view.feed(wanted.after, step)?;
         let is_last = items.len() < step;
         wanted.events_left = wanted.events_left.saturating_sub(items.len());
-        let is_full = wanted.take(items, &mut data);
+        let is_full = wanted.take(items, masks.as_ref(), &mut data);
         if is_last && !is_full {
             // The last page also skips entries without events, such as a leader's first entry or a
             // checkpoint.
@@ -460,9 +464,6 @@ pub fn describe(change: &Change, caller: Caller, is_readable: bool) -> EventDesc
         if ["claim", Coupon::KIND.name].contains(&event.aggregate) {
             event.aggregate_id.clear();
         }
-    }
-    if event.aggregate == Cart::KIND.name && !sees_unused_codes(caller) {
-        mask_entered_codes(&mut event.data);
     }
     if matches!(change, Change::Quota(id, _) if QuotaKey::reveals_address(*id)) {
         event.aggregate_id.clear();

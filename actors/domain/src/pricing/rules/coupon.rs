@@ -150,11 +150,27 @@ impl Coupon {
         format!("{batch_code}-{}", &text[text.len() - RANDOM_CHARS..])
     }
 
-    /// Returns the harmless beginning of an entered code that is long enough to be a printed one,
-    /// even with a typing error.
-    pub fn masked_code(entered: &str) -> Option<String> {
-        let start: String = entered.chars().take_while(|letter| *letter != '-').take(RANDOM_CHARS).collect();
-        (entered.chars().count() > 2 * RANDOM_CHARS - 2).then(|| format!("{start}-…"))
+    /// Returns the harmless beginning of an entered code, if it is a printed one. Few guesses would
+    /// correct a typing error, so either its form or the code of its batch is enough.
+    pub fn masked_code<'a>(entered: &str, batch_codes: impl Iterator<Item = &'a str> + Clone) -> Option<String> {
+        let letters = |code: &str| code.chars().filter(char::is_ascii_alphanumeric).collect::<String>();
+        let typed = letters(entered);
+        let is_secret = |rest: &str| rest.len() >= 2 * RANDOM_CHARS - 2;
+        if !is_secret(&typed) || batch_codes.clone().any(|batch| Self::is_public_or_claimed(entered, batch)) {
+            return None;
+        }
+        let batches = batch_codes.filter(|batch| typed.strip_prefix(&letters(batch)).is_some_and(is_secret));
+        let parts: Vec<&str> = entered.split('-').collect();
+        let start = batches.max_by_key(|batch| batch.len()).or(match parts[..] {
+            [start, .., one, two] if one.len() == RANDOM_CHARS && two.len() == RANDOM_CHARS => Some(start),
+            _ => None,
+        })?;
+        Some(format!("{start}-…"))
+    }
+
+    fn is_public_or_claimed(code: &str, batch_code: &str) -> bool {
+        let rest = code.strip_prefix(batch_code);
+        rest.is_some_and(|rest| rest.is_empty() || (rest.starts_with('-') && rest.len() == 1 + RANDOM_CHARS))
     }
 
     /// Returns the status that readers see. No timer expires a coupon.

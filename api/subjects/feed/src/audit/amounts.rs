@@ -120,7 +120,7 @@ pub fn amounts_of(
             {
                 of_password(rows, AccountId(*id), record)?
             }
-            written @ DocumentEvent::Written { kind, body, .. } => match of_case(written) {
+            written @ DocumentEvent::Written { kind, body, .. } => match of_case(rows, written)? {
                 Some(amounts) => amounts,
                 None => of_document(rows, *id, *kind, body, before)?,
             },
@@ -154,7 +154,8 @@ fn of_order(order: Order, version: u64, step: &OrderEvent) -> KindsAndAmounts {
     let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
-    amounts.extend(step.changes_address().then(|| (Redirected, order.payable())));
+    let is_redirected = step.sets_address() && order.clone().at_version(version - 1).address() != order.address();
+    amounts.extend(is_redirected.then(|| (Redirected, order.payable())));
     if order.status() == OrderStatus::Cancelled {
         let before = order.at_version(version - 1);
         if before.status() == OrderStatus::Refunding {
@@ -237,12 +238,13 @@ fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
     parse_body(id, body).map_err(|error| Error::corrupt(error.to_string()))
 }
 
-fn of_case(event: &DocumentEvent) -> Option<KindsAndAmounts> {
-    let values = |kind, case: Aftersale| case.lines.iter().map(|line| (kind, line.value)).collect();
+fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmounts>> {
+    if let Some(case) = Aftersale::replaced_by(event) {
+        return Ok(Some(vec![(Replaced, case.worth(&rows.order_with_originals(case.order_id)?))]));
+    }
+    let unrefunded = |case: Aftersale| case.lines.iter().map(|line| (NotRefunded, line.value)).collect();
     let inspected = Aftersale::inspected_by(event).map(|case| of_inspection(&case));
-    inspected
-        .or_else(|| Aftersale::abandoned_by(event).map(|case| values(NotRefunded, case)))
-        .or_else(|| Aftersale::replaced_by(event).map(|case| values(Replaced, case)))
+    Ok(inspected.or_else(|| Aftersale::abandoned_by(event).map(unrefunded)))
 }
 
 fn of_inspection(case: &Aftersale) -> KindsAndAmounts {

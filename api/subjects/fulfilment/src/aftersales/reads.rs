@@ -95,7 +95,7 @@ fn add_present_flags(call: &Call, view: &ReadView, case: &mut Aftersale, documen
 fn show(call: &Call, view: &ReadView, case: Aftersale, document: &Document) -> ApiResult<CaseView> {
     let customer = case.customer_id;
     let expected_by = case.expected_by(&view.aftersale_settings()?);
-    let mut shown = CaseView::new(call, &approval_rules(call, view)?, case, document, document.index);
+    let mut shown = CaseView::new(call, view, &approval_rules(call, view)?, case, document, document.index)?;
     shown.expected_by = expected_by;
     if call.may(Permission::CustomersRead) {
         shown.customer_name = view.account(customer)?.map(|account| account.name);

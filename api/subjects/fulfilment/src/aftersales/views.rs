@@ -1,11 +1,13 @@
 //! Cases in responses, as their caller may see them, and their schemas.
 
+use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Principal,
     documents::{self, DocumentView},
     endpoint::Call,
     response::{
         page,
+        problem::ApiResult,
         schema::{boolean, count, hex, id, list, location_id, object, of, one_of, or_null, string, time},
     },
 };
@@ -112,14 +114,24 @@ pub struct CaseView {
 }
 
 impl CaseView {
-    pub fn new(call: &Call, rules: &ApprovalRules, case: Aftersale, document: &Document, log_index: u64) -> Self {
+    pub fn new(
+        call: &Call,
+        view: &ReadView,
+        rules: &ApprovalRules,
+        case: Aftersale,
+        document: &Document,
+        log_index: u64,
+    ) -> ApiResult<Self> {
+        let exchanged_minor = view.exchanged_minor(&case)?;
         let of_guest = case.replacement_order_id.filter(|_| matches!(call.principal(), Principal::GuestOrder(_)));
         let (links, buyer) = (PhotoLinks::of(&call.api), call.caller.account.map(|_| case.customer_id));
         let needs_other = !rules.may_approve_own_case() && case.is_requested_by(&call.principal().public_name());
         let is_offered = |step: &&str| {
-            may_take(call, step) && !(needs_other && *step == "approve") && case.obstacle_to_step(step, rules).is_none()
+            may_take(call, step)
+                && !(needs_other && *step == "approve")
+                && case.obstacle_to_step(step, rules, exchanged_minor).is_none()
         };
-        Self {
+        Ok(Self {
             evidence_urls: case.evidence.iter().map(|hash| links.link(hash.as_ref(), buyer)).collect(),
             order_no: case.order_id.number(),
             customer_name: None,
@@ -128,7 +140,7 @@ impl CaseView {
             replacement_order_token: of_guest.map(|order| call.api.tokens.orders.token(order.0)),
             allowed_actions: case.allowed_steps().iter().copied().filter(is_offered).collect(),
             document: DocumentView::with(visible(call, case), document, log_index),
-        }
+        })
     }
 }
 

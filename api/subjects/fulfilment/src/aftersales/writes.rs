@@ -119,7 +119,7 @@ async fn write(call: &Call, command: CaseCommand, success: Success) -> ApiResult
     let rules = local_approval_rules(call).await?;
     let written = call.write(Command::Aftersale(Box::new(request))).await?;
     let document = written_document(&written)?;
-    let view = CaseView::new(call, &rules, document.read()?, document, written.index);
+    let view = CaseView::new(call, &call.api.shop.read_local()?, &rules, document.read()?, document, written.index)?;
     Ok((
         document.id.into(),
         Reply::json(success, &view).version(document.version).written(written.index, written.replayed),

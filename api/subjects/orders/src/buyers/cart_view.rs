@@ -2,10 +2,7 @@
 
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
-    access::{
-        auth::Principal,
-        readers::{mask_entered_codes, sees_unused_codes},
-    },
+    access::{auth::Principal, code_masks::CodeMasks},
     endpoint::Call,
     response::{
         money::MoneyView,
@@ -168,11 +165,9 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         destination: cart.destination,
         shipping_method_id: cart.shipping_method_id,
     };
-    if sees_unused_codes(call.caller) {
-        return Ok(Reply::json(success, &body));
-    }
+    let Some(masks) = CodeMasks::of(call)? else { return Ok(Reply::json(success, &body)) };
     let mut body = json!(body);
-    mask_entered_codes(&mut body);
+    masks.mask_cart(&mut body);
     Ok(Reply::json(success, &body))
 }
 

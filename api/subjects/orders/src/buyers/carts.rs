@@ -1,9 +1,12 @@
 //! `/carts`: creating, changing and merging carts.
 
+use std::collections::BTreeSet;
+
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{
         auth::{Access, Principal},
+        code_masks::CodeMasks,
         identity,
         permissions::OpenTo,
     },
@@ -137,13 +140,8 @@ impl CartPatch {
     fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
         let (mut check, mut choices) = (Check::default(), Vec::new());
         if let Some(typed) = self.coupon_codes {
-            let mut codes = Vec::new();
-            for code in check.coupon_codes("", typed.unwrap_or_default()).iter().map(|code| Coupon::normal_code(code)) {
-                if !codes.contains(&code) {
-                    codes.push(code);
-                }
-            }
-            choices.push(CartChoice::CouponCodes(codes));
+            let codes = check.coupon_codes("", typed.unwrap_or_default());
+            choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
         }
         if let Some(given) = self.destination {
             let address = given.and_then(|given| check.address("/destination", given.0));
@@ -204,17 +202,27 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let choices = parse::<CartPatch>(&call.body().await?)?.into_choices()?;
+    let mut choices = parse::<CartPatch>(&call.body().await?)?.into_choices()?;
     let (StoredCart { id, cart, .. }, view) = StoredCart::latest(&call).await?;
-    for choice in &choices {
-        if let CartChoice::CouponCodes(codes) = choice {
+    let (mut requested, masks) = (choices.clone(), CodeMasks::of(&call)?);
+    for pair in requested.iter_mut().zip(&mut choices) {
+        if let (CartChoice::CouponCodes(sent), CartChoice::CouponCodes(codes)) = pair {
+            if let Some(masks) = &masks {
+                masks.unmask(codes, &cart.coupon_codes);
+            }
+            remove_repeats(sent);
+            remove_repeats(codes);
             let added: Vec<String> = codes.iter().filter(|code| !cart.coupon_codes.contains(code)).cloned().collect();
             call.check_guesses(&added).await?;
         }
     }
     count_size(&call, &cart)?;
-    let action = CartAction::Choose(choices);
-    perform(&call, &view, id, &action, &action).await
+    perform(&call, &view, id, &CartAction::Choose(requested), &CartAction::Choose(choices)).await
+}
+
+fn remove_repeats(codes: &mut Vec<String>) {
+    let mut seen = BTreeSet::new();
+    codes.retain(|code| seen.insert(code.clone()));
 }
 
 async fn put_line(mut call: Call) -> ApiResult<Reply> {

@@ -5,7 +5,7 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    access::{identity::read, permissions::OpenTo, readers::sees_unused_codes},
+    access::{code_masks::CodeMasks, identity::read, permissions::OpenTo},
     documents::json_text,
     endpoint::{Call, Endpoint, odd_answer, written_document},
     request::{
@@ -144,20 +144,18 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
         command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
     };
     let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)?;
-    let written = call.write_under(key, command).await.map_err(|problem| without_codes(&call, problem))?;
+    let masks = CodeMasks::of(&call)?;
+    let written = call.write_under(key, command).await.map_err(|mut problem| {
+        if let Some(masks) = masks {
+            masks.mask_problem(&cart.coupon_codes, &mut problem);
+        }
+        problem
+    })?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body = CartOrderView { order: OrderView::for_buyer(order, call.language), order_token };
     let reply = Reply::json(Success::Created, &body).at(format!("{ORDERS}/{}", order.id.number()));
     Ok(reply.version(order.version()).written(written.index, written.replayed))
-}
-
-/// Removes the codes of the cart from a rejection, for staff who may not read them.
-fn without_codes(call: &Call, mut problem: Box<Problem>) -> Box<Problem> {
-    if matches!(problem.code, Code::CouponInvalid | Code::CouponExhausted) && !sees_unused_codes(call.caller) {
-        (problem.detail, problem.details) = ("a coupon of the cart is not available: see its quote".into(), None);
-    }
-    problem
 }
 
 /// Combines the request with the cart, and checks the result.

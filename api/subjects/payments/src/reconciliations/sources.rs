@@ -53,13 +53,16 @@ pub async fn compare(comparer: &Comparer) -> ApiResult<Option<Comparison>> {
 }
 
 /// Providers report a file that is late like a day without transfers, so that report counts only if
-/// nothing but an unconfirmed upload contradicts it.
-/// After [`FILE_DELAY_MS_MAX`], the shop's transfers become differences.
+/// nothing contradicts it but an unconfirmed upload without differences. After [`FILE_DELAY_MS_MAX`],
+/// it replaces any unconfirmed upload, and the shop's transfers become differences.
 fn compare_empty_day(books: &PeriodBooks<'_>) -> ApiResult<Comparison> {
     let comparison = books.compare(Statement::default(), StatementSource::Download)?;
-    let earlier = books.content::<Reconciliation>(books.period.day_id(0))?.filter(|day| day.uploaded_by.is_none());
-    let earlier = earlier.and_then(|day| day.result);
     let is_final = books.now.ms() > books.period.to.ms() + FILE_DELAY_MS_MAX;
+    let stands = |day: &Reconciliation| {
+        let differences = day.open_differences + day.unlisted_differences + day.unbooked_differences;
+        day.uploaded_by.is_none() || (!is_final && differences > 0)
+    };
+    let earlier = books.content::<Reconciliation>(books.period.day_id(0))?.filter(stands).and_then(|day| day.result);
     if (is_final || comparison.mismatches.is_empty()) && earlier.is_none_or(|result| result.totals.is_empty()) {
         return Ok(comparison);
     }
