@@ -163,3 +163,25 @@ async fn a_shipped_order_is_a_task_until_its_cash_arrives() {
         assert_eq!(sale.read("orders?uncollected=1").await["data"].as_array().unwrap().len() as u64, count);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_pay_a_second_time_what_the_carrier_collects() {
+    let sale = Sale::start().await;
+    let customer = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
+    let as_buyer = with_bearer(text(&sale.create("auth/register", customer).await["access_token"]));
+    let buyer = text(&sale.read("customers?q=ada@example.com").await["data"][0]["id"]);
+    let request = json!({"user_id": buyer, "items": items(&[(&sale.sku, 1)]), "payment_provider": "cash_on_delivery"});
+    let order = sale.bench.write(as_buyer(post("/api/v2/orders", request))).await.expect(201);
+    sale.take(&order, "ship").await;
+    let attempt = post("/api/v2/payments", json!({"order_no": order["order_no"], "provider": "mock"}));
+    let pay = || as_buyer(step(&order, "pay", json!({"provider": "mock"})));
+    for request in [as_buyer(attempt), pay()] {
+        let details = &sale.bench.write(request).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE")["details"];
+        assert_eq!(
+            (&details["reason"], &details["payment_methods"]),
+            (&json!("CARRIER_COLLECTS"), &json!(["cash_on_delivery"]))
+        );
+    }
+    sale.take(&order, "close").await;
+    assert_eq!(sale.bench.write(pay()).await.expect(200)["payment_status"], "PAID");
+}
