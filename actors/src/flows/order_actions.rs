@@ -87,13 +87,16 @@ fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> 
     let is_gift = |at: usize| order.bill().is_some_and(|bill| bill.lines[at].gift);
     let purchased = order.lines.iter().enumerate().filter(|(at, _)| !is_gift(*at));
     // A replacement travels on the shipping fee of the first order, and earns no free shipping itself.
-    let originals = order.replaces().map_or(Ok(Vec::new()), |exchange| view.order_with_originals(exchange.order))?;
+    // Staff may send it anywhere, because that cost is the shop's own.
+    let exchange = order.replaces().filter(|_| checkout.requester.actor.is_buyer());
+    let originals = exchange.map_or(Ok(Vec::new()), |exchange| view.order_with_originals(exchange.order))?;
     let (bill, kept_minor) =
         originals.last().map_or((order.bill(), order.unshipped_minor()), |first| (first.bill(), 0));
     let items = purchased.map(|(_, line)| (line.sku, line.quantity));
     let lines = Supply::of_view(&view, &shop_rules, |supply| supply.sold_articles(items))?;
     let rules = shop_rules.pricing.set();
-    let goods = PlacedGoods { rules, lines: &lines, bill, kept_minor, now_ms: checkout.now_ms };
+    let is_replacement = exchange.is_some();
+    let goods = PlacedGoods { rules, lines: &lines, bill, kept_minor, is_replacement, now_ms: checkout.now_ms };
     let priced =
         bill.map_or((rules.trade.country.as_str(), None), |bill| (bill.country.as_str(), bill.region.as_deref()));
     // Staff may have accepted the present address at the price of another place.

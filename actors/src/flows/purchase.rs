@@ -149,7 +149,8 @@ async fn place_after(
 ) -> FlowResult<OrderId> {
     let account = purchase.account.ok_or_else(|| failed("an order without a buyer".into()))?;
     let counter = UnpaidCounter::of(checkout, rules, account)?;
-    if let Some(counter) = counter {
+    let of_network = counter.filter(|_| rules.checkout.abandoned_holds_max.is_some());
+    if let Some(counter) = of_network {
         let skus = units_of(&rules.policies, purchase.items.iter().copied()).into_keys();
         counter.check_abandoned(checkout, rules, skus.map(HeldSupply::Stock))?;
     }
@@ -163,7 +164,7 @@ async fn place_after(
     let own = &own.with_reserved(taken_over);
     let admitted = purchase.admitted(checkout.now_ms);
     let mut quote = checked_quote(checkout, &ReadView::of(checkout.rows.as_ref())?, rules, purchase, own, admitted)?;
-    if let Some(counter) = counter {
+    if let Some(counter) = of_network {
         let promotions = quote.priced.bill.promotions.iter().map(|applied| HeldSupply::Promotion(applied.id));
         counter.check_abandoned(checkout, rules, promotions)?;
     }

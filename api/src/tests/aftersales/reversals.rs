@@ -50,7 +50,9 @@ async fn a_case_that_was_opened_before_a_chargeback_is_flagged_too() {
     let lost = json!({"provider_ref": "dispute", "status": "LOST", "amount": money(1_999)});
     bench.write(post(&reversals, lost)).await.expect(200);
     let flagged = bench.send(get(&format!("{CASES}?flagged=1"))).await.expect(200);
-    for shown in [&flagged["data"][0], &case.read().await, &case.walk("approve").await] {
+    let known = format!("\"{}\"", flagged["data"][0]["version"].as_u64().unwrap());
+    let again = bench.send(get(&case.path).header("if-none-match", &known)).await.expect(200);
+    for shown in [&flagged["data"][0], &again, &case.read().await, &case.walk("approve").await] {
         assert_eq!(shown["flags"], json!(["PAYMENT_REVERSED"]));
     }
 }

@@ -78,7 +78,7 @@ async fn shipped_for_free(sale: &Sale, method: &Value) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn neither_cancelled_units_nor_a_replacement_earn_free_shipping_to_a_dearer_zone() {
+async fn cancelled_units_earn_no_free_shipping_to_a_dearer_zone() {
     let sale = Sale::at_price(1_000).await;
     let zone = |region, fee, free| json!({"regions": [region], "first_fee_minor": fee, "free_over_minor": free});
     let method = sale.shipping_method(json!([zone("CN", 500, 1_000), zone("CN-XZ", 2_500, 3_000)])).await;
@@ -104,12 +104,35 @@ async fn neither_cancelled_units_nor_a_replacement_earn_free_shipping_to_a_deare
     let moved_first = shipped_for_free(&sale, &method).await;
     move_far(&moved_first).await.expect(200);
     assert_eq!(open(&moved_first, "REFUND_ONLY").await["flags"], json!(["THRESHOLD_LOST"]));
+}
 
-    let exchanged = shipped_for_free(&sale, &method).await;
-    sale.take(&exchanged, "ship").await;
-    let replacement = json!({"order_no": approve(&open(&exchanged, "EXCHANGE").await).await["replacement_order_no"]});
-    move_far(&replacement).await.problem(409, "PRICE_CHANGED");
-    sale.step(&replacement, "address", to(Some("CN-JS"))).await.expect(200);
+#[tokio::test(flavor = "multi_thread")]
+async fn only_staff_move_a_replacement_to_a_dearer_zone() {
+    let sale = Sale::start().await;
+    let customer = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
+    let as_buyer = with_bearer(text(&sale.create("auth/register", customer).await["access_token"]));
+    let mut request = order(&text(&sale.read("customers?q=ada@example.com").await["data"][0]["id"]), &[(&sale.sku, 1)]);
+    let zone = |region, fee| json!({"regions": [region], "first_fee_minor": fee});
+    let mut zones = json!([zone("CN", 500), zone("CN-JS", 300), zone("CN-XZ", 2_500), zone("CN-GS", 2_500)]);
+    zones[3]["free_over_minor"] = json!(1);
+    request["shipping_method_id"] = json!(sale.shipping_method(zones).await);
+    request["address"] = to(Some("CN-SH"))["address"].take();
+    let order = sale.create("orders", request).await;
+    sale.pay(&order, "mock").await.expect(200);
+    sale.take(&order, "ship").await;
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let case = json!({"order_no": order["order_no"], "type": "EXCHANGE", "lines": lines, "reason": "No"});
+    let approve = format!("/api/v2/aftersales/{}/approve", text(&sale.create("aftersales", case).await["id"]));
+    let case = sale.bench.write(post(&approve, json!({}))).await.expect(200);
+    let replacement = json!({"order_no": case["replacement_order_no"]});
+    let move_to = async |region| sale.bench.write(as_buyer(step(&replacement, "address", to(Some(region))))).await;
+    for region in ["CN-XZ", "CN-GS"] {
+        move_to(region).await.problem(409, "PRICE_CHANGED");
+    }
+    for region in ["CN-JS", "CN-BJ"] {
+        move_to(region).await.expect(200);
+    }
+    sale.step(&replacement, "address", to(Some("CN-XZ"))).await.expect(200);
 }
 
 #[tokio::test(start_paused = true)]

@@ -29,6 +29,8 @@ pub struct PlacedGoods<'a> {
     pub bill: Option<&'a Bill>,
     /// The amount that still counts towards free shipping, without cancelled units.
     pub kept_minor: i64,
+    /// A replacement pays no fee, so a place with a lower one changes no price.
+    pub is_replacement: bool,
     pub now_ms: i64,
 }
 
@@ -47,8 +49,10 @@ impl PlacedGoods<'_> {
             let template = method.and_then(|method| self.rules.shipping_templates.get(&method.template_id.uid()));
             template.is_some_and(|template| {
                 let fees = |(country, region)| Some(self.fees(bill, template, template.zone(country, region)?));
-                fees(new).is_some_and(|new| Some(new) == fees(old))
-                    && (shipping.payable_minor == 0
+                let is_covered = |(new, old): (i64, i64)| new == old || (self.is_replacement && new < old);
+                fees(new).zip(fees(old)).is_some_and(|(new, old)| new.into_iter().zip(old).all(is_covered))
+                    && (self.is_replacement
+                        || shipping.payable_minor == 0
                         || template.tax_like_goods == Some(true)
                         || is_taxed_alike(&template.tax_class))
             })

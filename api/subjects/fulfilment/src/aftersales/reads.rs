@@ -47,8 +47,10 @@ pub async fn one(call: Call) -> ApiResult<Reply> {
     let id = path_id(&call)?;
     let view = call.view(Reading::One).await?;
     let (mut case, document) = own_case(&call, &view, id)?;
+    let stored_flags = case.flags.len();
     add_present_flags(&call, &view, &mut case, &document)?;
-    let reply = if headers::has_already(&call.headers, document.version) {
+    // The version does not cover the flags that are not stored yet.
+    let reply = if case.flags.len() == stored_flags && headers::has_already(&call.headers, document.version) {
         Reply::not_modified(document.version)
     } else {
         Reply::json(Success::Ok, &show(&call, &view, case, &document)?).version(document.version)
