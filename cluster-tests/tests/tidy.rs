@@ -27,7 +27,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     // Converts files of other shops, with pure functions.
     ("api/files", "agora-files", &["agora-domain"]),
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
-    ("actors/media", "agora-media", &["agora-connectors"]),
+    ("actors/media", "agora-media", &["agora-domain", "agora-connectors", "agora-fake-providers"]),
     ("api/embed", "agora-embed", &[]),
     ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors"]),
     (
