@@ -36,7 +36,7 @@ const SUBJECTS: &[Subject] = &[
 const CHAPTER: Chapter = Chapter {
     title: "Operation",
     tags: &[
-        ("lanes", "Lanes", "The calls to providers and carriers, and those that were given up."),
+        ("lanes", "Lanes", "The calls to providers and carriers, and their dead letters."),
         ("openapi", "OpenAPI", "The description of this API, for generators of clients."),
     ],
 };

@@ -353,7 +353,7 @@ fn the_file_in_deploy_has_every_key_its_comment_and_its_default() {
         std::fs::write(&path, &wanted).unwrap();
     }
     let found = std::fs::read_to_string(&path).unwrap();
-    assert!(found == wanted, "{} differs from the table of keys: AGORA_UPDATE_DEPLOY=1 writes it anew", path.display());
+    assert!(found == wanted, "{} differs from the table of keys: AGORA_UPDATE_DEPLOY=1 rewrites it", path.display());
     let table: toml::Table = found.parse().unwrap();
     for key in keys::KEYS.iter().filter(|key| key.section != "cluster.members") {
         let value = table[key.section].as_table().and_then(|section| section.get(key.name));

@@ -1,4 +1,4 @@
-//! Goods on their way to the buyer and back: shipments, carriers and after-sales cases.
+//! Delivery and returns: shipments, carriers and after-sales cases.
 
 mod aftersales;
 pub mod carriers;

@@ -29,7 +29,7 @@ const CHAPTER: Chapter = Chapter {
     title: "People and keys",
     tags: &[
         ("customers", "Customers", "Accounts with their level and the number and value of their orders."),
-        ("accounts", "Accounts", "Whoever orders has an account. Its id is the `user_id` of an order."),
+        ("accounts", "Accounts", "Every buyer has an account. Its id is the `user_id` of an order."),
         ("wallets", "Wallets", "The balance that an account can pay with."),
         ("wallet-credits", "Wallet credits", "Credits that wait for the approval of a second person."),
         (
