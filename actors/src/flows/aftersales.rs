@@ -83,8 +83,10 @@ async fn check_grant(
         return Ok(());
     }
     let settings = change.context.settings.clone().in_currency(case.amount.currency, &rules);
-    case.check_limit(step, &settings, &change.orders).map_err(|why| refuse(checkout, why))?;
-    let (Some(limit), Some(amount)) = (settings.support_daily_limit_minor, case.given_by(step)) else { return Ok(()) };
+    let coupons_minor = ReadView::of(checkout.rows.as_ref())?.coupons_at_stake_minor(&rules, &change.orders)?;
+    case.check_limit(step, &settings, &change.orders, coupons_minor).map_err(|why| refuse(checkout, why))?;
+    let given = case.given_by(step, &change.orders, coupons_minor);
+    let (Some(limit), Some(amount)) = (settings.support_daily_limit_minor, given) else { return Ok(()) };
     let allowance = rules.daily_use(QuotaKey::Granted, amount, limit, checkout.now_ms);
     approvals::take(checkout, change.id, allowance, decided).await?.map_err(
         |QuotaRefusal::Exhausted { available, .. }| {
@@ -121,7 +123,9 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     };
     let approval = approvals::rules(checkout)?;
     let settings = context.settings.clone().in_currency(case.amount.currency, &approval);
-    let is_approved = may_approve && !approval.needs_second_person() && case.is_approved_by(&settings, &orders);
+    let coupons_minor = ReadView::of(checkout.rows.as_ref())?.coupons_at_stake_minor(&approval, &orders)?;
+    let is_approved =
+        may_approve && !approval.needs_second_person() && case.is_approved_by(&settings, &orders, coupons_minor);
     let mut change = CaseChange { checkout, id, case, version: None, orders, context };
     change.set_hold(change.case.hold(id), &mut decided).await?;
     if is_approved {
@@ -208,9 +212,11 @@ impl CaseChange<'_> {
         if self.orders[0].is_paid() || self.checkout.journal.feature_level() < AUDIT_LEVEL {
             return Ok(());
         }
-        let hold = self.case.hold(self.id);
-        let removal =
-            Removal { lines: hold.units(), is_shipped: true, shipping: false, reason: self.case.reason.clone() };
+        let (hold, lines) = (self.case.hold(self.id), self.case.units_not_owed(&self.orders[0]));
+        if lines.is_empty() {
+            return Ok(());
+        }
+        let removal = Removal { lines, is_shipped: true, shipping: false, reason: self.case.reason.clone() };
         self.set_hold(CaseHold { is_open: false, lines: Vec::new(), ..hold }, decided).await?;
         let step = order_actions::remove(self.checkout, self.case.order_id, removal, decided).await?;
         let (before, after) = (step.before.payable(), step.after.payable());

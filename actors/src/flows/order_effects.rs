@@ -121,8 +121,12 @@ impl StepEffects<'_> {
         if matches!(event.parts().first(), Some(Part::Reduction(_))) {
             Box::pin(self.release_removed(after)).await?;
         }
-        let returns_coupons = Part::refund_in(event.parts()).map_or(ends_sale, |refund| before.returns_coupons(refund));
-        let coupons_returned = if returns_coupons { Box::pin(self.release_coupons()).await? } else { Vec::new() };
+        let refund = Part::refund_in(event.parts());
+        let coupons_returned = if refund.map_or(ends_sale, |refund| before.returns_coupons(refund)) {
+            Box::pin(self.release_coupons(refund.is_some_and(|refund| before.drops_free_units(refund)))).await?
+        } else {
+            Vec::new()
+        };
         self.settle(Settlement::of_step(before, after)).await?;
         if has_used_coupons(after) && !has_used_coupons(before) && !event.is_revival() {
             self.change_coupons(before.holdings().coupons, CouponAction::Redeem).await?;
@@ -155,7 +159,7 @@ impl StepEffects<'_> {
         Ok(())
     }
 
-    async fn release_coupons(&mut self) -> FlowResult<Vec<String>> {
+    async fn release_coupons(&mut self, drops_free_units: bool) -> FlowResult<Vec<String>> {
         let order = self.order;
         if order.holdings().coupons.is_empty() {
             return Ok(Vec::new());
@@ -164,13 +168,13 @@ impl StepEffects<'_> {
         let action = match (is_used, is_sale) {
             (false, _) => CouponAction::Unlock,
             (true, true) => CouponAction::Return,
-            (true, false) if order.was_shipped() => CouponAction::Restore,
+            (true, false) if order.was_shipped() || drops_free_units => CouponAction::Restore,
             (true, false) => CouponAction::Cancel,
         };
         self.take_back_coupons(action).await?;
         let (codes, mut uses) = {
             let view = ReadView::of(self.checkout.rows.as_ref())?;
-            let codes = if is_used { view.returnable_coupons(order)? } else { Vec::new() };
+            let codes = if is_used { view.returnable_coupons(order, drops_free_units)? } else { Vec::new() };
             (codes, if is_sale { Vec::new() } else { deferred_uses(&view, order)? })
         };
         // Otherwise the limit of its promotion would reject the returned coupon.
@@ -260,15 +264,16 @@ impl StepEffects<'_> {
 }
 
 impl ReadView {
-    /// Returns the codes of the coupons that a full refund of an order makes available again.
+    /// Returns the codes of the coupons that a full refund of an order makes available again: all of
+    /// them if it [`Order::drops_free_units`].
     ///
     /// # Errors
     /// Storage errors.
-    pub fn returnable_coupons(&self, order: &Order) -> agora_storage::Result<Vec<String>> {
+    pub fn returnable_coupons(&self, order: &Order, drops_free_units: bool) -> agora_storage::Result<Vec<String>> {
         let mut codes = Vec::new();
         for id in order.holdings().coupons {
-            codes
-                .extend(self.content::<Coupon>(id)?.filter(|coupon| coupon.return_on_refund).map(|coupon| coupon.code));
+            let coupon = self.content::<Coupon>(id)?.filter(|coupon| coupon.return_on_refund || drops_free_units);
+            codes.extend(coupon.map(|coupon| coupon.code));
         }
         Ok(codes)
     }

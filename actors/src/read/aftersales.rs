@@ -103,6 +103,7 @@ impl ReadView {
         ReturnWindow::of(&orders[0], &rules.checkout, &context.settings, context.now_ms)
             .check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
+        case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
             let new = wanted.exchange_sku.unwrap_or(line.sku_id);
             if context.by == BUYER && !self.exchange_choices(line.sku_id)?.contains(&new) {
@@ -126,6 +127,15 @@ impl ReadView {
         self.add_evidence(&mut case, &request.evidence)?;
         case.enter(CaseStatus::Requested, "", context);
         Ok(case)
+    }
+
+    fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {
+        let mut refunds = Vec::new();
+        for hold in orders.iter().flat_map(|order| order.cases()) {
+            let exchange = self.content::<Aftersale>(hold.case)?.filter(|case| case.kind == CaseType::Exchange);
+            refunds.extend(exchange.into_iter().flat_map(|case| case.refunds).map(|refund| refund.id.uid()));
+        }
+        Ok(refunds)
     }
 
     /// Returns the units that the inspections of an order's cases have brought back.

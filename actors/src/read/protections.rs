@@ -1,5 +1,7 @@
 //! Queries for the settings that protect a shop.
 
+use std::borrow::Borrow;
+
 use agora_domain::{
     Document, Kind, Order,
     document::DocumentBody,
@@ -43,7 +45,21 @@ impl ReadView {
         {
             return Ok(Some(0));
         }
-        Ok(rules.refund_limit(order.total.currency, to))
+        let Some(limit) = rules.refund_limit(order.total.currency, to) else { return Ok(None) };
+        Ok(Some((limit - self.coupons_at_stake_minor(rules, &[order])?).max(0)))
+    }
+
+    /// Returns the discount of the coupons that a full refund of a shipped purchase gives back. It counts
+    /// towards limits like money, because the buyer may keep the goods. `orders` ends with the first order.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn coupons_at_stake_minor(&self, rules: &ApprovalRules, orders: &[impl Borrow<Order>]) -> Result<i64> {
+        let first = orders.last().map(Borrow::borrow);
+        let Some(order) = first.filter(|order: &&Order| rules.settings.four_eyes && order.was_shipped()) else {
+            return Ok(0);
+        };
+        Ok(order.coupon_discount(&self.returnable_coupons(order, false)?).minor)
     }
 
     /// Whether an actor has recorded cash or a transfer for an order.

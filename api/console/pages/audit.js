@@ -49,6 +49,7 @@ const amountNames = () => ({
   SPENT_SINCE: t('Spent from the wallet since'),
   IN_WALLET: t('In the wallet now'),
   PAID_BACK: t('Paid back to the buyer'),
+  COUPONS_RETURNED: t('Worth of the coupons given back'),
   MARKED_DAMAGED: t('Goods marked as damaged'),
   WRITTEN_OFF: t('Goods written off'),
   LOST_IN_TRANSIT: t('Goods lost in transit'),

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::{
     case::{CaseLine, ExchangeLine, short_name},
+    payback::line_history,
     request::CASE_LINES_MAX,
 };
 use crate::{
@@ -51,12 +52,7 @@ pub fn exchange_line(
 
 fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, present_minor: i64, new_minor: i64) -> i64 {
     let (order, at) = (&orders[0], line.line_id as usize - 1);
-    let old_minor = match order.bill() {
-        // The prices in a replacement are only surcharges.
-        _ if order.replaces().is_some() => present_minor,
-        Some(bill) => bill.lines[at].list_price_minor,
-        None => order.lines[at].unit_price.minor,
-    };
+    let old_minor = bought_price_minor(orders, line, present_minor);
     if new_minor < old_minor {
         return -round(line.value.minor, old_minor - new_minor, old_minor, Rounding::HalfEven);
     }
@@ -67,4 +63,13 @@ fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, present_minor: i64, 
         .filter(|_| adds_tax)
         .map_or(0, |bill| round(net, bill.lines[at].tax_rate_ppm.into(), WHOLE_PPM.into(), bill.settings.rounding));
     (net + tax).saturating_mul(line.quantity.into())
+}
+
+/// Returns the own price at which the buyer has got the SKU of a line. The prices in a replacement are only
+/// surcharges, so that of another SKU is estimated: a later rise of its price earns the buyer nothing.
+fn bought_price_minor(orders: &[Arc<Order>], line: &CaseLine, present_minor: i64) -> i64 {
+    let history = || line_history(orders, line.line_id);
+    let paid_minor = history().map(|(order, line_id)| order.list_price_minor(line_id)).sum();
+    let is_as_ordered = history().all(|(order, line_id)| order.lines[line_id as usize - 1].sku == line.sku_id);
+    if is_as_ordered { paid_minor } else { present_minor.min(paid_minor) }
 }

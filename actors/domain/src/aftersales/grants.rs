@@ -1,11 +1,13 @@
 //! The rules for people who grant the money or goods of a case.
 
+use std::sync::Arc;
+
 use super::{
     case::{Aftersale, CaseType},
     request::CaseStep,
     status::CaseStatus,
 };
-use crate::money::Money;
+use crate::{money::Money, order::Order};
 
 impl Aftersale {
     /// Whether a step would approve a case that this person has opened or appealed.
@@ -19,11 +21,11 @@ impl Aftersale {
     }
 
     /// Returns what a prepared step gives away. A return counts when it is refunded.
-    pub fn given_by(&self, step: &CaseStep) -> Option<Money> {
+    pub fn given_by(&self, step: &CaseStep, orders: &[Arc<Order>], coupons_minor: i64) -> Option<Money> {
         match step {
-            CaseStep::Approve(_) if self.kind == CaseType::Exchange => Some(self.value()),
-            CaseStep::Approve(_) if !self.kind.needs_goods() => Some(self.amount),
-            CaseStep::Refund(_) if self.status.is_unsettled() => Some(self.amount),
+            CaseStep::Approve(_) if self.kind == CaseType::Exchange => Some(self.worth(orders)),
+            CaseStep::Approve(_) if !self.kind.needs_goods() => Some(self.with_coupons(coupons_minor)),
+            CaseStep::Refund(_) if self.status.is_unsettled() => Some(self.with_coupons(coupons_minor)),
             CaseStep::Approve(_)
             | CaseStep::Reject
             | CaseStep::Appeal { .. }

@@ -69,6 +69,19 @@ impl Aftersale {
         !is_from_buyer && order.are_undelivered(&units) && order.fill_parcels(&units)
     }
 
+    /// Returns the inspected units for which the buyer of an unpaid order owes nothing. Lost units that have
+    /// reached the buyer stay sold, and keep using their coupons and limits.
+    pub fn units_not_owed(&self, order: &Order) -> Vec<LineUnits> {
+        let mut units = self.hold(Uid(0)).units();
+        if self.return_parcel.is_some() || !order.are_undelivered(&units) {
+            for (units, line) in units.iter_mut().zip(&self.lines) {
+                units.quantity -= line.inspection.map_or(0, |found| found.lost);
+            }
+            units.retain(|units| units.quantity > 0);
+        }
+        units
+    }
+
     /// Returns the case that an event writes, if that event is its inspection.
     pub fn inspected_by(event: &DocumentEvent) -> Option<Self> {
         Self::written_by(event, &[".inspected"])

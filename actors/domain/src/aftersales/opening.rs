@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::{
     case::{Aftersale, CaseFlag, CaseLine, CaseType, short_name},
-    payback::{first_line, value_of},
+    payback::{first_line, line_history, value_of},
     request::{NewCase, NewCaseLine},
     settings::AftersaleSettings,
     status::CaseStatus,
@@ -131,7 +131,7 @@ impl CaseLine {
 }
 
 impl Aftersale {
-    /// Returns the case `id` of a request, still without exchanges, amount, photos and history.
+    /// Returns the case `id` of a request, still without exchanges, amount, flags, photos and history.
     ///
     /// # Errors
     /// The order does not have the units, or does not allow this type of case.
@@ -155,10 +155,6 @@ impl Aftersale {
             progress.kept == 0 || progress.free(false) >= line.quantity
         };
         let withdraws = request.kind == CaseType::RefundOnly && request.lines.iter().all(is_unshipped);
-        let refunded = order.refunds().flat_map(|refund| &refund.shares.lines);
-        let compensations =
-            refunded.filter(|paid| paid.quantity == 0 && request.lines.iter().any(|line| line.line_id == paid.line_id));
-        let compensated = compensations.map(|paid| paid.share.amount_minor).reduce(i64::saturating_add);
         let nothing = Money::new(0, order.total.currency);
         let case = Self {
             order_id: order.id,
@@ -173,7 +169,7 @@ impl Aftersale {
             surcharge: nothing,
             agreed_amount: None,
             shipping: false,
-            flags: Vec::from_iter(compensated.map(|_| CaseFlag::Compensated)),
+            flags: Vec::new(),
             appealed: false,
             deadline: None,
             return_address: String::new(),
@@ -182,7 +178,7 @@ impl Aftersale {
             replacement_order_id: None,
             refunds: Vec::new(),
             history: Vec::new(),
-            compensated: compensated.map(|minor| Money::new(minor, nothing.currency)),
+            compensated: None,
             waived: None,
         };
         order.with_case(&case.hold(id))?;
@@ -190,7 +186,21 @@ impl Aftersale {
         Ok(case)
     }
 
-    /// Checks that gifts come back only with purchased goods, or for money that was withheld for them.
+    /// Records the money that the buyer has received for the lines, and for those that they replace, without
+    /// returning goods. `of_exchanges` are the refunds of lower prices.
+    pub fn find_compensation(&mut self, orders: &[Arc<Order>], of_exchanges: &[Uid]) {
+        let lines = self.lines.iter().flat_map(|line| line_history(orders, line.line_id));
+        let compensations = lines.flat_map(|(order, line_id)| {
+            let refunds = order.refunds().filter(|refund| !of_exchanges.contains(&refund.id));
+            let shares = refunds.flat_map(|refund| &refund.shares.lines);
+            shares.filter(move |paid| paid.quantity == 0 && paid.line_id == line_id)
+        });
+        let minor = compensations.map(|paid| paid.share.amount_minor).reduce(i64::saturating_add);
+        self.compensated = minor.map(|minor| Money::new(minor, self.amount.currency));
+        self.flags.extend(minor.map(|_| CaseFlag::Compensated));
+    }
+
+    /// Checks that gifts come back or are claimed only with purchased goods, or for money that was withheld for them.
     /// A broken one can be exchanged for the same SKU.
     fn check_gifts(&self, request: &NewCase, orders: &[Arc<Order>]) -> Result<(), CodedRefusal> {
         let is_replaced = |line: &CaseLine, wanted: &NewCaseLine| {
@@ -202,11 +212,13 @@ impl Aftersale {
         let has_purchase = self.lines.iter().any(|line| !line.is_gift(orders));
         let earlier = order.refunds().map(|refund| &refund.shares).chain(order.reductions().map(|less| &less.shares));
         let is_charged = earlier.map(|shares| shares.withheld_minor).sum::<i64>() > 0;
-        if (self.kind == CaseType::ReturnRefund || !self.shipped) && (has_purchase || is_charged) {
+        if (self.kind != CaseType::Exchange || !self.shipped)
+            && (has_purchase || is_charged)
+        {
             return Ok(());
         }
         let detail = format!(
-            "line {} is a gift: return it together with purchased goods, or exchange it for the same SKU",
+            "line {} is a gift: return or claim it together with purchased goods, or exchange it for the same SKU",
             gift.line_id
         );
         Err(CodedRefusal::new(RefusalCode::NotReturnable, detail, &json!({"line_id": gift.line_id})))

@@ -48,6 +48,12 @@ fn origins(orders: &[Arc<Order>], line_id: u32) -> impl Iterator<Item = (&CaseHo
     })
 }
 
+/// Returns a line and those that it replaces, each with its order, the newest first.
+pub(super) fn line_history(orders: &[Arc<Order>], line_id: u32) -> impl Iterator<Item = (&Order, u32)> {
+    let earlier = origins(orders, line_id).map(|(hold, at)| hold.lines[at].line_id);
+    orders.iter().map(Arc::as_ref).zip([line_id].into_iter().chain(earlier))
+}
+
 /// Returns the line of the first order whose units a line replaces, or the line itself.
 pub(super) fn first_line(orders: &[Arc<Order>], line_id: u32) -> u32 {
     origins(orders, line_id).last().map_or(line_id, |(hold, at)| hold.lines[at].line_id)
@@ -66,6 +72,15 @@ fn set_aside(line_id: u32, carried_minor: i64) -> Option<CaseUnits> {
 pub(super) fn value_of(orders: &[Arc<Order>], line_id: u32, quantity: u32) -> i64 {
     let earlier: i64 = origins(orders, line_id).map(|(hold, at)| carried(hold.lines[at], quantity)).sum();
     orders[0].value_of_units(line_id, quantity) + earlier
+}
+
+impl CaseLine {
+    /// Returns the price of some of the units before any discount, or what was paid for them if that is more.
+    pub fn worth(&self, orders: &[Arc<Order>], quantity: u32) -> Money {
+        let price_minor = orders.last().map_or(0, |first| first.unit_worth_minor(first_line(orders, self.line_id)));
+        let paid_minor = share_of_units(self.value.minor, quantity, self.quantity);
+        Money::new(price_minor.saturating_mul(quantity.into()).max(paid_minor), self.value.currency)
+    }
 }
 
 impl Aftersale {
@@ -133,17 +148,10 @@ impl Aftersale {
         Money::new(self.lines.iter().map(|line| line.value.minor).sum(), self.amount.currency)
     }
 
-    /// Returns the worth of the units before any discount, or what was paid for them if that is more.
+    /// Returns the [`CaseLine::worth`] of all units.
     pub fn worth(&self, orders: &[Arc<Order>]) -> Money {
-        let of_line = |line: &CaseLine| {
-            let at = first_line(orders, line.line_id) as usize - 1;
-            let price_minor = orders.last().and_then(|first| match first.bill() {
-                Some(bill) => bill.lines.get(at).map(|billed| billed.list_price_minor),
-                None => first.lines.get(at).map(|ordered| ordered.unit_price.minor),
-            });
-            price_minor.unwrap_or(0).saturating_mul(line.quantity.into()).max(line.value.minor)
-        };
-        Money::new(self.lines.iter().map(of_line).fold(0, i64::saturating_add), self.amount.currency)
+        let of_lines = self.lines.iter().map(|line| line.worth(orders, line.quantity).minor);
+        Money::new(of_lines.fold(0, i64::saturating_add), self.amount.currency)
     }
 
     /// Whether it is an exchange whose replacement has been shipped, or can be shipped now.
@@ -157,9 +165,16 @@ impl Aftersale {
     }
 
     /// Returns the figure to which limits apply. Earlier refunds count, so splitting does not help.
-    pub(super) fn granted_minor(&self, orders: &[Arc<Order>]) -> i64 {
-        let own = if self.kind == CaseType::Exchange { self.value() } else { self.amount };
+    /// `coupons_minor` is the discount of the coupons that a full refund gives back.
+    pub(super) fn granted_minor(&self, orders: &[Arc<Order>], coupons_minor: i64) -> i64 {
+        let own = if self.kind == CaseType::Exchange { self.value() } else { self.with_coupons(coupons_minor) };
         own.minor + orders.iter().map(|order| order.refunded_minor()).sum::<i64>()
+    }
+
+    /// Returns the amount, with the discount of some coupons if the case can give them back.
+    pub(super) fn with_coupons(&self, coupons_minor: i64) -> Money {
+        let minor = self.amount.minor.saturating_add(if self.refunds_units() { coupons_minor } else { 0 });
+        Money::new(minor, self.amount.currency)
     }
 
     /// Returns the money for each line. An exchange pays only for a lower price.
@@ -184,7 +199,8 @@ impl Aftersale {
         self.refunds_units() && !order.was_shipped() && own == unshipped
     }
 
-    /// Returns what each order does to settle the case `id`. The oldest order pays first.
+    /// Returns what each order does to settle the case `id`. The oldest order pays first. An exchange
+    /// returns surcharges first, because only the oldest order can withhold money for a gift later.
     ///
     /// # Errors
     /// An order does not have the money or the units.
@@ -199,7 +215,11 @@ impl Aftersale {
         // All lines have passed through the same holds.
         let holds = places.first().map(Vec::as_slice).unwrap_or_default().iter().map(|(hold, _)| *hold);
         let (mut owed, mut paybacks) = (self.line_amounts(), Vec::new());
-        for (depth, (order, hold)) in orders.iter().zip(holds).enumerate().rev() {
+        let mut payers: Vec<_> = orders.iter().zip(holds).enumerate().collect();
+        if self.kind != CaseType::Exchange {
+            payers.reverse();
+        }
+        for (depth, (order, hold)) in payers {
             // An order without money left accepts no refund, so its hold keeps the units.
             let takes_units = self.refunds_units() && !order.status().is_cancelled();
             let (mut hold, mut lines) = (hold.clone(), Vec::new());

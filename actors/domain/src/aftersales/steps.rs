@@ -94,6 +94,7 @@ impl Aftersale {
         step: &CaseStep,
         settings: &AftersaleSettings,
         orders: &[Arc<Order>],
+        coupons_minor: i64,
     ) -> Result<(), CodedRefusal> {
         let grants = match step {
             CaseStep::Approve(_) | CaseStep::Refund(_) => self.status.is_unsettled(),
@@ -106,13 +107,15 @@ impl Aftersale {
             | CaseStep::ShipReplacement { .. }
             | CaseStep::Close => false,
         };
-        let [sum, limit] = [self.granted_minor(orders), settings.support_limit_minor]
+        let [sum, limit] = [self.granted_minor(orders, coupons_minor), settings.support_limit_minor]
             .map(|minor| Money::new(minor, self.amount.currency));
         if !grants || sum.minor <= limit.minor {
             return Ok(());
         }
-        let detail =
-            format!("the case and the order's refunds come to {sum}, and your limit is {limit}: ask a manager");
+        let coupons = if coupons_minor > 0 { ", with the coupons that come back," } else { "" };
+        let detail = format!(
+            "the case and the order's refunds{coupons} come to {sum}, and your limit is {limit}: ask a manager"
+        );
         Err(CodedRefusal::new(RefusalCode::LimitExceeded, detail, &json!({"limit": limit.minor})))
     }
 
@@ -149,7 +152,7 @@ impl Aftersale {
 
     /// Whether the rules approve a new case. They approve only the first one of a purchase, so that
     /// a new request cannot overrule a rejection.
-    pub fn is_approved_by(&self, settings: &AftersaleSettings, orders: &[Arc<Order>]) -> bool {
+    pub fn is_approved_by(&self, settings: &AftersaleSettings, orders: &[Arc<Order>], coupons_minor: i64) -> bool {
         settings.auto_approve_types.contains(&self.kind)
             && self.flags.is_empty()
             && (settings.auto_approve_shipped || self.kind != CaseType::RefundOnly || !self.shipped)
@@ -157,7 +160,9 @@ impl Aftersale {
             && orders[0].deposit_to_keep().is_none()
             // Another SKU may not have earned the discounts and gifts of the order.
             && self.lines.iter().all(|line| line.exchange.as_ref().is_none_or(|new| new.sku_id == line.sku_id))
-            && self.granted_minor(orders) <= settings.auto_approve_max_minor
+            // Nobody inspects a gift that is said to be missing.
+            && (self.kind.needs_goods() || !self.shipped || self.lines.iter().all(|line| !line.is_gift(orders)))
+            && self.granted_minor(orders, coupons_minor) <= settings.auto_approve_max_minor
             && orders.iter().all(|order| order.is_paid() && order.cases().is_empty())
     }
 

@@ -1,9 +1,9 @@
 //! What remains of an order's promotions after refunds: the gifts and free units that the buyer keeps
 //! without earning them.
 
-use super::{parts::Part, refund_shares::LineShare, state::Order};
+use super::{parts::Part, payment::OrderRefund, refund_shares::LineShare, state::Order};
 use crate::{
-    money::AMOUNT_MINOR_MAX,
+    money::{AMOUNT_MINOR_MAX, Money},
     pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, share_of_units},
 };
 
@@ -49,6 +49,42 @@ impl Order {
         let mut values = self.promotion_terms().into_iter().flat_map(|terms| &terms.gift_values);
         let stated = values.find_map(|&(id, value_minor)| (id == line_id).then_some(value_minor));
         stated.unwrap_or(self.lines[line_id as usize - 1].unit_price.minor)
+    }
+
+    /// Returns the price of one unit of a line before any discount. The line must exist.
+    pub fn list_price_minor(&self, line_id: u32) -> i64 {
+        let at = line_id as usize - 1;
+        self.bill().map_or(self.lines[at].unit_price.minor, |bill| bill.lines[at].list_price_minor)
+    }
+
+    /// Returns the [`Self::list_price_minor`], or the value of a gift if that is more.
+    pub fn unit_worth_minor(&self, line_id: u32) -> i64 {
+        self.list_price_minor(line_id).max(self.gift_value_minor(line_id))
+    }
+
+    /// Returns the discount that some coupons have given.
+    pub fn coupon_discount(&self, codes: &[String]) -> Money {
+        let applied = self.bill().into_iter().flat_map(|bill| &bill.promotions);
+        let of_codes = applied.filter(|applied| applied.coupon_code.as_ref().is_some_and(|code| codes.contains(code)));
+        let with_gifts = |applied: &AppliedPromotion| {
+            let worth =
+                |&id: &u32| self.unit_worth_minor(id).saturating_mul(self.lines[id as usize - 1].quantity.into());
+            applied.gift_line_ids.iter().map(worth).fold(0, i64::saturating_add).max(applied.amount_minor)
+        };
+        Money::new(of_codes.map(with_gifts).fold(0, i64::saturating_add), self.total.currency)
+    }
+
+    /// Whether a refund that ends the order before any shipment also cancels units which it does not name,
+    /// and which a coupon has made free.
+    pub fn drops_free_units(&self, refund: &OrderRefund) -> bool {
+        let Some(bill) = self.bill().filter(|_| !self.was_shipped()) else { return false };
+        let named = refund.lines();
+        bill.lines.iter().zip(1..).any(|(line, id)| {
+            let refunded = named.iter().find(|units| units.line_id == id).map_or(0, |units| units.quantity);
+            let by_coupon =
+                line.discounts.iter().any(|one| bill.promotions[one.promotion as usize].coupon_code.is_some());
+            by_coupon && !line.gift && line.payable_minor == 0 && self.unsold_quantity(id) + refunded < line.quantity
+        })
     }
 
     /// Whether the `kept` units earn less of an offer of free units than the `sold` ones.

@@ -7,6 +7,7 @@ export default {
   'Sign-ins': '登录',
   'You may not read these values.': '您无权查看这些内容。',
   'Order sent to another address': '订单改寄其他地址',
+  'Worth of the coupons given back': '退还的优惠券价值',
   'Returned goods that are not refunded': '已退回但未退款的商品',
   'Goods sent to another location': '调往其他仓库的商品',
   'Goods no longer expected': '不再到货的商品',

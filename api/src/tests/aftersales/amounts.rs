@@ -38,6 +38,20 @@ async fn a_gift_comes_back_with_its_goods_or_is_charged_even_after_an_exchange()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_lost_parcel_with_a_gift_is_refunded_in_full_by_a_person() {
+    let bench = Bench::start().await;
+    let gifts = items(&[(&bench.sku("CUP", 300, 5).await, 1)]);
+    let promotion = json!({"code": "CUP", "type": "GIFT", "min_minor": 2_000, "gifts": gifts});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    configure(&bench, "aftersales", json!({"auto_approve_types": ["CLAIM", "REFUND_ONLY"]})).await;
+    let lines = json!([units(2)[0], {"line_id": 2, "quantity": 1}]);
+    for kind in ["CLAIM", "REFUND_ONLY"] {
+        let case = Bought::shipped(&bench).await.open(kind, json!({"lines": lines})).await;
+        assert_eq!((case.walk("approve").await["amount"].take(), bench.books().await), (money(2_000), json!({})));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_broken_gift_is_exchanged_for_the_same_sku_and_stays_a_gift() {
     let bench = Bench::start().await;
     let cup = bench.sku("CUP", 300, 5).await;

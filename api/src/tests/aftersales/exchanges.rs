@@ -170,3 +170,38 @@ async fn a_replacement_of_the_same_sku_contains_what_was_bought() {
         assert_eq!((bench.stock(content).await.1, bench.stock(&gold).await), (0, (10, 0, 10)));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gift_is_withheld_after_an_exchange_for_a_higher_price_and_back() {
+    let bench = Bench::start().await;
+    let gifts = items(&[(&bench.sku("CUP", 300, 5).await, 1)]);
+    let promotion = json!({"code": "CUP", "type": "GIFT", "min_minor": 2_000, "gifts": gifts});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    let (dear, _) = replace(&Bought::shipped(&bench).await, 5_000).await;
+    let (back, difference) = replace(&dear, 1_000).await;
+    let last = back.open("RETURN_REFUND", json!({})).await.walk("approve receive inspect refund").await;
+    assert_eq!((difference, &last["amount"], &last["compensated"]), (money(-4_000), &money(700), &Value::Null));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_free_exchange_does_not_raise_the_price_that_the_buyer_has_paid() {
+    let bench = Bench::start().await;
+    for is_same_sku in [true, false] {
+        let bought = Bought::shipped(&bench).await;
+        let sku = if is_same_sku { bought.sku.clone() } else { bench.sku("TWIN", 1_000, 1).await };
+        let shipped = exchange(&bought, &sku).await.walk("approve receive inspect ship-replacement").await;
+        let rise = ask(Method::PATCH, &format!("/api/v2/skus/{sku}")).json(&json!({"price": money(2_000)}));
+        bench.write(rise.header("if-match", "*")).await.expect(200);
+        let other = bench.sku(&bought.order_no, 1_500, 1).await;
+        assert_eq!(exchange(&bought.replacement(&shipped), &other).await.read().await["surcharge"], money(500));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_case_of_a_replacement_shows_what_claims_have_paid_for_its_goods() {
+    let bench = Bench::start().await;
+    let (replacement, _) = replace(&Bought::shipped(&bench).await, 1_000).await;
+    replacement.open("CLAIM", json!({"amount": money(400)})).await.walk("approve").await;
+    let again = replacement.open("EXCHANGE", json!({})).await.read().await;
+    check_fields(&again, json!({"flags": ["COMPENSATED"], "compensated": money(400)}));
+}

@@ -9,6 +9,7 @@ mod reversals;
 mod review;
 mod thresholds;
 mod transitions;
+mod vouchers;
 
 use agora_api_base::response::schema::merge;
 use futures_util::future::join_all;

@@ -97,7 +97,7 @@ pub enum CouponAction {
     Return,
     /// Its paid order is cancelled before any shipment.
     Cancel,
-    /// All goods of its order have come back unpaid.
+    /// All goods of its order have come back unpaid, or those that it made free were cancelled with the others.
     Restore,
     Revoke {
         reason: String,

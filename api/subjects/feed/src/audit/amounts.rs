@@ -28,9 +28,9 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use AmountKind::{
-    BundleContents, BundlePrice, Damaged, Dispatched, Fees, Gifts, InWallet, Lost, LostInTransit, MarkedDamaged,
-    Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Replaced, Restocked, SalePrice, SpentSince, TakenOut,
-    Unpaid, UsualPrice, Waived, WrittenOff,
+    BundleContents, BundlePrice, CouponsReturned, Damaged, Dispatched, Fees, Gifts, InWallet, Lost, LostInTransit,
+    MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Replaced, Restocked, SalePrice,
+    SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -45,6 +45,7 @@ enum AmountKind {
     SpentSince,
     InWallet,
     PaidBack,
+    CouponsReturned,
     MarkedDamaged,
     WrittenOff,
     LostInTransit,
@@ -81,6 +82,7 @@ pub fn schema() -> Value {
         SpentSince,
         InWallet,
         PaidBack,
+        CouponsReturned,
         MarkedDamaged,
         WrittenOff,
         LostInTransit,
@@ -110,10 +112,10 @@ pub fn amounts_of(
     AuditEvent { event, before }: &AuditEvent,
 ) -> Result<Vec<AuditAmountView>> {
     let amounts = match &event.change {
-        Change::Order(id, step) => rows
-            .order(*id)?
-            .map(|order| of_order(order.at_version(event.version), event.version, step))
-            .unwrap_or_default(),
+        Change::Order(id, step) => match rows.order(*id)? {
+            Some(order) => of_order(rows, order.at_version(event.version), event.version, step)?,
+            None => Vec::new(),
+        },
         Change::Document(id, change) => match change.as_ref() {
             DocumentEvent::Written { kind, event_type, .. }
                 if *kind == Customer::KIND.number && event_type.ends_with(".password_changed") =>
@@ -148,21 +150,34 @@ pub fn amounts_of(
 }
 
 /// `order` has just taken the step.
-fn of_order(order: Order, version: u64, step: &OrderEvent) -> KindsAndAmounts {
+fn of_order(rows: &ReadView, order: Order, version: u64, step: &OrderEvent) -> Result<KindsAndAmounts> {
     let reductions = step.parts().iter().filter_map(|part| part.as_reduction());
     let waived = reductions.map(|one| (Waived, Money::new(one.shares.amount_minor(), order.total.currency)));
     let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
     let is_redirected = step.sets_address() && order.clone().at_version(version - 1).address() != order.address();
-    amounts.extend(is_redirected.then(|| (Redirected, order.payable())));
+    if is_redirected {
+        amounts.push((Redirected, worth_of(rows, &order)?));
+    }
     if order.status() == OrderStatus::Cancelled {
         let before = order.at_version(version - 1);
         if before.status() == OrderStatus::Refunding {
             amounts.extend(before.manual_refund().map(|paid| (PaidBack, paid)));
         }
     }
-    amounts
+    Ok(amounts)
+}
+
+/// Returns the price of an order's units before discounts, or what it charges if that is more.
+fn worth_of(rows: &ReadView, order: &Order) -> Result<Money> {
+    // The prices in a replacement are only surcharges.
+    let exchange = order.replaces().map_or(Ok(None), |exchange| rows.content::<Aftersale>(exchange.case))?;
+    let carried = exchange.map(|case| Ok::<_, Error>(case.worth(&rows.order_with_originals(case.order_id)?).minor));
+    let lines = order.lines.iter().zip(1..).map(|(line, id)| (id, line.quantity - order.unsold_quantity(id)));
+    let worth = lines.map(|(id, quantity)| order.unit_worth_minor(id).saturating_mul(quantity.into()));
+    let minor = worth.fold(carried.transpose()?.unwrap_or(0), i64::saturating_add);
+    Ok(Money::new(minor.max(order.payable().minor), order.total.currency))
 }
 
 /// Returns the units that a movement takes from the sellable stock without an order.
@@ -207,12 +222,11 @@ fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &Earlier
         let gifts = parse::<Promotion>(id, body)?.gifts;
         return at_present_prices(rows, gifts.iter().map(|gift| (Gifts, gift.sku_id, gift.quantity.into())));
     }
-    let EarlierState::Content(earlier) = before else { return Ok(Vec::new()) };
     if kind == Refund::KIND.number {
-        let (old, new): (Refund, Refund) = (parse(id, earlier)?, parse(id, body)?);
-        let paid = old.payouts.iter().zip(&new.payouts).filter(|(was, is)| is.has_succeeded() && !was.has_succeeded());
-        return Ok(paid.map(|(_, payout)| (PaidBack, payout.amount)).collect());
+        let old = if let EarlierState::Content(earlier) = before { Some(parse(id, earlier)?) } else { None };
+        return of_refund(rows, old.as_ref(), &parse(id, body)?);
     }
+    let EarlierState::Content(earlier) = before else { return Ok(Vec::new()) };
     if kind == Reconciliation::KIND.number {
         let mut amounts = Vec::new();
         for (content, sign) in [(&**earlier, -1), (body, 1)] {
@@ -239,24 +253,30 @@ fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
 }
 
 fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmounts>> {
-    if let Some(case) = Aftersale::replaced_by(event) {
-        return Ok(Some(vec![(Replaced, case.worth(&rows.order_with_originals(case.order_id)?))]));
+    let whole = Aftersale::replaced_by(event).map(|case| (Replaced, case));
+    if let Some((kind, case)) = whole.or_else(|| Aftersale::abandoned_by(event).map(|case| (NotRefunded, case))) {
+        return Ok(Some(vec![(kind, case.worth(&rows.order_with_originals(case.order_id)?))]));
     }
-    let unrefunded = |case: Aftersale| case.lines.iter().map(|line| (NotRefunded, line.value)).collect();
-    let inspected = Aftersale::inspected_by(event).map(|case| of_inspection(&case));
-    Ok(inspected.or_else(|| Aftersale::abandoned_by(event).map(unrefunded)))
-}
-
-fn of_inspection(case: &Aftersale) -> KindsAndAmounts {
-    let mut amounts = Vec::new();
+    let Some(case) = Aftersale::inspected_by(event) else { return Ok(None) };
+    let (orders, mut amounts) = (rows.order_with_originals(case.order_id)?, Vec::new());
     for line in &case.lines {
         let InspectedUnits { lost, damaged, .. } = line.inspection.unwrap_or_default();
-        for (kind, units) in [(Lost, lost), (Damaged, damaged)].into_iter().filter(|(_, units)| *units > 0) {
-            let minor = i128::from(line.value.minor) * i128::from(units) / i128::from(line.quantity.max(1));
-            amounts.push((kind, Money::new(i64::try_from(minor).unwrap_or(i64::MAX), line.value.currency)));
-        }
+        let found = [(Lost, lost), (Damaged, damaged)].into_iter().filter(|(_, units)| *units > 0);
+        amounts.extend(found.map(|(kind, units)| (kind, line.worth(&orders, units))));
     }
-    amounts
+    Ok(Some(amounts))
+}
+
+/// Returns the payouts that a change of a refund completes, and the coupons of shipped goods that it gives back.
+fn of_refund(rows: &ReadView, old: Option<&Refund>, new: &Refund) -> Result<KindsAndAmounts> {
+    let payouts = old.into_iter().flat_map(|old| &old.payouts).zip(&new.payouts);
+    let paid = payouts.filter(|(was, is)| is.has_succeeded() && !was.has_succeeded());
+    let mut amounts: KindsAndAmounts = paid.map(|(_, payout)| (PaidBack, payout.amount)).collect();
+    if !new.coupons_returned.is_empty() && old.is_none_or(|old| old.coupons_returned.is_empty()) {
+        let shipped = rows.order(new.order_id)?.filter(Order::was_shipped);
+        amounts.extend(shipped.map(|order| (CouponsReturned, order.coupon_discount(&new.coupons_returned))));
+    }
+    Ok(amounts)
 }
 
 fn of_bundle(rows: &ReadView, sku: SkuId, policy: &SkuPolicy) -> Result<KindsAndAmounts> {

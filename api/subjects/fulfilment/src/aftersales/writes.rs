@@ -103,7 +103,8 @@ async fn check_caller(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -
         return Ok(());
     }
     let settings = settings.in_currency(case.amount.currency, &rules);
-    case.check_limit(step, &settings, &orders).map_err(|refusal| Problem::new(Code::Forbidden, refusal.detail))
+    let checked = case.check_limit(step, &settings, &orders, view.coupons_at_stake_minor(&rules, &orders)?);
+    checked.map_err(|refusal| Problem::new(Code::Forbidden, refusal.detail))
 }
 
 fn is_manager(call: &Call) -> bool {

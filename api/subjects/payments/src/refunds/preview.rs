@@ -45,7 +45,7 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
     }
     let mut refund = Refund::requested(request, &order, &planned, buyer.as_ref()).map_err(refused)?;
     if order.returns_coupons(&planned) {
-        refund.coupons_returned = view.returnable_coupons(&order)?;
+        refund.coupons_returned = view.returnable_coupons(&order, order.drops_free_units(&planned))?;
     }
     if !order.needs_approval(&planned, view.refund_limit(&approval, &order, request.to)?) {
         refund.grant(refund.coupons_returned.clone(), call.api.shop.wall_ms());
