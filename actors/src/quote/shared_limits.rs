@@ -5,7 +5,7 @@
 //! turns, so that none is priced without one that is in flight.
 
 use agora_domain::{
-    AccountId, Order, OrderStatus, Uid,
+    AccountId, Order, OrderId, OrderStatus, Uid,
     buyers::{Customer, Registration},
     pricing::CouponStatus,
     quota::{QuotaKey, QuotaUse},
@@ -16,7 +16,7 @@ use agora_storage::Result;
 use super::{buyer::coupons_in_batch, supply::Supply};
 use crate::read::{OrderFilter, OtherAccount};
 
-/// Maximum number of orders of the other account that count, the newest first.
+/// Maximum number of orders of the other account that are read. If it has more, its whole quota counts.
 const SHARED_ORDERS_MAX: usize = 100;
 
 impl Supply<'_> {
@@ -36,12 +36,13 @@ impl Supply<'_> {
     /// See [`agora_domain::pricing::Availability::coupons_shared`].
     pub(crate) fn coupons_shared(&self, buyer: AccountId, batch: Uid) -> Result<u64> {
         let Some(other) = self.view.other_account(buyer)? else { return Ok(0) };
-        let claimed = coupons_in_batch(self.view, other.id, batch)?;
-        if claimed.is_empty() {
-            return Ok(0);
+        let mut used = 0_u64;
+        for id in coupons_in_batch(self.view, other.id, batch)? {
+            let number = self.coupon(id)?.and_then(|coupon| coupon.order_no);
+            let Some(order) = number.and_then(|number| OrderId::parse_number_or_id(&number).ok()) else { continue };
+            // An earlier order of the same transaction has no row yet.
+            used += u64::from(self.view.order(order)?.is_none_or(|order| self.counts_for_both(&other, &order)));
         }
-        let held = self.orders_of(&other)?.into_iter().flat_map(|order| order.holdings().coupons);
-        let mut used = held.filter(|id| claimed.contains(id)).count() as u64;
         if used > 0 {
             for id in coupons_in_batch(self.view, buyer, batch)? {
                 let status = self.coupon(id)?.map(|coupon| coupon.status);
@@ -66,27 +67,28 @@ impl Supply<'_> {
     fn used_by_other(&self, buyer: AccountId, quota_of: impl Fn(AccountId) -> QuotaKey) -> Result<u64> {
         let Some(other) = self.view.other_account(buyer)? else { return Ok(0) };
         let quota = quota_of(other.id);
-        if self.view.quota_used(quota)? == 0 {
+        let used = self.view.quota_used(quota)?;
+        if used == 0 {
             return Ok(0);
         }
-        Ok(self.orders_of(&other)?.iter().filter_map(|order| order.use_of(quota)).map(|(_, amount)| amount).sum())
+        let filter = OrderFilter { account: Some(other.id), status: None };
+        let (orders, _) = self.view.orders(filter, None, true, SHARED_ORDERS_MAX)?;
+        if orders.more {
+            return Ok(used);
+        }
+        let counted = orders.items.iter().filter(|order| self.counts_for_both(&other, order));
+        Ok(counted.filter_map(|order| order.use_of(quota)).map(|(_, amount)| amount).sum())
     }
 
-    /// Returns the orders that count against the buyer.
-    fn orders_of(&self, other: &OtherAccount) -> Result<Vec<Order>> {
+    /// Whether an order of the other account counts against the buyer.
+    fn counts_for_both(&self, other: &OtherAccount, order: &Order) -> bool {
         // Anybody can enter an address as a guest, so a guest's unpaid order must not count for long.
         let oldest_ms = self.view.state().log_time_ms.saturating_sub_unsigned(SHORT_HOLD_MS);
-        let is_given_up = |order: &Order| {
-            other.registration == Registration::Guest
-                && order.received_minor().is_none()
-                && (order.status() == OrderStatus::Closed || (!order.was_shipped() && order.created_ms() < oldest_ms))
-        };
-        let filter = OrderFilter { account: Some(other.id), status: None };
-        let mut newest = self.view.orders(filter, None, true, SHARED_ORDERS_MAX)?.0.items;
+        let is_given_up = other.registration == Registration::Guest
+            && order.received_minor().is_none()
+            && (order.status() == OrderStatus::Closed || (!order.was_shipped() && order.created_ms() < oldest_ms));
         // After a chargeback, the buyer has the goods still.
-        let is_undone =
-            |order: &Order| order.status().is_cancelled() && (!order.was_shipped() || order.reversals().is_empty());
-        newest.retain(|order| !(is_undone(order) || order.is_reduced_to_nothing() || is_given_up(order)));
-        Ok(newest)
+        let is_undone = order.status().is_cancelled() && (!order.was_shipped() || order.reversals().is_empty());
+        !(is_undone || order.is_reduced_to_nothing() || is_given_up)
     }
 }

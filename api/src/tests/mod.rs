@@ -378,6 +378,19 @@ impl Bench {
         self.write(post("/api/v2/orders", order(account, lines))).await
     }
 
+    /// Receives 100 units of a SKU, orders each by itself, and cancels these orders.
+    pub async fn place_and_cancel_hundred(&self, account: &str, sku: &str) {
+        self.receive(&[(sku, 100)]).await.expect(200);
+        let orders = vec![order(account, &[(sku, 1)]); 100];
+        let batch = self.write(post("/api/v2/orders/batch", json!({"orders": orders}))).await.expect(200);
+        let cancellations = batch["results"].as_array().unwrap().iter().map(|result| {
+            self.write(post(&format!("/api/v2/orders/{}/cancel", text(&result["order"]["order_no"])), json!({})))
+        });
+        for cancelled in futures_util::future::join_all(cancellations).await {
+            cancelled.expect(200);
+        }
+    }
+
     /// Returns debits minus credits of the ledger accounts that are not 0, without the wallets.
     pub async fn books(&self) -> Value {
         let balance = self.send(get("/api/v2/ledger/trial-balance")).await.expect(200);

@@ -76,6 +76,18 @@ async fn a_guest_and_a_customer_with_one_address_share_one_use_in_either_order()
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn cancelled_orders_do_not_hide_the_use_of_a_shared_limit() {
+    for (promotion, batch) in limits_of_one() {
+        let (bench, sku) = open_shop().await;
+        public_code(&bench, promotion, batch).await;
+        let first = order_as_guest(&bench, &sku, &["TEN"], EMAIL).await.expect(201);
+        pay(&bench, &first).await;
+        bench.place_and_cancel_hundred(&text(&first["user_id"]), &sku).await;
+        check_refused(&order_as_customer(&bench, &sku, &["TEN"]).await, "CUSTOMER_LIMIT");
+    }
+}
+
 #[tokio::test]
 async fn the_order_of_a_guest_holds_the_limit_of_the_customer_only_until_it_ends() {
     for (promotion, batch) in limits_of_one() {
