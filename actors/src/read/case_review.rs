@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
-    Order, Uid,
+    AccountId, Order, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
     document::AUDIT_LEVEL,
     id::PrefixedId,
@@ -12,10 +12,13 @@ use agora_domain::{
 };
 use agora_storage::Result;
 
-use super::{OrderFilter, ReadView};
+use super::{OrderFilter, Page, ReadView};
 
-/// Number of an account's latest orders in which patterns are searched.
-const RECENT_ORDERS: usize = 50;
+/// Number of an account's latest shipped orders back to which patterns are searched. Other orders cost
+/// the buyer nothing, so they must not displace these.
+const RECENT_SALES: usize = 50;
+/// Maximum number of an account's orders that are read to find [`RECENT_SALES`].
+const RECENT_ORDERS_MAX: usize = 1_000;
 /// Maximum number of orders of one purchase that are read. The units in others count as returned.
 const PURCHASE_ORDERS_MAX: usize = 50;
 
@@ -88,10 +91,11 @@ impl ReadView {
     /// Returns the patterns in the accounts with the buyer's e-mail address.
     pub(super) fn buyer_patterns(&self, orders: &[Arc<Order>], context: &CaseContext) -> Result<Vec<CaseFlag>> {
         let (order, settings) = (&orders[0], &context.settings);
-        let (mut recent, mut cases_ms) = (Vec::new(), Vec::new());
+        let (mut recent, mut cases_ms, mut is_cut_off) = (Vec::new(), Vec::new(), false);
         for account in [order.account].into_iter().chain(self.other_account(order.account)?.map(|other| other.id)) {
-            let filter = OrderFilter { account: Some(account), status: None };
-            recent.extend(self.orders(filter, None, true, RECENT_ORDERS)?.0.items);
+            let found = self.recent_orders(account)?;
+            is_cut_off |= found.more;
+            recent.extend(found.items);
             let cases = self.document_ids::<Aftersale>(Aftersale::of_customer(account), None, true);
             for id in cases.take(settings.flag_cases_per_month as usize) {
                 cases_ms.push(id?.uid().time_ms());
@@ -103,6 +107,27 @@ impl ReadView {
         if recent.iter().any(is_reversed) {
             flags.push(CaseFlag::EarlierReversal);
         }
+        if is_cut_off && self.state().feature_level >= AUDIT_LEVEL {
+            flags.push(CaseFlag::ManyUnshipped);
+        }
         Ok(flags)
+    }
+
+    /// Returns an account's orders back to the oldest of its [`RECENT_SALES`]. The page has `more` if the
+    /// search has stopped before that.
+    fn recent_orders(&self, account: AccountId) -> Result<Page<Order>> {
+        let filter = OrderFilter { account: Some(account), status: None };
+        let (mut items, mut after, mut sales) = (Vec::new(), None, 0);
+        while items.len() < RECENT_ORDERS_MAX {
+            // A page of this size ends at the last sale at the latest.
+            let (page, last) = self.orders(filter, after, true, RECENT_SALES - sales)?;
+            sales += page.items.iter().filter(|order| order.was_shipped() && order.replaces().is_none()).count();
+            items.extend(page.items);
+            if sales == RECENT_SALES || !page.more {
+                return Ok(Page { items, more: false });
+            }
+            after = last;
+        }
+        Ok(Page { items, more: true })
     }
 }

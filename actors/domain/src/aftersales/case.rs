@@ -74,6 +74,8 @@ pub enum CaseFlag {
     DepositReturned,
     /// A payment for another recent order of the buyer was disputed, or refunded at its provider.
     EarlierReversal,
+    /// The buyer has so many unshipped orders that earlier ones were not searched for patterns.
+    ManyUnshipped,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

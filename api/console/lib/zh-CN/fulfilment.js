@@ -183,6 +183,8 @@ export default {
   'The carrier has not issued every tracking number yet.': '承运商尚未生成全部运单号。',
   'One of the photos is from another order, or from your catalogue.': '有照片来自其他订单或商品目录。',
   'Items are missing from this return. You may have a claim against the carrier.': '此次退货有商品缺失，可考虑向承运商索赔。',
+  'This buyer has so many cancelled or unshipped orders that the earlier ones were not checked.':
+    '该买家已取消或未发货的订单过多，更早的订单未经检查。',
   'Many of this buyer’s recent orders have cases.': '该买家近期订单的售后比例偏高。',
   'Earlier refunds of the order count too. Larger sums need somebody who may give refunds.':
     '包含该订单此前的退款。超过此金额需由有退款权限的人员批准。',

@@ -43,6 +43,7 @@ export const flagTexts = () => ({
   COMPENSATED: t('The buyer has already received money for these items.'),
   PAYMENT_REVERSED: t('The buyer may have the money back already: see the order’s disputes.'),
   EARLIER_REVERSAL: t('Another recent order of this buyer was disputed, or refunded at its provider.'),
+  MANY_UNSHIPPED: t('This buyer has so many cancelled or unshipped orders that the earlier ones were not checked.'),
   DEPOSIT_RETURNED: t('This refund includes the deposit. To keep it, reject the request and cancel the order.'),
   THRESHOLD_LOST: t(
     'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.',

@@ -97,6 +97,31 @@ async fn a_case_is_flagged_after_a_chargeback_of_another_order_of_its_buyer() {
     assert_eq!(second.open("REFUND_ONLY", json!({})).await.read().await["flags"], json!(["EARLIER_REVERSAL"]));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn cancelled_orders_hide_no_pattern_of_their_buyer() {
+    let bench = Bench::start().await;
+    let (first, reversals) = paid_online(&bench).await;
+    bench.write(dispute(&reversals, "LOST")).await.expect(200);
+    let flags_of_next_claim = async || {
+        let order_no = text(&bench.place(&first.buyer, &[(&first.sku, 1)]).await.expect(201)["order_no"]);
+        let bought = Bought { order_no, ..first.clone() };
+        bought.pay().await;
+        bought.ship().await;
+        bought.try_open("CLAIM", json!({})).await.expect(201)["flags"].clone()
+    };
+    for (hundreds, flags) in [
+        (0, json!(["EARLIER_REVERSAL"])),
+        (0, json!(["EARLIER_REVERSAL"])),
+        (1, json!(["HIGH_RATE", "EARLIER_REVERSAL"])),
+        (10, json!(["MANY_UNSHIPPED"])),
+    ] {
+        for _ in 0..hundreds {
+            bench.place_and_cancel_hundred(&first.buyer, &first.sku).await;
+        }
+        assert_eq!(flags_of_next_claim().await, flags);
+    }
+}
+
 fn is_paid(refunds: &Value) -> bool {
     refunds["data"][0]["status"] == "SUCCEEDED"
 }

@@ -56,6 +56,7 @@ pub fn schemas() -> Value {
                 "PAYMENT_REVERSED",
                 "DEPOSIT_RETURNED",
                 "EARLIER_REVERSAL",
+                "MANY_UNSHIPPED",
             ])),
         ),
         ("appealed", boolean()),
