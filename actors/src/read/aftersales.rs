@@ -82,10 +82,22 @@ impl ReadView {
         let variants = product.into_iter().flat_map(|product| product.variants).map(|variant| variant.sku_id);
         let mut choices = vec![sku];
         for other in variants.filter(|other| *other != sku) {
-            let policy = self.content::<SkuPolicy>(other.0)?;
-            choices.extend(policy.is_none_or(|policy| policy.purchase_cap_per_user.is_none()).then_some(other));
+            if !self.has_purchase_cap(other)? {
+                choices.push(other);
+            }
         }
         Ok(choices)
+    }
+
+    /// Whether a SKU or one of its components has a purchase cap.
+    fn has_purchase_cap(&self, sku: SkuId) -> StorageResult<bool> {
+        let Some(policy) = self.content::<SkuPolicy>(sku.0)? else { return Ok(false) };
+        for component in &policy.bundle {
+            if self.content::<SkuPolicy>(component.sku_id.0)?.is_some_and(|own| own.purchase_cap_per_user.is_some()) {
+                return Ok(true);
+            }
+        }
+        Ok(policy.purchase_cap_per_user.is_some())
     }
 
     /// Returns the case `id` as it is requested. `orders` is [`Self::order_with_originals`].

@@ -86,6 +86,25 @@ async fn a_guest_exchanges_for_a_variant_and_sees_neither_flags_nor_other_cases(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_exchange_for_a_bundle_of_a_capped_sku() {
+    let bench = Bench::start().await;
+    let ((bought, token), rare) = (guest_order(&bench).await, bench.sku("RARE", 500, 9).await);
+    let choices = async || bought.returnable().await["lines"][0]["exchanges"].clone();
+    let policy = |sku: &str, body: Value| {
+        ask(Method::PUT, &format!("/api/v2/skus/{sku}/policy")).json(&body).header("if-match", "*")
+    };
+    let large = text(&choices().await[1]["sku_id"]);
+    bench.write(policy(&large, json!({"bundle": items(&[(&rare, 2)])}))).await.expect(200);
+    assert_eq!(words(&choices().await, "sku_code"), "S L");
+    bench.write(policy(&rare, json!({"purchase_cap_per_user": 1}))).await.expect(200);
+    assert_eq!(words(&choices().await, "sku_code"), "S");
+    let request =
+        bought.request("EXCHANGE", json!({"lines": [{"line_id": 1, "quantity": 2, "exchange_sku_id": large}]}));
+    bench.write(with(request.clone(), &token)).await.problem(409, "NOT_RETURNABLE");
+    bench.write(request).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn support_cannot_exceed_its_limit_by_splitting_and_only_the_warehouse_inspects() {
     let bench = Bench::start().await;
     configure(&bench, "aftersales", json!({"support_limit_minor": 1_500})).await;
