@@ -53,6 +53,9 @@ pub enum QuotaKey {
     UnpaidUnits(SkuId),
     /// Units of a SKU that the unpaid orders from one network hold, for whatever time.
     NetworkUnits(Uid, SkuId),
+    /// The part of a supply that the unpaid orders from all networks hold. The id is that of a SKU, or
+    /// that of a promotion's [`Self::Uses`] or [`Self::Budget`].
+    Unpaid(Uid),
     /// Shares of a SKU's stock or of a promotion's limits that the visitors in a network have ordered
     /// and not paid, in basis points. The first id stands for the network and a period.
     Abandoned(Uid, Uid),
@@ -82,6 +85,7 @@ impl QuotaKey {
             Self::Abandoned(counter, subject) => (22, counter, subject),
             Self::SharedOrders(account) => (23, account.0, none),
             Self::NetworkUnits(network, sku) => (24, network, sku.0),
+            Self::Unpaid(supply) => (25, supply, none),
         };
         let mut bytes = [tag; 33];
         bytes[1..17].copy_from_slice(&first.0.to_be_bytes());

@@ -2,7 +2,7 @@
 //! or changes such an order.
 //!
 //! Orders are counted whether the shop has set limits or not, so a new limit is exact at once. The holds of
-//! each network are counted only under their limit, because they need a row for each SKU.
+//! networks are counted only under their limit, because they need rows for each SKU and promotion.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -187,13 +187,15 @@ fn abandoned_shares(
         }
     };
     for (sku, units) in holdings.units() {
-        let all = if holdings.presold.iter().any(|(presold, _)| *presold == sku) {
-            rules.policies.get(&sku).and_then(|policy| policy.presale_quota).unwrap_or(0)
+        let unpaid = view.quota_used(QuotaKey::Unpaid(sku.0))?;
+        let unsold = if holdings.presold.iter().any(|(presold, _)| *presold == sku) {
+            let limit = rules.policies.get(&sku).and_then(|policy| policy.presale_quota).unwrap_or(0);
+            AbandonedHolds::unsold(limit, view.quota_used(QuotaKey::Presold(sku))?, unpaid)
         } else {
-            view.unshipped_units(rules, sku)?
+            view.orderable_units(rules, sku, None)?.saturating_add(unpaid)
         };
         let of_network = view.quota_used(QuotaKey::NetworkUnits(network, sku))?;
-        let Some(share_bps) = AbandonedHolds::stock_share_bps(units, of_network, all) else { continue };
+        let Some(share_bps) = AbandonedHolds::stock_share_bps(units, of_network, unsold) else { continue };
         add(HeldSupply::Stock(sku), share_bps);
     }
     let mut claimed = Vec::new();
@@ -206,7 +208,11 @@ fn abandoned_shares(
         let (QuotaKey::Uses(rule) | QuotaKey::Budget(rule)) = quota else { continue };
         let amount = order.use_of(quota).map_or(claimed.contains(&rule).into(), |(_, amount)| amount);
         let promotion = rules.pricing.set().batches.get(&rule).map_or(rule, |batch| batch.promotion_id.uid());
-        add(HeldSupply::Promotion(promotion), AbandonedHolds::share_bps(amount, limit));
+        // An order that holds a coupon of a batch holds one use of its promotion.
+        let counted = if promotion == rule { quota } else { QuotaKey::Uses(promotion) };
+        let unpaid = view.quota_used(QuotaKey::Unpaid(counted.id()))?;
+        let unsold = AbandonedHolds::unsold(limit, view.quota_used(quota)?, unpaid);
+        add(HeldSupply::Promotion(promotion), AbandonedHolds::share_bps(amount, unsold));
     }
     Ok(shares)
 }

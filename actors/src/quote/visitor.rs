@@ -23,14 +23,9 @@ impl ReadView {
 
     /// Returns how many units of a SKU unpaid orders may hold for long.
     pub(crate) fn unpaid_units_max(&self, rules: &ShopRules, sku: SkuId) -> Result<u64> {
-        Ok(rules.for_visitors().unpaid_units_max(self.unshipped_units(rules, sku)?))
-    }
-
-    /// Returns the units on hand, and those that can be sold without stock.
-    pub(crate) fn unshipped_units(&self, rules: &ShopRules, sku: SkuId) -> Result<u64> {
         let on_hand = self.sku(sku)?.map_or(0, |sku| sku.on_hand_units);
         let caps = rules.policies.get(&sku).into_iter().flat_map(|policy| [policy.backorder_cap, policy.presale_quota]);
-        Ok(caps.flatten().fold(on_hand, u64::saturating_add))
+        Ok(rules.for_visitors().unpaid_units_max(caps.flatten().fold(on_hand, u64::saturating_add)))
     }
 }
 

@@ -26,9 +26,13 @@ impl Order {
         let Some(visitor) = self.visitor().filter(|_| is_unpaid()) else { return BTreeMap::new() };
         let mut quotas = BTreeMap::from([(QuotaKey::UnpaidOrders(visitor.counter), 1)]);
         if let Some(network) = visitor.network {
-            quotas.extend(
-                self.holdings().units().into_iter().map(|(sku, units)| (QuotaKey::NetworkUnits(network, sku), units)),
-            );
+            for (sku, units) in self.holdings().units() {
+                quotas.extend([(QuotaKey::NetworkUnits(network, sku), units), (QuotaKey::Unpaid(sku.0), units)]);
+            }
+            let promotions = self.bill().into_iter().flat_map(|bill| &bill.promotions);
+            let limits = promotions.flat_map(|applied| [QuotaKey::Uses(applied.id), QuotaKey::Budget(applied.id)]);
+            let uses = limits.filter_map(|quota| self.use_of(quota));
+            quotas.extend(uses.map(|(id, amount)| (QuotaKey::Unpaid(id), amount)));
         }
         if visitor.has_long_to_pay
             || self.step_to(OrderStatus::Confirmed).is_some()

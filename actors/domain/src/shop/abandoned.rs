@@ -1,7 +1,8 @@
 //! The limits on holding stock and promotions with orders that are never paid: all, or again and again.
 //!
-//! An order that expires, or that its buyer cancels unpaid, counts with its share of a SKU's units and of
-//! a promotion's limits. So the limit is the same for a supply of 1 and of 1,000.
+//! An order that expires, or that its buyer cancels unpaid, counts with its share of what is unsold of a
+//! SKU's units and of a promotion's limits. So the limit is the same for a supply of 1,000 and for its last
+//! unit. What other visitors hold unpaid is unsold too, so that one unit in a sell-out counts for little.
 
 use serde_json::json;
 
@@ -43,15 +44,20 @@ impl AbandonedHolds {
         })
     }
 
-    /// Returns the amount with which units count, out of `all` that the shop has not shipped.
+    /// Returns the amount with which units count, out of `all` that are unsold.
     /// `of_network` are those of all unpaid orders of the network, so that small orders avoid nothing.
     pub fn stock_share_bps(units: u64, of_network: u64, all: u64) -> Option<u64> {
         (Self::share_bps(of_network.max(units), all) >= SHARE_BPS_MIN).then(|| Self::share_bps(units, all))
     }
 
+    /// Returns how much of a limit is free or held by visitors' unpaid orders.
+    pub fn unsold(limit: u64, used: u64, unpaid: u64) -> u64 {
+        limit.saturating_sub(used.saturating_sub(unpaid))
+    }
+
     /// Returns the amount with which a part of a supply counts.
     pub fn share_bps(part: u64, all: u64) -> u64 {
-        part.saturating_mul(WHOLE_BPS) / all.max(part).max(1)
+        part.saturating_mul(WHOLE_BPS).div_ceil(all.max(part).max(1))
     }
 
     /// # Errors

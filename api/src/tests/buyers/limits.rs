@@ -40,6 +40,17 @@ fn step(order: &Value, name: &str, body: Value) -> Ask {
     post(&format!("/api/v2/orders/{}/{name}", text(&order["order_no"])), body)
 }
 
+/// Orders one unit as a guest, and cancels the order.
+async fn abandon(bench: &Bench, sku: &str) {
+    let order = buy(bench, sku, 1, "mock").await.expect(201);
+    bench.write(with(step(&order, "cancel", json!({})), &text(&order["order_token"]))).await.expect(200);
+}
+
+async fn flash_sale(bench: &Bench, sku: &str, quota: u64) {
+    let sale = json!({"code": "NOON", "sku_id": sku, "price_minor": 1_000, "quota": quota});
+    create(bench, "/api/v2/flash-sales", sale).await;
+}
+
 #[track_caller]
 fn reason(got: &Got, code: &str) -> String {
     text(&got.problem(409, code)["details"]["reason"])
@@ -420,7 +431,7 @@ async fn a_network_cannot_hold_a_small_stock_again_and_again() {
 async fn orders_that_are_paid_or_a_small_part_of_a_sell_out_are_not_counted_as_abandoned() {
     let bench = shop_with(json!({"abandoned_holds_max": 1})).await;
     let (last, tea) = (bench.sku("LAST", 100, 1).await, bench.sku("TEA", 100, 100).await);
-    bench.place(&bench.account(100_000).await, &[(&tea, 91)]).await.expect(201);
+    guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&tea, 91), "mock").await.expect(201);
     let (ada, account) = Shopper::customer(&bench, "ada@example.com").await;
     for _ in 0..13 {
         for (sku, units, is_paid) in [(&last, 1, true), (&tea, 9, false)] {
@@ -438,6 +449,35 @@ async fn orders_that_are_paid_or_a_small_part_of_a_sell_out_are_not_counted_as_a
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_network_cannot_hold_the_last_unit_of_a_flash_sale_again_and_again() {
+    for (quota, stock) in [(100, 1_000), (1_000, 100)] {
+        let bench = shop_with(json!({"unpaid_share_max_bps": 5000, "abandoned_holds_max": 3})).await;
+        let tea = bench.sku("TEA", 2_000, stock).await;
+        flash_sale(&bench, &tea, quota).await;
+        let sold = bench.place(&bench.account(100_000).await, &[(&tea, 99)]).await.expect(201);
+        bench.write(step(&sold, "pay", json!({"provider": "balance"}))).await.expect(200);
+        for _ in 0..3 {
+            abandon(&bench, &tea).await;
+        }
+        assert_eq!(reason(&buy(&bench, &tea, 1, "mock").await, "LIMIT_EXCEEDED"), "ABANDONED");
+        let last = guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&tea, 1), "mock").await.expect(201);
+        assert_eq!(last["promotions"][0]["code"], "NOON");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_last_unit_of_a_flash_sale_counts_for_little_while_others_have_not_paid() {
+    let bench = shop_with(json!({"abandoned_holds_max": 1})).await;
+    let tea = bench.sku("TEA", 2_000, 1_000).await;
+    flash_sale(&bench, &tea, 10).await;
+    guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&tea, 9), "mock").await.expect(201);
+    for _ in 0..3 {
+        abandon(&bench, &tea).await;
+    }
+    assert_eq!(buy(&bench, &tea, 1, "mock").await.expect(201)["promotions"][0]["code"], "NOON");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_feed_has_no_id_that_follows_from_a_network_address() {
     let bench = shop_with(json!({"unpaid_orders_per_network_max": 10, "abandoned_holds_max": 3})).await;
     let tea = bench.sku("TEA", 100, 1).await;
@@ -447,8 +487,9 @@ async fn the_feed_has_no_id_that_follows_from_a_network_address() {
     ada.send(step(&placed, "cancel", json!({}))).await.expect(200);
     let feed = get("/api/v2/changes?types=shop.quota.used,shop.quota.released").header("consistency", "leader");
     let ids = column(&bench.send(feed).await.expect(200)["data"], "aggregate_id");
-    let of_sku = QuotaKey::UnpaidUnits(SkuId::parse_prefixed(&tea).unwrap()).id().to_string();
-    assert_eq!(ids, json!(["", of_sku, "", "", "", "", of_sku, ""]));
+    let sku = SkuId::parse_prefixed(&tea).unwrap();
+    let [long, all] = [QuotaKey::UnpaidUnits(sku), QuotaKey::Unpaid(sku.0)].map(|quota| quota.id().to_string());
+    assert_eq!(ids, json!(["", long, "", all, "", "", "", long, "", all]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
