@@ -148,10 +148,10 @@ pub(super) async fn count_step(
     let rules = checkout.applied_rules()?;
     let is_expired = after.steps.last().is_some_and(|step| step.cause == Cause::Expired);
     // Staff cancel a false order that would hold its stock for long, instead of waiting for its expiry.
-    let is_long = holds_long(&was);
+    let is_long = before.has_awaited_transit() || was.keys().any(|quota| matches!(quota, QuotaKey::UnpaidUnits(_)));
     let is_abandoned = after.status().is_cancelled() && (is_expired || is_long || checkout.requester.actor.is_buyer());
     if is_abandoned && rules.checkout.abandoned_holds_max.is_some() {
-        let shares = abandoned_shares(checkout, &rules, before, &was)?;
+        let shares = abandoned_shares(checkout, &rules, before, is_long)?;
         count(checkout, before.id, (UnpaidQuotas::new(), shares), &UnpaidQuotas::new(), decided).await?;
     }
     let limits =
@@ -164,16 +164,12 @@ pub(super) async fn count_step(
     Err(Halt::Refuse(refusal.into(), 0))
 }
 
-fn holds_long(quotas: &UnpaidQuotas) -> bool {
-    quotas.keys().any(|quota| matches!(quota, QuotaKey::UnpaidUnits(_)))
-}
-
-/// Returns the amounts with which an order counts if it ends unpaid. `held` are its unpaid quotas.
+/// Returns the amounts with which an order counts if it ends unpaid.
 fn abandoned_shares(
     checkout: &Checkout<'_>,
     rules: &ShopRules,
     order: &Order,
-    held: &UnpaidQuotas,
+    is_long: bool,
 ) -> FlowResult<UnpaidQuotas> {
     let (view, mut shares) = (ReadView::of(checkout.rows.as_ref())?, UnpaidQuotas::new());
     let (Some(VisitorOrder { network: Some(network), .. }), holdings) = (order.visitor(), order.holdings()) else {
@@ -181,7 +177,7 @@ fn abandoned_shares(
     };
     let mut add = |supply, share_bps: u64| {
         let quotas = AbandonedHolds { network, supply }.quotas(checkout.now_ms);
-        for quota in quotas.into_iter().take(if holds_long(held) { 2 } else { 1 }) {
+        for quota in quotas.into_iter().take(if is_long { 2 } else { 1 }) {
             let counted = shares.entry(quota).or_default();
             *counted = share_bps.max(*counted);
         }
@@ -217,11 +213,15 @@ fn abandoned_shares(
     Ok(shares)
 }
 
-/// Whether a visitor's order would exceed the unpaid share if it held its units for long.
+/// Whether a visitor's order would exceed the unpaid share if it held its units for long. The units of a
+/// flash sale have no such share, so they are never held for long.
 pub(super) fn would_exceed_share(checkout: &Checkout<'_>, order: &Order) -> FlowResult<bool> {
     let (rules, counted) = (checkout.applied_rules()?, order.unpaid_quotas());
     if counted.is_empty() || rules.checkout.unpaid_share_max_bps.is_none() {
         return Ok(false);
+    }
+    if order.bill().is_some_and(|bill| bill.promotions.iter().any(|applied| applied.is_flash_sale)) {
+        return Ok(true);
     }
     let view = ReadView::of(checkout.rows.as_ref())?;
     for (sku, units) in order.holdings().units() {

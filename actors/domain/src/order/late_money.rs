@@ -41,6 +41,11 @@ impl Order {
         open.filter(|payment| self.has_part(&Part::InTransit(*payment))).map(transit_deadline_ms).max()
     }
 
+    /// Whether the order has ever waited for money in transit, also if that has failed since.
+    pub fn has_awaited_transit(&self) -> bool {
+        self.parts.iter().any(|(_, part)| matches!(part, Part::InTransit(_)))
+    }
+
     /// Returns the order as it was before it expired, if a late transfer can still revive it.
     pub fn awaiting_transfer(&self, now_ms: i64) -> Option<Self> {
         self.before_expiry()

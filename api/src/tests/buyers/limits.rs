@@ -383,6 +383,14 @@ async fn limits_for_visitors_are_checked_and_can_be_turned_off() {
     buy(&bench, &bench.sku("TEA", 100, 9).await, 9, "mock").await.expect(201);
 }
 
+/// Returns the number of the payment, and the order afterwards.
+async fn begin_debit(shop: &ProviderBench, order: &Value) -> (String, Value) {
+    let attempt = post("/api/v2/payments?wait=30s", json!({"order_no": order["order_no"], "provider": "stripe"}));
+    let pay_no = text(&shop.write(attempt).await.expect(201)["pay_no"]);
+    shop.deliver(&shop.fake.set_debit(&pay_no, true)).await.expect(200);
+    (pay_no, shop.send(get(&format!("/api/v2/orders/{}", text(&order["order_no"])))).await.expect(200))
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn direct_debits_keep_their_orders_only_within_the_unpaid_share() {
     let shop = ProviderBench::start(Brand::Stripe).await;
@@ -391,13 +399,46 @@ async fn direct_debits_keep_their_orders_only_within_the_unpaid_share() {
     let tea = shop.sku("TEA", 100, 100).await;
     for is_kept in [true, false] {
         let order = buy(&shop, &tea, 40, "stripe").await.expect(201);
-        let attempt = post("/api/v2/payments?wait=30s", json!({"order_no": order["order_no"], "provider": "stripe"}));
-        let pay_no = text(&shop.write(attempt).await.expect(201)["pay_no"]);
-        shop.deliver(&shop.fake.set_debit(&pay_no, true)).await.expect(200);
-        let after = shop.send(get(&format!("/api/v2/orders/{}", text(&order["order_no"])))).await.expect(200);
+        let (_, after) = begin_debit(&shop, &order).await;
         assert_eq!(after["expire_time"] != order["expire_time"], is_kept, "{after}");
     }
     assert_eq!(reason(&buy(&shop, &tea, 11, TRANSFER).await, UNAVAILABLE), "UNPAID_STOCK");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_direct_debit_does_not_keep_the_units_of_a_flash_sale() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    configure(&shop, json!({"unpaid_share_max_bps": 5000})).await.expect(200);
+    let tea = shop.sku("TEA", 2_000, 100).await;
+    flash_sale(&shop, &tea, 4).await;
+    let order = buy(&shop, &tea, 4, "stripe").await.expect(201);
+    assert_eq!(begin_debit(&shop, &order).await.1["expire_time"], order["expire_time"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_whose_direct_debit_has_failed_counts_as_a_long_hold() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    configure(&shop, json!({"abandoned_holds_max": 1})).await.expect(200);
+    let rare = shop.sku("RARE", 1_000, 4).await;
+    let order = buy(&shop, &rare, 4, "stripe").await.expect(201);
+    let (pay_no, waiting) = begin_debit(&shop, &order).await;
+    assert_eq!(waiting["payment_in_transit"], true);
+    shop.deliver(&shop.fake.set_debit(&pay_no, false)).await.expect(200);
+    let path = format!("/api/v2/orders/{}", text(&order["order_no"]));
+    shop.until(&path, |order| order["payment_in_transit"] != true).await;
+    // A cancellation by the shop counts only for a long hold.
+    shop.write(step(&order, "cancel", json!({}))).await.expect(200);
+    assert_eq!(reason(&buy(&shop, &rare, 4, "stripe").await, "LIMIT_EXCEEDED"), "ABANDONED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_cannot_hold_a_stock_as_a_gift_again_and_again() {
+    let bench = shop_with(json!({"abandoned_holds_max": 1})).await;
+    let (tea, cup) = (bench.sku("TEA", 100, 100).await, bench.sku("CUP", 100, 1).await);
+    create(&bench, "/api/v2/promotions", json!({"code": "CUP", "type": "GIFT", "gifts": items(&[(&cup, 1)])})).await;
+    abandon(&bench, &tea).await;
+    let refused = buy(&bench, &tea, 1, "mock").await.problem(409, "LIMIT_EXCEEDED");
+    assert_eq!(refused["details"], json!({"reason": "ABANDONED", "limit": 1, "sku_id": cup}));
 }
 
 #[tokio::test(flavor = "multi_thread")]
