@@ -12,6 +12,7 @@ mod exchange;
 mod grants;
 mod inspection;
 mod kept_units;
+mod loss;
 mod opening;
 mod payback;
 mod request;
@@ -27,6 +28,7 @@ pub use self::{
     },
     exchange::exchange_line,
     kept_units::{KeptUnits, UnitsFate},
+    loss::{EndedCase, LossAmounts, PurchaseLoss, ShippedOrder},
     opening::{CaseObstacle, ReturnWindow},
     payback::Payback,
     request::{

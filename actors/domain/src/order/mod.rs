@@ -35,6 +35,7 @@ mod goods;
 mod goods_check;
 mod held_stock;
 mod kept_benefits;
+mod last_change;
 mod late_money;
 mod line_progress;
 mod origins;
@@ -59,6 +60,7 @@ pub use decide_refund::REFUNDS_MAX;
 pub use decide_reversal::disputed;
 pub use event::OrderEvent;
 pub use goods::{CaseHold, CaseUnits, LineUnits, Parcel, Replaces, Withdrawn};
+pub use last_change::changes_sale;
 pub use late_money::transit_deadline_ms;
 pub use line_progress::LineProgress;
 pub use parts::{

@@ -1,0 +1,270 @@
+//! The outcome of a purchase: the goods that are gone, and the money that the shop has kept for them.
+//!
+//! It compares the end with the bill and does not ask which steps were allowed, so it also finds a
+//! sequence that no rule foresees. Amounts include tax, like those of refunds, and no shipping fees.
+//! Sums saturate, because a wrong report must not stop a node.
+
+use std::collections::BTreeMap;
+
+use super::case::Aftersale;
+use crate::{
+    id::{AccountId, OrderId, PrefixedId, SkuId, Uid},
+    money::{AMOUNT_MINOR_MAX, Currency, Money},
+    order::{Order, OrderStatus, Part, RefundShares},
+    payments::{Reversal, ReversalStatus},
+    pricing::{WHOLE_PPM, round, share_of_units},
+    shop::Rounding,
+};
+
+/// A shipped order, with the documents that its outcome depends on.
+#[derive(Debug)]
+pub struct ShippedOrder {
+    pub order: Order,
+    /// Open cases are left out, because their goods come back before their money leaves.
+    pub cases: Vec<EndedCase>,
+    pub reversals: Vec<Reversal>,
+    /// The sum of [`crate::payments::Payment::excess_minor`] of the payments that the order has taken.
+    pub excess_minor: i64,
+}
+
+#[derive(Debug)]
+pub struct EndedCase {
+    pub case: Aftersale,
+    /// `None` unless it was shipped.
+    pub replacement: Option<ShippedOrder>,
+    /// The own prices of the SKUs that replace other ones, at the time of the approval.
+    pub prices: BTreeMap<SkuId, Money>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LossAmounts {
+    /// The shipped units that are not back in the sellable stock, before discounts and price lists.
+    pub goods_minor: i64,
+    /// The part of it that the bill has waived, and that no refund has withheld since.
+    pub discount_minor: i64,
+    /// Negative if a provider has returned money that the shop had refunded already.
+    pub paid_minor: i64,
+}
+
+impl LossAmounts {
+    pub fn loss_minor(&self) -> i64 {
+        self.goods_minor.saturating_sub(self.discount_minor).saturating_sub(self.paid_minor)
+    }
+
+    pub fn add(&mut self, more: &Self) {
+        self.goods_minor = self.goods_minor.saturating_add(more.goods_minor);
+        self.discount_minor = self.discount_minor.saturating_add(more.discount_minor);
+        self.paid_minor = self.paid_minor.saturating_add(more.paid_minor);
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PurchaseLoss {
+    /// The first order of the purchase.
+    pub order: OrderId,
+    pub account: AccountId,
+    pub currency: Currency,
+    /// The latest [`Order::changed_ms`] of its orders.
+    pub changed_ms: i64,
+    pub amounts: LossAmounts,
+}
+
+impl PurchaseLoss {
+    /// Returns the outcome of an order and its replacements if it is a loss, or if the buyer keeps a
+    /// discount although units were returned, cancelled or exchanged for cheaper ones.
+    pub fn of(first: &ShippedOrder) -> Option<Self> {
+        let (order, mut sums) = (&first.order, PurchaseSums::default());
+        sums.add_order(first, UnitsWorth::of_lines(order));
+        let PurchaseSums { mut amounts, changed_ms, has_shrunk, rounding_minor } = sums;
+        let is_loss = amounts.loss_minor() > rounding_minor;
+        // Money beyond the bill, such as that withheld for a gift, pays the discount back.
+        if !is_loss && amounts.discount_minor > 0 {
+            amounts.discount_minor = amounts.goods_minor.saturating_sub(amounts.paid_minor).max(0);
+        }
+        let is_listed = is_loss || (has_shrunk && amounts.discount_minor > 0);
+        let (account, currency) = (order.account, order.total.currency);
+        is_listed.then_some(Self { order: order.id, account, currency, changed_ms, amounts })
+    }
+}
+
+/// Some units of a line.
+#[derive(Clone, Copy)]
+struct UnitsWorth {
+    quantity: u32,
+    goods_minor: i64,
+    /// The part of `goods_minor` that the buyer has to pay.
+    due_minor: i64,
+    /// The SKU's own price of one unit, which an exchange compares.
+    price_minor: i64,
+    /// 0 if prices include tax.
+    added_tax_ppm: u32,
+}
+
+impl UnitsWorth {
+    /// Returns the lines of the first order of a purchase.
+    fn of_lines(order: &Order) -> Vec<Self> {
+        let lines = order.lines.iter().zip(1_u32..).map(|(line, line_id)| {
+            let (quantity, due_minor, price_minor) = (line.quantity, line.total.minor, line.unit_price.minor);
+            let Some(bill) = order.bill() else {
+                return Self { quantity, goods_minor: due_minor, due_minor, price_minor, added_tax_ppm: 0 };
+            };
+            let billed = &bill.lines[line_id as usize - 1];
+            let of_units = |minor: i64| minor.saturating_mul(quantity.into()).min(AMOUNT_MINOR_MAX);
+            let discount_minor = if billed.gift {
+                of_units(order.gift_value_minor(line_id))
+            } else {
+                billed.discount_minor() + of_units((billed.list_price_minor - billed.unit_price_minor).max(0))
+            };
+            Self {
+                quantity,
+                goods_minor: billed.payable_minor + discount_minor,
+                due_minor: billed.payable_minor,
+                price_minor: billed.list_price_minor,
+                added_tax_ppm: if bill.settings.prices_include_tax { 0 } else { billed.tax_rate_ppm },
+            }
+        });
+        lines.collect()
+    }
+
+    /// Returns the share of some of the units, as a refund would divide them.
+    fn part(self, quantity: u32) -> Self {
+        let quantity = quantity.min(self.quantity);
+        let share = |minor| share_of_units(minor, quantity, self.quantity);
+        Self { quantity, goods_minor: share(self.goods_minor), due_minor: share(self.due_minor), ..self }
+    }
+
+    /// Removes some units and returns them.
+    fn take(&mut self, quantity: u32) -> Self {
+        let taken = self.part(quantity);
+        self.quantity -= taken.quantity;
+        self.goods_minor -= taken.goods_minor;
+        self.due_minor -= taken.due_minor;
+        taken
+    }
+
+    /// Returns the replacement by a SKU with another price. A dearer one keeps the discount, and a
+    /// cheaper one its share of it.
+    fn at_price(self, price_minor: i64) -> Self {
+        let difference = price_minor - self.price_minor;
+        let moved = |minor: i64| {
+            if difference < 0 {
+                return minor - round(minor, -difference, self.price_minor, Rounding::HalfEven);
+            }
+            let tax = round(difference, self.added_tax_ppm.into(), WHOLE_PPM.into(), Rounding::HalfEven);
+            minor.saturating_add(difference.saturating_add(tax).saturating_mul(self.quantity.into()))
+        };
+        Self { goods_minor: moved(self.goods_minor), due_minor: moved(self.due_minor), price_minor, ..self }
+    }
+}
+
+#[derive(Default)]
+struct PurchaseSums {
+    amounts: LossAmounts,
+    changed_ms: i64,
+    /// Whether units were returned, cancelled or exchanged for cheaper ones.
+    has_shrunk: bool,
+    /// Maximum error of the amounts: an exchanged unit can carry one minor unit more than another.
+    rounding_minor: i64,
+}
+
+impl PurchaseSums {
+    fn add_order(&mut self, shipped: &ShippedOrder, mut lines: Vec<UnitsWorth>) {
+        let order = &shipped.order;
+        let mut restocked = restocked_by_refunds(order);
+        for ended in &shipped.cases {
+            if let Some(replacement) = &ended.replacement {
+                let replacing = self.exchange(ended, &mut lines);
+                self.add_order(replacement, replacing);
+            } else {
+                for (line, good) in ended.case.lines.iter().zip(good_units(&ended.case)) {
+                    restocked[line.line_id as usize - 1] += good;
+                }
+            }
+        }
+        let mut paid_minor = shipped.kept_minor();
+        let counts = order.lines.iter().zip(order.line_progress()).zip(restocked);
+        for (mut units, ((line, progress), restocked)) in lines.into_iter().zip(counts) {
+            let waiting = if order.status().holds_stock() { progress.unshipped } else { 0 };
+            let cancelled = line.quantity - progress.shipped - waiting;
+            self.has_shrunk |= units.take(cancelled + restocked).quantity > 0;
+            paid_minor = paid_minor.saturating_sub(units.take(waiting).due_minor).max(0);
+            let (goods_minor, discount_minor) = (units.goods_minor, units.goods_minor - units.due_minor);
+            self.amounts.add(&LossAmounts { goods_minor, discount_minor, paid_minor: 0 });
+        }
+        self.amounts.add(&LossAmounts { paid_minor: paid_minor - shipped.excess_minor, ..LossAmounts::default() });
+        self.changed_ms = self.changed_ms.max(order.changed_ms());
+    }
+
+    /// Takes the units of an exchange out of their lines, and returns the lines of its replacement. The
+    /// discount moves with them, so units that have not come back are lost at their whole price.
+    fn exchange(&mut self, ended: &EndedCase, lines: &mut [UnitsWorth]) -> Vec<UnitsWorth> {
+        let mut replacing = Vec::new();
+        for (line, good) in ended.case.lines.iter().zip(good_units(&ended.case)) {
+            let old = lines[line.line_id as usize - 1].take(line.quantity);
+            let goods_minor = old.part(line.quantity - good).goods_minor;
+            self.amounts.add(&LossAmounts { goods_minor, ..LossAmounts::default() });
+            let other = line.exchange.as_ref().map(|exchange| exchange.sku_id).filter(|sku| *sku != line.sku_id);
+            let price = other.and_then(|sku| ended.prices.get(&sku));
+            let price = price.filter(|price| price.currency == line.value.currency);
+            let new = price.map_or(old, |price| old.at_price(price.minor));
+            self.has_shrunk |= new.price_minor < old.price_minor;
+            self.rounding_minor += i64::from(line.quantity);
+            replacing.push(new);
+        }
+        replacing
+    }
+}
+
+impl ShippedOrder {
+    /// Returns the money for the lines that the shop has, or that a carrier is still collecting.
+    fn kept_minor(&self) -> i64 {
+        let order = &self.order;
+        let of_lines = |shares: &RefundShares| shares.amount_minor() - shares.shipping.amount_minor;
+        let shipping_minor = order.bill().and_then(|bill| bill.shipping.as_ref()).map_or(0, |fee| fee.payable_minor);
+        let reduced_minor: i64 = order.reductions().map(|reduction| of_lines(&reduction.shares)).sum();
+        let charged_minor = order.total.minor - shipping_minor - reduced_minor;
+        if order.status() == OrderStatus::Closed && !order.is_paid() {
+            return charged_minor.min(order.received_minor().unwrap_or(0));
+        }
+        let refunded = order.refunds().map(|refund| of_lines(&refund.shares).min(self.taken_minor(refund.id)));
+        charged_minor - refunded.sum::<i64>()
+    }
+
+    /// Returns the most that the buyer has received through a refund. An order keeps that of a lost
+    /// dispute even if the money returns.
+    fn taken_minor(&self, refund: Uid) -> i64 {
+        match self.reversals.iter().find(|reversal| reversal.refund_id.map(PrefixedId::uid) == Some(refund)) {
+            Some(Reversal { status: ReversalStatus::Won, .. }) => 0,
+            Some(Reversal { amount: Some(amount), won_minor, .. }) if *won_minor > 0 => amount.minor - won_minor,
+            _ => i64::MAX,
+        }
+    }
+}
+
+/// Returns the units of each line of a case that are back in the stock. A rejection sends them away again.
+fn good_units(case: &Aftersale) -> impl Iterator<Item = u32> {
+    let is_in_stock = !case.restocked.is_empty();
+    case.lines.iter().map(move |line| line.inspection.filter(|_| is_in_stock).map_or(0, |units| units.good))
+}
+
+/// Returns the shipped units of each line that refunds with `restock` have brought back.
+fn restocked_by_refunds(order: &Order) -> Vec<u32> {
+    let has_left = |status| matches!(status, OrderStatus::Shipped | OrderStatus::PartiallyShipped);
+    let steps_before = order.steps.iter().take_while(|step| !has_left(step.status)).count();
+    let (mut restocked, mut restocks) = (vec![0; order.lines.len()], false);
+    for (_, part) in order.parts.iter().filter(|(step, _)| *step as usize > steps_before) {
+        match part {
+            Part::Refund(refund) => {
+                restocks = !refund.units.is_empty();
+                for units in refund.shares.lines.iter().filter(|_| restocks) {
+                    restocked[units.line_id as usize - 1] += units.quantity;
+                }
+            }
+            Part::Withdrawn(withdrawn) if restocks => {
+                withdrawn.lines.iter().for_each(|units| restocked[units.line_id as usize - 1] -= units.quantity);
+            }
+            _ => {}
+        }
+    }
+    restocked
+}
