@@ -32,6 +32,7 @@ mod documents;
 mod entities;
 mod latest_movements;
 mod ledger;
+mod losses;
 mod order_movements;
 mod other_account;
 mod protections;
@@ -42,6 +43,7 @@ pub use agora_apply::audit::AuditSubject;
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
 pub use entities::StoredEntity;
 pub use ledger::PlacedPosting;
+pub use losses::LOSS_ORDERS_MAX;
 pub(crate) use other_account::OtherAccount;
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
 

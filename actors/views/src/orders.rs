@@ -11,7 +11,7 @@ use std::{
 
 use agora_domain::{
     AccountId, Currency, Money, Order, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
-    order::{Line, Part, RefundShares},
+    order::{Line, Part, RefundShares, changes_sale},
     pricing::Bill,
 };
 
@@ -51,6 +51,8 @@ pub struct OrderEntry {
     pub is_replacement: bool,
     /// Paid with test keys or the mock, so that it is no sale.
     pub is_test: bool,
+    /// See [`Order::changed_ms`].
+    pub changed_ms: i64,
     pub lines: Box<[OrderedUnits]>,
     pub tags: Box<[String]>,
 }
@@ -75,16 +77,18 @@ impl OrderEntry {
             is_replacement: false,
             is_test: false,
             was_shipped: false,
+            changed_ms: 0,
             lines: lines.collect(),
             tags: Box::default(),
         }
     }
 
     /// Returns the order after an event that follows its placement.
-    fn after(&self, event: &OrderEvent) -> Self {
+    fn after(&self, event: &OrderEvent, at_ms: i64) -> Self {
         if let OrderEvent::Edited { lines, total, parts } = event {
             return Self {
                 tags: self.tags.clone(),
+                changed_ms: self.changed_ms,
                 ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts))
             };
         }
@@ -95,6 +99,9 @@ impl OrderEntry {
         }
         after.is_test |= event.parts().iter().any(Part::is_test_money);
         after.was_shipped |= after.status.is_shipped() || after.status == OrderStatus::PartiallyShipped;
+        if changes_sale((self.status, after.status), event.parts(), after.was_paid, self.changed_ms > 0) {
+            after.changed_ms = at_ms;
+        }
         event.parts().iter().fold(after, Self::less_part)
     }
 
@@ -137,6 +144,7 @@ impl From<&Order> for OrderEntry {
             was_shipped: order.was_shipped(),
             is_replacement: order.replaces().is_some(),
             is_test: order.is_test(),
+            changed_ms: order.changed_ms(),
             tags: order.tags().into(),
             ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::less_part)
         }
@@ -324,16 +332,17 @@ impl OrderTable {
         &mut self,
         id: OrderId,
         event: &OrderEvent,
+        at_ms: i64,
         read: impl FnOnce() -> Result<Option<Order>, E>,
     ) -> Result<Option<[OrderEntry; 2]>, E> {
         let found = self.orders.binary_search_by_key(&id, |entry| entry.id).ok();
         let [before, after] = if let Some(entry) = found.and_then(|at| self.orders.get_mut(at)) {
-            let after = entry.after(event);
+            let after = entry.after(event, at_ms);
             self.lines = self.lines.saturating_sub(entry.lines.len()).saturating_add(after.lines.len());
             [std::mem::replace(entry, after.clone()), after]
         } else {
             let Some(before) = read()?.as_ref().map(OrderEntry::from) else { return Ok(None) };
-            let after = before.after(event);
+            let after = before.after(event, at_ms);
             [before, after]
         };
         self.count(&before, -1);
@@ -369,6 +378,15 @@ impl OrderTable {
         let from = self.orders.partition_point(|order| order.id.0.0 < ids.start);
         let to = self.orders.partition_point(|order| order.id.0.0 < ids.end);
         self.orders.range(from..to.max(from))
+    }
+
+    /// Returns up to `limit` shipped orders whose last change was in a period, the latest change first.
+    pub fn changed_in(&self, period_ms: &Range<i64>, limit: usize) -> Vec<OrderId> {
+        let changed = self.orders.iter().filter(|order| order.was_shipped && order.changed_ms > 0);
+        let mut found: Vec<_> =
+            changed.map(|order| (order.changed_ms, order.id)).filter(|(at_ms, _)| period_ms.contains(at_ms)).collect();
+        found.sort_unstable();
+        found.into_iter().rev().take(limit).map(|(_, id)| id).collect()
     }
 
     /// Returns up to `limit` orders that match.
@@ -418,6 +436,7 @@ mod tests {
             is_replacement: false,
             is_test: false,
             was_shipped: false,
+            changed_ms: 0,
             lines: Box::new([line]),
             tags: Box::default(),
         }
@@ -485,14 +504,14 @@ mod tests {
         let mut table = table();
         let none = || Ok::<_, ()>(None);
         let moved = |to| OrderEvent::Moved { to, cause: agora_domain::order::Cause::Request, note: String::new() };
-        let [before, _] = table.change(OrderId(Uid(20)), &moved(OrderStatus::Paid), none).unwrap().unwrap();
+        let [before, _] = table.change(OrderId(Uid(20)), &moved(OrderStatus::Paid), 1, none).unwrap().unwrap();
         assert_eq!((before.status, before.was_paid), (OrderStatus::Created, false));
-        let [before, _] = table.change(OrderId(Uid(20)), &moved(OrderStatus::Cancelled), none).unwrap().unwrap();
+        let [before, _] = table.change(OrderId(Uid(20)), &moved(OrderStatus::Cancelled), 1, none).unwrap().unwrap();
         assert_eq!((before.status, before.was_paid), (OrderStatus::Paid, true));
         assert_eq!(
             [OrderStatus::Created, OrderStatus::Paid, OrderStatus::Cancelled].map(|status| table.count_of(status)),
             [3, 0, 1]
         );
-        assert_eq!(table.change(OrderId(Uid(99)), &moved(OrderStatus::Paid), none), Ok(None));
+        assert_eq!(table.change(OrderId(Uid(99)), &moved(OrderStatus::Paid), 1, none), Ok(None));
     }
 }

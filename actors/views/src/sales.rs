@@ -150,6 +150,7 @@ mod tests {
                 status,
                 was_paid,
                 was_shipped: status.is_shipped(),
+                changed_ms: 0,
                 is_replacement: false,
                 is_test: false,
                 lines: Box::new([line]),

@@ -83,7 +83,7 @@ impl ShopTables {
     fn change_order(&mut self, id: OrderId, event: &OrderEvent, item: &FeedItem, rows: &ReadView) -> Result<()> {
         let read =
             || rows.order(id).map(|order| order.map(|order| order.at_version(item.fact.version.saturating_sub(1))));
-        if let Some([before, after]) = self.orders.change(id, event, read)? {
+        if let Some([before, after]) = self.orders.change(id, event, item.time_ms, read)? {
             self.count_for_customer(&before, -1);
             self.count_for_customer(&after, 1);
         }

@@ -1,0 +1,91 @@
+//! Reads changed purchases with their cases, replacements and reversals, for the report of losses.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::{Bound, Range},
+    sync::Arc,
+};
+
+use agora_apply::{
+    audit::{AuditList, Before},
+    schema,
+};
+use agora_domain::{
+    Money, Order, OrderId, SkuId,
+    aftersales::{Aftersale, EndedCase, PurchaseLoss, ShippedOrder},
+    payments::{Payment, Reversal},
+};
+use agora_storage::{Keyspace, Result};
+
+use super::ReadView;
+
+/// Maximum number of orders in one report of losses, including replacements.
+pub const LOSS_ORDERS_MAX: usize = 10_000;
+/// Maximum number of changes of a SKU that are read to find an earlier price.
+const SKU_CHANGES_MAX: usize = 1_000;
+
+impl ReadView {
+    /// Returns the losses among the purchases of some shipped orders, if they were last changed in a
+    /// period of log time. The flag is false if the last orders were beyond [`LOSS_ORDERS_MAX`].
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn losses(&self, changed: &[OrderId], period_ms: &Range<i64>) -> Result<(Vec<PurchaseLoss>, bool)> {
+        let (mut losses, mut seen, mut read) = (Vec::new(), BTreeSet::new(), 0);
+        for id in changed {
+            let Some(first) = self.order_with_originals(*id)?.pop().filter(|first| seen.insert(first.id)) else {
+                continue;
+            };
+            let purchase = self.shipped_order(Arc::unwrap_or_clone(first), &mut read)?;
+            if read > LOSS_ORDERS_MAX {
+                return Ok((losses, false));
+            }
+            losses.extend(PurchaseLoss::of(&purchase).filter(|loss| period_ms.contains(&loss.changed_ms)));
+        }
+        Ok((losses, true))
+    }
+
+    /// Adds the number of orders to `read`. The result lacks cases once that is beyond the limit.
+    fn shipped_order(&self, order: Order, read: &mut usize) -> Result<ShippedOrder> {
+        *read += 1;
+        let (mut cases, mut reversals, mut excess_minor) = (Vec::new(), Vec::new(), 0);
+        for hold in order.cases().into_iter().filter(|hold| !hold.is_open) {
+            if let Some(case) = self.content::<Aftersale>(hold.case)?.filter(|_| *read <= LOSS_ORDERS_MAX) {
+                cases.push(self.ended_case(case, read)?);
+            }
+        }
+        for mark in order.reversals() {
+            reversals.extend(self.content::<Reversal>(mark.reversal)?);
+        }
+        for source in order.receipt_sources().filter(|_| !reversals.is_empty()) {
+            excess_minor += self.content::<Payment>(source.payment)?.map_or(0, |payment| payment.excess_minor);
+        }
+        Ok(ShippedOrder { order, cases, reversals, excess_minor })
+    }
+
+    fn ended_case(&self, case: Aftersale, read: &mut usize) -> Result<EndedCase> {
+        let mut prices = BTreeMap::new();
+        let replacement = case.replacement_order_id.map_or(Ok(None), |id| self.order(id))?;
+        let Some(order) = replacement.filter(Order::was_shipped) else {
+            return Ok(EndedCase { case, replacement: None, prices });
+        };
+        for (new, _) in order.lines.iter().zip(&case.lines).filter(|(new, old)| new.sku != old.sku_id) {
+            prices.extend(self.price_as_of(new.sku, order.steps[0].index)?.map(|price| (new.sku, price)));
+        }
+        Ok(EndedCase { case, replacement: Some(self.shipped_order(order, read)?), prices })
+    }
+
+    /// Returns the price that a SKU had after the entry `index`, or the present one if the audit trail
+    /// shows no later change.
+    fn price_as_of(&self, sku: SkuId, index: u64) -> Result<Option<Money>> {
+        let list = AuditList::Object(sku.0);
+        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
+        let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
+        for row in later.take(SKU_CHANGES_MAX) {
+            if let Before::Terms(terms) = schema::decode::<Before>(&row?.1)? {
+                return Ok(Some(terms.price));
+            }
+        }
+        Ok(self.sku(sku)?.map(|stored| stored.terms.price))
+    }
+}
