@@ -4,6 +4,7 @@ mod access;
 mod amounts;
 mod approvals;
 mod exchanges;
+mod losses;
 mod requests;
 mod reversals;
 mod review;

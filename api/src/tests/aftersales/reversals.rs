@@ -3,7 +3,7 @@
 use super::*;
 
 /// Returns a shipped order that was paid through the mock, and the path of its payment's reversals.
-async fn paid_online(bench: &Bench) -> (Bought<'_>, String) {
+pub(super) async fn paid_online(bench: &Bench) -> (Bought<'_>, String) {
     bench.offer_all_methods().await;
     let bought = Bought::unpaid(bench, 1_000, json!({})).await;
     let payment = post("/api/v2/payments", json!({"order_no": bought.order_no, "provider": "mock"}));
@@ -13,7 +13,7 @@ async fn paid_online(bench: &Bench) -> (Bought<'_>, String) {
     (bought, format!("/api/v2/payments/{pay_no}/reversals"))
 }
 
-fn dispute(path: &str, status: &str) -> Ask {
+pub(super) fn dispute(path: &str, status: &str) -> Ask {
     post(path, json!({"provider_ref": "dispute", "status": status}))
 }
 

@@ -1,0 +1,218 @@
+//! `GET /reports/losses`: purchases after which the buyer has goods for less than their bill.
+//!
+//! The table of orders names the changed ones, and each request calculates their outcome from the
+//! rows. So the totals are always the sums of all pages.
+
+use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
+
+use agora_actors::{ReadView, read::LOSS_ORDERS_MAX};
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::{
+        cursor::{Cursor, now_ms, now_s},
+        headers::Reading,
+        parameters::like,
+        query::Query,
+    },
+    response::{
+        money::MoneyView,
+        page::{self, PageView},
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{boolean, count, currency, id, list, object, of, string, time},
+        text::Text,
+        time::{ShopZone, Time},
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{
+    AccountId, Currency, Money,
+    aftersales::{LossAmounts, PurchaseLoss},
+    people::Permission,
+    time::Timestamp,
+};
+use agora_views::{ShopTables, orders::first_id_at};
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+/// Length of a period without `from`, in days.
+const DEFAULT_DAYS: i32 = 30;
+/// Age up to which orders are expected to change, in milliseconds.
+const CHANGING_MS: i64 = 365 * 24 * 60 * 60 * 1_000;
+
+/// Reports that are calculated at the same time. Each of them needs a processor.
+static CALCULATIONS: Semaphore = Semaphore::const_new(2);
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/reports/losses", Access::Shop, "getLosses", report)
+            .needs(Permission::PaymentsRead)
+            .about(
+                "Lists the purchases that have lost money after the sale, or have kept a discount although units \
+                 went back. The latest change comes first.",
+            )
+            .reads(&["from", "to", "limit", "cursor"])
+            .describes(parameter)
+            .gives("LossReport"),
+    ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    match name {
+        "from" => Some(like("2026-11-01", "The first day, or the first instant. By default, the period has 30 days.")),
+        "to" => Some(like("2026-11-30", "The last day, or the first instant after the period. Default: today.")),
+        _ => None,
+    }
+}
+
+pub fn schemas() -> Value {
+    let amounts = || ["goods", "discount", "paid", "loss"].map(|name| (name, of("Money")));
+    let purchase =
+        [("order_no", string()), ("customer_id", id("acc_")), ("customer_name?", string()), ("changed_at", time())];
+    let total = [("currency", currency()), ("purchases", count()), ("with_loss", count())];
+    let mut report = page::schema("PurchaseLoss");
+    for (name, schema) in [("from", time()), ("to", time()), ("totals", list("LossTotal")), ("complete", boolean())] {
+        report["properties"][name] = schema;
+        if let Some(required) = report["required"].as_array_mut() {
+            required.push(name.into());
+        }
+    }
+    json!({
+        "PurchaseLoss": object(purchase.into_iter().chain(amounts())),
+        "LossTotal": object(total.into_iter().chain(amounts())),
+        "LossReport": report,
+    })
+}
+
+#[derive(Serialize)]
+struct LossReportView {
+    from: Time,
+    to: Time,
+    totals: Vec<LossTotalView>,
+    complete: bool,
+    #[serde(flatten)]
+    page: PageView<PurchaseLossView>,
+}
+
+#[derive(Serialize)]
+struct PurchaseLossView {
+    order_no: String,
+    customer_id: Text<AccountId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_name: Option<String>,
+    changed_at: Time,
+    #[serde(flatten)]
+    amounts: LossAmountsView,
+}
+
+#[derive(Serialize)]
+struct LossTotalView {
+    currency: Text<Currency>,
+    purchases: u64,
+    with_loss: u64,
+    #[serde(flatten)]
+    amounts: LossAmountsView,
+}
+
+#[derive(Serialize)]
+struct LossAmountsView {
+    goods: MoneyView,
+    discount: MoneyView,
+    paid: MoneyView,
+    loss: MoneyView,
+}
+
+impl LossAmountsView {
+    fn new(amounts: &LossAmounts, currency: Currency) -> Self {
+        let money = |minor| MoneyView::from(Money::new(minor, currency));
+        Self {
+            goods: money(amounts.goods_minor),
+            discount: money(amounts.discount_minor),
+            paid: money(amounts.paid_minor),
+            loss: money(amounts.loss_minor()),
+        }
+    }
+}
+
+fn describe(call: &Call, rows: &ReadView, loss: &PurchaseLoss) -> ApiResult<PurchaseLossView> {
+    let account = if call.may(Permission::CustomersRead) { rows.account(loss.account)? } else { None };
+    Ok(PurchaseLossView {
+        order_no: loss.order.number(),
+        customer_id: Text(loss.account),
+        customer_name: account.map(|account| account.name),
+        changed_at: Time(loss.changed_ms),
+        amounts: LossAmountsView::new(&loss.amounts, loss.currency),
+    })
+}
+
+fn totals(losses: &[PurchaseLoss]) -> Vec<LossTotalView> {
+    let mut sums = BTreeMap::<Currency, (u64, u64, LossAmounts)>::new();
+    for loss in losses {
+        let (purchases, with_loss, amounts) = sums.entry(loss.currency).or_default();
+        *purchases += 1;
+        *with_loss += u64::from(loss.amounts.loss_minor() > 0);
+        amounts.add(&loss.amounts);
+    }
+    let views = sums.into_iter().map(|(currency, (purchases, with_loss, amounts))| LossTotalView {
+        currency: Text(currency),
+        purchases,
+        with_loss,
+        amounts: LossAmountsView::new(&amounts, currency),
+    });
+    views.collect()
+}
+
+/// Returns the id of the order with the time of the change in place of its own. The rest of an id is
+/// unique.
+fn sort_key(loss: &PurchaseLoss) -> u128 {
+    let id = loss.order.0;
+    id.0 - first_id_at(id.time_ms()) + first_id_at(loss.changed_ms)
+}
+
+fn period(query: &Query<'_>, zone: &ShopZone) -> ApiResult<Range<i64>> {
+    let bound = |name, is_end| {
+        query.read_given(name, "a date such as 2026-11-20, or a time in RFC 3339", |text| {
+            zone.window_bound(text, is_end).map(Timestamp::ms)
+        })
+    };
+    let to_ms = bound("to", true)?.unwrap_or_else(|| zone.day_start(now_ms(), 1));
+    let from_ms = bound("from", false)?.unwrap_or_else(|| zone.day_start(to_ms - 1, 1 - DEFAULT_DAYS));
+    Ok(from_ms..to_ms)
+}
+
+async fn report(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let name = format!("losses {:?}", ["from", "to"].map(|name| query.given(name)));
+    let (limit, cursor) = (query.limit()?, call.cursor(&query, &name)?);
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+    let zone = ShopZone::named(settings_in(&rows, &call.api.shop)?.time_zone.as_deref());
+    let Range { start: from_ms, end: to_ms } = period(&query, &zone)?;
+    let find = move |tables: &ShopTables| {
+        let has_all_orders = tables.orders.complete_from() <= first_id_at(from_ms - CHANGING_MS);
+        (tables.orders.changed_in(&(from_ms..to_ms), LOSS_ORDERS_MAX + 1), has_all_orders)
+    };
+    let ((changed, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
+    let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
+    let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+        let _permit = permit;
+        let (mut losses, has_read_all) = rows.losses(&changed, &(from_ms..to_ms))?;
+        losses.sort_unstable_by_key(|loss| Reverse(sort_key(loss)));
+        let rest =
+            &losses[losses.partition_point(|loss| cursor.is_some_and(|cursor| sort_key(loss) >= cursor.after))..];
+        let data: ApiResult<Vec<_>> = rest.iter().take(limit).map(|loss| describe(&call, &rows, loss)).collect();
+        let (has_more, as_of_index) = (rest.len() > limit, tables_index.min(rows.index()));
+        let next = has_more.then(|| Cursor { after: sort_key(&rest[limit - 1]), index: rows.index() });
+        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+        let body = LossReportView {
+            from: Time(from_ms),
+            to: Time(to_ms),
+            totals: totals(&losses),
+            complete: has_all_orders && has_read_all,
+            page: PageView { data: data?, has_more, next_cursor, as_of_index },
+        };
+        Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+    });
+    calculation.await.map_err(Problem::storage)?
+}
