@@ -52,6 +52,7 @@ const map = [
       { path: '/payments', label: 'Payments', icon: 'credit-card', needs: 'payments:read', keys: 'g y' },
       { path: '/refunds', label: 'Refunds', icon: 'undo-2', needs: 'payments:read', keys: 'g r' },
       { path: '/reversals', label: 'Disputes', icon: 'shield-check', needs: 'payments:read' },
+      { path: '/losses', label: 'Losses', icon: 'triangle-alert', needs: 'payments:read' },
       { path: '/reconciliations', label: 'Reconciliation', icon: 'clipboard-check', needs: 'payments:read' },
       { path: '/ledger', label: 'Ledger', icon: 'landmark', needs: 'payments:read' },
     ],

@@ -224,6 +224,8 @@ export default {
   Refunds: '退款',
   Reconciliation: '对账',
   Ledger: '总账',
+  Losses: '损失',
+  'purchase with a loss in 30 days|purchases with a loss in 30 days': '近 30 天有损失的交易',
   'Provider calls': '渠道调用',
   'and more': '还有更多',
   'statement to check|statements to check': '待核对账单',

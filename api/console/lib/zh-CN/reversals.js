@@ -1,9 +1,21 @@
-// Simplified Chinese for disputes, refunds at a provider and test payments.
+// Simplified Chinese for disputes, refunds at a provider, losses and test payments.
 
 export default {
   'The buyer may have the money back already: see the order’s disputes.': '买家可能已取回款项，请查看该订单的争议。',
   'Another recent order of this buyer was disputed, or refunded at its provider.':
     '该买家近期另有订单发生争议，或已在支付渠道退款。',
+  Loss: '损失',
+  Purchases: '交易',
+  'Last change': '最近变动',
+  'Goods gone': '未收回的商品',
+  'Discount kept': '保留的优惠',
+  '{n} of {total} purchases': '{total} 笔交易中的 {n} 笔',
+  'No losses in this period': '这段时间没有损失',
+  'A purchase appears on the day of its last refund, case, reduction or dispute.':
+    '交易按最近一次退款、售后、减免或争议的日期列出。',
+  'A loss is the price of the goods that are gone, less their discount and what was paid; purchases that kept a discount although units went back are listed too.':
+    '损失是未收回商品的原价减去其优惠和已付金额；部分商品已退回但仍保留优惠的交易也会列出。',
+  'There are too many orders to include all of them. A shorter period may help.': '订单过多，未能全部计入。可尝试缩短时间范围。',
   Dispute: '争议',
   'Refund at the provider': '支付渠道退款',
   'Respond by {time}.': '请在 {time} 前回复。',

@@ -1,12 +1,12 @@
 // The work that waits for staff, each kind with a link to its list.
 
-import { useResource } from '../../lib/api.js';
-import { ago, now, number, time } from '../../lib/format.js';
+import { get, useResource } from '../../lib/api.js';
+import { ago, money, now, number, time } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { TO_SHIP, UNPAID } from '../../lib/orders.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html, useEffect, useState } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
 
 /**
@@ -109,6 +109,27 @@ function useMoneyTasks({ refunds_to_approve: refunds, credits_to_approve: credit
   return { tasks, matchedDay: statements.isDone && matched?.date };
 }
 
+/** Reads the losses of the last 30 days only once, because the report is too much work for every new order. */
+function useLosses() {
+  const [totals, setTotals] = useState(/** @type {import('../../types').LossTotal[]} */ ([]));
+  useEffect(() => {
+    if (!may('payments:read')) return;
+    get('/reports/losses', { limit: 1 }).then(
+      ({ body }) => setTotals(body.totals),
+      () => {},
+    );
+  }, []);
+  const lost = totals.filter(total => total.with_loss > 0);
+  const n = lost.reduce((sum, total) => sum + total.with_loss, 0);
+  return {
+    count: n || undefined,
+    label: t('purchase with a loss in 30 days|purchases with a loss in 30 days', { n }),
+    more: lost.length === 1 && money(lost[0].loss),
+    to: href('/losses'),
+    icon: 'triangle-alert',
+  };
+}
+
 /** @param {{ of: import('../../types').Tasks }} props */
 export function Tasks({ of }) {
   const { tasks, matchedDay } = useMoneyTasks(of);
@@ -160,6 +181,7 @@ export function Tasks({ of }) {
       icon: 'undo-2',
     },
     ...tasks,
+    useLosses(),
     names,
   ].filter(row => row.count !== undefined);
   return html`

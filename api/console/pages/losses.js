@@ -1,0 +1,112 @@
+// Purchases that have lost money after the sale, or have kept a discount although units went back.
+
+import { useResource } from '../lib/api.js';
+import { money, number, today } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { href, route, setQuery } from '../lib/router.js';
+import { html } from '../lib/ui.js';
+import { Money, OrderNo, Time } from '../components/basic.js';
+import { Text } from '../components/fields.js';
+import { Figure, Page } from '../components/page.js';
+import { Banner, Empty } from '../components/state.js';
+import { DataTable } from '../components/table.js';
+
+/** @typedef {import('../types').PurchaseLoss} PurchaseLoss */
+
+const PATH = '/reports/losses';
+const PAGE_ROWS = 50;
+/** Time from the first to the last of 30 days. */
+const PERIOD_MS = 29 * 24 * 3_600_000;
+
+/** @returns {import('../components/table.js').Column[]} */
+const columns = () => [
+  { id: 'order', label: t('Order'), tight: true, phone: 'title', cell: row => html`<${OrderNo} of=${row.order_no} short />` },
+  {
+    id: 'customer',
+    label: t('Customer'),
+    cut: true,
+    width: '30%',
+    phone: 'sub',
+    cell: row => row.customer_name ?? row.customer_id,
+  },
+  { id: 'at', label: t('Last change'), tight: true, cell: row => html`<${Time} at=${row.changed_at} exact />` },
+  { id: 'goods', label: t('Goods gone'), end: true, cell: row => html`<${Money} of=${row.goods} />` },
+  {
+    id: 'discount',
+    label: t('Discount kept'),
+    end: true,
+    phone: 'state',
+    cell: row => html`
+      <span class="only-phone">${`${t('Discount kept')} `}</span>
+      <${Money} of=${row.discount} quiet />
+    `,
+  },
+  { id: 'paid', label: t('Paid'), end: true, cell: row => html`<${Money} of=${row.paid} />` },
+  { id: 'loss', label: t('Loss'), end: true, phone: 'end', cell: row => html`<b class="strong">${money(row.loss)}</b>` },
+];
+
+/** @param {{ label: string, name: string, day: string }} props */
+const DayField = ({ label, name, day }) => html`
+  <${Text}
+    type="date"
+    label=${label}
+    max=${today()}
+    value=${day}
+    onInput=${(/** @type {string} */ next) => next >= '2000' && setQuery({ [name]: next, cursor: undefined, from: undefined })}
+  />
+`;
+
+export default function Losses() {
+  // In the URL, `from` is the position of the table's page.
+  const { since, until, cursor } = route.value.query;
+  const to = until ?? today();
+  const period = { from: since ?? new Date(Date.parse(today()) - PERIOD_MS).toISOString().slice(0, 10), to };
+  /** The table makes the same request, so both share it. @type {import('../types').LossReport | undefined} */
+  const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
+  return html`
+    <${Page}
+      title=${t('Losses')}
+      note=${t(
+        'A loss is the price of the goods that are gone, less their discount and what was paid; purchases that kept a discount although units went back are listed too.',
+      )}
+      call=${{ path: PATH, query: period }}
+      actions=${
+        html`
+          <${DayField} label=${t('From')} name="since" day=${period.from} />
+          <${DayField} label=${t('To')} name="until" day=${to} />
+        `
+      }>
+      ${report?.complete === false && html`
+        <${Banner} tone="warn" text=${t('There are too many orders to include all of them. A shorter period may help.')} />
+      `}
+      ${report?.totals.map(total => html`
+        <div class="figures" key=${total.currency}>
+          <${Figure}
+            name=${t('Loss')}
+            value=${money(total.loss)}
+            note=${t('{n} of {total} purchases', { n: total.with_loss, total: number(total.purchases) })}
+          />
+          <${Figure} name=${t('Discount kept')} value=${money(total.discount)} />
+          <${Figure} name=${t('Goods gone')} value=${money(total.goods)} />
+          <${Figure} name=${t('Paid')} value=${money(total.paid)} />
+        </div>
+      `)}
+      <${DataTable}
+        id="losses"
+        label=${t('Purchases')}
+        path=${PATH}
+        limit=${PAGE_ROWS}
+        fixed=${period}
+        count=${false}
+        rowKey="order_no"
+        link=${(/** @type {PurchaseLoss} */ row) => href(`/orders/${row.order_no}`)}
+        columns=${columns()}
+        empty=${
+          html`<${Empty} icon="circle-check" title=${t('No losses in this period')}>
+            ${t('A purchase appears on the day of its last refund, case, reduction or dispute.')}
+          <//>`
+        }
+      />
+    <//>
+  `;
+}
