@@ -2,7 +2,6 @@
 
 use agora_actors::Shop;
 use agora_api_base::{
-    access::permissions::AccessRules,
     config::ApiConfig,
     cors,
     endpoint::{self, Endpoint},
@@ -55,17 +54,15 @@ pub fn document() -> Value {
 
 /// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.
 pub fn router(state: ApiState) -> axum::Router {
-    let endpoints = endpoints();
-    let api = endpoint::router(&endpoints, &state);
+    let api = endpoint::router(&endpoints(), &state);
     let api = match cors::layer(&state.config.cors_origins) {
         Some(layer) => api.layer(layer),
         None => api,
     };
-    let console = agora_api_console::router(&state, endpoints.len());
-    let reference = agora_api_reference::router(&state, endpoints.len() + 1);
-    let storefront = agora_api_storefront::router(&state, endpoints.len() + 2);
-    let media = agora_api_pictures::router(&state, endpoints.len() + 2 + agora_api_storefront::routes().count());
-    api.merge(media).merge(console).merge(reference).merge(storefront)
+    api.merge(agora_api_pictures::router(&state))
+        .merge(agora_api_console::router(&state))
+        .merge(agora_api_reference::router(&state))
+        .merge(agora_api_storefront::router(&state))
 }
 
 /// Creates the state of the API for a shop, and starts the lanes and jobs of all subjects.
@@ -82,12 +79,7 @@ pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
 
 pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
     let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
-    let pages = [agora_api_console::ROUTE, agora_api_reference::ROUTE]
-        .into_iter()
-        .chain(agora_api_storefront::routes())
-        .chain(agora_api_pictures::ROUTES);
-    let pages = pages.map(|(method, path)| (method.parse().expect("a method"), path, AccessRules::default()));
-    ApiState::with_endpoints(shop, config, endpoints.chain(pages).collect())
+    ApiState::with_endpoints(shop, config, endpoints.collect())
 }
 
 #[cfg(test)]

@@ -37,6 +37,7 @@ use crate::{
         permissions::{AccessRules, OpenTo},
         revocation,
     },
+    http_metrics::RouteMetrics,
     request::{
         body::{self, BodyBudget},
         cursor::{Cursor, now_s},
@@ -587,14 +588,21 @@ pub fn odd_answer(written: &Written) -> Box<Problem> {
     problem
 }
 
+/// What the router keeps of an endpoint. One `Arc` holds both parts, because every request clones it.
+struct MeasuredEndpoint {
+    endpoint: Arc<Endpoint>,
+    metrics: Arc<RouteMetrics>,
+}
+
 /// Builds a router from the table. Requests for unknown paths and methods also need a valid key, so
 /// that clients without one cannot find out which paths exist.
 pub fn router(endpoints: &[Endpoint], api: &ApiState) -> Router {
     let mut paths: BTreeMap<&'static str, (MethodRouter, Vec<String>)> = BTreeMap::new();
-    for (number, endpoint) in endpoints.iter().enumerate() {
-        let shared = Arc::new(endpoint.clone());
+    for endpoint in endpoints {
+        let metrics = api.metrics.route(endpoint.method.as_str(), endpoint.path);
+        let shared = Arc::new(MeasuredEndpoint { endpoint: Arc::new(endpoint.clone()), metrics });
         let api = api.clone();
-        let handler = move |request: Request| answer(api.clone(), Arc::clone(&shared), number, request);
+        let handler = move |request: Request| answer(api.clone(), Arc::clone(&shared), request);
         let filter = MethodFilter::try_from(endpoint.method.clone()).unwrap_or(MethodFilter::GET);
         let (router, methods) = paths.entry(endpoint.path).or_default();
         *router = std::mem::take(router).on(filter, handler);
@@ -628,27 +636,28 @@ async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Resp
         Err(refused) => refused,
     };
     let response = finish(&api, Err(problem), parts.uri.path(), trace, Language::of(&parts.headers));
-    api.metrics.observe(None, response.status(), started.elapsed());
+    api.metrics.unmatched.observe(response.status(), started.elapsed());
     response
 }
 
-async fn answer(api: ApiState, endpoint: Arc<Endpoint>, number: usize, request: Request) -> Response {
+async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request) -> Response {
+    let MeasuredEndpoint { endpoint, metrics } = &*measured;
     let started = Instant::now();
     let (parts, body) = request.into_parts();
     let trace = headers::trace_parent(&parts.headers).unwrap_or_else(|| api.new_trace());
     let language = Language::of(&parts.headers);
     let uri = parts.uri.clone();
-    let admitted = admitted(&api, &endpoint, &parts).await;
+    let admitted = admitted(&api, endpoint, &parts).await;
     let allowance = admitted.as_ref().ok().and_then(|(_, allowance)| *allowance);
     let result = match admitted {
-        Ok((caller, _)) => run(&api, &endpoint, caller, parts, body, (trace, language, started)).await,
+        Ok((caller, _)) => run(&api, endpoint, caller, parts, body, (trace, language, started)).await,
         Err(problem) => Err(problem),
     };
     let mut response = finish(&api, result, uri.path(), trace, language);
     if let Some(allowance) = allowance {
         allowance.write(response.headers_mut());
     }
-    api.metrics.observe(Some(number), response.status(), started.elapsed());
+    metrics.observe(response.status(), started.elapsed());
     response
 }
 

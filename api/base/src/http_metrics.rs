@@ -1,9 +1,10 @@
 //! Metrics of the HTTP server.
 //!
-//! Every endpoint has its own histograms, which are found by its number in the table of endpoints.
-//! Measuring a request therefore costs a few atomic additions, and no text is built.
+//! Every route gets its own histograms when its router is built. Measuring a request therefore costs
+//! a few atomic additions, and no text is built.
 
 use std::{
+    collections::BTreeMap,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -13,7 +14,7 @@ use std::{
 
 use agora_raft::StageHistogram;
 use http::StatusCode;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use tokio::sync::Semaphore;
 
 use crate::prometheus::MetricsPage;
@@ -28,12 +29,41 @@ struct Durations {
     sum_us: AtomicU64,
 }
 
-/// Histograms of one endpoint, one for each status that it has returned. There are few statuses, so
+/// Histograms of one route, one for each status that it has returned. There are few statuses, so
 /// a linear search is fast.
-type ByStatus = RwLock<Vec<(u16, Arc<Durations>)>>;
+#[derive(Default)]
+pub struct RouteMetrics(RwLock<Vec<(u16, Arc<Durations>)>>);
+
+impl RouteMetrics {
+    /// Records a request that was answered.
+    pub fn observe(&self, status: StatusCode, took: Duration) {
+        let status = status.as_u16();
+        let find = |list: &[(u16, Arc<Durations>)]| {
+            list.iter().find(|(known, _)| *known == status).map(|(_, durations)| Arc::clone(durations))
+        };
+        let known = find(&self.0.read());
+        let durations = known.unwrap_or_else(|| {
+            let mut list = self.0.write();
+            find(&list).unwrap_or_else(|| {
+                let fresh = Arc::new(Durations::default());
+                list.push((status, Arc::clone(&fresh)));
+                fresh
+            })
+        });
+        let us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
+        let bucket = BOUNDS_US.partition_point(|bound| *bound < us);
+        durations.buckets[bucket].fetch_add(1, Ordering::Relaxed);
+        durations.sum_us.fetch_add(us, Ordering::Relaxed);
+    }
+}
+
+/// The method and the template of a route.
+type RouteLabels = (String, &'static str);
 
 pub struct HttpMetrics {
-    routes: Vec<(String, &'static str, ByStatus)>,
+    routes: Mutex<BTreeMap<RouteLabels, Arc<RouteMetrics>>>,
+    /// Requests that match no route.
+    pub unmatched: Arc<RouteMetrics>,
     /// Number of open connections.
     pub connections: AtomicU64,
     /// Connections that were closed because too many were open.
@@ -50,14 +80,11 @@ pub struct HttpMetrics {
 }
 
 impl HttpMetrics {
-    /// Creates one set of histograms for each endpoint, given by its method and path, and one for
-    /// requests that match no endpoint.
-    pub fn new(endpoints: Vec<(String, &'static str)>, polls_max: usize) -> Self {
-        let mut routes: Vec<(String, &'static str, ByStatus)> =
-            endpoints.into_iter().map(|(method, path)| (method, path, RwLock::default())).collect();
-        routes.push(("other".to_owned(), "unmatched", RwLock::default()));
+    pub fn new(polls_max: usize) -> Self {
+        let unmatched = Arc::new(RouteMetrics::default());
         Self {
-            routes,
+            routes: Mutex::new(BTreeMap::from([(("other".to_owned(), "unmatched"), Arc::clone(&unmatched))])),
+            unmatched,
             connections: AtomicU64::new(0),
             connections_refused: AtomicU64::new(0),
             connections_broken: AtomicU64::new(0),
@@ -67,36 +94,18 @@ impl HttpMetrics {
         }
     }
 
-    /// Records a request that was answered. `number` is the endpoint's position in the table, or
-    /// `None` if no endpoint matched.
-    pub fn observe(&self, number: Option<usize>, status: StatusCode, took: Duration) {
-        let last = self.routes.len() - 1;
-        let (_, _, by_status) = &self.routes[number.unwrap_or(last).min(last)];
-        let status = status.as_u16();
-        let find = |list: &[(u16, Arc<Durations>)]| {
-            list.iter().find(|(known, _)| *known == status).map(|(_, durations)| Arc::clone(durations))
-        };
-        let known = find(&by_status.read());
-        let durations = known.unwrap_or_else(|| {
-            let mut list = by_status.write();
-            find(&list).unwrap_or_else(|| {
-                let fresh = Arc::new(Durations::default());
-                list.push((status, Arc::clone(&fresh)));
-                fresh
-            })
-        });
-        let us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
-        let bucket = BOUNDS_US.partition_point(|bound| *bound < us);
-        durations.buckets[bucket].fetch_add(1, Ordering::Relaxed);
-        durations.sum_us.fetch_add(us, Ordering::Relaxed);
+    /// Returns the histograms of a route, and adds them to the metrics. Call it when the router is built,
+    /// not for each request.
+    pub fn route(&self, method: &str, template: &'static str) -> Arc<RouteMetrics> {
+        Arc::clone(self.routes.lock().entry((method.to_owned(), template)).or_default())
     }
 
     /// Writes the durations of requests and the numbers of connections.
     pub fn write(&self, page: &mut MetricsPage) {
         const NAME: &str = "http_request_duration_seconds";
         page.head(NAME, "histogram", "Time from receiving the head of a request to its response.");
-        for (method, route, by_status) in &self.routes {
-            for (status, durations) in by_status.read().iter() {
+        for ((method, route), by_status) in self.routes.lock().iter() {
+            for (status, durations) in by_status.0.read().iter() {
                 let labels = format!("method=\"{method}\",route=\"{route}\",status_code=\"{status}\"");
                 let counts = durations.buckets.each_ref().map(|bucket| bucket.load(Ordering::Relaxed));
                 let sum_us = durations.sum_us.load(Ordering::Relaxed);
@@ -118,10 +127,10 @@ mod tests {
 
     #[test]
     fn a_request_falls_into_the_buckets_at_and_above_its_time() {
-        let metrics = HttpMetrics::new(Vec::new(), 1);
-        metrics.observe(None, StatusCode::NOT_FOUND, Duration::from_micros(5_000));
-        metrics.observe(None, StatusCode::NOT_FOUND, Duration::from_micros(350_001));
-        metrics.observe(None, StatusCode::NOT_FOUND, Duration::from_secs(60));
+        let metrics = HttpMetrics::new(1);
+        metrics.unmatched.observe(StatusCode::NOT_FOUND, Duration::from_micros(5_000));
+        metrics.unmatched.observe(StatusCode::NOT_FOUND, Duration::from_micros(350_001));
+        metrics.unmatched.observe(StatusCode::NOT_FOUND, Duration::from_secs(60));
         let mut page = MetricsPage::default();
         metrics.write(&mut page);
         let buckets: Vec<&str> = page.0.lines().filter(|line| line.contains("unmatched")).collect();

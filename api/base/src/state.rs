@@ -60,7 +60,7 @@ impl Deref for ApiState {
 }
 
 impl ApiState {
-    /// Creates the state of an API with these endpoints and pages.
+    /// Creates the state of an API with these endpoints.
     ///
     /// # Panics
     /// When a key is empty or both keys are the same: a node must not start without access control.
@@ -77,10 +77,7 @@ impl ApiState {
             tokens: TokenKeys::new(&config.node_secret),
             cursors: CursorKey::new(&config.shop_key),
             bodies: BodyBudget::default(),
-            metrics: HttpMetrics::new(
-                routes.iter().map(|(method, path, _)| (method.to_string(), *path)).collect(),
-                config.polls_max,
-            ),
+            metrics: HttpMetrics::new(config.polls_max),
             limits: RequestLimits::new(config.limits.clone()),
             node,
             routes,

@@ -4,7 +4,7 @@
 //! The files contain no data of the shop and need no key. Whatever the console shows comes from
 //! `/api/v2`.
 
-use std::{sync::LazyLock, time::Duration};
+use std::sync::LazyLock;
 
 use agora_api_base::{
     state::ApiState,
@@ -14,22 +14,17 @@ use axum::{Router, extract::Request, response::Response, routing::any};
 use http::{HeaderValue, StatusCode, header::LOCATION};
 use tokio::time::Instant;
 
-/// Method and path under which the metrics count the files of the console.
-pub const ROUTE: (&str, &str) = ("GET", "/console/{file}");
-
 static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
 
 static BY_PATH: LazyLock<EmbeddedFiles> = LazyLock::new(|| by_path(FILES));
 
-/// Returns the routes of the console. `number` is the place of [`ROUTE`] in the metrics.
-pub fn router(api: &ApiState, number: usize) -> Router {
+pub fn router(api: &ApiState) -> Router {
     let measured = |answer: fn(&Request) -> Response| {
-        let api = api.clone();
+        let metrics = api.metrics.route("GET", "/console/{file}");
         any(move |request: Request| {
             let started = Instant::now();
             let response = answer(&request);
-            let took: Duration = started.elapsed();
-            api.metrics.observe(Some(number), response.status(), took);
+            metrics.observe(response.status(), started.elapsed());
             std::future::ready(response)
         })
     };

@@ -6,5 +6,5 @@ mod page;
 
 pub use self::{
     document::{complete, endpoints},
-    page::{ROUTE, router},
+    page::router,
 };

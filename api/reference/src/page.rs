@@ -15,20 +15,16 @@ use http::{
 };
 use tokio::time::Instant;
 
-/// Method and path under which the metrics count the page and its files.
-pub const ROUTE: (&str, &str) = ("GET", "/api-docs");
-
 static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/reference.rs"));
 
 static BY_PATH: LazyLock<EmbeddedFiles> = LazyLock::new(|| by_path(FILES));
 
-/// Returns the routes of the page. `number` is the place of [`ROUTE`] in the metrics.
-pub fn router(api: &ApiState, number: usize) -> Router {
-    let api = api.clone();
+pub fn router(api: &ApiState) -> Router {
+    let (api, metrics) = (api.clone(), api.metrics.route("GET", "/api-docs"));
     let measured = any(move |request: Request| {
         let started = Instant::now();
         let response = answer(&api, &request);
-        api.metrics.observe(Some(number), response.status(), started.elapsed());
+        metrics.observe(response.status(), started.elapsed());
         std::future::ready(response)
     });
     Router::new()

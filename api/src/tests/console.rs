@@ -7,7 +7,7 @@ use http::{Method, Request};
 use http_body_util::BodyExt;
 use tower::ServiceExt;
 
-use super::{Bench, Got};
+use super::{Bench, Got, get};
 
 pub async fn load(bench: &Bench, method: Method, path: &str, headers: &[(&str, &str)]) -> Got {
     let mut request = Request::builder().method(method).uri(path);
@@ -111,4 +111,24 @@ fn resolve(from: &str, path: &str) -> String {
         }
     }
     parts.join("/")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_metrics_count_each_page_under_its_own_route() {
+    let bench = Bench::start().await;
+    let pages = [
+        ("/console/app.js", "/console/{file}"),
+        ("/api-docs/page/app.js", "/api-docs"),
+        ("/robots.txt", "/robots.txt"),
+        ("/nowhere", "/{page}"),
+        ("/media/none", "/media/{hash}"),
+        ("/media/none/160", "/media/{hash}/{width}"),
+    ];
+    for (path, route) in pages {
+        let status = load(&bench, Method::GET, path, &[]).await.status;
+        let labels = format!("method=\"GET\",route=\"{route}\",status_code=\"{status}\"");
+        let line = format!("http_request_duration_seconds_count{{{labels}}} 1");
+        let metrics = bench.send(get("/metrics")).await.body;
+        assert!(String::from_utf8_lossy(&metrics).lines().any(|known| known == line), "{line}");
+    }
 }

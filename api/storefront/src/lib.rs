@@ -102,23 +102,17 @@ const PAGES: [(&str, StorePage); 12] = [
     ("/{page}", StorePage::Nowhere),
 ];
 
-/// Returns methods and paths for the metrics.
-pub fn routes() -> impl Iterator<Item = (&'static str, &'static str)> {
-    PAGES.iter().map(|(path, _)| ("GET", *path))
-}
-
-/// Returns the routes of the storefront. `first` is the place of the first one in the metrics.
-pub fn router(api: &ApiState, first: usize) -> Router {
+pub fn router(api: &ApiState) -> Router {
     let at_once = Arc::new(Semaphore::new(PAGES_AT_ONCE_MAX));
     let mut router = Router::new();
-    for (number, (path, kind)) in PAGES.into_iter().enumerate() {
-        let (api, at_once) = (api.clone(), Arc::clone(&at_once));
+    for (path, kind) in PAGES {
+        let (api, at_once, metrics) = (api.clone(), Arc::clone(&at_once), api.metrics.route("GET", path));
         let answer = move |request: Request| {
-            let (api, at_once) = (api.clone(), Arc::clone(&at_once));
+            let (api, at_once, metrics) = (api.clone(), Arc::clone(&at_once), Arc::clone(&metrics));
             async move {
                 let started = Instant::now();
                 let response = answer(&api, at_once, kind, request).await;
-                api.metrics.observe(Some(first + number), response.status(), started.elapsed());
+                metrics.observe(response.status(), started.elapsed());
                 response
             }
         };

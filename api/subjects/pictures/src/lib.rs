@@ -19,7 +19,7 @@ mod state;
 
 use agora_api_base::subject::{Chapter, Subject};
 
-pub use self::routes::{ROUTES, router};
+pub use self::routes::router;
 
 pub const SUBJECT: Subject =
     Subject { chapter: CHAPTER, start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };

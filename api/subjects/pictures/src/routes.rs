@@ -4,6 +4,8 @@
 //!
 //! Only pictures that a file names are served. So nobody can make the nodes search for others.
 
+use std::sync::Arc;
+
 use agora_actors::Consistency;
 use agora_api_base::{
     access::identity::read,
@@ -38,21 +40,16 @@ use crate::{
     state::{library, store_problem},
 };
 
-/// Method and path of each route, for the metrics.
-pub const ROUTES: [(&str, &str); 2] = [("GET", "/media/{hash}"), ("GET", "/media/{hash}/{width}")];
-
-/// Returns the routes, which are next to those of the API. `first` is the place of the first one in
-/// the metrics.
-pub fn router(api: &ApiState, first: usize) -> Router {
+pub fn router(api: &ApiState) -> Router {
     let mut router = Router::new();
-    for (number, (_, path)) in (first..).zip(ROUTES) {
-        let api = api.clone();
+    for path in ["/media/{hash}", "/media/{hash}/{width}"] {
+        let (api, metrics) = (api.clone(), api.metrics.route("GET", path));
         let answer = move |request: Request| {
-            let api = api.clone();
+            let (api, metrics) = (api.clone(), Arc::clone(&metrics));
             async move {
                 let started = Instant::now();
-                let response = answer(api.clone(), request).await;
-                api.metrics.observe(Some(number), response.status(), started.elapsed());
+                let response = answer(api, request).await;
+                metrics.observe(response.status(), started.elapsed());
                 response
             }
         };
