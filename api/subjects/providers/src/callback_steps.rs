@@ -7,15 +7,10 @@ use agora_api_base::{
     endpoint::Call,
     parts::Part,
     request::body::BodyBudget,
-    response::{
-        problem::{ApiResult, Code, Problem},
-        text::Trace,
-    },
+    response::problem::{ApiResult, Code, Problem},
 };
 use agora_connectors::CallbackRefusal;
 use bytes::Bytes;
-
-use crate::callback_counts::CallbackCounts;
 
 /// Maximum size of a callback, in bytes. Anybody can send one; genuine ones have a few KiB.
 const CALLBACK_BYTES_MAX: usize = 256 * 1024;
@@ -61,26 +56,4 @@ pub async fn callback_body(call: &mut Call) -> ApiResult<Bytes> {
     let api = call.api.clone();
     let timeout = Duration::from_millis(api.config.body_timeout_ms);
     call.file(CALLBACK_BYTES_MAX, timeout, &api.part::<CallbackBodies>().0).await
-}
-
-impl CallbackCounts {
-    /// Counts and logs the result of a callback.
-    pub fn finish(
-        &self,
-        provider: &'static str,
-        result: Result<&'static str, CallbackFailure>,
-        trace: u128,
-    ) -> ApiResult<()> {
-        let (Ok(label) | Err(CallbackFailure { label, .. })) = result;
-        self.add(provider, label);
-        let Err(CallbackFailure { problem, .. }) = result else { return Ok(()) };
-        let (trace_id, detail) = (Trace(trace), &problem.detail);
-        // Anybody can cause most other failures, and could fill the log with them.
-        if problem.code == Code::Internal {
-            tracing::error!(%trace_id, provider, %detail, "callback failed");
-        } else {
-            tracing::debug!(%trace_id, provider, %detail, "callback rejected");
-        }
-        Err(problem)
-    }
 }

@@ -5,9 +5,7 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    config::ApiConfig,
     endpoint::{Call, Endpoint},
-    parts::Part,
     prometheus::MetricsPage,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -17,7 +15,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_api_providers::{
-    callback_counts::CallbackCounts,
+    callback_counts::CallbackMetric,
     callback_steps::{CallbackFailure, callback_body, public_reason, refused},
     registry::ProviderRegistry,
 };
@@ -32,6 +30,8 @@ use serde_json::Value;
 use super::tracking::track;
 
 const SENDER: CarrierService = CarrierService::Kuaidi100;
+const CALLBACKS: CallbackMetric =
+    CallbackMetric { name: "agora_carrier_callbacks_total", help: "Callbacks of tracking services." };
 
 pub fn endpoint() -> Endpoint {
     Endpoint::callback("/api/v2/callbacks/carriers/{carrier}", "receiveCallbackOfCarrier", respond)
@@ -50,7 +50,7 @@ async fn respond(mut call: Call) -> ApiResult<Reply> {
     let body = callback_body(&mut call).await?;
     call.act_as(Actor::Provider);
     let result = process(&call, &body).await;
-    let problem = call.api.part::<CarrierCallbacks>().0.finish(SENDER.as_str(), result, call.trace).err();
+    let problem = CALLBACKS.finish(&call.api, SENDER.as_str(), result, call.trace).err();
     let text = kuaidi100_reply(problem.as_deref().map(public_reason));
     Ok(Reply::text(text, "application/json").failed_with(problem.map(|problem| problem.code)))
 }
@@ -81,13 +81,5 @@ async fn process(call: &Call, body: &[u8]) -> Result<&'static str, CallbackFailu
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
-    api.part::<CarrierCallbacks>().0.write(page, "agora_carrier_callbacks_total", "Callbacks of tracking services.");
-}
-
-struct CarrierCallbacks(CallbackCounts);
-
-impl Part for CarrierCallbacks {
-    fn new(_: &ApiConfig) -> Self {
-        Self(CallbackCounts::default())
-    }
+    CALLBACKS.write(api, page);
 }

@@ -8,15 +8,13 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView, WriteRequest};
 use agora_api_base::{
     access::auth::{Principal, key_hash},
-    config::ApiConfig,
     documents::own_writes::accepted,
-    parts::Part,
     request::fingerprint::fingerprint,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
 use agora_api_providers::{
-    callback_counts::CallbackCounts,
+    callback_counts::CallbackMetric,
     callback_steps::{CallbackFailure, refused},
     registry::ProviderRegistry,
 };
@@ -62,13 +60,18 @@ impl NewReport {
     }
 }
 
+pub const CALLBACKS: CallbackMetric = CallbackMetric {
+    name: "agora_payment_callbacks_total",
+    help: "Callbacks of payment providers that this node has received.",
+};
+
 /// Verifies, records and counts a callback.
 ///
 /// # Errors
 /// 4xx if it is not genuine or does not match a payment or refund, 5xx if it must be sent again.
 pub async fn receive_callback(api: &ApiState, callback: &ReceivedCallback<'_>) -> ApiResult<()> {
     let result = callback.process(api).await;
-    api.part::<PaymentCallbacks>().0.finish(callback.provider.as_str(), result, callback.trace)
+    CALLBACKS.finish(api, callback.provider.as_str(), result, callback.trace)
 }
 
 impl ReceivedCallback<'_> {
@@ -221,12 +224,4 @@ fn check_amount(expected: Money, reported: Money) -> Result<(), CallbackFailure>
     let label = if reported.currency == expected.currency { "wrong_amount" } else { "wrong_currency" };
     let detail = format!("the amounts differ: expected {expected}, reported {reported}");
     Err(CallbackFailure { label, problem: Problem::new(Code::ValidationFailed, detail) })
-}
-
-pub struct PaymentCallbacks(pub CallbackCounts);
-
-impl Part for PaymentCallbacks {
-    fn new(_: &ApiConfig) -> Self {
-        Self(CallbackCounts::default())
-    }
 }

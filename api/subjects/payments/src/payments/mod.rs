@@ -39,9 +39,5 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     for (result, count) in counts.refunds() {
         page.sample(REFUNDS, &format!("result=\"{result}\""), count);
     }
-    api.part::<callbacks::PaymentCallbacks>().0.write(
-        page,
-        "agora_payment_callbacks_total",
-        "Callbacks of payment providers that this node has received.",
-    );
+    callbacks::CALLBACKS.write(api, page);
 }
