@@ -98,11 +98,6 @@ impl ApiState {
         route.map(|(.., rules)| *rules).unwrap_or_default()
     }
 
-    /// Returns the time by the shop's clock, in seconds since the Unix epoch.
-    pub fn wall_s(&self) -> u64 {
-        u64::try_from(self.shop.wall_ms() / 1_000).unwrap_or(0)
-    }
-
     /// Returns the state of a subject.
     pub fn part<T: Part>(&self) -> &T {
         self.parts.get(&self.config)

@@ -35,8 +35,8 @@ use super::{
 const ISSUES_MAX: u64 = 20_000;
 /// Maximum size of the issues in one document as JSON, in bytes.
 const PART_BYTES: usize = 56_000;
-/// Time for which they are kept, in seconds.
-const KEPT_S: u64 = 90 * 24 * 3_600;
+/// Time for which they are kept, in milliseconds.
+const KEPT_MS: i64 = 90 * 24 * 3_600_000;
 
 /// Collects issues and stores them.
 #[derive(Default)]
@@ -89,7 +89,7 @@ impl IssueLog {
     pub async fn store(&mut self, writer: &ImportWriter, done: u64) -> Result<(), StoppedImport> {
         self.stored += self.pending.len() as u64;
         for data in chunks(std::mem::take(&mut self.pending), PART_BYTES) {
-            let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, KEPT_S));
+            let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, KEPT_MS));
             let written = writer.submit(request.key, request.command).await?;
             accepted(written?)?;
         }

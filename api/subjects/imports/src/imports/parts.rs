@@ -29,9 +29,9 @@ const PART_BYTES: usize = 45_000;
 const WRITES: usize = 4;
 /// Number of parts that are read at a time.
 const PAGE: usize = 50;
-/// Time for which a file is kept, in seconds. It is much longer than an import takes, so that one
+/// Time for which a file is kept, in milliseconds. It is much longer than an import takes, so that one
 /// that had to wait for others, or for a majority of the nodes, still finds its file.
-pub const FILE_KEPT_S: u64 = 7 * 24 * 3_600;
+pub const FILE_KEPT_MS: i64 = 7 * 24 * 3_600_000;
 
 /// Returns the hash under which the outcome of one step of an import is stored.
 pub fn step_key(owner: Uid, step: &str, numbers: [u64; 2]) -> u128 {
@@ -47,9 +47,9 @@ pub fn file_owner(key: u128, hash: &blake3::Hash) -> u128 {
 }
 
 /// Returns the command that stores a part for some time.
-pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_s: u64) -> Command {
-    let part =
-        ImportPart { owner: owner.to_string(), number, data, expires_at: Timestamp::from_s(api.wall_s() + kept_s) };
+pub fn new_part(api: &ApiState, owner: Uid, number: u64, data: String, kept_ms: i64) -> Command {
+    let expires_at = Timestamp::clamped(api.shop.wall_ms() + kept_ms);
+    let part = ImportPart { owner: owner.to_string(), number, data, expires_at };
     let operation = DocumentOperation::Create(json_text(&part));
     Command::Document(DocumentRequest { kind: ImportPart::KIND.number, id: None, if_version: None, operation })
 }
@@ -69,7 +69,7 @@ pub async fn store_file(
     let parts = (0..packed.len().div_ceil(PART_BYTES)).map(|at| async move {
         let (start, number) = (at * PART_BYTES, at as u64);
         let bytes = &packed[start..packed.len().min(start + PART_BYTES)];
-        let command = new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), FILE_KEPT_S);
+        let command = new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), FILE_KEPT_MS);
         // The time at which the part expires differs when a request is repeated, so it is not part of
         // the fingerprint. The owner stands for the content.
         let key = KeyRef { hash: step_key(owner, "file", [number, 0]), fingerprint: owner.0 };

@@ -27,8 +27,8 @@ pub const PRODUCTS_AT_ONCE: usize = 4;
 const RETRIES_MAX: u32 = 5;
 /// Pause before that.
 const PAUSE: Duration = Duration::from_secs(2);
-/// Time for which the outcome of every step is kept, in seconds.
-const OUTCOMES_KEPT_S: u64 = 24 * 3_600;
+/// Time for which the outcome of every step is kept, in milliseconds.
+const OUTCOMES_KEPT_MS: i64 = 24 * 3_600_000;
 /// Time that failed downloads from one server may take in a row. After that, its other pictures are
 /// not tried, because the next import waits for this one.
 const FAILING_MAX: Duration = Duration::from_secs(300);
@@ -124,8 +124,8 @@ fn created(
         }
     }
     // Of an import that takes longer, the first outcomes are deleted. Its products are newer than it.
-    let started_s = u64::try_from(writer.import.time_ms()).unwrap_or(0) / 1_000;
-    let first = product.variants.first().filter(|_| writer.api.wall_s().saturating_sub(started_s) > OUTCOMES_KEPT_S);
+    let age_ms = writer.api.shop.wall_ms().saturating_sub(writer.import.time_ms());
+    let first = product.variants.first().filter(|_| age_ms > OUTCOMES_KEPT_MS);
     let sku = first.map(|variant| view.sku_by_code(&variant.sku_code)).transpose()?.flatten();
     let owner = sku.map(|sku| view.product_of(sku.id)).transpose()?.flatten();
     Ok(owner.filter(|id| id.uid().0 > writer.import.0))

@@ -202,7 +202,7 @@ fn new_list(
         }
     };
     let list = PriceList::parse(&content).map_err(Problem::storage)?;
-    if list.ends_at.is_some_and(|end| end <= Timestamp::from_s(api.wall_s())) {
+    if list.ends_at.is_some_and(|end| end <= Timestamp::clamped(api.shop.wall_ms())) {
         return Ok(Ok(None));
     }
     let active = view.document_ids::<PriceList>(PriceList::ACTIVE, None, false).take(ACTIVE_LISTS_MAX).count();
