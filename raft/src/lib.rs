@@ -83,4 +83,4 @@ pub use crate::node::RaftNode;
 pub use crate::peer_service::PeerService;
 pub use crate::stages::{STAGE_BUCKETS, StageHistogram, Stages};
 pub use crate::status::{CheckpointReport, Health, MemberStatus, NodeReport, Role, Status};
-pub use crate::world::{BoxFuture, Clock, Exec, Net, NetListener, NetStream, Random, World};
+pub use crate::world::{BoxFuture, Clock, Exec, Net, NetListener, NetStream, Random, TcpNet, World};

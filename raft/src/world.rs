@@ -132,7 +132,8 @@ impl Random for SystemRandom {
     }
 }
 
-struct TcpNet;
+/// The sockets of the operating system.
+pub struct TcpNet;
 
 impl Net for TcpNet {
     fn bind(&self, addr: &str) -> BoxFuture<'static, io::Result<Box<dyn NetListener>>> {

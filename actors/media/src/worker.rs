@@ -16,6 +16,7 @@ use bytes::Bytes;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     process::Command,
+    runtime::{Handle, RuntimeFlavor},
     sync::Semaphore,
     time::timeout,
 };
@@ -63,6 +64,10 @@ impl PictureWorker {
     pub async fn scale(&self, picture: Bytes) -> Result<Scaled, NotScaled> {
         let _turn = self.turn.acquire().await.map_err(|error| NotScaled::Failed(io::Error::other(error)))?;
         let Some(program) = &self.program else {
+            // The simulation has one thread. With a second one, a seed would not always run the same way.
+            if Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread {
+                return scale(&picture).map_err(NotScaled::Refused);
+            }
             let scaled = tokio::task::spawn_blocking(move || scale(&picture)).await;
             return scaled.map_err(|_| crashed())?.map_err(NotScaled::Refused);
         };

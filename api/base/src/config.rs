@@ -8,6 +8,7 @@ use agora_media::{
     store::{MediaMemory, MediaStore},
     worker::PictureProgram,
 };
+use agora_raft::{Net, TcpNet};
 use agora_storage::backup::BackupTarget;
 
 use crate::{
@@ -59,6 +60,9 @@ pub struct ApiConfig {
     pub drain_timeout_ms: u64,
     /// `None` means plain HTTP, and that other nodes speak it too.
     pub https: Option<Arc<dyn Https>>,
+    /// Connects to the HTTP ports of other nodes if `https` is `None`. The shop's own network may be
+    /// encrypted for peers, so only the simulation uses the same one here.
+    pub net: Arc<dyn Net>,
     /// The certificates whose expiry is a metric.
     pub certificates: Option<Arc<dyn Expiry>>,
     pub backups: BackupConfig,
@@ -88,6 +92,7 @@ impl Default for ApiConfig {
             polls_max: 4_096,
             drain_timeout_ms: 10_000,
             https: None,
+            net: Arc::new(TcpNet),
             certificates: None,
             backups: BackupConfig::default(),
             media: MediaConfig::default(),

@@ -206,6 +206,7 @@ impl Machine {
 
     async fn run(&self, stopped: oneshot::Receiver<()>) -> Ended {
         let world = world(self.plan.seed, self.node, self.life(), &self.wires, self.offset.clone(), self.disk());
+        let net = Arc::clone(&world.net);
         let mut stopped = std::pin::pin!(stopped);
         let started = tokio::select! {
             biased;
@@ -225,6 +226,7 @@ impl Machine {
             shop_key: SHOP_KEY.to_owned(),
             admin_key: ADMIN_KEY.to_owned(),
             request_timeout_ms: pick::request_timeout_ms(self.plan.seed),
+            net,
             ..ApiConfig::default()
         };
         let serving = tokio::spawn(serve(listener, agora_api::start(shop.clone(), config)));

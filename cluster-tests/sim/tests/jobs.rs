@@ -10,18 +10,21 @@ use agora_scenario::{
     cluster::{Act, Cluster, HttpRequest},
 };
 use agora_sim::{cluster::SimCluster, driver::Driver, entropy, machine::Plan, trace::Trace};
+use bytes::Bytes;
 use http::Method;
 use serde_json::{Value, json};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 const SEED: u64 = 1;
 const PRODUCTS: u64 = 600;
+/// A GIF file of one pixel.
+const PICTURE: &[u8] = b"GIF89a\x01\0\x01\0\x80\0\0\0\0\0\xff\xff\xff,\0\0\0\0\x01\0\x01\0\0\x02\x02\x44\x01\0;";
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Maximum duration of the test in simulated time.
 const RUN_MAX: Duration = Duration::from_secs(300);
 
 /// Repeats a request until it succeeds. The path is its idempotency key.
-async fn send(cluster: &SimCluster, node: NodeId, method: Method, path: &str, body: String) -> Value {
+async fn send(cluster: &SimCluster, node: NodeId, method: Method, path: &str, body: impl Into<Bytes>) -> Value {
     let headers = [
         ("authorization", format!("Bearer {}", cluster.keys().0)),
         ("content-type", "application/json".to_owned()),
@@ -50,6 +53,25 @@ async fn until(cluster: &SimCluster, node: NodeId, path: &str, is_done: impl Fn(
     }
 }
 
+/// The upload makes one other node copy the picture. The third one has only its job, because a request
+/// with `only-if-cached` starts no copy.
+async fn every_node_gets_a_picture(cluster: &SimCluster, uploader: NodeId) {
+    let file = send(cluster, uploader, Method::POST, "files", PICTURE).await;
+    let request = HttpRequest {
+        method: Method::GET,
+        path: format!("/media/{}", file["hash"].as_str().unwrap()),
+        headers: vec![("cache-control".to_owned(), "only-if-cached".to_owned())],
+        body: Bytes::new(),
+    };
+    let deadline = Instant::now() + TIMEOUT;
+    for node in cluster.nodes() {
+        while !cluster.send(node, request.clone(), TIMEOUT).await.is_ok_and(|response| response.body == PICTURE) {
+            assert!(Instant::now() < deadline, "node {node} has not copied the picture");
+            sleep(Duration::from_millis(100)).await;
+        }
+    }
+}
+
 async fn kill_the_leader_during_an_import(cluster: SimCluster) -> turmoil::Result {
     let leader = Admin::new(Arc::new(cluster.clone())).wait_for_leader(TIMEOUT).await.unwrap();
     let other = leader % 3 + 1;
@@ -69,11 +91,15 @@ async fn kill_the_leader_during_an_import(cluster: SimCluster) -> turmoil::Resul
     let ended = until(&cluster, other, &import, |import| import["status"] != "RUNNING").await;
     assert_eq!((&ended["status"], &ended["errors"]), (&json!("COMPLETED"), &json!(0)), "{ended}");
     assert_eq!(ended["results"]["products"]["created"], PRODUCTS, "{ended}");
+
+    cluster.act(Act::Start(leader)).await.unwrap();
+    until(&cluster, leader, "skus?limit=1", |page| page["data"] != json!([])).await;
+    every_node_gets_a_picture(&cluster, other).await;
     Ok(())
 }
 
 #[test]
-fn a_new_leader_finishes_an_import_and_reconciles() {
+fn imports_reconciliations_and_copies_of_pictures_finish_after_the_leader_is_killed() {
     let simulate = || {
         entropy::seed_this_thread(SEED);
         let plan = Plan { seed: SEED, first: vec![1, 2, 3], shop: ShopConfig::default(), raft: RaftConfig::default() };

@@ -8,7 +8,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_api_base::{https::Https, response::reply::X_NODE, state::ApiState};
 use agora_media::picture::PICTURE_BYTES_MAX;
-use agora_raft::{MemberStatus, NetStream};
+use agora_raft::{MemberStatus, Net, NetStream};
 use blake3::Hash;
 use bytes::Bytes;
 use http::{
@@ -17,7 +17,7 @@ use http::{
 };
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper_util::rt::TokioIo;
-use tokio::{net::TcpStream, time::timeout};
+use tokio::time::timeout;
 
 use crate::photo_links::PhotoLinks;
 
@@ -52,6 +52,7 @@ pub struct OtherMember {
     address: String,
     /// `None` means plain HTTP.
     https: Option<Arc<dyn Https>>,
+    net: Arc<dyn Net>,
     links: PhotoLinks,
 }
 
@@ -59,7 +60,7 @@ impl OtherMember {
     async fn connect(&self) -> std::io::Result<Box<dyn NetStream>> {
         match &self.https {
             Some(https) => https.connect(&self.address).await,
-            None => Ok(Box::new(TcpStream::connect(&self.address).await?)),
+            None => self.net.connect(&self.address).await,
         }
     }
 }
@@ -69,9 +70,14 @@ pub fn others(api: &ApiState) -> Vec<OtherMember> {
     let mut members = api.status().members;
     members.retain(|member| member.id != api.node && !member.http_addr.is_empty());
     members.sort_by_key(|member| !member.is_reached());
-    let (https, links) = (&api.config.https, PhotoLinks::of(api));
-    let other =
-        |member: MemberStatus| OtherMember { id: member.id, address: member.http_addr, https: https.clone(), links };
+    let links = PhotoLinks::of(api);
+    let other = |member: MemberStatus| OtherMember {
+        id: member.id,
+        address: member.http_addr,
+        https: api.config.https.clone(),
+        net: Arc::clone(&api.config.net),
+        links,
+    };
     members.into_iter().map(other).collect()
 }
 
