@@ -1,4 +1,4 @@
-// The API reference: its examples, its search, and a call from the page.
+// The API reference: its examples, and calls from the page.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -95,6 +95,22 @@ test('a developer finds an operation and sends it twice, with one effect', async
   await page.reload();
   await page.getByRole('button', { name: 'Try it' }).click();
   assert.equal(await page.getByLabel('Key or token').inputValue(), '');
+});
+
+test('the first try of an operation succeeds with ids of the shop', async () => {
+  await signInApi();
+  await api('POST', '/categories', { name: `Listed ${run}` });
+  const { secret } = await api('POST', '/api-keys', { name: `Reader ${run}`, permissions: ['catalog:read'] });
+  await visit({}, '/api-docs#/operations/getCategory');
+  await page.getByRole('button', { name: 'Try it' }).click();
+  await dialog().getByText('These ids are only examples: category_id.').waitFor();
+  const fillIn = page.getByRole('button', { name: 'Use ids of this shop' });
+  await page.getByLabel('Key or token').fill(secret);
+  await fillIn.click();
+  await fillIn.waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Send' }).click();
+  const shown = JSON.parse(await dialog().locator('pre').textContent());
+  assert.equal(shown.id, await page.getByLabel('category_id').inputValue());
 });
 
 test('the pages fit a phone, and a link leads to its error code', async () => {

@@ -107,7 +107,7 @@ function Samples({ operation, example }) {
 }
 
 /** @param {{ reference: Reference, operation: Operation }} props */
-export function OperationPage({ reference: { document, resources, exampleOf }, operation }) {
+export function OperationPage({ reference: { document, operations, resources, exampleOf }, operation }) {
   const [isTrying, setTrying] = useState(false);
   const example = useMemo(() => exampleOf(operation), [operation]);
   const within = (/** @type {string} */ place) => operation.parameters.filter(one => one.in === place);
@@ -175,7 +175,15 @@ export function OperationPage({ reference: { document, resources, exampleOf }, o
           </ul>
         </section>
       </div>
-      ${isTrying && html`<${Trial} document=${document} operation=${operation} example=${example} onClose=${() => setTrying(false)} />`}
+      ${isTrying && html`
+        <${Trial}
+          document=${document}
+          operations=${operations}
+          operation=${operation}
+          example=${example}
+          onClose=${() => setTrying(false)}
+        />
+      `}
     </article>
   `;
 }

@@ -7,6 +7,7 @@ import { download, uuid } from '../../console/lib/browser.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, signal, useEffect, useRef, useState } from '../../console/lib/ui.js';
 import { simplify } from './document.js';
+import { exampleIds, realIds, withIds } from './ids.js';
 import { home } from './reference.js';
 import { requestOf } from './request.js';
 import { Code, indentJson, Method, Path } from './text.js';
@@ -60,6 +61,16 @@ async function send(operation, { values, body, file }) {
   return { status: reply.status, ms: Math.round(performance.now() - started), headers: reply.headers, blob, text };
 }
 
+/** Returns the first items of a list, or none if it cannot be read. @param {Operation} list @returns {Promise<any[]>} */
+async function itemsOf(list) {
+  try {
+    const { blob } = await send(list, { values: { limit: '5' }, body: '' });
+    return JSON.parse(await blob.text()).data ?? [];
+  } catch {
+    return [];
+  }
+}
+
 /** @param {{ outcome: Outcome, name: string }} props */
 function Result({ outcome: { status, ms, headers, blob, text }, name }) {
   const isJson = blob.type.includes('json');
@@ -93,14 +104,14 @@ function Result({ outcome: { status, ms, headers, blob, text }, name }) {
   `;
 }
 
-/** @param {{ document: any, operation: Operation, example: import('./examples.js').Example, onClose: () => void }} props */
-export function Trial({ document, operation, example, onClose }) {
+/** @param {{ document: any, operations: Operation[], operation: Operation, example: import('./examples.js').Example, onClose: () => void }} props */
+export function Trial({ document, operations, operation, example, onClose }) {
   /** @type {Draft} */
   const fresh = { values: { 'Idempotency-Key': uuid() }, body: example.body ? JSON.stringify(example.body, null, 2) : '' };
   const [draft, setDraft] = useState(drafts.get(operation.id) ?? fresh);
   drafts.set(operation.id, draft);
   const [state, setState] = useState(
-    /** @type {{ isBusy?: boolean, outcome?: Outcome, failure?: string, missing?: string[] }} */ ({}),
+    /** @type {{ isBusy?: boolean, outcome?: Outcome, failure?: string, missing?: string[], hasListed?: boolean }} */ ({}),
   );
   const result = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => {
@@ -120,6 +131,17 @@ export function Trial({ document, operation, example, onClose }) {
         error => ({ failure: error.message }),
       ),
     );
+  };
+
+  const invented = exampleIds(operation, example, draft);
+  const fillIn = async () => {
+    if (state.isBusy) return;
+    setState({ isBusy: true });
+    const real = await realIds(operations, invented, itemsOf);
+    setDraft((/** @type {Draft} */ old) => ({ ...old, ...withIds(old, exampleIds(operation, example, old), real) }));
+    // The old key may have the rejection of the example's ids as its outcome.
+    if (real.size) set('Idempotency-Key', uuid());
+    setState({ hasListed: true });
   };
 
   /** @param {import('./document.js').Parameter} parameter */
@@ -177,6 +199,18 @@ export function Trial({ document, operation, example, onClose }) {
               help=${t('Sent only to this shop, and forgotten when you close or reload this page.')}
             />
           `}
+          ${invented.length > 0 && html`
+            <div class="banner" data-tone="warn" role="status">
+              <${Icon} name="info" />
+              <p>
+                ${t('These ids are only examples: {names}.', { names: [...new Set(invented.map(one => one.name))].join(', ') })}${' '}
+                ${state.hasListed && t('This key finds none in a list of this shop. Enter them yourself.')}${' '}
+                <button type="button" onClick=${fillIn}>
+                  ${t('Use ids of this shop')}
+                </button>
+              </p>
+            </div>
+          `}
           ${operation.parameters.filter(one => one.required).map(input)}
           ${operation.takesFile && html`
             <label class="field">
@@ -193,7 +227,6 @@ export function Trial({ document, operation, example, onClose }) {
               autocapitalize="off"
               value=${draft.body}
               onInput=${(/** @type {string} */ body) => setDraft({ ...draft, body })}
-              help=${/[\da-z]{26}"/.test(fresh.body) && t('Replace the ids of the example with those of your shop.')}
             />
           `}
           ${optional.length > 0 && html`
