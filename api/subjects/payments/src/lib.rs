@@ -54,7 +54,7 @@ fn schemas() -> Value {
 }
 
 fn start(api: &ApiState) {
-    jobs::payment_calls::start(api);
+    jobs::payment_and_refund_calls::start(api);
     jobs::reconciliation::start(api);
 }
 

@@ -1,5 +1,5 @@
 //! Work of the leader: the calls for payments and refunds, and the reconciliation.
 
 mod mock_callbacks;
-pub mod payment_calls;
+pub mod payment_and_refund_calls;
 pub mod reconciliation;
