@@ -116,7 +116,10 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
             OrderAction::Staff(StaffOrderAction::Note(note) | StaffOrderAction::Hold(Some(note))) => {
                 note.author = author(call)?
             }
-            _ => {}
+            OrderAction::ChangeAddress(_)
+            | OrderAction::ProcessDue
+            | OrderAction::Staff(_)
+            | OrderAction::Correct(_) => {}
         },
         _ => {}
     }
