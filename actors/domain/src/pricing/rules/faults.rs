@@ -62,7 +62,7 @@ impl RuleCheck {
         self.line("/name", name, NAME_CHARS_MAX);
     }
 
-    fn line(&mut self, at: impl Display, text: &str, chars_max: usize) {
+    pub fn line(&mut self, at: impl Display, text: &str, chars_max: usize) {
         let is_valid = !text.trim().is_empty() && text.chars().count() <= chars_max && !text.contains(char::is_control);
         self.require(is_valid, at, format_args!("must be one line of 1 to {chars_max} characters"));
     }
