@@ -6,9 +6,9 @@
 //!
 //! **Invariants.** A response reports success (2xx), a definite rejection or error (4xx, and 5xx
 //! with `applied: false`), or that the outcome is unknown. Only health probes, signing in, new carts,
-//! pictures, the files of the console and the pages of the storefront work without a key. Every buffer, every
-//! wait and the number of connections are bounded. Deliberately absent: any state that a node would
-//! have to share with another.
+//! signed callbacks, pictures, the reference, the files of the console and the pages of the storefront
+//! work without a key. Every buffer, every wait and the number of connections are bounded. Deliberately
+//! absent: any state that a node would have to share with another.
 
 mod lanes;
 mod metrics;

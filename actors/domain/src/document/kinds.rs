@@ -27,7 +27,7 @@ use crate::{
     },
 };
 
-/// All kinds. A new kind is added here, and to the list of resources in the API.
+/// All kinds. `actors/README.md` has the steps to add one.
 pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Category>(),
     DocumentRules::of::<GeneralSettings>(),
