@@ -13,7 +13,7 @@ use agora_apply::{
 use agora_domain::{
     Money, Order, OrderId, SkuId,
     aftersales::{Aftersale, EndedCase, PurchaseLoss, ShippedOrder},
-    payments::{Payment, Reversal},
+    payments::{Payment, Refund, Reversal},
 };
 use agora_storage::{Keyspace, Result};
 
@@ -60,7 +60,10 @@ impl ReadView {
         for source in order.receipt_sources().filter(|_| !reversals.is_empty()) {
             excess_minor += self.content::<Payment>(source.payment)?.map_or(0, |payment| payment.excess_minor);
         }
-        Ok(ShippedOrder { order, cases, reversals, excess_minor })
+        let ending = order.refunds().last().filter(|_| !order.holdings().coupons.is_empty());
+        let ending = ending.map_or(Ok(None), |refund| self.content::<Refund>(refund.id))?;
+        let coupons_returned = ending.map(|refund| refund.coupons_returned).unwrap_or_default();
+        Ok(ShippedOrder { order, cases, reversals, excess_minor, coupons_returned })
     }
 
     fn ended_case(&self, case: Aftersale, read: &mut usize) -> Result<EndedCase> {

@@ -25,6 +25,8 @@ pub struct ShippedOrder {
     pub reversals: Vec<Reversal>,
     /// The sum of [`crate::payments::Payment::excess_minor`] of the payments that the order has taken.
     pub excess_minor: i64,
+    /// The codes of the coupons that a refund has given back.
+    pub coupons_returned: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -76,6 +78,8 @@ impl PurchaseLoss {
         let (order, mut sums) = (&first.order, PurchaseSums::default());
         sums.add_order(first, UnitsWorth::of_lines(order));
         let PurchaseSums { mut amounts, changed_ms, has_shrunk, rounding_minor } = sums;
+        // The buyer gets the discount of such a coupon once more.
+        amounts.discount_minor -= order.coupon_discount(&first.coupons_returned).minor.min(amounts.discount_minor);
         let is_loss = amounts.loss_minor() > rounding_minor;
         // Money beyond the bill, such as that withheld for a gift, pays the discount back.
         if !is_loss && amounts.discount_minor > 0 {

@@ -18,7 +18,7 @@ fn amounts(row: &Value) -> [i64; 4] {
 }
 
 /// Returns goods, discount, paid and loss of a purchase, if it is listed.
-async fn listed(bought: &Bought<'_>) -> Option<[i64; 4]> {
+pub(super) async fn listed(bought: &Bought<'_>) -> Option<[i64; 4]> {
     let report = report(bought.bench, "").await;
     report["data"].as_array().unwrap().iter().find(|row| row["order_no"] == bought.order_no).map(amounts)
 }

@@ -28,11 +28,13 @@ async fn a_coupon_that_a_claim_gives_back_counts_towards_limits_and_is_in_the_au
     let limits =
         json!({"auto_approve_types": ["CLAIM"], "auto_approve_max_minor": 1_999, "support_limit_minor": 1_999});
     configure(&bench, "aftersales", limits).await;
-    let case = shipped_with_voucher(&bench).await.open("CLAIM", json!({"lines": units(2)})).await;
+    let bought = shipped_with_voucher(&bench).await;
+    let case = bought.open("CLAIM", json!({"lines": units(2)})).await;
     check_fields(&case.read().await, json!({"status": "REQUESTED", "amount": money(100)}));
     bench.write(with(case.request("approve"), &support)).await.problem(403, "FORBIDDEN");
     bench.write(with(case.request("approve"), &manager)).await.expect(200);
     assert_eq!(bench.latest_amounts("money").await, [amount("COUPONS_RETURNED", 1_900)]);
+    assert_eq!(losses::listed(&bought).await, Some([2_000, 0, 0, 2_000]));
 
     for (limit, status) in [(2_000, "SUCCEEDED"), (1_999, "REQUESTED")] {
         configure(&bench, "refunds", json!({"approval_above_minor": limit})).await;
