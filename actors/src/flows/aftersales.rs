@@ -10,7 +10,7 @@ use agora_domain::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
     fulfilment::NewShipment,
     order::{CaseHold, Removal},
-    payments::own_request,
+    payments::{Refund, own_request},
     quota::{QuotaKey, QuotaRefusal},
     sku::{MoveKind, StockHolder, StockMovement},
     transaction::Outcome,
@@ -40,8 +40,9 @@ const INTO_STOCK: InspectionMoves = [(MoveKind::Returned, 1), (MoveKind::Receive
 const OUT_OF_STOCK: InspectionMoves = [(MoveKind::Adjusted, -1), (MoveKind::WrittenOff, 1)];
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &AftersaleRequest) -> FlowResult<Decided> {
-    let (id, step, note) = match &request.command {
-        CaseCommand::Step { case, step, note } => (*case, step, note),
+    let (id, step, note, expected) = match &request.command {
+        CaseCommand::Step { case, step, note } => (*case, step, note, None),
+        CaseCommand::StepAtAmount { case, step, note, expected_amount } => (*case, step, note, Some(*expected_amount)),
         CaseCommand::Open(new) => {
             return match open(checkout, new, &request.by, true).await {
                 // If only the automatic approval is refused, as by a shortage, a person decides.
@@ -56,6 +57,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &AftersaleRequest)
     if change.case.is_unsettled() && !matches!(step, CaseStep::Reject | CaseStep::Cancel) {
         change.review()?;
     }
+    Refund::check_expected(expected, change.case.amount).map_err(|why| refuse(checkout, why))?;
     check_grant(&change, request, step, &mut decided).await?;
     change.take(step, note, &mut decided).await?;
     change.write(&mut decided).await?;

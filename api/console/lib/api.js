@@ -149,6 +149,11 @@ export async function send(method, path, body, { version, retries = RETRIES_MAX 
         sent.body = { ...sent.body, expected_total: undefined };
         continue;
       }
+      // Until then, a step of a case cannot expect an amount.
+      if (error instanceof Problem && error.code === 'UPGRADING' && sent.body?.expected_amount && path !== '/refunds') {
+        sent.body = { ...sent.body, expected_amount: undefined };
+        continue;
+      }
       // Until then, stock can only change without a location, which means the default one.
       if (error instanceof Problem && error.code === 'UPGRADING' && sent.body?.location_id === 'default') {
         sent.body = { ...sent.body, location_id: undefined };

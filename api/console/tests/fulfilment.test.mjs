@@ -137,7 +137,7 @@ test('an order arrives in two parcels, one item is returned, one exchanged, and 
   const toSettle = (await api('GET', '/aftersales?status_in=INSPECTED,REFUND_FAILED')).data.length;
   await page.getByRole('link', { name: new RegExp(`^To settle ?${toSettle}$`) }).waitFor();
   await step('Refund');
-  await confirm('Refund');
+  await confirm('Refund ¥100.00');
   await caseIs('Refunded');
   await page.keyboard.press('Control+k');
   await dialog().locator('input').fill(`r-${numbers[1]}`);

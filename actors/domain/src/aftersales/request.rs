@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::case::{CaseType, InspectedUnits, ReturnParcel};
 use crate::{
-    document::FULFILMENT_LEVEL,
+    document::{AUDIT_LEVEL, FULFILMENT_LEVEL},
     fulfilment::{CarrierCode, TrackingNo},
     id::{OrderId, SkuId, Uid},
     money::Money,
@@ -36,6 +36,7 @@ impl AftersaleRequest {
         match &self.command {
             CaseCommand::Open(_) => FULFILMENT_LEVEL,
             CaseCommand::Step { step, .. } => step.required_level(),
+            CaseCommand::StepAtAmount { .. } => AUDIT_LEVEL,
         }
     }
 }
@@ -43,7 +44,18 @@ impl AftersaleRequest {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CaseCommand {
     Open(NewCase),
-    Step { case: Uid, step: CaseStep, note: String },
+    Step {
+        case: Uid,
+        step: CaseStep,
+        note: String,
+    },
+    /// A step that is refused if it gives the case another amount than its sender has seen.
+    StepAtAmount {
+        case: Uid,
+        step: CaseStep,
+        note: String,
+        expected_amount: Money,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -53,14 +53,19 @@ impl Refund {
             return Err(CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &details));
         }
         let refund = Self::planned(RefundCause::Request, order, planned);
-        if let Some(expected) = expected_amount.filter(|expected| *expected != refund.amount) {
-            let detail = format!("the refund has changed: expected {expected}, now {}; check it again", refund.amount);
-            let [expected, amount] = [expected, refund.amount].map(money_object::value);
-            let details = json!({"expected_amount": expected, "amount": amount});
-            return Err(CodedRefusal::new(RefusalCode::PriceChanged, detail, &details));
-        }
+        Self::check_expected(expected_amount, refund.amount)?;
         let gifts_kept = gifts_kept(order, planned, restock);
         Ok(Self { reason, restock, to, gifts_kept, requested_by: Some(by), scope: Some(scope), ..refund })
+    }
+
+    /// # Errors
+    /// A refund has another amount than its requester has seen.
+    pub fn check_expected(expected: Option<Money>, amount: Money) -> Result<(), CodedRefusal> {
+        let Some(expected) = expected.filter(|expected| *expected != amount) else { return Ok(()) };
+        let detail = format!("the refund has changed: expected {expected}, now {amount}; check it again");
+        let [expected, amount] = [expected, amount].map(money_object::value);
+        let details = json!({"expected_amount": expected, "amount": amount});
+        Err(CodedRefusal::new(RefusalCode::PriceChanged, detail, &details))
     }
 
     /// Returns the command with which the order carries out the refund `id`; `None` after the review.

@@ -1,12 +1,13 @@
-//! The commands that correct orders, which need feature level 8.
+//! The commands that correct orders or expect an amount, which need feature level 8.
 
 use agora_domain::{
     Command,
     address::Address,
+    aftersales::{AftersaleRequest, CaseCommand, CaseStep, RefundTerms},
     order::{LineUnits, OrderAction, OrderCorrection, PaymentMethod, Removal},
 };
 
-use super::{ORDER, cny};
+use super::{DOCUMENT, ORDER, cny};
 
 pub(super) fn commands() -> impl Iterator<Item = Command> {
     let lines = vec![LineUnits { line_id: 2, quantity: 1 }];
@@ -20,7 +21,10 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         OrderCorrection::Receive(Box::new(PaymentMethod::BankTransfer.into()), cny(400)),
         OrderCorrection::ChangeAddressAtSamePrice(Box::new(Address { country: "CN".into(), ..Address::default() })),
     ];
+    let step = CaseStep::Approve(RefundTerms::default());
+    let command = CaseCommand::StepAtAmount { case: DOCUMENT, step, note: "fragile".into(), expected_amount: cny(400) };
     corrections
         .into_iter()
         .map(|correction| Command::OrderAction { order: ORDER, action: OrderAction::Correct(correction) })
+        .chain([Command::Aftersale(Box::new(AftersaleRequest { by: "clerk".into(), is_manager: true, command }))])
 }

@@ -99,7 +99,7 @@ export default {
   'Where they were shipped from': '原发货仓库',
   'Ship replacement': '发出换货',
   'Replacement shipped': '换货已发出',
-  'The buyer also gets {amount} back.': '同时向买家退还差价 {amount}。',
+  'The buyer gets back': '退还买家',
   'Where it is reserved': '预留所在仓库',
   'Enter the return’s tracking number': '填写退货运单号',
   'Refund for the items': '商品退款金额',
@@ -108,7 +108,8 @@ export default {
   'Approve with changes': '修改后批准',
   'Retry the refund': '重试退款',
   'Refund instead': '改为退款',
-  'The replacement is cancelled. A refund cannot be undone.': '换货订单将被取消。退款无法撤销。',
+  'The replacement is cancelled, and any difference that was paid for it is returned too. A refund cannot be undone.':
+    '换货订单将被取消，已支付的差价一并退还。退款无法撤销。',
   'Reject the return': '拒绝退货',
   'The items leave your stock again. Send them back to the buyer.': '商品将重新出库，请寄还给买家。',
   'Appeal for the buyer': '代买家申诉',

@@ -16,7 +16,7 @@ import { CarrierName } from '../../components/shipping.js';
 import { Banner } from '../../components/state.js';
 import { Timeline } from '../../components/timeline.js';
 import { CaseSteps } from './steps.js';
-import { caseBadge, caseStatuses, flagTexts, moneyOfCase, pageOfCase } from './words.js';
+import { caseBadge, caseStatuses, flagBanner, moneyOfCase, pageOfCase } from './words.js';
 
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
 
@@ -52,7 +52,7 @@ export function CaseView({ one, onDecide }) {
           `}
         </div>
       </header>
-      ${one.flags.length > 0 && html`<${Banner} tone="warn" text=${one.flags.map(flag => flagTexts()[flag]).join(' ')} />`}
+      ${flagBanner(one)}
       ${one.expected_by && Date.parse(one.expected_by) <= Date.now() && html`
         <${Banner}
           tone="warn"

@@ -2,7 +2,7 @@
 
 import { useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
-import { REASON_CHARS_MAX } from '../../lib/fulfilment.js';
+import { OWN_DELIVERY, REASON_CHARS_MAX } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { useKeys } from '../../lib/keys.js';
 import { isUnpaid } from '../../lib/orders.js';
@@ -18,6 +18,7 @@ import { locationOptions, useLocations } from '../../components/locations.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { parcelFields, usualCarrier } from '../../components/shipping.js';
 import { isDecided } from './decisions.js';
+import { PayingDialog } from './paying.js';
 
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
 /** @typedef {import('../../components/form.js').Binder} Binder */
@@ -43,7 +44,8 @@ export function CaseSteps({ one, replacement, onDecide }) {
   // The server would refuse too, but only after the time for undoing.
   const canApprove = canDecide('approve') && !isOwn && !(granted.amount > settings?.support_limit_minor);
   // A held key or a double click would approve the next case too.
-  const approve = (/** @type {any} */ event) => canApprove && !event.repeat && event.detail < 2 && onDecide('approve', {});
+  const approve = (/** @type {any} */ event) =>
+    canApprove && !event.repeat && event.detail < 2 && onDecide('approve', { expected_amount: one.amount });
   useKeys({ a: approve, r: () => setRejecting(canDecide('reject')) });
   if (isDecided(one)) return html`<footer class="small dim">${t('Your decision is sent in a few seconds.')}</footer>`;
   const awaitsSurcharge = !!replacement && isUnpaid(replacement);
@@ -77,6 +79,7 @@ export function CaseSteps({ one, replacement, onDecide }) {
         of=${[...handling(one, awaitsSurcharge), ...settling(one)].map(step => ({
           ...step,
           when: step.when !== false && allows(one, step.path),
+          dialog: step.terms && ((/** @type {() => void} */ onClose) => html`<${PayingDialog} id=${one.id} ...${{ step, onClose }} />`),
         }))}
         path=${`/aftersales/${one.id}`}
         needs="orders:read"
@@ -127,7 +130,10 @@ function Reject({ one, onClose, onReject }) {
   `;
 }
 
-/** @typedef {Omit<import('../../components/actions.js').Action, 'when'> & { when?: boolean }} Step */
+/**
+ * @typedef {Omit<import('../../components/actions.js').Action, 'when'> & { when?: boolean, terms?: (values: any) => object | false }} Step
+ *   A step that decides money has `terms`: the body of its dry run, or false while the form is incomplete.
+ */
 
 /** @param {Binder} field */
 const message = field => html`<${Text} ...${field('note', t('Message to the buyer'))} />`;
@@ -172,7 +178,8 @@ const handling = (one, awaitsSurcharge) => [
     icon: 'truck',
     label: t('Ship replacement'),
     done: t('Replacement shipped'),
-    note: one.amount.amount ? t('The buyer also gets {amount} back.', { amount: money(one.amount) }) : undefined,
+    // The carrier changes no amount.
+    terms: () => ({ carrier: OWN_DELIVERY }),
     initial: { carrier: usualCarrier() },
     required: ['carrier'],
     form: field => html`
@@ -201,10 +208,14 @@ function settling(one) {
   const isRetry = one.status === 'REFUND_FAILED';
   const value = valueOf(one);
   const amount = one.agreed_amount ?? value;
-  const terms = {
+  const failed = one.refunds.reduce((sum, refund) => sum + (refund.status === 'FAILED' ? refund.amount.amount : 0), 0);
+  /** An amount that was left as it is remains the server's to calculate. @param {any} values */
+  const body = values => ({ ...values, amount: values.amount.amount === amount.amount ? undefined : values.amount });
+  const adjustable = {
     initial: { amount, shipping: one.shipping },
-    /** An amount that was left as it is remains the server's to calculate. @param {any} values */
-    body: values => ({ ...values, amount: values.amount.amount === amount.amount ? undefined : values.amount }),
+    body,
+    /** @param {any} values */
+    terms: values => values.amount.amount !== undefined && body({ ...values, note: undefined }),
     /** @param {Binder} field */
     form: field => html`
       <${Amount}
@@ -226,9 +237,17 @@ function settling(one) {
       label: isFixed ? t('Approve with a message') : t('Approve with changes'),
       verb: t('Approve'),
       done: t('Approved'),
-      ...(isFixed ? { form: message } : terms),
+      ...(isFixed ? { form: message, terms: () => ({}) } : adjustable),
     },
-    { path: 'refund', when: isRetry, main: true, icon: 'refresh-cw', label: t('Retry the refund'), done: t('Refund started') },
+    {
+      path: 'refund',
+      when: isRetry,
+      main: true,
+      icon: 'refresh-cw',
+      label: t('Retry the refund'),
+      verb: t('Refund {amount}', { amount: money({ ...one.amount, amount: failed }) }),
+      done: t('Refund started'),
+    },
     {
       path: 'refund',
       when: !isRetry,
@@ -236,8 +255,10 @@ function settling(one) {
       icon: 'undo-2',
       label: isExchange ? t('Refund instead') : t('Refund'),
       done: t('Refund started'),
-      note: isExchange ? t('The replacement is cancelled. A refund cannot be undone.') : t('A refund cannot be undone.'),
-      ...terms,
+      note: isExchange
+        ? t('The replacement is cancelled, and any difference that was paid for it is returned too. A refund cannot be undone.')
+        : t('A refund cannot be undone.'),
+      ...adjustable,
     },
     {
       path: 'reject',

@@ -6,6 +6,7 @@ import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
 import { statusBadge } from '../../components/basic.js';
+import { Banner } from '../../components/state.js';
 
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
 
@@ -36,7 +37,7 @@ export const caseBadge = one => statusBadge(caseStatuses(), outcomeOf(one));
 export const pageOfCase = (id, order_no) => href('/aftersales', { view: 'all', order_no, case: id });
 
 /** @returns {Record<string, string>} */
-export const flagTexts = () => ({
+const flagTexts = () => ({
   FREQUENT: t('This buyer has made many requests within a month.'),
   HIGH_RATE: t('Many of this buyer’s recent orders have cases.'),
   REUSED_PHOTO: t('One of the photos is from another order, or from your catalogue.'),
@@ -50,6 +51,10 @@ export const flagTexts = () => ({
   ),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });
+
+/** @param {Case} one */
+export const flagBanner = ({ flags }) =>
+  flags.length > 0 && html`<${Banner} tone="warn" text=${flags.map(flag => flagTexts()[flag]).join(' ')} />`;
 
 /** Returns who pays whom, as rows of `Pairs`. @param {Case} one */
 export function moneyOfCase({ amount, surcharge, shipping, status, waived }) {

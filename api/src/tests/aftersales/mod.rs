@@ -5,6 +5,7 @@ mod amounts;
 mod approvals;
 mod exchanges;
 mod losses;
+mod previews;
 mod requests;
 mod reversals;
 mod review;

@@ -94,6 +94,7 @@ fn steps() -> [Endpoint; 10] {
         })
         .needs(Permission::AftersalesWrite)
         .about("Approves a request: refunds it, or waits for the goods. An exchange reserves its replacement.")
+        .reads(&["dry_run"])
         .may_take("CaseDecision"),
         step("/api/v2/aftersales/{aftersale_id}/reject", "rejectAftersale", CaseRejection::read)
             .needs(Permission::AftersalesWrite)
@@ -131,10 +132,12 @@ fn steps() -> [Endpoint; 10] {
         })
         .needs(Permission::AftersalesWrite)
         .about("Refunds inspected goods, also instead of exchanging them, or retries a failed refund.")
+        .reads(&["dry_run"])
         .may_take("CaseDecision"),
         step("/api/v2/aftersales/{aftersale_id}/ship-replacement", "shipReplacement", ReplacementParcel::read)
             .needs(Permission::ShipmentsWrite)
             .about("Ships the replacement for inspected goods, and refunds a lower price.")
+            .reads(&["dry_run"])
             .takes("ReplacementParcel"),
         step("/api/v2/aftersales/{aftersale_id}/close", "closeAftersale", |body| CaseNote::read(body, CaseStep::Close))
             .needs(Permission::AftersalesWrite)

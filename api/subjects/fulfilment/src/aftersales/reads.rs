@@ -19,7 +19,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Document, Order, OrderId,
-    aftersales::{Aftersale, CaseStatus, CaseType},
+    aftersales::{Aftersale, CaseStatus, CaseType, RefundTerms},
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
@@ -47,10 +47,10 @@ pub async fn one(call: Call) -> ApiResult<Reply> {
     let id = path_id(&call)?;
     let view = call.view(Reading::One).await?;
     let (mut case, document) = own_case(&call, &view, id)?;
-    let stored_flags = case.flags.len();
-    add_present_flags(&call, &view, &mut case, &document)?;
-    // The version does not cover the flags that are not stored yet.
-    let reply = if case.flags.len() == stored_flags && headers::has_already(&call.headers, document.version) {
+    let stored = case.clone();
+    bring_up_to_date(&call, &view, &mut case, &document)?;
+    // The version does not cover the amounts and flags that are not stored yet.
+    let reply = if case == stored && headers::has_already(&call.headers, document.version) {
         Reply::not_modified(document.version)
     } else {
         Reply::json(Success::Ok, &show(&call, &view, case, &document)?).version(document.version)
@@ -75,7 +75,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     };
     merged_page::<Aftersale, _>(&call, &keys, newest_first, |view, document| {
         let mut case: Aftersale = document.read()?;
-        add_present_flags(&call, view, &mut case, document)?;
+        bring_up_to_date(&call, view, &mut case, document)?;
         let is_selected = call.may_use_order(case.order_id, case.customer_id)
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
@@ -86,7 +86,15 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-fn add_present_flags(call: &Call, view: &ReadView, case: &mut Aftersale, document: &Document) -> ApiResult<()> {
+/// Gives an open case the amounts and flags that its next step will store.
+fn bring_up_to_date(call: &Call, view: &ReadView, case: &mut Aftersale, document: &Document) -> ApiResult<()> {
+    if case.is_unsettled() {
+        let (mut priced, orders) = (case.clone(), view.order_with_originals(case.order_id)?);
+        // A case that its orders can no longer pay must stay readable, so that staff can reject it.
+        if priced.price(document.id, RefundTerms::default(), &orders).is_ok() {
+            *case = priced;
+        }
+    }
     if call.caller.account.is_none() {
         let rules = call.api.shop.rules()?;
         view.add_present_flags(document.id, case, rules.pricing.set())?;

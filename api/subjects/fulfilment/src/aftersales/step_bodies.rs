@@ -14,6 +14,7 @@ use agora_api_base::{
     shared::items::ITEMS_MAX,
 };
 use agora_domain::{
+    Money,
     aftersales::{CASE_LINES_MAX, CaseStep, Disposition, Findings, InspectedUnits, RefundTerms, ReturnParcel},
     command::TEXT_CHARS_MAX,
     sku::QUANTITY_UNITS_MAX,
@@ -23,15 +24,16 @@ use serde_json::{Value, json};
 
 use super::bodies::{check_case_lines, check_case_reason, check_evidence};
 
-/// A step with its note or reason.
-pub type NotedStep = ApiResult<(CaseStep, String)>;
+/// A step with its note or reason, and the amount that its sender expects.
+pub type NotedStep = ApiResult<(CaseStep, String, Option<Money>)>;
 
 pub fn schemas() -> Value {
     let units = || whole(0, QUANTITY_UNITS_MAX.into());
     let (note, reason) = (|| ("note?", text(TEXT_CHARS_MAX)), || ("reason", filled_text(TEXT_CHARS_MAX)));
+    let expected_amount = || ("expected_amount?", money(0));
     json!({
         "CaseNote": body([note()]),
-        "CaseDecision": body([("amount?", money(1)), ("shipping?", boolean()), note()]),
+        "CaseDecision": body([("amount?", money(1)), ("shipping?", boolean()), expected_amount(), note()]),
         "CaseRejection": body([reason()]),
         "CaseAppeal": body([reason(), ("evidence?", of("Evidence"))]),
         "ReturnParcel": body([("carrier", string()), ("tracking_no", string())]),
@@ -46,14 +48,22 @@ pub fn schemas() -> Value {
             ("carrier", string()),
             ("tracking_no?", string()),
             ("location_id?", location_id()),
+            expected_amount(),
             note(),
         ]),
     })
 }
 
-fn noted(mut check: Check, step: Option<CaseStep>, note: Option<String>) -> NotedStep {
+fn noted(
+    mut check: Check,
+    step: Option<CaseStep>,
+    note: Option<String>,
+    expected: Option<Object<Amount<'_>>>,
+) -> NotedStep {
     let note = check.text(format_args!("/note"), note);
-    check.done(step.zip(note))
+    let expected = expected.and_then(|Object(given)| check.money(format_args!("/expected_amount"), &given, false));
+    let (step, note) = check.done(step.zip(note))?;
+    Ok((step, note, expected))
 }
 
 #[derive(Debug, Deserialize)]
@@ -64,7 +74,7 @@ pub struct CaseNote {
 
 impl CaseNote {
     pub fn read(body: &[u8], step: CaseStep) -> NotedStep {
-        noted(Check::default(), Some(step), parse_or_empty::<Self>(body)?.note)
+        noted(Check::default(), Some(step), parse_or_empty::<Self>(body)?.note, None)
     }
 }
 
@@ -74,14 +84,16 @@ pub struct CaseDecision<'a> {
     #[serde(borrow)]
     amount: Option<Object<Amount<'a>>>,
     shipping: Option<bool>,
+    #[serde(borrow)]
+    expected_amount: Option<Object<Amount<'a>>>,
     note: Option<String>,
 }
 
 impl<'a> CaseDecision<'a> {
     pub fn read(body: &'a [u8], step: fn(RefundTerms) -> CaseStep) -> NotedStep {
-        let (mut check, Self { amount, shipping, note }) = (Check::default(), parse_or_empty(body)?);
+        let (mut check, Self { amount, shipping, expected_amount, note }) = (Check::default(), parse_or_empty(body)?);
         let amount = amount.and_then(|Object(given)| check.refund_amount(&given));
-        noted(check, Some(step(RefundTerms { amount, shipping })), note)
+        noted(check, Some(step(RefundTerms { amount, shipping })), note, expected_amount)
     }
 }
 
@@ -95,7 +107,7 @@ impl CaseRejection {
     pub fn read(body: &[u8]) -> NotedStep {
         let mut check = Check::default();
         let reason = check_case_reason(&mut check, parse_or_empty::<Self>(body)?.reason);
-        Ok((CaseStep::Reject, check.done(reason)?))
+        Ok((CaseStep::Reject, check.done(reason)?, None))
     }
 }
 
@@ -110,7 +122,7 @@ impl AppealBody {
     pub fn read(body: &[u8]) -> NotedStep {
         let (mut check, Self { reason, evidence }) = (Check::default(), parse_or_empty(body)?);
         let (reason, evidence) = (check_case_reason(&mut check, reason), check_evidence(&mut check, evidence));
-        Ok((CaseStep::Appeal { evidence }, check.done(reason)?))
+        Ok((CaseStep::Appeal { evidence }, check.done(reason)?, None))
     }
 }
 
@@ -127,7 +139,7 @@ impl ReturnParcelBody {
         let carrier = check.parsed(format_args!("/carrier"), &carrier);
         let tracking_no = check.parsed(format_args!("/tracking_no"), &tracking_no);
         let (carrier, tracking_no) = check.done(carrier.zip(tracking_no))?;
-        Ok((CaseStep::BuyerShip(ReturnParcel { carrier, tracking_no }), String::new()))
+        Ok((CaseStep::BuyerShip(ReturnParcel { carrier, tracking_no }), String::new(), None))
     }
 }
 
@@ -163,7 +175,7 @@ impl InspectionBody {
             }
         };
         let location = location_id.and_then(|text| check.location(format_args!("/location_id"), &text));
-        noted(check, findings.map(|findings| CaseStep::Inspect { findings, location }), note)
+        noted(check, findings.map(|findings| CaseStep::Inspect { findings, location }), note, None)
     }
 }
 
@@ -179,19 +191,23 @@ fn inspected_units(check: &mut Check, row: usize, line: &InspectedLine) -> Optio
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ReplacementParcel {
+pub struct ReplacementParcel<'a> {
     carrier: String,
     tracking_no: Option<String>,
     location_id: Option<String>,
+    #[serde(borrow)]
+    expected_amount: Option<Object<Amount<'a>>>,
     note: Option<String>,
 }
 
-impl ReplacementParcel {
+impl ReplacementParcel<'_> {
     pub fn read(body: &[u8]) -> NotedStep {
-        let (mut check, Self { carrier, tracking_no, location_id, note }) = (Check::default(), parse_or_empty(body)?);
+        let (mut check, ReplacementParcel { carrier, tracking_no, location_id, expected_amount, note }) =
+            (Check::default(), parse_or_empty(body)?);
         let carrier = check.parsed(format_args!("/carrier"), &carrier);
         let tracking_no = tracking_no.and_then(|text| check.parsed(format_args!("/tracking_no"), &text));
         let location = location_id.and_then(|text| check.location(format_args!("/location_id"), &text));
-        noted(check, carrier.map(|carrier| CaseStep::ShipReplacement { carrier, tracking_no, location }), note)
+        let step = carrier.map(|carrier| CaseStep::ShipReplacement { carrier, tracking_no, location });
+        noted(check, step, note, expected_amount)
     }
 }

@@ -1,4 +1,4 @@
-//! Opening a case, its preview, and its steps.
+//! Opening a case, its steps, and their previews.
 
 use agora_actors::{CaseError, Consistency};
 use agora_api_base::{
@@ -38,8 +38,12 @@ struct CasePreview {
     at_index: u64,
 }
 
+fn asks_for_dry_run(call: &Call) -> ApiResult<bool> {
+    Ok(call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true))
+}
+
 pub async fn open(mut call: Call) -> ApiResult<Reply> {
-    let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
+    let is_dry_run = asks_for_dry_run(&call)?;
     let request = parse::<CaseBody<'_>>(&call.body().await?)?.into_request(is_dry_run)?;
     if request.ignore_window && !is_manager(&call) {
         return Err(Problem::new(Code::Forbidden, "ignore_window needs the permission refunds:write"));
@@ -74,12 +78,31 @@ async fn preview(call: &Call, request: &NewCase) -> ApiResult<Reply> {
 /// Returns the endpoint of the step that `read` finds in a body.
 pub fn step(path: &'static str, operation: &'static str, read: fn(&[u8]) -> NotedStep) -> Endpoint {
     let endpoint = Endpoint::write(Method::POST, path, operation, move |mut call: Call| async move {
-        let id = path_id::<Aftersale>(&call)?;
-        let (step, note) = read(&call.body().await?)?;
+        let (id, is_dry_run) = (path_id::<Aftersale>(&call)?, asks_for_dry_run(&call)?);
+        let (step, note, expected) = read(&call.body().await?)?;
         check_caller(&call, id, &step).await?;
-        Ok(write(&call, CaseCommand::Step { case: id.uid(), step, note }, Success::Ok).await?.1)
+        if is_dry_run {
+            return preview_step(&call, id, &step).await;
+        }
+        let command = match expected {
+            Some(expected_amount) => CaseCommand::StepAtAmount { case: id.uid(), step, note, expected_amount },
+            None => CaseCommand::Step { case: id.uid(), step, note },
+        };
+        Ok(write(&call, command, Success::Ok).await?.1)
     });
     endpoint.gives("Aftersale")
+}
+
+/// Responds with the case in its present status, but with the amounts and flags of a step.
+async fn preview_step(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let (mut case, document) = own_case(call, &view, id)?;
+    let orders = own_orders(call, &view, case.order_id)?;
+    case.prepare(id.uid(), step, &orders).map_err(|refusal| Box::new(Problem::from(&refusal)))?;
+    let rules = call.api.shop.rules()?;
+    view.add_present_flags(id.uid(), &mut case, rules.pricing.set())?;
+    let shown = CaseView::new(call, &view, &approval_rules(call, &view)?, case, &document, document.index)?;
+    Ok(Reply::json(Success::Ok, &shown).read(view.index(), view.staleness()))
 }
 
 /// Checks that the case is a buyer's own, not the approver's, and within the limit for support. The
