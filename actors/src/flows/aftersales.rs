@@ -77,8 +77,8 @@ async fn check_grant(
         return Err(refuse(checkout, own_request("case")));
     }
     let exchanged_minor = ReadView::of(checkout.rows.as_ref())?.exchanged_minor(case)?;
-    if let Some(detail) = case.obstacle_to_step(step.as_str(), &rules, exchanged_minor) {
-        let details = json!({"from": case.status});
+    if let Some(obstacle) = case.obstacle_to_step(step.as_str(), &rules, exchanged_minor) {
+        let (detail, details) = (obstacle.detail(), json!({"from": case.status}));
         return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details)));
     }
     if request.is_manager {

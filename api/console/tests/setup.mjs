@@ -107,3 +107,23 @@ test('a bookkeeper who has recorded a transfer reads who confirms its refund', a
   await confirm('Confirm ¥10.00');
   await said('Refunded');
 });
+
+test('a manager who has approved an exchange reads who inspects it', async context => {
+  const limit = approval_above_minor => api('PATCH', '/config/refunds', { approval_above_minor }, { 'if-match': '*' });
+  context.after(() => limit(null));
+  await limit(100);
+  const email = newEmail();
+  const { password } = await api('POST', '/staff', { email, name: 'Manager', role: 'MANAGER' });
+  const authorization = `Bearer ${(await api('POST', '/auth/login', { email, password })).access_token}`;
+  const { id: user_id } = await api('POST', '/accounts', { name: unique(), kind: 'customer' });
+  const { order_no } = await api('POST', '/orders', { user_id, items: [{ sku_id: (await product()).sku, quantity: 1 }] });
+  await api('POST', `/orders/${order_no}/confirm-payment`, { provider: 'bank_transfer' });
+  await api('POST', `/orders/${order_no}/ship`, {});
+  const lines = [{ line_id: 1, quantity: 1 }];
+  const { id } = await api('POST', '/aftersales', { order_no, type: 'EXCHANGE', lines, reason: 'Broken' });
+  for (const step of ['approve', 'receive']) await api('POST', `/aftersales/${id}/${step}`, {}, { authorization });
+  await visit({}, `/console/#/aftersales?case=${id}`);
+  await signIn(email, password);
+  await see('the warehouse, another manager or an owner has to inspect');
+  assert.equal(await page.getByRole('button', { name: 'Inspect', exact: true }).count(), 0);
+});

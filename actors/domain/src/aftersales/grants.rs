@@ -2,12 +2,37 @@
 
 use std::sync::Arc;
 
+use serde::Serialize;
+
 use super::{
     case::{Aftersale, CaseType},
     request::CaseStep,
     status::CaseStatus,
 };
 use crate::{money::Money, order::Order};
+
+/// The reason why a person may not take a step that the status and their permissions allow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum StepObstacle {
+    OwnRequest,
+    OwnApproval,
+    OwnRejectionOrAppeal,
+    AppealPossible,
+    Appealed,
+}
+
+impl StepObstacle {
+    pub fn detail(self) -> &'static str {
+        match self {
+            Self::OwnRequest => "you requested this case: another person must approve it",
+            Self::OwnApproval => "you approved this exchange: another person must inspect the goods",
+            Self::OwnRejectionOrAppeal => "you rejected this case or appealed: only another person can end the appeal",
+            Self::AppealPossible => "the buyer can still appeal: the case closes by itself when that time is over",
+            Self::Appealed => "only the buyer or an owner can withdraw an appeal: approve or reject it",
+        }
+    }
+}
 
 impl Aftersale {
     /// Whether a step would approve a case that this person has opened or appealed.

@@ -27,6 +27,7 @@ pub use self::{
         ReturnParcel,
     },
     exchange::exchange_line,
+    grants::StepObstacle,
     kept_units::{KeptUnits, UnitsFate},
     loss::{EndedCase, LossAmounts, PurchaseLoss, ShippedOrder},
     opening::{CaseObstacle, ReturnWindow},

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::{
     case::{Aftersale, CaseEntry, CaseFlag, CaseRefund, CaseType},
+    grants::StepObstacle,
     request::{CaseStep, RefundTerms},
     settings::AftersaleSettings,
     status::CaseStatus::{
@@ -122,29 +123,31 @@ impl Aftersale {
     /// Returns the reason why a requester who needs a second person cannot take the step with this
     /// [`CaseStep::as_str`], if there is one. `exchanged_minor` is the worth of the goods of this
     /// exchange and of the earlier ones of its purchase.
-    pub fn obstacle_to_step(&self, step: &str, rules: &ApprovalRules, exchanged_minor: i64) -> Option<&'static str> {
+    pub fn obstacle_to_step(&self, step: &str, rules: &ApprovalRules, exchanged_minor: i64) -> Option<StepObstacle> {
         let person = rules.supervised_name()?;
-        let has_approved = self.history.iter().any(|entry| entry.status == Approved && entry.by == person);
+        let has_set =
+            |status: CaseStatus| self.history.iter().any(|entry| entry.status == status && entry.by == person);
         let has_appealed = self
             .history
             .windows(2)
             .any(|pair| (pair[0].status, pair[1].status) == (Rejected, Requested) && pair[1].by == person);
         let limit = rules.refund_limit(self.amount.currency, RefundDestination::Original);
         match (step, self.status) {
-            ("close", Rejected) if !self.appealed => {
-                Some("the buyer can still appeal: the case closes by itself when that time is over")
-            }
-            // The buyer has no second appeal.
-            ("reject", _) | ("cancel", Requested) if has_appealed => {
-                Some("you appealed: another person must decide the case")
+            ("close", Rejected) if !self.appealed => Some(StepObstacle::AppealPossible),
+            // The buyer has no second appeal, so a second person must see this one before it ends unpaid.
+            ("cancel", _) if self.appealed => Some(StepObstacle::Appealed),
+            ("reject", _) | ("close", AwaitingReturn | InTransit)
+                if self.appealed && (has_appealed || has_set(Rejected)) =>
+            {
+                Some(StepObstacle::OwnRejectionOrAppeal)
             }
             // An exchange has no refund that a second person would approve.
             ("inspect", Received)
                 if self.kind == CaseType::Exchange
-                    && has_approved
+                    && has_set(Approved)
                     && limit.is_some_and(|limit| exchanged_minor > limit) =>
             {
-                Some("you approved this exchange: another person must inspect the goods")
+                Some(StepObstacle::OwnApproval)
             }
             _ => None,
         }

@@ -17,6 +17,12 @@ export default {
   'No credits to approve': '没有待审批的入账',
   'Credits to customers’ wallets appear here if they need a second person.': '需要另一人审批的顾客钱包入账会显示在这里。',
   'You opened this case, so somebody else has to approve it.': '此售后单由您创建，须由其他人审批。',
+  'You approved this exchange, so the warehouse, another manager or an owner has to inspect the items.':
+    '此换货由您批准，须由仓库人员、其他经理或店主验货。',
+  'You rejected this case or appealed, so only somebody else in support, a manager or an owner can reject or close it.':
+    '此售后单由您驳回或申诉，只能由其他客服、经理或店主驳回或关闭。',
+  'While the buyer can appeal, only an owner can close this case.': '买家仍可申诉期间，只有店主可以关闭此售后单。',
+  'Only the buyer or an owner can withdraw an appeal.': '只有买家或店主可以撤销申诉。',
   'You recorded this payment, so an owner or somebody else in finance has to confirm that it was paid back.':
     '这笔收款由您登记，须由店主或其他财务人员确认退款。',
   'Approve credit': '批准入账',

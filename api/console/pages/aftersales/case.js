@@ -105,7 +105,7 @@ export function CaseView({ one, onDecide }) {
           one.deadline && [one.status === 'REQUESTED' ? t('Respond by') : t('Closes on'), html`<${Time} at=${one.deadline} exact />`],
         ]}
       />
-      <${CaseSteps} one=${one} replacement=${replacement} onDecide=${onDecide} />
+      <${CaseSteps} ...${{ one, order, replacement, onDecide }} />
       <${Timeline} of=${one.history.map(described)} />
     </article>
   `;

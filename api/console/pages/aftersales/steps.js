@@ -8,8 +8,6 @@ import { useKeys } from '../../lib/keys.js';
 import { isUnpaid } from '../../lib/orders.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
-import { useNeedsOther } from '../../components/approval.js';
-import { useSetting } from '../../components/choices.js';
 import { ActionButtons, Button } from '../../components/actions.js';
 import { Amount, Check, Stepper, Text } from '../../components/fields.js';
 import { Group, Optional } from '../../components/inputs.js';
@@ -19,9 +17,11 @@ import { ActionDialog } from '../../components/overlay.js';
 import { parcelFields, usualCarrier } from '../../components/shipping.js';
 import { isDecided } from './decisions.js';
 import { PayingDialog } from './paying.js';
+import { obstacleTexts } from './words.js';
 
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
 /** @typedef {import('../../components/form.js').Binder} Binder */
+/** @typedef {import('../../types').Order} Order */
 
 /** Returns what the buyer paid for the units of a case. @param {Case} one */
 const valueOf = one => ({ ...one.amount, amount: one.lines.reduce((sum, line) => sum + line.value.amount, 0) });
@@ -32,31 +32,26 @@ const isFromBuyer = one => !!one.return_parcel || one.history[0].by === 'buyer';
 /** @param {Case} one @param {string} step */
 const allows = (one, step) => !!one.allowed_actions?.includes(step);
 
-/** @param {{ one: Case, replacement?: import('../../types').Order, onDecide: (step: string, body: object) => void }} props */
-export function CaseSteps({ one, replacement, onDecide }) {
+/** @param {{ one: Case, order?: Order, replacement?: Order, onDecide: (step: string, body: object) => void }} props */
+export function CaseSteps({ one, order, replacement, onDecide }) {
   const [rejecting, setRejecting] = useState(false);
   const canDecide = (/** @type {string} */ step) => one.status === 'REQUESTED' && allows(one, step) && !isDecided(one);
   const { data: settings } = useResource(!may('refunds:write') && may('settings:read') && '/config/aftersales');
-  const needsOther = useNeedsOther();
-  const isOwn =
-    useSetting('/config/refunds')?.four_eyes && one.history.some(({ status, by }) => status === 'REQUESTED' && needsOther(by));
-  const granted = one.type === 'EXCHANGE' ? valueOf(one) : one.amount;
+  const granted = (one.type === 'EXCHANGE' ? valueOf(one) : one.amount).amount + (order?.refunded?.amount ?? 0);
   // The server would refuse too, but only after the time for undoing.
-  const canApprove = canDecide('approve') && !isOwn && !(granted.amount > settings?.support_limit_minor);
+  const canApprove = canDecide('approve') && !(granted > settings?.support_limit_minor);
   // A held key or a double click would approve the next case too.
   const approve = (/** @type {any} */ event) =>
     canApprove && !event.repeat && event.detail < 2 && onDecide('approve', { expected_amount: one.amount });
   useKeys({ a: approve, r: () => setRejecting(canDecide('reject')) });
   if (isDecided(one)) return html`<footer class="small dim">${t('Your decision is sent in a few seconds.')}</footer>`;
   const awaitsSurcharge = !!replacement && isUnpaid(replacement);
-  const hint = awaitsSurcharge
-    ? t('The replacement can be shipped when the buyer has paid the difference.')
-    : canDecide(isOwn ? 'reject' : 'approve') &&
-      (canApprove
-        ? effectOfApproval(one)
-        : isOwn
-          ? t('You opened this case, so somebody else has to approve it.')
-          : t('Somebody who may give refunds has to approve this.'));
+  const hints = [
+    awaitsSurcharge && t('The replacement can be shipped when the buyer has paid the difference.'),
+    canDecide('approve') && (canApprove ? effectOfApproval(one) : t('Somebody who may give refunds has to approve this.')),
+    ...(one.obstacles ?? []).map(obstacle => obstacleTexts()[obstacle]),
+  ];
+  const hint = hints.filter(Boolean).join(' ');
   return html`
     <footer>
       ${canApprove && html`

@@ -56,6 +56,17 @@ const flagTexts = () => ({
 export const flagBanner = ({ flags }) =>
   flags.length > 0 && html`<${Banner} tone="warn" text=${flags.map(flag => flagTexts()[flag]).join(' ')} />`;
 
+/** Says why a step is missing, and who can take it. @returns {Record<string, string>} */
+export const obstacleTexts = () => ({
+  OWN_REQUEST: t('You opened this case, so somebody else has to approve it.'),
+  OWN_APPROVAL: t('You approved this exchange, so the warehouse, another manager or an owner has to inspect the items.'),
+  OWN_REJECTION_OR_APPEAL: t(
+    'You rejected this case or appealed, so only somebody else in support, a manager or an owner can reject or close it.',
+  ),
+  APPEAL_POSSIBLE: t('While the buyer can appeal, only an owner can close this case.'),
+  APPEALED: t('Only the buyer or an owner can withdraw an appeal.'),
+});
+
 /** Returns who pays whom, as rows of `Pairs`. @param {Case} one */
 export function moneyOfCase({ amount, surcharge, shipping, status, waived }) {
   const strong = (/** @type {import('../../types').Money} */ value) => html`<b class="strong">${money(value)}</b>`;

@@ -208,6 +208,34 @@ async fn staff_cannot_use_up_the_appeal_of_a_buyer_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_appeal_ends_unpaid_only_after_a_second_person_has_seen_it() {
+    let bench = Bench::start().await;
+    let (support, manager) = (bench.signed_in_as("SUPPORT").await, bench.signed_in_as("MANAGER").await);
+    let owner = bench.signed_in_as("OWNER").await;
+    let appealed = async || {
+        let case = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
+        bench.write(with(case.request("reject"), &support)).await.expect(200);
+        case.walk("appeal").await;
+        case
+    };
+    bench.write(with(appealed().await.request("cancel"), &support)).await.expect(200);
+    bench.set_up().await;
+    bench.write(with(appealed().await.request("cancel"), &owner)).await.expect(200);
+    for (way, end, allowed) in [("", "reject", "approve"), ("approve", "close", "buyer-ship")] {
+        let case = appealed().await;
+        case.walk(way).await;
+        check_fields(
+            &bench.send(with(get(&case.path), &support)).await.expect(200),
+            json!({"allowed_actions": [allowed], "obstacles": ["OWN_REJECTION_OR_APPEAL", "APPEALED"]}),
+        );
+        for (step, person) in [("cancel", &support), ("cancel", &manager), (end, &support)] {
+            bench.write(with(case.request(step), person)).await.problem(409, "INVALID_TRANSITION");
+        }
+        bench.write(with(case.request(end), &manager)).await.expect(200);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_limit_for_exchanges_counts_goods_before_discounts_and_earlier_exchanges() {
     let bench = Bench::start().await;
     let manager = bench.signed_in_as("MANAGER").await;
@@ -221,6 +249,7 @@ async fn the_limit_for_exchanges_counts_goods_before_discounts_and_earlier_excha
         let received = bench.write(with(case.request("receive"), &manager)).await.expect(200);
         assert_eq!(received["lines"][0]["value"], money(50));
         assert_eq!(received["allowed_actions"] == json!(["inspect"]), is_allowed);
+        assert_eq!(received["obstacles"], json!((!is_allowed).then_some(["OWN_APPROVAL"])));
         bench.write(with(case.request("inspect"), &manager)).await.expect(if is_allowed { 200 } else { 409 });
         case.walk(if is_allowed { "ship-replacement" } else { "inspect ship-replacement" }).await
     };

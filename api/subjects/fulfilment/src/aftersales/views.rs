@@ -1,5 +1,7 @@
 //! Cases in responses, as their caller may see them, and their schemas.
 
+use std::collections::BTreeSet;
+
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Principal,
@@ -14,7 +16,7 @@ use agora_api_base::{
 use agora_api_pictures::photo_links::PhotoLinks;
 use agora_domain::{
     Document, OrderId,
-    aftersales::{Aftersale, BUYER, CaseStatus, CaseType, SYSTEM},
+    aftersales::{Aftersale, BUYER, CaseStatus, CaseType, SYSTEM, StepObstacle},
     payments::{ApprovalRules, RefundStatus},
     time::Timestamp,
 };
@@ -73,6 +75,10 @@ pub fn schemas() -> Value {
         ("compensated?", money()),
         ("waived?", money()),
         ("allowed_actions?", many(string())),
+        (
+            "obstacles?",
+            many(one_of(&["OWN_REQUEST", "OWN_APPROVAL", "OWN_REJECTION_OR_APPEAL", "APPEAL_POSSIBLE", "APPEALED"])),
+        ),
     ]);
     json!({
         "Aftersale": documents::schema::<Aftersale>(content.clone()),
@@ -112,6 +118,8 @@ pub struct CaseView {
     #[serde(skip_serializing_if = "Option::is_none")]
     replacement_order_token: Option<String>,
     allowed_actions: Vec<&'static str>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    obstacles: BTreeSet<StepObstacle>,
 }
 
 impl CaseView {
@@ -127,11 +135,13 @@ impl CaseView {
         let of_guest = case.replacement_order_id.filter(|_| matches!(call.principal(), Principal::GuestOrder(_)));
         let (links, buyer) = (PhotoLinks::of(&call.api), call.caller.account.map(|_| case.customer_id));
         let needs_other = !rules.may_approve_own_case() && case.is_requested_by(&call.principal().public_name());
-        let is_offered = |step: &&str| {
-            may_take(call, step)
-                && !(needs_other && *step == "approve")
-                && case.obstacle_to_step(step, rules, exchanged_minor).is_none()
-        };
+        let (mut allowed_actions, mut obstacles) = (Vec::new(), BTreeSet::new());
+        for step in case.allowed_steps().iter().copied().filter(|step| may_take(call, step)) {
+            let own_request = (needs_other && step == "approve").then_some(StepObstacle::OwnRequest);
+            let obstacle = own_request.or_else(|| case.obstacle_to_step(step, rules, exchanged_minor));
+            allowed_actions.extend(obstacle.is_none().then_some(step));
+            obstacles.extend(obstacle);
+        }
         Ok(Self {
             evidence_urls: case.evidence.iter().map(|hash| links.link(hash.as_ref(), buyer)).collect(),
             order_no: case.order_id.number(),
@@ -139,7 +149,8 @@ impl CaseView {
             expected_by: None,
             replacement_order_no: case.replacement_order_id.map(OrderId::number),
             replacement_order_token: of_guest.map(|order| call.api.tokens.orders.token(order.0)),
-            allowed_actions: case.allowed_steps().iter().copied().filter(is_offered).collect(),
+            allowed_actions,
+            obstacles,
             document: DocumentView::with(visible(call, case), document, log_index),
         })
     }
