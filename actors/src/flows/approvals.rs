@@ -4,7 +4,7 @@ use agora_domain::{
     AccountCommand, AccountId, Money, OrderId, OrderStatus, QuotaCommand, Uid,
     document::{CodedRefusal, DocumentRequest, RefusalCode},
     ledger::{self, LedgerAccount},
-    payments::{ApprovalRules, CreditStatus, Refund, RefundCause, WalletCredit, own_request},
+    payments::{ApprovalRules, CreditStatus, Refund, WalletCredit, own_request},
     quota::{QuotaRefusal, QuotaUse},
     transaction::Outcome,
 };
@@ -41,16 +41,7 @@ pub(super) fn check_order_payout(checkout: &Checkout<'_>, order: OrderId) -> Flo
 
 /// Refuses that staff confirm a refund of cash or of a transfer that they have recorded.
 pub(super) fn check_refund_payout(checkout: &Checkout<'_>, id: Uid, refund: &Refund) -> FlowResult<()> {
-    if !rules(checkout)?.needs_second_person() {
-        return Ok(());
-    }
-    let (view, actor) = (ReadView::of(checkout.rows.as_ref())?, checkout.requester.actor);
-    // A surplus is no receipt of the order. Who records it creates its refund.
-    let is_own = if refund.cause == RefundCause::Surplus {
-        view.creator_of(id)?.is_some_and(|origin| origin.actor == actor)
-    } else {
-        view.order(refund.order_id)?.map_or(Ok(false), |order| view.has_recorded_receipt(actor, &order))?
-    };
+    let is_own = ReadView::of(checkout.rows.as_ref())?.is_own_receipt(&rules(checkout)?, id, refund)?;
     if is_own { Err(refuse(checkout, own_receipt())) } else { Ok(()) }
 }
 

@@ -3,9 +3,9 @@
 use std::borrow::Borrow;
 
 use agora_domain::{
-    Document, Kind, Order,
+    Document, Kind, Order, Uid,
     document::DocumentBody,
-    payments::{ApprovalRules, RefundDestination, RefundSettings},
+    payments::{ApprovalRules, Refund, RefundCause, RefundDestination, RefundSettings},
     people::{Actor, Requester},
     shop::{GeneralSettings, ProtectedSettings},
 };
@@ -60,6 +60,23 @@ impl ReadView {
             return Ok(0);
         };
         Ok(order.coupon_discount(&self.returnable_coupons(order, false)?).minor)
+    }
+
+    /// Whether the requester has recorded the money that the refund `id` returns, so that another
+    /// person must confirm its payouts of cash and transfers.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn is_own_receipt(&self, rules: &ApprovalRules, id: Uid, refund: &Refund) -> Result<bool> {
+        if !rules.needs_second_person() {
+            return Ok(false);
+        }
+        let actor = rules.requester.actor;
+        // A surplus is no receipt of the order. Who records it creates its refund.
+        if refund.cause == RefundCause::Surplus {
+            return Ok(self.creator_of(id)?.is_some_and(|origin| origin.actor == actor));
+        }
+        self.order(refund.order_id)?.map_or(Ok(false), |order| self.has_recorded_receipt(actor, &order))
     }
 
     /// Whether an actor has recorded cash or a transfer for an order.

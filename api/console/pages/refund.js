@@ -10,7 +10,7 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { ownReceiptAdvice, useIsOwnReceipt, useNeedsOther } from '../components/approval.js';
+import { ownReceiptAdvice, useNeedsOther } from '../components/approval.js';
 import { statusBadge } from '../components/basic.js';
 import { paymentMethods } from '../components/choices.js';
 import { Select, Text } from '../components/fields.js';
@@ -46,8 +46,8 @@ const stuckPayout = ({ payouts }) =>
     ({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && MANUAL.includes(provider)),
   );
 
-/** @param {Refund} refund @param {boolean} mayConfirm @returns {import('../components/actions.js').Action[]} */
-function actions(refund, mayConfirm) {
+/** @param {Refund} refund @returns {import('../components/actions.js').Action[]} */
+function actions(refund) {
   const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
   // The payout of a dead letter has no result.
   const payout = stuckPayout(refund) ?? refund.payouts.find(one => one.status !== 'SUCCEEDED');
@@ -91,7 +91,7 @@ function actions(refund, mayConfirm) {
     },
     {
       path: 'confirm',
-      when: can('confirm') && mayConfirm,
+      when: can('confirm'),
       needs: 'wallets:write',
       main: true,
       icon: 'banknote',
@@ -115,8 +115,8 @@ function actions(refund, mayConfirm) {
   ];
 }
 
-/** Says what the refund is waiting for. @param {{ of: Refund, isOwnReceipt: boolean }} props */
-function NextStep({ of: refund, isOwnReceipt }) {
+/** Says what the refund is waiting for. @param {{ of: Refund }} props */
+function NextStep({ of: refund }) {
   const needsOther = useNeedsOther();
   /** @type {import('../types').Reversal | undefined} */
   const dispute = useOfOrder('/reversals', isDeferred(refund) ? refund.order_no : undefined)?.find(one => one.blocks_refunds);
@@ -152,7 +152,7 @@ function NextStep({ of: refund, isOwnReceipt }) {
         />
       `
     );
-  if (isOwnReceipt) return html`<${Banner} tone="warn" text=${ownReceiptAdvice()} />`;
+  if (refund.own_receipt) return html`<${Banner} tone="warn" text=${ownReceiptAdvice()} />`;
   if (payout.status === 'PENDING') return html`<${Banner} tone="warn" text=${t('Pay it back, then confirm the refund.')} />`;
   const text =
     payout.status === 'FAILED'
@@ -165,17 +165,12 @@ function NextStep({ of: refund, isOwnReceipt }) {
 export default function RefundPage({ id }) {
   const [path, back] = [`/refunds/${id}`, ['/refunds', t('Refunds')]];
   const { data, error } = useResource(path);
-  const { data: order, error: noOrder } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
-  const hasRecorded = useIsOwnReceipt(order);
+  const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
   useChangesOf(id, REFUND_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {Refund} */
   const refund = data;
-  // A surplus is no receipt of the order.
-  const isByHand = refund.cause !== 'SURPLUS' && MANUAL.includes(stuckPayout(refund)?.provider ?? '');
-  const isOwnReceipt = isByHand && hasRecorded;
-  const awaitsOrder = isByHand && may('orders:read') && !order && !noOrder;
   const person = (/** @type {string} */ label, /** @type {string | null} */ who) => who && [label, html`<${Principal} id=${who} />`];
   return html`
     <${Page}
@@ -186,8 +181,8 @@ export default function RefundPage({ id }) {
       title=${t('Refund of {amount}', { amount: money(refund.amount) })}
       badge=${statusBadge(refundStatuses(), isDeferred(refund) ? 'DEFERRED' : refund.status)}
       note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
-      actions=${html`<${ActionButtons} of=${actions(refund, !isOwnReceipt && !awaitsOrder)} path=${path} needs="refunds:write" />`}>
-      <${NextStep} of=${refund} isOwnReceipt=${isOwnReceipt} />
+      actions=${html`<${ActionButtons} of=${actions(refund)} path=${path} needs="refunds:write" />`}>
+      <${NextStep} of=${refund} />
       <${CallNotice} of=${refund} canRedeliver=${!refund.needs_check || refund.status === 'SUCCEEDED'} />
       <div class="beside">
         <div class="stack">

@@ -150,6 +150,22 @@ async fn only_an_owner_confirms_the_payout_of_a_receipt_that_they_have_recorded(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_refund_does_not_offer_its_confirmation_to_the_person_who_recorded_the_receipt() {
+    let bench = Bench::start().await;
+    bench.offer_all_methods().await;
+    bench.set_up().await;
+    let (finance, owner) = (bench.signed_in_as("FINANCE").await, bench.signed_in_as("OWNER").await);
+    let bought = Bought::unpaid(&bench, 1_000, json!({"payment_provider": "bank_transfer"})).await;
+    let receipt = post(&format!("{}/confirm-payment", bought.path()), json!({"provider": "bank_transfer"}));
+    bench.write(with(receipt, &finance)).await.expect(200);
+    let path = format!("/api/v2/refunds/{}", text(&bought.refund(json!({"all": true})).await.expect(201)["id"]));
+    for (reader, expected) in [(&finance, json!([[], true])), (&owner, json!([["confirm"], null]))] {
+        let refund = bench.send(with(get(&path), reader)).await.expect(200);
+        assert_eq!(json!([refund["allowed_actions"], refund["own_receipt"]]), expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_return_that_ends_without_a_refund_shows_its_value_and_keeps_its_appeal() {
     let bench = Bench::start().await;
     let support = bench.signed_in_as("SUPPORT").await;

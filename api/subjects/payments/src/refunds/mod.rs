@@ -150,7 +150,7 @@ async fn write(call: &Call, request: RefundRequest, success: Success) -> ApiResu
     let rules = local_approval_rules(call).await?;
     let written = call.write(Command::Refund(request)).await?;
     let document = written_document(&written)?;
-    let view = RefundView::new(call, &rules, document.read()?, document, written.index);
+    let view = RefundView::new(call, &call.api.shop.read_local()?, &rules, document.read()?, document, written.index)?;
     let reply = Reply::json(success, &view).version(document.version).written(written.index, written.replayed);
     Ok((document.id.into(), reply))
 }

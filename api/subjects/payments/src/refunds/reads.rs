@@ -28,7 +28,7 @@ pub async fn one(call: Call) -> ApiResult<Reply> {
     let reply = if headers::has_already(&call.headers, document.version) {
         Reply::not_modified(document.version)
     } else {
-        let shown = RefundView::new(&call, &approval_rules(&call, &view)?, refund, &document, document.index);
+        let shown = RefundView::new(&call, &view, &approval_rules(&call, &view)?, refund, &document, document.index)?;
         Reply::json(Success::Ok, &shown).version(document.version)
     };
     Ok(reply.read(view.index(), view.staleness()))
@@ -54,7 +54,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     };
     sorted_page::<Refund, _>(&call, key, true, |view, document| {
         let refund = visible(&call, document.read()?).filter(is_selected);
-        let show = |refund| Ok(RefundView::new(&call, &approval_rules(&call, view)?, refund, document, document.index));
+        let show =
+            |refund| RefundView::new(&call, view, &approval_rules(&call, view)?, refund, document, document.index);
         refund.map(show).transpose()
     })
     .await

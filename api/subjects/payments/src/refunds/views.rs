@@ -1,10 +1,12 @@
 //! Refunds in responses, and their schemas.
 
+use agora_actors::ReadView;
 use agora_api_base::{
     documents::{self, DocumentView},
     endpoint::Call,
     response::{
         page,
+        problem::ApiResult,
         schema::{boolean, count, id, integer, list, object, of, one_of, or_null, string, time},
     },
 };
@@ -39,6 +41,7 @@ pub fn schemas() -> Value {
         ("payouts", list("Payout")),
         ("calls", object([("count", count()), ("last_error?", string()), ("next_at?", time())])),
         ("needs_check?", boolean()),
+        ("own_receipt?", boolean()),
         ("aftersale_id?", id("afs_")),
         ("gifts_kept?", list("LineUnits")),
         ("allowed_actions?", json!({"type": "array", "items": one_of(&["approve", "reject", "retry", "confirm"])})),
@@ -78,14 +81,23 @@ pub struct RefundView {
     document: DocumentView<Refund>,
     order_no: String,
     /// The steps that the refund waits for, regardless of the caller's permissions. A requester who
-    /// needs a second person is not offered the approval.
-    allowed_actions: &'static [&'static str],
+    /// needs a second person is not offered the step that this person must take.
+    allowed_actions: Vec<&'static str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    own_receipt: bool,
 }
 
 impl RefundView {
-    pub fn new(call: &Call, rules: &ApprovalRules, refund: Refund, document: &Document, log_index: u64) -> Self {
+    pub fn new(
+        call: &Call,
+        view: &ReadView,
+        rules: &ApprovalRules,
+        refund: Refund,
+        document: &Document,
+        log_index: u64,
+    ) -> ApiResult<Self> {
         let is_own = || refund.requested_by == Some(call.principal().public_name());
-        let allowed_actions: &[&str] = match refund.status {
+        let steps: &[&'static str] = match refund.status {
             RefundStatus::Requested if is_own() && !rules.may_approve_own() => &["reject"],
             RefundStatus::Requested => &["approve", "reject"],
             RefundStatus::Rejected | RefundStatus::Succeeded => &[],
@@ -94,7 +106,11 @@ impl RefundView {
             _ if refund.payouts.iter().any(Payout::awaits_staff) => &["confirm"],
             _ => &[],
         };
+        let own_receipt = steps.contains(&"confirm")
+            && refund.payouts.iter().any(|payout| payout.provider.is_manual() && payout.awaits_staff())
+            && view.is_own_receipt(rules, document.id, &refund)?;
+        let allowed_actions = steps.iter().copied().filter(|step| !(own_receipt && *step == "confirm")).collect();
         let order_no = refund.order_id.number();
-        Self { document: DocumentView::with(refund, document, log_index), order_no, allowed_actions }
+        Ok(Self { document: DocumentView::with(refund, document, log_index), order_no, allowed_actions, own_receipt })
     }
 }
