@@ -21,8 +21,8 @@ use serde_json::json;
 use super::ReadView;
 use crate::rules::ShopRules;
 
-/// Maximum number of cases in transit that are read to count the overdue ones, the oldest first.
-const IN_TRANSIT_READS_MAX: usize = 1_000;
+/// Maximum number of cases of one status that are read for a count, the oldest first.
+const COUNT_READS_MAX: usize = 1_000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum CaseError {
@@ -50,11 +50,38 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn overdue_cases(&self, now_ms: i64) -> StorageResult<Option<u64>> {
-        let (settings, mut count) = (self.aftersale_settings()?, 0);
-        let ids = self.document_ids::<Aftersale>(Aftersale::with_status(CaseStatus::InTransit), None, false);
-        for id in ids.take(IN_TRANSIT_READS_MAX) {
-            let case = self.content::<Aftersale>(id?.uid())?;
-            count += u64::from(case.is_some_and(|case| case.is_overdue(&settings, now_ms)));
+        let settings = self.aftersale_settings()?;
+        self.count_cases(CaseStatus::InTransit, |case| Ok(case.is_overdue(&settings, now_ms)))
+    }
+
+    /// Returns the number of cases for which [`Self::awaits_surcharge`] holds; `None` if there are none.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn unpaid_exchanges(&self) -> StorageResult<Option<u64>> {
+        self.count_cases(CaseStatus::Inspected, |case| self.awaits_surcharge(case))
+    }
+
+    /// Whether only the buyer's payment is missing for an exchange. No deadline frees its replacement,
+    /// because the shop has the goods and owes the buyer their money.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn awaits_surcharge(&self, case: &Aftersale) -> StorageResult<bool> {
+        let replacement = case.replacement_order_id.filter(|_| case.status == CaseStatus::Inspected);
+        let Some(replacement) = replacement else { return Ok(false) };
+        Ok(self.order(replacement)?.is_some_and(|order| order.amount_due().is_some()))
+    }
+
+    fn count_cases(
+        &self,
+        status: CaseStatus,
+        is_counted: impl Fn(&Aftersale) -> StorageResult<bool>,
+    ) -> StorageResult<Option<u64>> {
+        let mut count = 0;
+        for id in self.document_ids::<Aftersale>(Aftersale::with_status(status), None, false).take(COUNT_READS_MAX) {
+            let Some(case) = self.content::<Aftersale>(id?.uid())? else { continue };
+            count += u64::from(is_counted(&case)?);
         }
         Ok((count > 0).then_some(count))
     }

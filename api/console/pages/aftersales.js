@@ -33,6 +33,7 @@ const views = () => [
   { id: 'overdue', label: t('Not arrived'), query: { overdue: 1 }, count: 'aftersales_overdue' },
   { id: 'inspect', label: t('To inspect'), query: { status_in: 'RECEIVED' }, count: 'aftersales_to_inspect' },
   { id: 'settle', label: t('To settle'), query: TO_SETTLE, count: 'to_settle' },
+  { id: 'unpaid', label: t('Not paid'), query: { unpaid: 1 }, count: 'aftersales_unpaid' },
   { id: 'all', label: t('All'), query: { sort: '-created_at' } },
 ];
 

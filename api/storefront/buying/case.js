@@ -13,9 +13,10 @@ import { Failure, link, useAction } from './page.js';
 import { Photos, usePhotos } from './photos.js';
 
 /** @typedef {import('../../console/lib/fulfilment.js').Case} Case */
+/** @typedef {Case & { owesDifference: boolean }} OwnCase */
 /** @typedef {(step: string, body?: object) => Promise<unknown>} Take */
 
-/** Returns a label, its tone and a sentence. A failed refund is shown as in progress: the shop still owes it. @param {Case} one */
+/** Returns a label, its tone and a sentence. A failed refund is shown as in progress: the shop still owes it. @param {OwnCase} one */
 function standingOf(one) {
   if (one.waived)
     return [
@@ -38,7 +39,9 @@ function standingOf(one) {
     ],
     IN_TRANSIT: [t('Sent back'), 'info', t('We’re waiting for your parcel {no}.', { no: one.return_parcel?.tracking_no })],
     RECEIVED: checking,
-    INSPECTED: checking,
+    INSPECTED: one.owesDifference
+      ? [t('Received'), 'warn', t('We have checked your items. We’ll ship the replacement when you have paid the difference.')]
+      : checking,
     REFUNDING: refunding,
     REFUND_FAILED: refunding,
     REFUNDED: [t('Refunded'), 'good', t('We have refunded {amount}.', values)],
@@ -48,7 +51,7 @@ function standingOf(one) {
   return texts[outcomeOf(one)];
 }
 
-/** @param {{ one: Case & { owesDifference: boolean }, number: number, token?: string, onChange: () => Promise<void> }} props */
+/** @param {{ one: OwnCase, number: number, token?: string, onChange: () => Promise<void> }} props */
 export function CasePanel({ one, number, token, onChange }) {
   const { isBusy, problem, on } = useAction();
   const [isAppealing, setAppealing] = useState(false);

@@ -325,6 +325,8 @@ export default {
   'Exchange for': '换成',
   Received: '已收货',
   'Your items have arrived. We’re checking them.': '已收到退回的商品，正在验货。',
+  'We have checked your items. We’ll ship the replacement when you have paid the difference.':
+    '退回的商品已验收，补齐差价后我们将发出换货商品。',
   'In review': '审核中',
   'We’ll answer here by {time}.': '我们将于 {time} 前在此答复。',
   Declined: '未通过',

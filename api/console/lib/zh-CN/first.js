@@ -244,6 +244,7 @@ export default {
   'return not arrived|returns not arrived': '退货逾期未到',
   'return to inspect|returns to inspect': '待验收退货',
   'stock alert|stock alerts': '库存预警',
+  'exchange not paid|exchanges not paid': '换货未补差价',
   'case to settle|cases to settle': '待退款或换货',
   'recent delivery problem|recent delivery problems': '近期物流异常',
   Parcel: '包裹',

@@ -46,8 +46,10 @@ export function CaseSteps({ one, order, replacement, onDecide }) {
   useKeys({ a: approve, r: () => setRejecting(canDecide('reject')) });
   if (isDecided(one)) return html`<footer class="small dim">${t('Your decision is sent in a few seconds.')}</footer>`;
   const awaitsSurcharge = !!replacement && isUnpaid(replacement);
+  const mayShip = replacement ? !awaitsSurcharge : !one.surcharge.amount;
   const hints = [
     awaitsSurcharge && t('The replacement can be shipped when the buyer has paid the difference.'),
+    awaitsSurcharge && allows(one, 'refund') && t('If the buyer doesn’t pay, refund instead: that frees the reserved stock.'),
     canDecide('approve') && (canApprove ? effectOfApproval(one) : t('Somebody who may give refunds has to approve this.')),
     ...(one.obstacles ?? []).map(obstacle => obstacleTexts()[obstacle]),
   ];
@@ -71,7 +73,7 @@ export function CaseSteps({ one, order, replacement, onDecide }) {
         <//>
       `}
       <${ActionButtons}
-        of=${[...handling(one, awaitsSurcharge), ...settling(one)].map(step => ({
+        of=${[...handling(one, mayShip), ...settling(one, awaitsSurcharge)].map(step => ({
           ...step,
           when: step.when !== false && allows(one, step.path),
           dialog: step.terms && ((/** @type {() => void} */ onClose) => html`<${PayingDialog} id=${one.id} ...${{ step, onClose }} />`),
@@ -133,8 +135,8 @@ function Reject({ one, onClose, onReject }) {
 /** @param {Binder} field */
 const message = field => html`<${Text} ...${field('note', t('Message to the buyer'))} />`;
 
-/** Returns the steps that concern goods. @param {Case} one @param {boolean} awaitsSurcharge @returns {Step[]} */
-const handling = (one, awaitsSurcharge) => [
+/** Returns the steps that concern goods. @param {Case} one @param {boolean} mayShip @returns {Step[]} */
+const handling = (one, mayShip) => [
   {
     path: 'receive',
     main: true,
@@ -168,7 +170,7 @@ const handling = (one, awaitsSurcharge) => [
   },
   {
     path: 'ship-replacement',
-    when: !awaitsSurcharge,
+    when: mayShip,
     main: true,
     icon: 'truck',
     label: t('Ship replacement'),
@@ -195,8 +197,8 @@ const handling = (one, awaitsSurcharge) => [
   },
 ];
 
-/** Returns the steps that pay money or end the case. @param {Case} one @returns {Step[]} */
-function settling(one) {
+/** Returns the steps that pay money or end the case. @param {Case} one @param {boolean} awaitsSurcharge @returns {Step[]} */
+function settling(one, awaitsSurcharge) {
   const isExchange = one.type === 'EXCHANGE';
   const isFixed = isExchange || !one.shipped;
   const isUnpaidReturn = one.status === 'INSPECTED' && allows(one, 'close');
@@ -247,6 +249,7 @@ function settling(one) {
       path: 'refund',
       when: !isRetry,
       main: !isExchange && !isUnpaidReturn,
+      plain: awaitsSurcharge,
       icon: 'undo-2',
       label: isExchange ? t('Refund instead') : t('Refund'),
       done: t('Refund started'),

@@ -43,7 +43,12 @@ function useTroubledParcels() {
 }
 
 /** @param {import('../../types').Tasks} counts */
-const useFulfilmentTasks = ({ aftersales_to_review: review, aftersales_to_inspect: inspect, aftersales_overdue: overdue }) => [
+const useFulfilmentTasks = ({
+  aftersales_to_review: review,
+  aftersales_to_inspect: inspect,
+  aftersales_overdue: overdue,
+  aftersales_unpaid: unpaid,
+}) => [
   useTask('/shipments/late', { limit: 10 }, 'triangle-alert', n => t('order shipping late|orders shipping late', { n })),
   useTroubledParcels(),
   { count: review, label: t('request to review|requests to review', { n: review }), to: href('/aftersales'), icon: 'inbox' },
@@ -58,6 +63,12 @@ const useFulfilmentTasks = ({ aftersales_to_review: review, aftersales_to_inspec
     label: t('return not arrived|returns not arrived', { n: overdue }),
     to: href('/aftersales', { view: 'overdue' }),
     icon: 'triangle-alert',
+  },
+  {
+    count: unpaid,
+    label: t('exchange not paid|exchanges not paid', { n: unpaid }),
+    to: href('/aftersales', { view: 'unpaid' }),
+    icon: 'clock',
   },
   {
     ...useTask('/aftersales', { status_in: 'INSPECTED,REFUND_FAILED', limit: 10 }, 'arrow-left-right', n =>

@@ -205,3 +205,25 @@ async fn a_case_of_a_replacement_shows_what_claims_have_paid_for_its_goods() {
     let again = replacement.open("EXCHANGE", json!({})).await.read().await;
     check_fields(&again, json!({"flags": ["COMPENSATED"], "compensated": money(400)}));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unpaid_surcharge_is_a_task_until_it_is_paid_or_the_goods_are_refunded() {
+    let bench = Bench::start().await;
+    let dearer = bench.sku("DEARER", 1_400, 2).await;
+    let unpaid = async || {
+        let list = bench.send(get(&format!("{CASES}?unpaid=1"))).await.expect(200);
+        let tasks = bench.send(get("/api/v2/reports/tasks")).await.expect(200);
+        json!([list["data"].as_array().unwrap().len(), tasks["aftersales_unpaid"]])
+    };
+    let (paying, silent) = (Bought::shipped(&bench).await, Bought::shipped(&bench).await);
+    let (paid, abandoned) = (exchange(&paying, &dearer).await, exchange(&silent, &dearer).await);
+    abandoned.walk("approve receive").await;
+    assert_eq!(unpaid().await, json!([0, null]));
+    abandoned.walk("inspect").await;
+    let replacement = paying.replacement(&paid.walk("approve receive inspect").await);
+    assert_eq!(unpaid().await, json!([2, 2]));
+    replacement.pay().await;
+    assert_eq!(unpaid().await, json!([1, 1]));
+    check_fields(&abandoned.walk("refund").await, json!({"status": "REFUNDED", "amount": money(1_000)}));
+    assert_eq!((unpaid().await, bench.stock(&dearer).await), (json!([0, null]), (2, 1, 1)));
+}

@@ -84,6 +84,7 @@ pub fn schemas() -> Value {
             ("aftersales_to_review?", count()),
             ("aftersales_to_inspect?", count()),
             ("aftersales_overdue?", count()),
+            ("aftersales_unpaid?", count()),
             ("reversals_to_review?", count()),
             ("refunds_to_approve?", count()),
             ("credits_to_approve?", count()),
@@ -153,6 +154,9 @@ struct TasksView {
     /// After-sales cases in the list with `overdue=1`, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     aftersales_overdue: Option<u64>,
+    /// After-sales cases in the list with `unpaid=1`, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    aftersales_unpaid: Option<u64>,
     /// Disputes and refunds at a provider that nobody has reviewed, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     reversals_to_review: Option<u64>,
@@ -217,6 +221,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         aftersales_to_review,
         aftersales_to_inspect,
         aftersales_overdue: if has_orders { rows.overdue_cases(now_ms())? } else { None },
+        aftersales_unpaid: if has_orders { rows.unpaid_exchanges()? } else { None },
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,

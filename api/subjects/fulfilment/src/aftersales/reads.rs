@@ -65,11 +65,13 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     // The filter would reveal the flags to a buyer.
     let only_flagged = query.read_switch("flagged", "flagged cases")? && call.caller.account.is_none();
     let only_overdue = query.read_switch("overdue", "cases whose parcel is late")?;
+    let only_unpaid = query.read_switch("unpaid", "exchanges that wait for their surcharge")?;
     let newest_first = query.read_sorting([("-created_at", true), ("created_at", false)])?;
     let keys = match (query.order_no()?, call.principal(), call.caller.account) {
         (Some(order), ..) | (None, Principal::GuestOrder(order), _) => vec![Aftersale::of_order(order)],
         (.., Some(customer)) => vec![Aftersale::of_customer(customer)],
         _ if only_overdue => vec![Aftersale::with_status(CaseStatus::InTransit)],
+        _ if only_unpaid => vec![Aftersale::with_status(CaseStatus::Inspected)],
         _ if statuses.is_empty() => vec![ListKey::ALL],
         _ => statuses.iter().copied().map(Aftersale::with_status).collect(),
     };
@@ -80,7 +82,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
             && !(only_flagged && case.flags.is_empty())
-            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, now_ms()));
+            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, now_ms()))
+            && (!only_unpaid || view.awaits_surcharge(&case)?);
         is_selected.then(|| show(&call, view, case, document)).transpose()
     })
     .await
