@@ -80,9 +80,15 @@ export const linesFor = ({ lines }, kind) =>
     .filter(line => line.max > 0 && !(line.gift && kind === 'CLAIM'))
     .filter(line => kind !== 'EXCHANGE' || line.exchanges.length > 0);
 
+/** Whether a gift needs no other items in a kind of case. @param {Returnable} returnable @param {string} kind */
+export const takesGiftAlone = ({ withheld }, kind) =>
+  kind === 'EXCHANGE' || (!!withheld && ['RETURN_REFUND', 'UNSHIPPED'].includes(kind));
+
 /** @param {Returnable} returnable */
 export const kindsFor = returnable =>
-  Object.keys(caseKinds()).filter(kind => linesFor(returnable, kind).some(line => !line.gift || kind === 'EXCHANGE'));
+  Object.keys(caseKinds()).filter(kind =>
+    linesFor(returnable, kind).some(line => !line.gift || takesGiftAlone(returnable, kind)),
+  );
 
 /** Returns the chosen SKU, or else one that is in stock, preferably the same. @param {Returnable['lines'][number]} line @param {Record<string, string>} chosen */
 export function replacementOf({ line_id, sku_id, exchanges }, chosen) {

@@ -304,6 +304,46 @@ test('a buyer on a phone appeals against a rejection, then withdraws the request
   await see('This request was withdrawn');
 });
 
+test('an unpaid exchange is refunded without the value of its gift, which the buyer then sends back', async () => {
+  const [tea, dearer, cup] = [await product(), await product(5, 12_000), await product(5, 2_000)];
+  const gifts = [{ sku_id: cup.sku, quantity: 1 }];
+  await api('POST', '/promotions', { code: unique(), type: 'GIFT', gifts, scope: { sku_ids: [tea.sku] } });
+  await visit(WITH_AXE);
+  await signIn();
+  await add(tea);
+  await checkOut();
+  await press(/^Place order/);
+  await press(/^Pay ¥/);
+  await see('We’re packing your order');
+  const ofBuyer = page.url();
+  const { order_no } = await api('POST', `${orderPath()}/ship`, {});
+  const lines = [{ line_id: 1, quantity: 1, exchange_sku_id: dearer.sku }];
+  const { id } = await api('POST', '/aftersales', { order_no, type: 'EXCHANGE', lines, reason: 'Too weak' });
+  for (const [name, body] of Object.entries({ approve: {}, receive: {}, inspect: { disposition: 'GOOD' } }))
+    await api('POST', `/aftersales/${id}/${name}`, body);
+  await see('when you have paid the difference');
+
+  await toConsole('/');
+  await page.getByRole('link', { name: /exchanges? not paid/ }).click();
+  await page.getByRole('link', { name: 'Too weak' }).click();
+  await see('that frees the reserved stock');
+  await step('Refund instead');
+  await dialog().getByText('The buyer gets back').waitFor();
+  await assertAccessible('a refund in a case');
+  await confirm('Refund ¥80.00');
+  assert.equal((await api('GET', `/skus/${dearer.sku}/stock`)).available, 5);
+
+  await page.goto(ofBuyer);
+  await see('We have withheld ¥20.00');
+  await assertAccessible('withheld money');
+  await press('Return free items');
+  await page.getByRole('spinbutton').fill('1');
+  await see('you get ¥20.00 back');
+  await fill('Reason', 'Not needed');
+  await press('Send request');
+  await panel('Request 2').getByText('In review').waitFor();
+});
+
 test('the lists of shipments and cases are accessible on a dark phone', async () => {
   await visit({ ...PHONE, ...WITH_AXE, colorScheme: 'dark' });
   await signIn();

@@ -11,6 +11,7 @@ import {
   REASON_CHARS_MAX,
   replacementOf,
   replacementOptions,
+  takesGiftAlone,
 } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -104,7 +105,7 @@ export function CaseRequest({ returnable, token, onClose, onDone }) {
         <legend>${t('Which items?')}</legend>
         <ul class="records returned">
           ${linesFor(returnable, choice.kind).map(line => html`
-            <${Line} key=${line.line_id} ...${{ line, choice, choose }} />
+            <${Line} key=${line.line_id} ...${{ line, returnable, choice, choose }} />
           `)}
         </ul>
       </fieldset>
@@ -140,8 +141,8 @@ export function CaseRequest({ returnable, token, onClose, onDone }) {
   `;
 }
 
-/** @param {{ line: ReturnType<typeof linesFor>[number], choice: any, choose: (some: object) => void }} props */
-function Line({ line, choice: { kind, units, replacements }, choose }) {
+/** @param {{ line: ReturnType<typeof linesFor>[number], returnable: Returnable, choice: any, choose: (some: object) => void }} props */
+function Line({ line, returnable, choice: { kind, units, replacements }, choose }) {
   const id = line.line_id;
   return html`
     <li>
@@ -150,7 +151,7 @@ function Line({ line, choice: { kind, units, replacements }, choose }) {
         <b dir="auto">${line.name}</b>
         <small class="faint">
           ${line.gift
-            ? kind === 'EXCHANGE'
+            ? takesGiftAlone(returnable, kind)
               ? t('Gift')
               : t('Gift: only together with other items')
             : `${line.max} × ${money(line.unit_value)}`}

@@ -83,6 +83,9 @@ function Order({ first, bank, transfers, methods, regions, countries }) {
   const isUnshipped = order.fulfilment_status === 'UNFULFILLED';
   const canRequest =
     returnable && !returnable.obstacle && kindsFor(returnable).length > 0 && !(isUnshipped && unitsOf(order.lines) === 1);
+  const keepsFreeItem = returnable?.lines?.some(
+    (/** @type {any} */ line) => !line.unit_value.amount && line.shipped + line.unshipped > 0,
+  );
   const canMove = isUnshipped && !isCancelled && order.status !== 'ON_HOLD';
   /** @param {object} address */
   const move = async address => {
@@ -136,6 +139,16 @@ function Order({ first, bank, transfers, methods, regions, countries }) {
         <${Parcels} of=${order.parcels} order=${order} />
       </div>
       <${Refunds} of=${order.refunds} order=${order} />
+      ${canRequest && returnable.withheld && keepsFreeItem && html`
+        <${Notice}
+          text=${t('We have withheld {amount} for free items that your order no longer earns. Return them to get this money.', {
+            amount: money(returnable.withheld),
+          })}>
+          <button type="button" onClick=${() => request(returnable)}>
+            ${t('Return free items')}
+          </button>
+        <//>
+      `}
       <${Failure} of=${problem} />
       <div class="halves-buyer">
         <section>

@@ -321,6 +321,9 @@ export default {
   Reason: '申请原因',
   Back: '返回',
   'Send request': '提交申请',
+  'We have withheld {amount} for free items that your order no longer earns. Return them to get this money.':
+    '订单已不满足赠送条件，我们扣除了赠品价值 {amount}。退回赠品即可取回这笔款项。',
+  'Return free items': '退回赠品',
   'Gift: only together with other items': '赠品：需与其他商品一并退回',
   'Exchange for': '换成',
   Received: '已收货',

@@ -20,6 +20,7 @@ mod settings;
 mod status;
 mod steps;
 mod thresholds;
+mod withholding;
 
 pub use self::{
     case::{

@@ -11,6 +11,7 @@ use super::{
     request::{NewCase, NewCaseLine},
     settings::AftersaleSettings,
     status::CaseStatus,
+    withholding::after_withholding_ms,
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
@@ -50,8 +51,8 @@ impl ReturnWindow {
             (None, Some(due)) if status == OrderStatus::Completed => Some(due.at_ms),
             _ => received_ms(order, settings).map(|ms| ms.saturating_add_unsigned(settings.overtimes().finish_ms)),
         };
-        let after_delivery_ms = after_delivery_ms(order, settings, cases);
-        let until_ms = until_ms.map(|until_ms| after_delivery_ms.map_or(until_ms, |least_ms| until_ms.max(least_ms)));
+        let promised_ms = after_delivery_ms(order, settings, cases).max(after_withholding_ms(order, cases));
+        let until_ms = until_ms.map(|until_ms| promised_ms.map_or(until_ms, |least_ms| until_ms.max(least_ms)));
         // A replacement whose surcharge was refunded can still have goods that the original paid for.
         let obstacle = if status.is_cancelled() && !(is_replacement && order.was_shipped()) {
             Some(CaseObstacle::Cancelled)
@@ -60,7 +61,7 @@ impl ReturnWindow {
         } else if !order.was_shipped() && !order.is_paid() {
             Some(CaseObstacle::NotPaid)
         } else {
-            let is_over = (status == OrderStatus::Closed && after_delivery_ms.is_none())
+            let is_over = (status == OrderStatus::Closed && promised_ms.is_none())
                 || until_ms.is_some_and(|until_ms| until_ms <= now_ms);
             is_over.then_some(CaseObstacle::WindowClosed)
         };

@@ -1,6 +1,6 @@
 //! The amounts and flags that people see before a step are those that the step has.
 
-use super::*;
+use super::{super::provider_bench::pass_minutes, *};
 
 /// Gives a cup at 300 with orders of 2,000.
 async fn offer_gift(bench: &Bench) {
@@ -52,4 +52,31 @@ async fn an_open_case_shows_its_present_amount_and_is_not_approved_at_an_earlier
     assert_eq!(second.step("approve", seen).await.problem(409, "PRICE_CHANGED")["details"]["amount"], money(1_000));
     assert_eq!(preview(&second, "approve", json!({"amount": money(400)})).await.expect(200)["amount"], money(400));
     assert_eq!(second.read().await["status"], "REQUESTED");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_buyer_sees_what_was_withheld_for_a_gift_and_has_time_to_return_it() {
+    let bench = Bench::with_paused_clock().await;
+    configure(&bench, "aftersales", json!({"return_within": "1m"})).await;
+    offer_gift(&bench).await;
+    let gift = json!({"lines": [{"line_id": 2, "quantity": 1}]});
+    for is_late in [false, true] {
+        let bought = Bought::shipped(&bench).await;
+        for step in ["confirm-receipt", "close"] {
+            bought.step(step, json!({})).await.expect(200);
+        }
+        let closed = bought.returnable().await;
+        assert_eq!((&closed["obstacle"], closed.get("withheld")), (&json!("WINDOW_CLOSED"), None));
+        let case = bought.open("RETURN_REFUND", json!({"ignore_window": true})).await;
+        assert_eq!(case.walk("approve receive inspect refund").await["amount"], money(700));
+        check_fields(&bought.returnable().await, json!({"obstacle": null, "withheld": money(300)}));
+        if is_late {
+            pass_minutes(2).await;
+            bought.try_open("RETURN_REFUND", gift.clone()).await.problem(409, "REFUND_WINDOW_CLOSED");
+        } else {
+            let case = bought.open("RETURN_REFUND", gift.clone()).await;
+            assert_eq!(case.walk("approve receive inspect refund").await["amount"], money(300));
+            assert_eq!(bought.returnable().await.get("withheld"), None);
+        }
+    }
 }

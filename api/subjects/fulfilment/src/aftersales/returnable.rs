@@ -33,6 +33,7 @@ pub fn schemas() -> Value {
             ("order_no", string()),
             ("until", or_null(time())),
             ("obstacle", or_null(one_of(&["NOT_PAID", "CANCELLED", "NOT_SHIPPED", "WINDOW_CLOSED"]))),
+            ("withheld?", of("Money")),
             ("lines", list("ReturnableLine")),
         ]),
         "ReturnableLine": object(sku_fields().into_iter().chain([
@@ -55,6 +56,8 @@ struct ReturnableView {
     order_no: String,
     #[serde(flatten)]
     window: ReturnWindow,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<MoneyView>,
     lines: Vec<ReturnableLine>,
 }
 
@@ -112,7 +115,8 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
     }
     let settings = view.aftersale_settings()?;
     let window = ReturnWindow::of(order, &rules.checkout, &settings, call.api.shop.wall_ms());
-    let body = ReturnableView { order_no: id.number(), window, lines };
+    let withheld = orders.last().and_then(|first| first.withheld()).map(MoneyView::from);
+    let body = ReturnableView { order_no: id.number(), window, withheld, lines };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
