@@ -42,6 +42,7 @@ pub fn conflicts(rules: &PricingRules, tree: &dyn CatalogueTree, now_ms: i64) ->
     let found = pairs.filter_map(|((turn_a, a, of_a), (turn_b, b, of_b))| {
         let is_conflict = (turn_a, a.priority) == (turn_b, b.priority)
             && (a.stack_group.is_none() || a.stack_group != b.stack_group)
+            && (a.currency == b.currency || !a.has_amounts() || !b.has_amounts())
             && a.window().overlaps(b.window())
             && (of_a.iter().any(|(sku, path)| b.covers(*sku, path))
                 || of_b.iter().any(|(sku, path)| a.covers(*sku, path)));

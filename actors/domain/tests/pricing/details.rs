@@ -184,6 +184,7 @@ fn promotions_conflict_only_if_nothing_but_their_codes_orders_them() {
         (json!({"needs_coupon": true}), 0),
         (json!({"stack_group": "sale"}), 0),
         (json!({"exclusive": true}), 0),
+        (json!({"currency": "USD"}), 0),
         (json!({"status": "PAUSED"}), 0),
         (json!({"starts_at": "2026-03-31"}), 1),
         (json!({"starts_at": "2026-04-01"}), 0),
