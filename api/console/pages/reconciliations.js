@@ -61,7 +61,7 @@ export default function Reconciliations() {
         views=${[
           { label: t('All'), query: {} },
           { label: t('Needs attention'), query: { status_in: 'DIFFERENCES,AWAITING_FILE,FAILED,UNCONFIRMED' } },
-          { label: t('Books match'), query: { status_in: 'MATCHED' } },
+          { label: t('No open differences'), query: { status_in: 'MATCHED' } },
           { label: t('Day closed'), query: { status_in: 'CLOSED' } },
         ]}
         filters=${[{ ...methodFilter(ONLINE), label: t('Provider') }]}

@@ -123,4 +123,16 @@ describe('providers', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
     assert.ok(result.matched >= 1, `matched ${result.matched}`);
     expectFailures(/400/);
   });
+
+  test('an hour of Alipay without differences is never called a match', async () => {
+    const { id } = await api('POST', '/reconciliations', { provider: 'alipay', window: '1h' });
+    await visit();
+    await signIn();
+    await open(`/reconciliations/${id}`);
+    await see('appear only in tomorrow’s statement');
+    assert.equal(await page.getByText(/books match/i).count(), 0);
+    await open('/reconciliations?status_in=MATCHED&provider=alipay');
+    await see('No differences so far');
+    assert.equal(await page.getByText(/books match/i).count(), 0);
+  });
 });

@@ -325,6 +325,7 @@ export default {
     '当日尚未结束，结果仅供参考，午夜后会重新对账。',
   'The provider collected another amount. Refund it there, then close this payment.':
     '渠道实收金额不符。请在渠道后台退款，然后关闭此笔支付。',
+  'No open differences': '无待处理差异',
   'No differences so far': '暂无差异',
   'Some refunds made in the provider’s dashboard appear only in tomorrow’s statement.':
     '在渠道后台发起的部分退款，要到明天的对账单中才能看到。',
