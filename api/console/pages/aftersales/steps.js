@@ -76,7 +76,7 @@ export function CaseSteps({ one, order, replacement, onDecide }) {
         of=${[...handling(one, mayShip), ...settling(one, awaitsSurcharge)].map(step => ({
           ...step,
           when: step.when !== false && allows(one, step.path),
-          dialog: step.terms && ((/** @type {() => void} */ onClose) => html`<${PayingDialog} id=${one.id} ...${{ step, onClose }} />`),
+          dialog: step.terms && payingDialog(one, step),
         }))}
         path=${`/aftersales/${one.id}`}
         needs="orders:read"
@@ -131,6 +131,9 @@ function Reject({ one, onClose, onReject }) {
  * @typedef {Omit<import('../../components/actions.js').Action, 'when'> & { when?: boolean, terms?: (values: any) => object | false }} Step
  *   A step that decides money has `terms`: the body of its dry run, or false while the form is incomplete.
  */
+
+/** @param {Case} one @param {Step} step @returns {(onClose: () => void) => any} */
+const payingDialog = (one, step) => onClose => html`<${PayingDialog} id=${one.id} ...${{ step, onClose }} />`;
 
 /** @param {Binder} field */
 const message = field => html`<${Text} ...${field('note', t('Message to the buyer'))} />`;

@@ -223,22 +223,23 @@ async fn staff_cannot_use_up_the_appeal_of_a_buyer_alone() {
     bench.write(with(case.request("reject"), &manager)).await.expect(200);
 }
 
+async fn appealed_against<'a>(bench: &'a Bench, person: &str) -> Case<'a> {
+    let case = Bought::shipped(bench).await.open("RETURN_REFUND", json!({})).await;
+    bench.write(with(case.request("reject"), person)).await.expect(200);
+    case.walk("appeal").await;
+    case
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_appeal_ends_unpaid_only_after_a_second_person_has_seen_it() {
     let bench = Bench::start().await;
     let (support, manager) = (bench.signed_in_as("SUPPORT").await, bench.signed_in_as("MANAGER").await);
     let owner = bench.signed_in_as("OWNER").await;
-    let appealed = async || {
-        let case = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
-        bench.write(with(case.request("reject"), &support)).await.expect(200);
-        case.walk("appeal").await;
-        case
-    };
-    bench.write(with(appealed().await.request("cancel"), &support)).await.expect(200);
+    bench.write(with(appealed_against(&bench, &support).await.request("cancel"), &support)).await.expect(200);
     bench.set_up().await;
-    bench.write(with(appealed().await.request("cancel"), &owner)).await.expect(200);
+    bench.write(with(appealed_against(&bench, &support).await.request("cancel"), &owner)).await.expect(200);
     for (way, end, allowed) in [("", "reject", "approve"), ("approve", "close", "buyer-ship")] {
-        let case = appealed().await;
+        let case = appealed_against(&bench, &support).await;
         case.walk(way).await;
         check_fields(
             &bench.send(with(get(&case.path), &support)).await.expect(200),
