@@ -121,7 +121,6 @@ impl AuditRows {
         transaction: &Transaction,
         actor: Actor,
         first_sub: u32,
-        now_ms: i64,
     ) -> Result<()> {
         if transaction.changes.is_empty() || is_passed_on(actor, transaction) {
             return Ok(());
@@ -144,7 +143,7 @@ impl AuditRows {
                 // Few customers have a reset, and parsing the others would slow down their orders.
                 let document = document.filter(|document| document.body.contains("\"password_reset\""));
                 let customer = document.and_then(|document| document.read::<Customer>().ok());
-                customer.is_some_and(|customer| customer.open_reset(now_ms).is_some())
+                customer.is_some_and(|customer| customer.password_reset.is_some())
             }
             _ => false,
         };

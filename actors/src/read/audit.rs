@@ -205,12 +205,24 @@ impl ReadView {
         Ok(actors)
     }
 
-    /// Returns the first payments that a customer has made from the own wallet after the entry `index`,
-    /// up to a time.
+    /// Returns the log index at which staff or a program first reset a customer's password after the
+    /// entry `index`.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn own_wallet_payments(&self, account: AccountId, index: u64, until_ms: i64) -> Result<Vec<Money>> {
+    pub fn next_password_reset(&self, account: AccountId, index: u64) -> Result<Option<u64>> {
+        let (subjects, object) = (vec![AuditSubject::Passwords], Some(account.0));
+        let filter = AuditFilter { actor: None, subjects, object, first_index: index + 1 };
+        let (resets, _) = self.audit_trail(&filter, (self.index(), u32::MAX), PAGE_MAX)?;
+        Ok(resets.items.last().map(|reset| reset.index))
+    }
+
+    /// Returns the first payments that a customer has made from the own wallet after the entry `index`,
+    /// up to the entry `last_index`.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn own_wallet_payments(&self, account: AccountId, index: u64, last_index: u64) -> Result<Vec<Money>> {
         let list = AuditList::Object(account.0);
         let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
         let (mut payments, mut read) = (Vec::new(), 0);
@@ -221,7 +233,7 @@ impl ReadView {
             }
             let record = self.record(listed_place(&row_key)?)?;
             read += 1;
-            if record.time_ms > until_ms || read > WALLET_CHANGES_MAX {
+            if record.index > last_index || read > WALLET_CHANGES_MAX {
                 break;
             }
             if record.origin.is_some_and(|origin| origin.actor == Actor::Customer(account)) {

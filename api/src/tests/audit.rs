@@ -381,6 +381,36 @@ async fn a_reset_password_shows_the_wallet_and_what_was_spent_from_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_mark_and_the_amounts_of_a_reset_outlast_a_new_password_and_end_with_the_next_reset() {
+    let bench = Bench::start().await;
+    let (sku, (customer, _)) = (bench.sku("TEA", 1_000, 9).await, register(&bench).await);
+    bench.write(credit(&customer, 5_000)).await.expect(200);
+    let sign_in = async |password: &Value| {
+        let ask = post("/api/v2/auth/customer/login", json!({"email": "bo@example.com", "password": password}));
+        text(&bench.send(ask.without("authorization")).await.expect(200)["access_token"])
+    };
+    // Returns who may have paid instead of the customer.
+    let pay = async |password: &Value| {
+        let (order, token) = (bench.place(&customer, &[(&sku, 1)]).await.expect(201), sign_in(password).await);
+        bench.write(with(step(&order, "pay", json!({"provider": "balance"})), &token)).await.expect(200);
+        records(&bench, &format!("actor={customer}")).await[0]["password_reset"]["actor"].clone()
+    };
+    let manager = Worker::staff(&bench, "MANAGER").await;
+    let reset = post(&format!("/api/v2/customers/{customer}/reset-password"), json!({}));
+    let (given, chosen) = (manager.send(reset.clone()).await["password"].take(), json!("another long password"));
+    let change = post("/api/v2/auth/customer/password", json!({"current_password": given, "new_password": chosen}));
+    bench.write(with(change, &sign_in(&given).await)).await.expect(200);
+    assert_eq!(pay(&chosen).await, manager.id);
+    let of_manager = format!("topic_in=access&actor={}", manager.id);
+    let amounts = json!([amount("SPENT_SINCE", 1_000), amount("IN_WALLET", 4_000)]);
+    assert_eq!(records(&bench, &of_manager).await[0]["changes"][0]["amounts"], amounts);
+
+    let given = bench.write(reset).await.expect(200)["password"].take();
+    assert_eq!(pay(&given).await, Value::Null);
+    assert_eq!(records(&bench, &of_manager).await[0]["changes"][0]["amounts"], json!([amount("SPENT_SINCE", 1_000)]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_bundle_shows_the_worth_of_its_contents_and_keeps_their_limits() {
     let bench = Bench::start().await;
     let (cheap, dear) = (bench.sku("PIN", 100, 0).await, bench.sku("GOLD", 500_000, 9).await);

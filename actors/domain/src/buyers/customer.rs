@@ -18,9 +18,6 @@ use crate::{
 
 /// Maximum number of addresses in an address book.
 pub const ADDRESSES_MAX: usize = 20;
-/// Time after a reset in which a new password may be that of the person who has reset it, in
-/// milliseconds.
-pub const PASSWORD_WATCH_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -56,13 +53,14 @@ pub struct SavedAddress {
 }
 
 /// A member of staff has received the customer's password, and so can sign in as the customer.
+///
+/// Only the next reset ends this. Whoever knows the password can change it, so a change does not prove
+/// that the customer has the account again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordReset {
     pub by: String,
     pub at: Timestamp,
-    /// Whether the password has changed since.
-    pub is_replaced: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,7 +88,7 @@ pub struct Customer {
     /// [`Registration::code`]
     code: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    password_reset: Option<PasswordReset>,
+    pub password_reset: Option<PasswordReset>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,11 +98,11 @@ pub enum CustomerAction {
     SetPassword {
         password_hash: String,
     },
-    /// [`Self::SetPassword`] by a member of staff.
+    /// [`Self::SetPassword`] by staff or a program.
     ResetPassword {
         password_hash: String,
-        by: String,
-        at: Timestamp,
+        /// `None` for a program.
+        by_staff: Option<PasswordReset>,
     },
     /// Ends all sessions.
     SignOut,
@@ -159,11 +157,6 @@ impl Customer {
 
     pub fn is_guest(&self) -> bool {
         self.registration == Some(Registration::Guest)
-    }
-
-    /// Returns the reset because of which a member of staff may be acting as this customer.
-    pub fn open_reset(&self, now_ms: i64) -> Option<&PasswordReset> {
-        self.password_reset.as_ref().filter(|reset| !reset.is_replaced || now_ms < reset.at.ms() + PASSWORD_WATCH_MS)
     }
 
     pub fn address(&self, id: &str) -> Option<&Address> {
@@ -221,15 +214,11 @@ impl DocumentBody for Customer {
                 let detail = format!("{} has not registered, so it has no password", self.account_id);
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
-            CustomerAction::ResetPassword { password_hash, by, at } => {
+            CustomerAction::ResetPassword { password_hash, by_staff } => {
                 let (customer, verb) = self.perform(CustomerAction::SetPassword { password_hash })?;
-                return Ok((
-                    Self { password_reset: Some(PasswordReset { by, at, is_replaced: false }), ..customer },
-                    verb,
-                ));
+                return Ok((Self { password_reset: by_staff, ..customer }, verb));
             }
             CustomerAction::SetPassword { password_hash } => {
-                self.password_reset = self.password_reset.map(|reset| PasswordReset { is_replaced: true, ..reset });
                 return Ok((Self { password_hash: Some(password_hash), ..self.signed_out() }, "password_changed"));
             }
             CustomerAction::Manage { level: Some(level), .. } if self.is_guest() && !level.is_empty() => {
@@ -267,15 +256,18 @@ mod tests {
     use crate::id::Uid;
 
     #[test]
-    fn a_reset_is_open_while_its_password_is_valid_and_for_30_days_at_least() {
-        let customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
-        let is_open = |customer: &Customer| [1, PASSWORD_WATCH_MS].map(|now_ms| customer.open_reset(now_ms).is_some());
-        assert_eq!(is_open(&customer), [false, false]);
-        let (by, at) = ("stf_1".into(), Timestamp::clamped(0));
-        let (customer, _) =
-            customer.perform(CustomerAction::ResetPassword { password_hash: "a".into(), by, at }).unwrap();
-        assert_eq!(is_open(&customer), [true, true]);
-        let (customer, _) = customer.perform(CustomerAction::SetPassword { password_hash: "b".into() }).unwrap();
-        assert_eq!(is_open(&customer), [true, false]);
+    fn a_reset_by_staff_lasts_until_the_next_reset() {
+        let by = |by: &str| Some(PasswordReset { by: by.into(), at: Timestamp::clamped(0) });
+        let reset = |by_staff| CustomerAction::ResetPassword { password_hash: "a".into(), by_staff };
+        let mut customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
+        for (action, expected) in [
+            (reset(by("stf_1")), by("stf_1")),
+            (CustomerAction::SetPassword { password_hash: "b".into() }, by("stf_1")),
+            (reset(by("stf_2")), by("stf_2")),
+            (reset(None), None),
+        ] {
+            customer = customer.perform(action).unwrap().0;
+            assert_eq!(customer.password_reset, expected);
+        }
     }
 }

@@ -8,10 +8,7 @@ mod session;
 
 pub use self::{
     cart::{Cart, CartAction, CartArea, CartChoice, CartLine, CartStatus, SeenPrice},
-    customer::{
-        ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, PASSWORD_WATCH_MS, PasswordReset, Registration,
-        SavedAddress,
-    },
+    customer::{ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, PasswordReset, Registration, SavedAddress},
     levels::{CustomerLevel, CustomerLevels, LEVELS_MAX},
     request::BuyerRequest,
     session::CustomerSession,

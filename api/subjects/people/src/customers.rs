@@ -33,7 +33,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Account, AccountId, Command, Currency, Uid,
-    buyers::{Customer, CustomerAction, CustomerStatus, Registration},
+    buyers::{Customer, CustomerAction, CustomerStatus, PasswordReset, Registration},
     command::CODE_CHARS_MAX,
     document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
@@ -287,11 +287,11 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     let password = readable_password(&call.secret("password", &id.to_string())?);
     let password_hash = salted_hash(&call, password.clone()).await?;
     let plain = CustomerAction::SetPassword { password_hash: password_hash.clone() };
-    let is_named = matches!(call.principal(), Principal::Staff(_))
-        && call.api.shop.cluster().journal().feature_level() >= AUDIT_LEVEL;
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
-    let named = CustomerAction::ResetPassword { password_hash, by, at };
-    let written = perform(&call, id, &plain, if is_named { &named } else { &plain }).await?;
+    let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
+    let reset = CustomerAction::ResetPassword { password_hash, by_staff };
+    let written =
+        perform(&call, id, &plain, if call.require_level(AUDIT_LEVEL).is_ok() { &reset } else { &plain }).await?;
     Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
 }
 

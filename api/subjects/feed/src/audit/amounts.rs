@@ -6,17 +6,14 @@ use agora_actors::{
     ReadView,
     read::{AuditEvent, AuditRecord, EarlierState},
 };
-use agora_api_base::{
-    request::cursor::now_ms,
-    response::{
-        money::MoneyView,
-        schema::{object, of},
-    },
+use agora_api_base::response::{
+    money::MoneyView,
+    schema::{object, of},
 };
 use agora_domain::{
     AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderStatus, SkuId, Uid,
     aftersales::{Aftersale, InspectedUnits},
-    buyers::{Customer, PASSWORD_WATCH_MS},
+    buyers::Customer,
     document::{DocumentBody, state::parse_body},
     payments::{Reconciliation, Refund},
     pricing::{FlashSale, Promotion},
@@ -302,9 +299,10 @@ fn of_password(rows: &ReadView, account: AccountId, record: &AuditRecord) -> Res
     if !record.origin.is_some_and(|origin| origin.actor.works_for_shop()) {
         return Ok(Vec::new());
     }
-    let until_ms = record.time_ms + PASSWORD_WATCH_MS;
-    let spent = rows.own_wallet_payments(account, record.index, until_ms)?.into_iter().map(|paid| (SpentSince, paid));
-    let wallets = rows.account(account)?.filter(|_| now_ms() <= until_ms).into_iter().flat_map(|one| one.wallets);
+    let next_reset = rows.next_password_reset(account, record.index)?;
+    let spent = rows.own_wallet_payments(account, record.index, next_reset.unwrap_or(u64::MAX))?;
+    let spent = spent.into_iter().map(|paid| (SpentSince, paid));
+    let wallets = rows.account(account)?.filter(|_| next_reset.is_none()).into_iter().flat_map(|one| one.wallets);
     let left = wallets.map(|(currency, wallet)| (InWallet, Money::new(wallet.balance_minor, currency)));
     Ok(spent.chain(left).filter(|(_, amount)| amount.minor > 0).collect())
 }

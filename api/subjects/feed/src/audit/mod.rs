@@ -128,9 +128,7 @@ fn password_reset(
 ) -> ApiResult<Option<PasswordResetView>> {
     let Some(Actor::Customer(account)) = record.origin.map(|origin| origin.actor) else { return Ok(None) };
     let customer = rows.content_as_of::<Customer>(account.0, record.index)?;
-    let Some(reset) = customer.as_ref().and_then(|customer| customer.open_reset(record.time_ms)) else {
-        return Ok(None);
-    };
+    let Some(reset) = customer.and_then(|customer| customer.password_reset) else { return Ok(None) };
     Ok(Some(PasswordResetView { actor: names.view(reset.by.parse().ok())?, time: Time(reset.at.ms()) }))
 }
 
