@@ -18,7 +18,7 @@ use agora_domain::{
     AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
     aftersales::Aftersale,
     buyers::{Cart, Customer},
-    catalogue::{ImportPart, Product, ProductVariant},
+    catalogue::{Category, ImportPart, Product, ProductVariant},
     document::DocumentBody,
     people::Actor,
     pricing::Coupon,
@@ -200,19 +200,24 @@ fn uses_belongings(change: &Change) -> bool {
 }
 
 /// Whether a new content changes what somebody pays for the same goods. Discounts depend on a
-/// product's categories and a customer's level, and a variant with other options sells other goods
-/// at its price.
+/// product's categories, on those above them and on a customer's level, tax on the class and shipping
+/// on the weight. A variant with other options sells other goods at its price.
 fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
     let DocumentEvent::Written { kind, body, .. } = event else { return false };
     let product = |body: &str| Product::parse(body).ok();
     let is_repriced = |(old, new): (Product, Product)| {
-        let is_renamed =
-            |was: &ProductVariant| new.variants.iter().any(|is| is.sku_id == was.sku_id && is.options != was.options);
-        old.category_ids != new.category_ids || old.variants.iter().any(is_renamed)
+        let differs = |was: &ProductVariant| {
+            new.variants
+                .iter()
+                .any(|is| is.sku_id == was.sku_id && (is.options != was.options || is.weight_g != was.weight_g))
+        };
+        old.category_ids != new.category_ids || old.tax_class != new.tax_class || old.variants.iter().any(differs)
     };
+    let parent = |body: &str| Category::parse(body).ok().and_then(|category| category.parent_id);
     let level = |body: &str| Customer::parse(body).ok().and_then(|customer| customer.level);
     before.is_some_and(|before| {
         (*kind == Product::KIND.number && product(before).zip(product(body)).is_some_and(is_repriced))
+            || (*kind == Category::KIND.number && parent(before) != parent(body))
             || (*kind == Customer::KIND.number && level(before) != level(body))
     })
 }

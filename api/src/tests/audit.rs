@@ -543,6 +543,7 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
     let product = bench.write(post("/api/v2/products", new)).await.expect(201);
     let swapped =
         [(0, "L"), (1, "S")].map(|(at, size)| json!({"sku_id": product["variants"][at]["sku_id"], "options": [size]}));
+    let lighter = [0, 1].map(|at| json!({"sku_id": product["variants"][at]["sku_id"], "weight_g": 1}));
     let levels = json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 500}]});
     bench.write(patch("/api/v2/config/levels", 1, levels)).await.expect(200);
     let product = format!("/api/v2/products/{}", text(&product["id"]));
@@ -551,6 +552,8 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
         (&product, json!({"description": "Round"}), false),
         (&product, json!({"category_ids": [category]}), true),
         (&product, json!({"variants": swapped}), true),
+        (&product, json!({"variants": lighter}), true),
+        (&product, json!({"tax_class": "reduced"}), true),
         (&customer, json!({"level": "GOLD"}), true),
         (&customer, json!({"status": "DISABLED"}), false),
     ] {
@@ -558,6 +561,20 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
         bench.write(ask(Method::PATCH, path).json(&change).header("if-match", "*")).await.expect(200);
         assert_eq!(records(&bench, "topic_in=prices").await.len(), count + usize::from(is_listed), "{change}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_moved_category_is_listed_with_the_prices() {
+    let bench = Bench::start().await;
+    let create = async |name: &str| {
+        text(&bench.write(post("/api/v2/categories", json!({"name": name}))).await.expect(201)["id"])
+    };
+    let (sale, tea) = (create("Sale").await, create("Tea").await);
+    let path = format!("/api/v2/categories/{tea}");
+    bench.write(patch(&path, 1, json!({"name": "Green tea"}))).await.expect(200);
+    assert!(records(&bench, "topic_in=prices").await.is_empty());
+    bench.write(post(&format!("{path}/move"), json!({"parent_id": sale}))).await.expect(200);
+    assert_eq!(records(&bench, "topic_in=prices").await[0]["changes"][0]["after"], json!({"parent_id": sale}));
 }
 
 #[tokio::test(flavor = "multi_thread")]
