@@ -5,8 +5,8 @@
 //! over all routes are built from the same table, so they always agree on which routes exist.
 //!
 //! The steps are: trace id, bearer key, limit of requests, query parameters, idempotency key, then the handler; its
-//! result is then converted to an HTTP response. Middleware would spread the same steps over more
-//! places.
+//! result loses the coupon codes that the client may not read, and is converted to an HTTP response.
+//! Middleware would spread the same steps over more places.
 
 use std::{collections::BTreeMap, future::Future, net::IpAddr, sync::Arc, time::Duration};
 
@@ -32,6 +32,7 @@ use tokio::time::Instant;
 use crate::{
     access::{
         auth::{Access, Caller, Principal, key_hash, key_ref},
+        code_masks::mask_result,
         identity::{admit, identify},
         limits::Allowance,
         permissions::{AccessRules, OpenTo},
@@ -726,12 +727,17 @@ async fn run(
         params,
         body: Mutex::new(body),
     };
-    let deadline = call.deadline;
-    let reply = if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {
-        (endpoint.handler)(call).await?
+    let (deadline, requester) = (call.deadline, call.requester);
+    let mut result = if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {
+        (endpoint.handler)(call).await
     } else {
-        Box::pin(handle_revocable(api, endpoint, call)).await?
+        Box::pin(handle_revocable(api, endpoint, call)).await
     };
+    // The endpoints of the cluster have no codes, and must work while the rows cannot be read.
+    if caller.may_be_staff && endpoint.access != Access::Admin {
+        result = Box::pin(mask_result(api, caller, requester, result)).await;
+    }
+    let reply = result?;
     match endpoint.gives.filter(|(schema, _)| endpoint.is_keyed && warnings::can_have(schema)) {
         Some((schema, _)) => Box::pin(warnings::add(api, schema, reply, deadline)).await,
         None => Ok(reply),

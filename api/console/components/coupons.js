@@ -33,12 +33,15 @@ export function CouponBadge({ of }) {
   `;
 }
 
+/** Whether the person may not read a code. @param {string} code */
+export const isMasked = code => code.endsWith('…');
+
 /** @param {{ of: Coupon }} props */
 export function Revoke({ of: { code, status } }) {
   const [asking, ask] = useState(false);
   const title = t('Revoke {code}', { code });
   return html`
-    ${status === 'AVAILABLE' && may('promotions:write') && html`
+    ${status === 'AVAILABLE' && !isMasked(code) && may('promotions:write') && html`
       <${Tool} kind="quiet" icon="ban" label=${title} onClick=${() => ask(true)} />
     `}
     ${asking && html`

@@ -113,6 +113,8 @@ pub struct Caller {
     pub account: Option<AccountId>,
     /// False if [`crate::access::contact_data`] is masked for the client.
     pub sees_contacts: bool,
+    /// True for staff, and for a customer whose password one of them may know.
+    pub may_be_staff: bool,
     pub credential: Credential,
 }
 
@@ -127,6 +129,7 @@ impl Caller {
             permissions: Permissions::NONE,
             account: Some(account),
             sees_contacts: true,
+            may_be_staff: false,
             credential: Credential::Permanent,
         }
     }
@@ -137,7 +140,7 @@ impl Caller {
             Principal::Admin => Role::ClusterAdmin.permissions(),
             _ => Permissions::NONE,
         };
-        Self { principal, permissions, account: None, sees_contacts: true, credential: Credential::Permanent }
+        Self { principal, permissions, account: None, ..Self::ANYONE }
     }
 
     /// Whether the client is a member of the public, and not one of the shop's programs or staff.

@@ -1,82 +1,199 @@
-//! Hides the printed codes that a buyer has entered in a cart from staff, who could spend them.
+//! Hides printed coupon codes from staff who could spend them.
+//!
+//! A printed code is worth money to anybody who reads it, until it belongs to an account that is not
+//! a guest's: anybody can enter a guest's e-mail address. Its status does not matter, because a coupon
+//! can become available again.
+//!
+//! Every JSON response and every problem passes through [`mask_result`], so handlers need not know
+//! where a code can appear. Only tables, which are streams, mask their own cells.
 
-use std::{cmp::Reverse, sync::Arc};
+use std::sync::Arc;
 
-use agora_actors::ShopRules;
-use agora_domain::pricing::Coupon;
+use agora_actors::{ReadView, ShopRules};
+use agora_domain::{
+    buyers::Customer,
+    people::{Permission, Requester},
+    pricing::Coupon,
+};
 use serde_json::{Value, json};
 
 use crate::{
-    access::readers::sees_unused_codes,
+    access::auth::Caller,
     endpoint::Call,
-    response::problem::{ApiResult, Details, Problem},
+    response::{
+        problem::{ApiResult, Details, Problem, WasApplied},
+        reply::Reply,
+    },
+    state::ApiState,
 };
 
-/// Masks printed codes for a client that may not read them.
-pub struct CodeMasks(Arc<ShopRules>);
+/// Names of the fields with codes as buyers have typed them.
+const TYPED_FIELDS: [&str; 3] = ["coupon_code", "coupon_codes", "invalid_coupons"];
+
+/// Masks printed codes for a client that may not read all of them.
+pub struct CodeMasks {
+    rules: Arc<ShopRules>,
+    rows: ReadView,
+    /// The client's name in [`Coupon::printed_by`], if it may read the codes that it has printed.
+    printer: Option<String>,
+}
 
 impl CodeMasks {
-    /// Returns `None` if the client may read all codes.
+    /// Returns `None` if no code is hidden from the client. Call it after reading what it will mask, so
+    /// that it knows all those coupons.
     ///
     /// # Errors
-    /// 500 when the rules cannot be read.
+    /// 500 and 503 when the rows cannot be read.
     pub fn of(call: &Call) -> ApiResult<Option<Self>> {
-        Ok(if sees_unused_codes(call.caller) { None } else { Some(Self(call.api.shop.rules()?)) })
+        Self::new(&call.api, call.caller, call.requester())
     }
 
-    /// Masks the `coupon_codes` of a cart wherever it repeats them.
-    pub fn mask_cart(&self, cart: &mut Value) {
-        let entered = cart["coupon_codes"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        replace(&self.masks(entered), cart);
+    fn new(api: &ApiState, caller: Caller, requester: Requester) -> ApiResult<Option<Self>> {
+        if !caller.may_be_staff {
+            return Ok(None);
+        }
+        let (rows, rules) = (api.shop.read_local()?, api.shop.rules()?);
+        let supervised = rows.approval_rules(&rules, requester)?.supervised_name();
+        let may_print = caller.permissions.has(Permission::PromotionsWrite);
+        if rules.pricing.set().batches.is_empty() || (may_print && supervised.is_none()) {
+            return Ok(None);
+        }
+        Ok(Some(Self { rules, rows, printer: supervised.filter(|_| may_print) }))
     }
 
-    /// Masks the codes of a cart in the rejection of its checkout. A stored rejection may also name
-    /// codes that have left the cart since.
-    pub fn mask_problem(&self, entered: &[String], problem: &mut Problem) {
-        let mut details = json!(problem.details);
-        let coupons = details["invalid_coupons"].as_array().into_iter().flatten().chain([&details]);
-        let named = coupons.filter_map(|coupon| coupon["code"].as_str());
-        let masks = self.masks(named.chain(entered.iter().map(String::as_str)));
-        for (code, mask) in &masks {
-            problem.detail = problem.detail.replace(code, mask).into();
+    /// Returns the mask of a coupon's code, if it is hidden.
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn of_coupon(&self, coupon: &Coupon) -> ApiResult<Option<String>> {
+        if !coupon.is_printed() || (self.printer.is_some() && self.printer == coupon.printed_by) {
+            return Ok(None);
         }
-        if problem.details.is_some() && !masks.is_empty() {
-            replace(&masks, &mut details);
-            problem.details = Some(Box::new(Details::Coded(details)));
+        let is_usable = match coupon.customer_id {
+            Some(owner) => self.rows.content::<Customer>(owner.0)?.is_some_and(|customer| customer.is_guest()),
+            None => true,
+        };
+        Ok(is_usable.then(|| format!("{}-…", coupon.batch)))
+    }
+
+    /// Returns the mask of a code that a buyer has typed, if it is hidden.
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn of_typed(&self, typed: &str) -> ApiResult<Option<String>> {
+        if let Some(coupon) = self.coupon(typed)? {
+            return self.of_coupon(&coupon);
         }
+        let set = self.rules.pricing.set();
+        let batches = set.batches.values().map(|batch| batch.code.as_str());
+        let known = batches.chain(set.promotions.values().map(|promotion| promotion.code.as_str()));
+        Ok(Coupon::masked_code(&Coupon::normal_code(typed), known))
+    }
+
+    /// Returns a text with masks for the whole codes in it, if any of them is hidden.
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn of_text(&self, text: &str) -> ApiResult<Option<String>> {
+        let mut masked: Option<String> = None;
+        let words = text.split(|one: char| !one.is_ascii_alphanumeric() && one != '-' && one != '_');
+        for word in words.filter(|word| Coupon::has_printed_form(word)) {
+            let Some(coupon) = self.coupon(word)? else { continue };
+            if let Some(mask) = self.of_coupon(&coupon)? {
+                masked = Some(masked.as_deref().unwrap_or(text).replace(word, &mask));
+            }
+        }
+        Ok(masked)
     }
 
     /// Replaces the masks that a client has sent back with the stored codes. Equal masks stand for
     /// their codes in order.
-    pub fn unmask(&self, sent: &mut [String], stored: &[String]) {
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn unmask(&self, sent: &mut [String], stored: &[String]) -> ApiResult<()> {
         for code in stored {
-            let Some(mask) = self.mask(code) else { continue };
+            let Some(mask) = self.of_typed(code)? else { continue };
             if let Some(place) = sent.iter_mut().find(|one| **one == mask) {
                 place.clone_from(code);
             }
         }
+        Ok(())
     }
 
-    fn mask(&self, code: &str) -> Option<String> {
-        Coupon::masked_code(code, self.0.pricing.set().batches.values().map(|batch| batch.code.as_str()))
+    fn coupon(&self, code: &str) -> ApiResult<Option<Coupon>> {
+        let Some(document) = self.rows.document_by_code::<Coupon>(&Coupon::normal_code(code))? else { return Ok(None) };
+        Ok(Some(document.read()?))
     }
 
-    /// Returns codes with their masks, the longest first, because one code may contain another.
-    fn masks<'a>(&self, codes: impl Iterator<Item = &'a str>) -> Vec<(String, String)> {
-        let mut masks: Vec<_> = codes.filter_map(|code| Some((code.to_owned(), self.mask(code)?))).collect();
-        masks.sort_by_key(|(code, _)| Reverse(code.len()));
-        masks
+    /// Returns whether anything was masked.
+    fn mask_json(&self, body: &mut Value) -> ApiResult<bool> {
+        let (mut pending, mut is_masked) = (vec![(body, false)], false);
+        while let Some((value, is_typed)) = pending.pop() {
+            match value {
+                Value::String(text) => {
+                    let masked = if is_typed { self.of_typed(text)? } else { self.of_text(text)? };
+                    if let Some(masked) = masked {
+                        *text = masked;
+                        is_masked = true;
+                    }
+                }
+                Value::Array(items) => pending.extend(items.iter_mut().map(|item| (item, is_typed))),
+                Value::Object(fields) => pending.extend(fields.iter_mut().map(|(name, field)| {
+                    (field, TYPED_FIELDS.contains(&name.as_str()) || (is_typed && name == "code"))
+                })),
+                Value::Null | Value::Bool(_) | Value::Number(_) => {}
+            }
+        }
+        Ok(is_masked)
+    }
+
+    async fn mask_reply(&self, mut reply: Reply) -> ApiResult<Reply> {
+        if !reply.is_json() {
+            return Ok(reply);
+        }
+        let bytes = reply.take_body().await?;
+        let mut body: Value = serde_json::from_slice(&bytes).map_err(Problem::storage)?;
+        Ok(if self.mask_json(&mut body)? { reply.with_body(body.to_string()) } else { reply.with_body(bytes) })
+    }
+
+    fn mask_problem(&self, problem: &mut Problem) -> ApiResult<()> {
+        let mut details = json!(problem.details);
+        // The detail names only the first invalid coupon.
+        if let Some(typed) = details["invalid_coupons"][0]["code"].as_str()
+            && let Some(mask) = self.of_typed(typed)?
+        {
+            problem.detail = problem.detail.replace(typed, &mask).into();
+        }
+        if let Some(masked) = self.of_text(&problem.detail)? {
+            problem.detail = masked.into();
+        }
+        if self.mask_json(&mut details)? {
+            problem.details = Some(Box::new(Details::Coded(details)));
+        }
+        Ok(())
     }
 }
 
-fn replace(masks: &[(String, String)], value: &mut Value) {
-    let mut pending = vec![value];
-    while let Some(value) = pending.pop() {
-        match value {
-            Value::String(text) => masks.iter().for_each(|(code, mask)| *text = text.replace(code, mask)),
-            Value::Array(items) => pending.extend(items),
-            Value::Object(fields) => pending.extend(fields.values_mut()),
-            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+/// Masks the codes in the result of a handler.
+///
+/// # Errors
+/// The handler's problem, and 500 or 503 when the rows cannot be read.
+pub(crate) async fn mask_result(
+    api: &ApiState,
+    caller: Caller,
+    requester: Requester,
+    result: ApiResult<Reply>,
+) -> ApiResult<Reply> {
+    // The handler may have written something.
+    let unknown = |problem: Box<Problem>| Box::new(Problem { applied: WasApplied::Unknown, ..*problem });
+    match (CodeMasks::new(api, caller, requester), result) {
+        (Ok(None), result) => result,
+        (Ok(Some(masks)), Ok(reply)) => masks.mask_reply(reply).await.map_err(unknown),
+        (Ok(Some(masks)), Err(mut problem)) => {
+            masks.mask_problem(&mut problem).map_err(unknown)?;
+            Err(problem)
         }
+        (Err(problem), _) => Err(unknown(problem)),
     }
 }

@@ -85,11 +85,12 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
         let (permissions, sees_contacts) = (staff.role.permissions(), staff.role != Role::Support);
         let account = staff.account_id;
         let credential = Credential::StaffSession { id: session, role: staff.role, account };
-        return Ok(Caller { principal: Principal::Staff(id), permissions, account, sees_contacts, credential });
+        let principal = Principal::Staff(id);
+        return Ok(Caller { principal, permissions, account, sees_contacts, may_be_staff: true, credential });
     }
-    if let Some((session, (id, _))) = signed_in::<Customer>(api, token).await? {
-        let credential = Credential::CustomerSession(session);
-        return Ok(Caller { credential, ..Caller::buyer(Principal::Customer(AccountId(id))) });
+    if let Some((session, (id, customer))) = signed_in::<Customer>(api, token).await? {
+        let (credential, may_be_staff) = (Credential::CustomerSession(session), customer.password_reset.is_some());
+        return Ok(Caller { may_be_staff, credential, ..Caller::buyer(Principal::Customer(AccountId(id))) });
     }
     if let Some(cart) = api.tokens.carts.open(token) {
         return Ok(Caller::buyer(Principal::GuestCart(cart)));
@@ -113,7 +114,7 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     }
     let permissions = Permissions::of(&key.permissions);
     let (principal, credential) = (Principal::Program(id.uid()), Credential::Key(id.uid()));
-    Ok(Caller { principal, permissions, account: key.account_id, sees_contacts: true, credential })
+    Ok(Caller { principal, permissions, account: key.account_id, sees_contacts: true, may_be_staff: false, credential })
 }
 
 async fn key_now(api: &ApiState, id: DocumentId<ApiKey>) -> ApiResult<Option<ApiKey>> {

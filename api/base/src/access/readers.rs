@@ -8,13 +8,12 @@ use agora_domain::{
     document::{DocumentBody, DocumentRules, KINDS},
     media::MediaFile,
     people::{AuditTopic, Permission},
-    pricing::Coupon,
 };
 
 use AuditTopic::{Access, Catalog, Customers, Money, Orders, Prices, Settings, SignIns, Stock};
 use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRead};
 
-use crate::access::auth::{Caller, Principal};
+use crate::access::auth::Caller;
 
 /// Returns the lists of the audit trail that belong to a topic.
 pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
@@ -30,12 +29,6 @@ pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
     };
     let kinds = KINDS.iter().filter(move |rules| rules.kind.audit_topic == topic);
     kinds.map(|rules| AuditSubject::Documents(rules.kind.number)).chain(own.iter().copied())
-}
-
-/// Whether a reader of coupons also gets the printed codes that belong to nobody yet. They are worth
-/// money, so among staff only those do who can print them.
-pub fn sees_unused_codes(caller: Caller) -> bool {
-    !matches!(caller.principal, Principal::Staff(_)) || caller.permissions.has(Permission::PromotionsWrite)
 }
 
 /// Whether a client may read the data of an event.
@@ -55,22 +48,15 @@ pub fn may_read(caller: Caller, change: &Change) -> bool {
                 Some(("sku" | "unlisted", _)) => has(CatalogRead),
                 // The code is the hash of a picture, which may be a buyer's photo.
                 Some(("file", _)) => has(CatalogRead) && has(OrdersRead),
-                Some(("coupon", _)) if !sees_unused_codes(caller) => false,
                 Some((kind, _)) => KINDS.iter().any(|rules| rules.kind.name == kind && has(rules.kind.read_permission)),
                 None => false,
             }
         }
-        Change::Document(_, event) if !sees_unused_codes(caller) && is_unused_code(event) => false,
         Change::Document(_, event) if is_photo(event) => has(OrdersRead),
         Change::Document(_, event) => {
             DocumentRules::find(event.kind()).is_some_and(|rules| has(rules.kind.read_permission))
         }
     }
-}
-
-fn is_unused_code(event: &DocumentEvent) -> bool {
-    let DocumentEvent::Written { kind, body, .. } = event else { return false };
-    *kind == Coupon::KIND.number && !Coupon::parse(body).is_ok_and(|one| one.customer_id.is_some())
 }
 
 /// Whether an event writes the file of a photo that a buyer has sent.

@@ -123,6 +123,13 @@ impl Reply {
         Self { body: body.into(), ..self }
     }
 
+    /// Whether the body is JSON that a handler has made.
+    pub fn is_json(&self) -> bool {
+        self.content_type == "application/json"
+            && self.headers.is_none()
+            && self.status != Success::NotModified.status()
+    }
+
     pub fn log_index(&self) -> Option<u64> {
         self.log_index
     }

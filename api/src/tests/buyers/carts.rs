@@ -184,9 +184,9 @@ async fn only_printed_codes_are_masked_and_staff_can_send_the_masks_back() {
     let ([one, two], manager) = (printed_codes(&bench, &public).await, bench.signed_in_as("MANAGER").await);
     let (buyer, _) = Shopper::customer(&bench, "bo@example.com").await;
     for (entered, shown) in [
-        (json!([public[0], public[1], "NOSUCHCODEINTHISSHOP"]), None),
+        (json!([public[0], public[1], "NOSUCH"]), None),
         (json!([one, public[0], two]), Some(json!(["CARD-…", public[0], "CARD-…"]))),
-        (json!([one[..one.len() - 2], one, two[1..]]), Some(json!(["CARD-…", "CARD-…", "ARD-…"]))),
+        (json!([one[..one.len() - 2], one, two[1..]]), Some(json!(["CARD-…", "CARD-…", "…"]))),
     ] {
         buyer.send(change(&buyer.cart, json!({"coupon_codes": entered}))).await.expect(200);
         let seen = bench.send(with(get(&buyer.cart), &manager)).await.expect(200)["coupon_codes"].take();

@@ -4,6 +4,7 @@ mod carts;
 mod checkout;
 mod customers;
 mod limits;
+mod printed_codes;
 mod promotion_limits;
 
 use super::{sign_in::with, *};

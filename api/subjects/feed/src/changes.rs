@@ -17,7 +17,6 @@ use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
     access::{
         auth::{Access, Caller},
-        code_masks::CodeMasks,
         readers::may_read,
         revocation,
     },
@@ -36,7 +35,6 @@ use agora_api_orders::orders::{describe_order, order_event_types};
 use agora_api_stock::stock::describe_movement;
 use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
-    buyers::Cart,
     claim::{self, SKU_CODES},
     document::{DocumentBody, DocumentRules, KINDS, hide_secrets},
     people::{Actor, Permission},
@@ -232,7 +230,7 @@ impl Wanted {
 
     /// Appends events of the requested types to a page, and moves `after` past the entries that
     /// were read. Returns true when the page is full and entries are left. Entries are never split.
-    fn take(&mut self, items: Vec<FeedItem>, masks: Option<&CodeMasks>, page: &mut Vec<EventView>) -> bool {
+    fn take(&mut self, items: Vec<FeedItem>, page: &mut Vec<EventView>) -> bool {
         for item in items {
             if page.len() >= self.limit && item.index != self.after {
                 return true;
@@ -241,10 +239,7 @@ impl Wanted {
             if self.actor.is_some() && self.actor != item.fact.origin.map(|origin| origin.actor) {
                 continue;
             }
-            let mut event = event(item, self.caller);
-            if let Some(masks) = masks.filter(|_| event.aggregate == Cart::KIND.name) {
-                masks.mask_cart(&mut event.data);
-            }
+            let event = event(item, self.caller);
             if self.types.is_empty() || self.types.contains(&event.kind) {
                 page.push(event);
             }
@@ -306,7 +301,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         applied.mark_unchanged();
         let view = call.view(Reading::Many).await?;
         revocation::check(&view, call.caller.credential)?;
-        let body = page(&call, &view, lineage, &mut wanted).await?;
+        let body = page(&view, lineage, &mut wanted).await?;
         let has_something = !body.data.is_empty() || body.next_after < body.head_index;
         if has_something || wanted.events_left == 0 || Instant::now() >= until {
             return Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()));
@@ -372,7 +367,7 @@ fn other_history(
 /// Reads the feed from `wanted.after`, which moves past the entries that were read, up to the last
 /// applied one. Stops at the first events of the requested types, at the end of the feed, or when
 /// `wanted.events_left` is used up.
-async fn page(call: &Call, view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
+async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
     let head_index = view.index();
     let oldest = view.feed_oldest()?;
     if wanted.after.saturating_add(1) < oldest && is_cut(view, oldest)? {
@@ -380,12 +375,12 @@ async fn page(call: &Call, view: &ReadView, lineage: u128, wanted: &mut Wanted) 
     }
     // Most events of a filtered feed are skipped, so it is read in large steps.
     let step = if wanted.is_filtered() { EVENTS_MAX } else { wanted.limit };
-    let (mut data, masks) = (Vec::new(), CodeMasks::of(call)?);
+    let mut data = Vec::new();
     loop {
         let items = view.feed(wanted.after, step)?;
         let is_last = items.len() < step;
         wanted.events_left = wanted.events_left.saturating_sub(items.len());
-        let is_full = wanted.take(items, masks.as_ref(), &mut data);
+        let is_full = wanted.take(items, &mut data);
         if is_last && !is_full {
             // The last page also skips entries without events, such as a leader's first entry or a
             // checkpoint.

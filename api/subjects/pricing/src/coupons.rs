@@ -2,7 +2,7 @@
 
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
-    access::{auth::Access, permissions::OpenTo, readers::sees_unused_codes},
+    access::{auth::Access, permissions::OpenTo},
     documents::{
         self, DocumentView,
         forms::{
@@ -24,7 +24,6 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, body, boolean, id, label, object, one_of, or_null, string, text, time},
     },
-    shared::approvals::approval_rules,
 };
 use agora_domain::{
     AccountId, Command, Document, Uid,
@@ -129,21 +128,11 @@ struct CouponRevocationBody {
 }
 
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
-fn show(call: &Call, rows: &ReadView, document: &Document) -> ApiResult<Value> {
+fn show(call: &Call, document: &Document) -> ApiResult<Value> {
     let mut coupon: Coupon = document.read()?;
     coupon.status = coupon.status_at(now_ms());
     coupon.revoke_reason.take_if(|_| call.caller.account.is_some());
-    if coupon.customer_id.is_none() && !may_read_unused(call, rows, &coupon)? {
-        coupon.code = format!("{}-…", coupon.batch);
-    }
     Ok(json!(DocumentView::with(coupon, document, document.index)))
-}
-
-/// Reading leaves no record, so staff who need a second person read only the codes that they
-/// printed.
-fn may_read_unused(call: &Call, rows: &ReadView, coupon: &Coupon) -> ApiResult<bool> {
-    let person = approval_rules(call, rows)?.supervised_name();
-    Ok(sees_unused_codes(call.caller) && (person.is_none() || person == coupon.printed_by))
 }
 
 fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
@@ -190,15 +179,15 @@ async fn list_coupons(call: &Call, owner: Option<AccountId>) -> ApiResult<Reply>
         (None, Some(batch)) => Coupon::of_batch(batch),
         (None, None) => ListKey::ALL,
     };
-    documents::page::<Coupon, _>(call, key, |rows, document| {
-        Ok(Some(show(call, rows, document)?).filter(|coupon| has_status(coupon, &statuses)))
+    documents::page::<Coupon, _>(call, key, |_, document| {
+        Ok(Some(show(call, document)?).filter(|coupon| has_status(coupon, &statuses)))
     })
     .await
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
-    let body = show(&call, &rows, &find(&call, &rows)?)?;
+    let body = show(&call, &find(&call, &rows)?)?;
     Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
 }
 

@@ -150,22 +150,26 @@ impl Coupon {
         format!("{batch_code}-{}", &text[text.len() - RANDOM_CHARS..])
     }
 
-    /// Returns the harmless beginning of an entered code, if it is a printed one. Few guesses would
-    /// correct a typing error, so either its form or the code of its batch is enough.
-    pub fn masked_code<'a>(entered: &str, batch_codes: impl Iterator<Item = &'a str> + Clone) -> Option<String> {
-        let letters = |code: &str| code.chars().filter(char::is_ascii_alphanumeric).collect::<String>();
-        let typed = letters(entered);
-        let is_secret = |rest: &str| rest.len() >= 2 * RANDOM_CHARS - 2;
-        if !is_secret(&typed) || batch_codes.clone().any(|batch| Self::is_public_or_claimed(entered, batch)) {
+    /// Whether its code was printed, and so is secret.
+    pub fn is_printed(&self) -> bool {
+        !Self::is_public_or_claimed(&self.code, &self.batch)
+    }
+
+    /// Whether a word ends like a printed code.
+    pub fn has_printed_form(word: &str) -> bool {
+        let mut parts = word.rsplit('-').map(str::len);
+        parts.next() == Some(RANDOM_CHARS) && parts.next() == Some(RANDOM_CHARS) && parts.next().is_some()
+    }
+
+    /// Returns the harmless beginning of an entered code that no coupon has, unless all of it is
+    /// harmless. A printed code can be mistyped in any way, so only short and `known` codes are.
+    pub fn masked_code<'a>(entered: &str, known: impl Iterator<Item = &'a str>) -> Option<String> {
+        let starts: Vec<&str> = known.filter(|code| entered.starts_with(code)).collect();
+        let is_short = entered.chars().filter(|one| one.is_alphanumeric()).count() < RANDOM_CHARS;
+        if is_short || starts.iter().any(|start| Self::is_public_or_claimed(entered, start)) {
             return None;
         }
-        let batches = batch_codes.filter(|batch| typed.strip_prefix(&letters(batch)).is_some_and(is_secret));
-        let parts: Vec<&str> = entered.split('-').collect();
-        let start = batches.max_by_key(|batch| batch.len()).or(match parts[..] {
-            [start, .., one, two] if one.len() == RANDOM_CHARS && two.len() == RANDOM_CHARS => Some(start),
-            _ => None,
-        })?;
-        Some(format!("{start}-…"))
+        Some(starts.iter().max_by_key(|start| start.len()).map_or_else(|| "…".to_owned(), |start| format!("{start}-…")))
     }
 
     fn is_public_or_claimed(code: &str, batch_code: &str) -> bool {

@@ -2,7 +2,7 @@
 
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
-    access::{auth::Principal, code_masks::CodeMasks},
+    access::auth::Principal,
     endpoint::Call,
     response::{
         money::MoneyView,
@@ -165,9 +165,6 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         destination: cart.destination,
         shipping_method_id: cart.shipping_method_id,
     };
-    let Some(masks) = CodeMasks::of(call)? else { return Ok(Reply::json(success, &body)) };
-    let mut body = json!(body);
-    masks.mask_cart(&mut body);
     Ok(Reply::json(success, &body))
 }
 

@@ -208,7 +208,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     for pair in requested.iter_mut().zip(&mut choices) {
         if let (CartChoice::CouponCodes(sent), CartChoice::CouponCodes(codes)) = pair {
             if let Some(masks) = &masks {
-                masks.unmask(codes, &cart.coupon_codes);
+                masks.unmask(codes, &cart.coupon_codes)?;
             }
             remove_repeats(sent);
             remove_repeats(codes);

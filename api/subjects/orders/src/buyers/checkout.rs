@@ -20,6 +20,7 @@ use agora_api_base::{
         schema::{body, filled_text, id, money, of, string, text},
     },
     shared::{
+        approvals::approval_rules,
         buyers::cart_access::{StoredCart, check_not_disabled, guest_with},
         postal_address::AddressBody,
     },
@@ -143,14 +144,9 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
         // The leader rejects this command, unless it has the outcome of an earlier attempt.
         command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
     };
-    let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)?;
-    let masks = CodeMasks::of(&call)?;
-    let written = call.write_under(key, command).await.map_err(|mut problem| {
-        if let Some(masks) = masks {
-            masks.mask_problem(&cart.coupon_codes, &mut problem);
-        }
-        problem
-    })?;
+    // The token would show the order with its codes.
+    let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !has_hidden_code(&call, &cart)?;
+    let written = call.write_under(key, command).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body = CartOrderView { order: OrderView::for_buyer(order, call.language), order_token };
@@ -158,9 +154,19 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     Ok(reply.version(order.version()).written(written.index, written.replayed))
 }
 
+fn has_hidden_code(call: &Call, cart: &Cart) -> ApiResult<bool> {
+    let Some(masks) = CodeMasks::of(call)? else { return Ok(false) };
+    cart.coupon_codes.iter().try_fold(false, |found, code| Ok(found || masks.of_typed(code)?.is_some()))
+}
+
 /// Combines the request with the cart, and checks the result.
 async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutChoices) -> ApiResult<Purchase> {
     call.check_public()?;
+    // Staff choose the buyer and the address, so they could spend the code without reading it.
+    if has_hidden_code(call, cart)? && approval_rules(call, view)?.needs_second_person() {
+        let detail = "the cart has a coupon code that you may not read: remove it, or let the buyer check out";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
     let in_cart = purchase_of(cart);
     let mut purchase = Purchase {
         account: in_cart.account,

@@ -3,7 +3,7 @@
 use std::io;
 
 use agora_api_base::{
-    access::auth::Caller,
+    access::{auth::Caller, code_masks::CodeMasks},
     endpoint::Call,
     request::headers::Reading,
     response::{
@@ -145,7 +145,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     if let Some(text) = text {
         query.text = Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names)).await?.0);
     }
-    let caller = call.caller;
+    let (caller, masks) = (call.caller, CodeMasks::of(&call)?);
     download(&call, rows, "orders", format, move |rows, output| {
         let omitted = usize::from(!has_details) * DETAIL_COLUMNS
             + usize::from(!has_refunds) * REFUND_COLUMNS
@@ -158,6 +158,8 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
             let (page, last) = rows.find_orders(ids, newest_first, PAGE, matches).map_err(io::Error::other)?;
             for order in &page.items {
                 let customer = if has_names { rows.account(order.account).map_err(io::Error::other)? } else { None };
+                let masked = masks.as_ref().map_or(Ok(None), |masks| masks.of_text(&order.note));
+                let note = masked.map_err(|problem| io::Error::other(problem.detail.into_owned()))?;
                 for (at, line) in order.lines.iter().enumerate() {
                     let mut cells = vec![
                         order.id.number(),
@@ -172,7 +174,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                         line.total.major().to_string(),
                         order.total.major().to_string(),
                         order.total.currency.to_string(),
-                        order.note.clone(),
+                        note.as_ref().unwrap_or(&order.note).clone(),
                     ];
                     if has_details {
                         cells.extend(details(caller, order, at, line));

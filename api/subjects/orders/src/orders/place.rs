@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use agora_actors::Written;
+use agora_actors::{Consistency, Written};
 use agora_api_base::{
-    access::permissions::OpenTo,
+    access::{code_masks::CodeMasks, identity, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
     request::{body::parse, check::Check, fields::Object},
     response::{
@@ -20,7 +20,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Answer, Command, ItemAnswer,
+    Answer, Command, ItemAnswer, Order,
     command::BATCH_ORDERS_MAX,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
@@ -175,7 +175,17 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
         shipping_method: check.shipping_method("", given.shipping_method_id),
         expected_total: check.expected_total("", given.expected_total),
     };
-    let written = call.write(Command::Purchase(PurchaseRequest::Edit(Box::new(check.done(Some(edit))?)))).await?;
+    let mut edit = check.done(Some(edit))?;
+    let command = |edit| Command::Purchase(PurchaseRequest::Edit(Box::new(edit)));
+    // The fingerprint has the masks, because a retry may find other codes in the order.
+    let key = call.key(&command(edit.clone()))?;
+    if let Some(sent) = edit.coupon_codes.as_mut().filter(|_| call.caller.may_be_staff) {
+        let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.order(order)?;
+        let applied = stored.iter().filter_map(Order::bill).flat_map(|bill| &bill.promotions);
+        let codes: Vec<String> = applied.filter_map(|promotion| promotion.coupon_code.clone()).collect();
+        CodeMasks::of(&call)?.map_or(Ok(()), |masks| masks.unmask(sent, &codes))?;
+    }
+    let written = call.write_under(key, command(edit)).await?;
     show_written(&call, Success::Ok, &written)
 }
 
