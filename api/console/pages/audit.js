@@ -14,6 +14,7 @@ import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { differences, fieldName, shortText, valueText } from './audit/values.js';
 import { iconOf, names, pageOf } from './changes/events.js';
+import { offerText } from './promotion/types.js';
 
 /** @typedef {import('../types').AuditRecord} AuditRecord */
 /** @typedef {import('../types').AuditChange} Change */
@@ -80,6 +81,12 @@ function amountsOf(changes) {
   return [...sums.values()].map(({ kind, amount }) => [amountNames()[kind], money(amount)]);
 }
 
+/** Returns the number and the value of new coupons, as pairs of a label and a value. @param {AuditRecord['coupons']} coupons */
+const couponFigures = coupons => [
+  ...(coupons ? [[t('Coupons issued'), `${number(coupons.count)} × ${offerText(coupons.promotion)}`]] : []),
+  ...(coupons?.worth ? [[t('Worth at most'), money(coupons.worth)]] : []),
+];
+
 /** Returns the change that names a record. @param {AuditRecord} record */
 const headline = ({ changes }) =>
   HEADLINES.map(kind => changes.find(change => change.aggregate === kind)).find(Boolean) ?? changes[0];
@@ -117,9 +124,9 @@ const shortValue = (value, path) =>
   path.at(-1) === 'category_ids' ? html`<${Value} value=${value} path=${path} />` : shortText(value, path);
 
 /** The most telling values of a record, each in one line. @param {AuditRecord} record */
-function summary({ changes }) {
+function summary({ changes, coupons }) {
   const rows = changes.flatMap(change => differences(change).map(row => ({ ...row, isNew: !change.before })));
-  const amounts = amountsOf(changes).slice(0, VALUES_SHOWN);
+  const amounts = [...couponFigures(coupons), ...amountsOf(changes)].slice(0, VALUES_SHOWN);
   // The name of the event tells the first status.
   const shown = rows
     .filter(row => !row.isNew || row.path[0] !== 'status')
@@ -246,6 +253,7 @@ function RecordDialog({ record, onClose }) {
             [t('Who'), person ?? t('Not recorded')],
             [t('When'), time(record.time, { dateStyle: 'long', timeStyle: 'medium' })],
             reset && [t('Password reset by staff'), `${actorName(reset)} · ${time(reset.time, { dateStyle: 'long' })}`],
+            ...couponFigures(record.coupons),
             address && [t('IP address'), html`<span class="mono">${address}</span>`],
             [t('Log entry'), html`<${Index} of=${record.log_index} />`],
           ]}

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use serde_json::{Value, json};
 
 use super::{
-    Ask, Bench, get, order, patch, post,
+    Ask, Bench, get, money, order, patch, post,
     rules::{check_fields, check_invalid, create, delete, promotion},
     sign_in::with,
     text,
@@ -192,5 +192,31 @@ async fn with_four_eyes_staff_read_only_the_codes_that_they_have_printed() {
     for (token, shown) in [(&marketing, [false, true]), (&owner, [true, true])] {
         let page = bench.send(with(get("/api/v2/coupons"), token)).await.expect(200).to_string();
         assert_eq!([0, 1].map(|at| page.contains(&printed[at])), shown);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_audit_trail_shows_the_number_and_the_worth_of_new_coupons() {
+    let bench = Bench::start().await;
+    let (customer, auditor) = (bench.account(0).await, bench.signed_in_as("AUDITOR").await);
+    let latest = async || {
+        let page = bench.send(with(get("/api/v2/audit?topic_in=prices"), &auditor)).await.expect(200);
+        let coupons = &page["data"][0]["coupons"];
+        json!([coupons["count"], coupons["worth"], coupons["promotion"]["code"]])
+    };
+    for (offer, each_minor) in [
+        (json!({"code": "FIXED", "type": "FIXED", "off_minor": 500}), Some(500)),
+        (json!({"code": "CAPPED", "type": "PERCENT", "off_bps": 9_000, "off_max_minor": 700}), Some(700)),
+        (json!({"code": "OPEN", "type": "PERCENT", "off_bps": 9_000}), None),
+    ] {
+        let code = text(&offer["code"]);
+        let expected = |count: i64| json!([count, each_minor.map(|minor: i64| money(minor * count)), code]);
+        let (_, id) = create(&bench, "/api/v2/promotions", merge([offer, json!({"needs_coupon": true})])).await;
+        let (path, _) = create(&bench, BATCHES, json!({"code": code, "promotion_id": id, "print": 3})).await;
+        assert_eq!(latest().await, expected(3));
+        bench.write(post(&format!("{path}/print"), json!({"count": 2}))).await.expect(200);
+        assert_eq!(latest().await, expected(2));
+        bench.write(claim(&code, &customer)).await.expect(201);
+        assert_eq!(latest().await, expected(1));
     }
 }

@@ -48,6 +48,8 @@ export default {
   'Price in the sale': '秒杀价',
   'Usual price': '原价',
   'Worth of the gifts': '赠品价值',
+  'Coupons issued': '发放的优惠券',
+  'Worth at most': '最高价值',
   'Damaged goods restored': '损坏商品已恢复',
   Field: '字段',
   Before: '变更前',

@@ -4,6 +4,7 @@
 //! did, and not the purchases of buyers.
 
 mod amounts;
+mod coupons;
 mod differences;
 
 use std::net::IpAddr;
@@ -43,6 +44,7 @@ use agora_domain::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use coupons::{IssuedCouponsView, issued_by};
 use differences::{AuditChangeView, changes_of};
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -90,6 +92,7 @@ pub fn schemas() -> Value {
             ("time", time()),
             ("address?", string()),
             ("password_reset?", with_actor(object([("time", time())]))),
+            ("coupons?", coupons::schema()),
             ("trace_id", hex(32)),
             ("changes", list("AuditChange")),
         ])),
@@ -110,6 +113,8 @@ struct AuditRecordView {
     /// The member of staff who may have acted as this customer.
     #[serde(skip_serializing_if = "Option::is_none")]
     password_reset: Option<PasswordResetView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coupons: Option<IssuedCouponsView>,
     trace_id: Text<Trace>,
     changes: Vec<AuditChangeView>,
 }
@@ -180,6 +185,7 @@ fn describe(
         actor: names.view(record.origin.map(|origin| origin.actor))?,
         address: shown.and_then(|origin| origin.address),
         password_reset: password_reset(rows, names, record)?,
+        coupons: if call.may(Permission::PromotionsRead) { issued_by(rows, record)? } else { None },
         trace_id: Text(Trace(record.trace)),
         changes: changes_of(call, rows, record)?,
     })
