@@ -295,12 +295,12 @@ const LIST_PAGES_MAX = 25;
  * Reads the pages of a list, and returns them as one.
  * @param {string} path @param {Record<string, any>} [query] @param {AbortSignal} [signal] @returns {Promise<Reply>}
  */
-export async function getPages(path, query, signal, pagesMax = LIST_PAGES_MAX) {
+export async function getPages(path, query, signal) {
   const data = [];
   for (let page = 1, cursor; ; page += 1) {
     const { headers, body } = await get(path, { ...query, limit: PAGE_ROWS_MAX, cursor }, signal);
     data.push(...body.data);
-    if (!body.has_more || page === pagesMax) return { headers, body: { ...body, data } };
+    if (!body.has_more || page === LIST_PAGES_MAX) return { headers, body: { ...body, data } };
     cursor = body.next_cursor;
   }
 }

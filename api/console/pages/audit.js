@@ -37,6 +37,7 @@ const topics = () => ({
   customers: t('Customers'),
   settings: t('Settings'),
   sign_ins: t('Sign-ins'),
+  exports: t('Exports'),
 });
 
 /** @returns {Record<import('../types').AuditAmount['kind'], string>} */

@@ -1,6 +1,6 @@
 // One batch of coupons: its terms, and the coupons that have been issued or printed.
 
-import { getPages, send, useList, useResource } from '../lib/api.js';
+import { get, send, useList, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
@@ -8,7 +8,7 @@ import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Copy, Icon, OrderNo } from '../components/basic.js';
-import { CouponBadge, couponStates, Issue, Revoke } from '../components/coupons.js';
+import { CouponBadge, couponStates, isMasked, Issue, Revoke } from '../components/coupons.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { useWrite } from '../components/edit.js';
 import { Check, Period } from '../components/fields.js';
@@ -21,9 +21,6 @@ import { offerText } from './promotion/types.js';
 
 /** @typedef {import('../components/rule.js').RuleForm} RuleForm */
 /** @typedef {import('../types').CouponBatch} Batch */
-
-/** Maximum number of pages, of 200 coupons each, that a download reads. */
-const PAGES_MAX = 500;
 
 /** @param {{ id: string }} props */
 export default function CouponBatch({ id }) {
@@ -135,19 +132,18 @@ function Usage({ of: { id, total_max = null } }) {
   `;
 }
 
-/** Whether the person may not read a code. @param {import('../types').Coupon} coupon */
-const isMasked = ({ code }) => code.endsWith('…');
-
-/** Downloads the readable codes that belong to nobody yet, one per line. @param {string} batch */
+/** Downloads the codes that belong to nobody yet, and then reports those that the file hides. @param {string} batch */
 async function saveCodes(batch) {
-  const { body } = await getPages('/coupons', { batch, status_in: 'AVAILABLE' }, undefined, PAGES_MAX);
-  if (body.has_more) throw new Error(t('This batch is too large to download here. Read its codes through the API.'));
-  const lines = body.data.flatMap((/** @type {import('../types').Coupon} */ one) =>
-    one.customer_id || isMasked(one) ? [] : `${one.code}\r\n`,
-  );
-  if (!lines.length && body.data.some(isMasked))
-    throw new Error(t('Only an owner can read codes that somebody else has printed.'));
-  download(new Blob(lines, { type: 'text/plain' }), `${batch}.txt`);
+  const { body } = await get('/exports/coupons', { batch });
+  download(body, `${batch}.csv`);
+  const n = (await body.text()).split('\r\n').filter((/** @type {string} */ row) => isMasked(row.split(',')[0])).length;
+  if (n)
+    throw new Error(
+      t(
+        'The file hides {n} code that somebody else has printed. An owner can download it.|The file hides {n} codes that somebody else has printed. An owner can download them.',
+        { n },
+      ),
+    );
 }
 
 /** @param {{ batch: Batch, locked: boolean }} props */
@@ -221,7 +217,7 @@ const columns = () => [
     cell: one => html`
       <span class="line">
         <code>${one.code}</code>
-        ${!isMasked(one) && html`<${Copy} text=${one.code} />`}
+        ${!isMasked(one.code) && html`<${Copy} text=${one.code} />`}
       </span>
     `,
   },

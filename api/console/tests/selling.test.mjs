@@ -98,7 +98,8 @@ test('codes are printed, one is revoked, and another lowers the price of a new o
   await field('Quantity').fill('2');
   await press('Create codes');
   const [file] = await Promise.all([page.waitForEvent('download'), press('Unused codes')]);
-  const [revoked, valid] = readFileSync(await file.path(), 'utf8').split('\r\n');
+  const rows = readFileSync(await file.path(), 'utf8').split('\r\n');
+  const [, revoked, valid] = rows.map(row => row.split(',')[0]);
   await press(`Revoke ${revoked}`);
   await press('Revoke', dialog());
   await said('Revoked');

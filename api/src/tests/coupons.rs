@@ -196,6 +196,22 @@ async fn with_four_eyes_staff_read_only_the_codes_that_they_have_printed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_file_of_codes_says_which_ones_it_hides() {
+    let bench = Bench::start().await;
+    let marketing = bench.signed_in_as("MARKETING").await;
+    bench.set_up().await;
+    batch(&bench, "OTHER", json!({"print": 1})).await;
+    let (path, _) = batch(&bench, "CARD", json!({"print": 2})).await;
+    bench.write(with(post(&format!("{path}/print"), json!({"count": 1})), &marketing)).await.expect(200);
+    let [revoked, foreign, own]: [String; 3] = codes(&bench, "batch=CARD").await.try_into().unwrap();
+    bench.write(revoke(&revoked)).await.expect(200);
+    let file = get("/api/v2/exports/coupons?batch=card&bom=0");
+    assert_eq!(bench.send(file.clone()).await.body, format!("code,note\r\n{foreign},\r\n{own},\r\n"));
+    let masked = format!("code,note\r\nCARD-…,hidden: ask an owner for this code\r\n{own},\r\n");
+    assert_eq!(bench.send(with(file, &marketing)).await.body, masked);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_audit_trail_shows_the_number_and_the_worth_of_new_coupons() {
     let bench = Bench::start().await;
     let (customer, auditor) = (bench.account(0).await, bench.signed_in_as("AUDITOR").await);

@@ -133,3 +133,21 @@ async fn customers_are_exported_only_for_those_who_may_read_them() {
     let products = read_bytes(&read("products").await.body, &ImportAnswers::default()).unwrap();
     assert_eq!(products.catalogue.products[0].variants[0].on_hand, None);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_export_is_in_the_audit_trail() {
+    let bench = shop().await;
+    let latest = async || bench.send(get("/api/v2/audit?topic_in=exports")).await.expect(200)["data"][0].take();
+    for table in ["products", "stock", "prices", "orders", "customers", "coupons"] {
+        bench.export(table).await;
+        let record = latest().await;
+        assert_eq!((&record["actor"], &record["changes"][0]["name"]), (&json!("shop"), &json!(format!("{table}.csv"))));
+    }
+    let manager = bench.signed_in_as("MANAGER").await;
+    bench.set_up().await;
+    let request = sign_in::with(get("/api/v2/orders/export?q=ada&format=xlsx"), &manager);
+    assert_eq!(bench.send(request).await.status, 200);
+    let record = latest().await;
+    assert!(text(&record["actor"]).starts_with("stf_"), "{record}");
+    assert_eq!(record["changes"][0]["after"], json!({"file_name": "orders.xlsx", "filters": "q=…&format=xlsx"}));
+}

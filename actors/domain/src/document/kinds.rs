@@ -21,7 +21,7 @@ use crate::{
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
-    shop::{CheckoutSettings, GeneralSettings, QueuePlace},
+    shop::{CheckoutSettings, Export, GeneralSettings, QueuePlace},
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
     },
@@ -74,6 +74,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<AftersaleSettings>(),
     DocumentRules::of::<WalletCredit>(),
     DocumentRules::of::<Reversal>(),
+    DocumentRules::of::<Export>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

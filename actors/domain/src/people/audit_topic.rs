@@ -12,10 +12,11 @@ pub enum AuditTopic {
     Customers,
     Settings,
     SignIns,
+    Exports,
 }
 
 impl AuditTopic {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Money,
         Self::Prices,
         Self::Stock,
@@ -25,6 +26,7 @@ impl AuditTopic {
         Self::Customers,
         Self::Settings,
         Self::SignIns,
+        Self::Exports,
     ];
 
     /// Returns the name that the API uses.
@@ -39,6 +41,7 @@ impl AuditTopic {
             Self::Customers => "customers",
             Self::Settings => "settings",
             Self::SignIns => "sign_ins",
+            Self::Exports => "exports",
         }
     }
 }

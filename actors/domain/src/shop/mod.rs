@@ -2,6 +2,7 @@
 
 mod abandoned;
 mod checkout;
+mod export;
 mod payment_choice;
 mod queue_place;
 mod settings;
@@ -10,6 +11,7 @@ mod visitors;
 
 pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
 pub use checkout::CheckoutSettings;
+pub use export::Export;
 pub use payment_choice::{MethodObstacle, PaymentCase};
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};
 pub use settings::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding};

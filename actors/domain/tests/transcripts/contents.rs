@@ -14,7 +14,7 @@ use agora_domain::{
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
-    shop::{CheckoutSettings, GeneralSettings, QueuePlace},
+    shop::{CheckoutSettings, Export, GeneralSettings, QueuePlace},
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
     },
@@ -210,6 +210,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<Import>(&[
             r#"{"file_name":"茶.csv","bytes":48213,"kind":"PRODUCTS","format_name":"Shopify products","answers":{"encoding":"utf-8","decimal":"point","currency":"EUR","unit":"major"},"update_prices":true,"pictures":true,"created_by":"stf_01m7vzb9ad0000000100000005","parts":"01m7vzb9ad0000000100000009","status":"RUNNING","done":4,"total":9,"counts":{"created":1,"changed":1,"unchanged":1,"failed":1},"results":{"products":{"created":1,"changed":0,"unchanged":0,"failed":0},"stock":{"created":0,"changed":1,"unchanged":1,"failed":1},"prices":{"created":0,"changed":0,"unchanged":0,"failed":0},"pictures":{"created":0,"changed":0,"unchanged":0,"failed":0}},"errors":2,"warnings":3,"took_ms":1500,"error":null}"#,
         ]),
+        check::<Export>(&[r#"{"file_name":"orders.csv","filters":"status_in=PAID"}"#]),
         check::<ImportPart>(&[
             r#"{"owner":"01m7vzb9ad0000000100000009","number":0,"data":"eJw","expires_at":"2026-11-10T16:00:00.000Z"}"#,
         ]),

@@ -10,7 +10,7 @@ use agora_domain::{
     people::{AuditTopic, Permission},
 };
 
-use AuditTopic::{Access, Catalog, Customers, Money, Orders, Prices, Settings, SignIns, Stock};
+use AuditTopic::{Access, Catalog, Customers, Exports, Money, Orders, Prices, Settings, SignIns, Stock};
 use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRead};
 
 use crate::access::auth::Caller;
@@ -25,7 +25,7 @@ pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
         Orders => &[AuditSubject::Orders],
         Catalog => &[AuditSubject::Skus],
         Customers => &[AuditSubject::Accounts],
-        Settings | SignIns => &[],
+        Settings | SignIns | Exports => &[],
     };
     let kinds = KINDS.iter().filter(move |rules| rules.kind.audit_topic == topic);
     kinds.map(|rules| AuditSubject::Documents(rules.kind.number)).chain(own.iter().copied())

@@ -2,6 +2,7 @@
 //!
 //! A table is read from one view of the rows, on a thread of its own. If it cannot be completed, the
 //! connection is closed before the end of the response, so that no client takes a part for the whole.
+//! Each table is recorded in the audit trail before it is sent.
 
 use std::{
     io::{self, Write},
@@ -9,11 +10,11 @@ use std::{
 };
 
 use agora_actors::ReadView;
-use agora_domain::people::Credential;
+use agora_domain::{AUDIT_LEVEL, document::DocumentOperation, people::Credential, shop::Export};
 use agora_files::export::TableFormat;
 use axum::body::Body;
 use bytes::Bytes;
-use futures_util::stream::unfold;
+use futures_util::{future::BoxFuture, stream::unfold};
 use tokio::{
     runtime::Handle,
     sync::{
@@ -24,12 +25,14 @@ use tokio::{
 
 use crate::{
     access::revocation,
+    documents::{json_text, write_unkeyed},
     endpoint::Call,
     request::query::Query,
     response::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
     },
+    shared::approvals::approval_rules,
     state::ApiState,
 };
 
@@ -39,6 +42,8 @@ const CHUNK_BYTES: usize = 64 * 1_024;
 const CHUNKS_MAX: usize = 4;
 /// Maximum time for one table. Its view of the rows keeps old data on the disk.
 const TIME_MAX: Duration = Duration::from_secs(1_800);
+/// Maximum time that a table waits for its record in the audit trail.
+const RECORD_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Tables that are sent at the same time. Most of them wait for their clients.
 static DOWNLOADS: Semaphore = Semaphore::const_new(16);
@@ -119,11 +124,36 @@ impl TableOutput {
     }
 }
 
+/// Records an export. A node exports also while the cluster accepts no writes, so a missing record
+/// stops only staff who need a second person.
+fn record<'a>(call: &'a Call, rows: &'a ReadView, file_name: String) -> BoxFuture<'a, ApiResult<()>> {
+    Box::pin(async move {
+        if call.require_level(AUDIT_LEVEL).is_err() {
+            return Ok(());
+        }
+        // A search text can be a buyer's name or address, which auditors may not read.
+        let pairs = call.uri.query().unwrap_or_default().split('&');
+        let pairs: Vec<&str> = pairs.map(|pair| if pair.starts_with("q=") { "q=…" } else { pair }).collect();
+        let export = Export { file_name, filters: pairs.join("&") };
+        let write = write_unkeyed::<Export>(call, None, None, DocumentOperation::Create(json_text(&export)));
+        if matches!(tokio::time::timeout(RECORD_TIME_MAX, write).await, Ok(Ok(_))) {
+            return Ok(());
+        }
+        if approval_rules(call, rows)?.needs_second_person() {
+            let detail = "the export could not be recorded in the audit trail: repeat the request";
+            return Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5)));
+        }
+        let (file, actor) = (export.file_name, call.requester().actor);
+        tracing::warn!(event = "export_not_recorded", file, %actor, "an export may have no audit record; sending it anyway");
+        Ok(())
+    })
+}
+
 /// Sends what `write` writes as a file with this name and an ending for its format.
 ///
 /// # Errors
-/// 503 when too many tables are being written.
-pub fn download(
+/// 503 when too many tables are being written, or a required record cannot be.
+pub async fn download(
     call: &Call,
     rows: ReadView,
     name: &str,
@@ -134,6 +164,8 @@ pub fn download(
         let detail = "too many tables are being exported: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5))
     })?;
+    let file_name = format!("{name}.{}", if format == TableFormat::Xlsx { "xlsx" } else { "csv" });
+    record(call, &rows, file_name.clone()).await?;
     let (parts, received) = mpsc::channel(CHUNKS_MAX);
     let mut output = TableOutput {
         turn: None,
@@ -144,7 +176,6 @@ pub fn download(
         credential: call.caller.credential,
     };
     let (index, staleness) = (rows.index(), rows.staleness());
-    let file_name = format!("{name}.{}", if format == TableFormat::Xlsx { "xlsx" } else { "csv" });
     let of_thread = file_name.clone();
     tokio::task::spawn_blocking(move || {
         let _permit = permit;

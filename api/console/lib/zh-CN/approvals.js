@@ -9,7 +9,8 @@ export default {
   'Only an uploaded file has this row.': '这笔记录仅见于上传的文件。',
   'You uploaded it, so somebody else has to book it.': '文件由您上传，须由另一人入账。',
   'Look it up at the provider before you book it.': '入账前请先到支付渠道核实。',
-  'Only an owner can read codes that somebody else has printed.': '他人生成的券码仅店主可以查看。',
+  'The file hides {n} code that somebody else has printed. An owner can download it.|The file hides {n} codes that somebody else has printed. An owner can download them.':
+    '文件中有 {n} 个他人生成的券码已隐藏，店主可以下载。',
   'This turns all protections on and test payments off. You can change each of them in the settings.':
     '这将开启全部保护措施并关闭测试支付，之后可在设置中逐项调整。',
   'Your shop is set up': '店铺设置已完成',

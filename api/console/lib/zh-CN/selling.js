@@ -247,7 +247,6 @@ export default {
   'Coupons per customer': '每人限领',
   'Give the coupon back after a full refund': '全额退款后退回优惠券',
   Issued: '已发放',
-  'This batch is too large to download here. Read its codes through the API.': '该批次过大，无法在此下载。请通过 API 读取券码。',
   'Unused codes': '未使用的券码',
   'Print codes': '批量生成',
   'Creates codes that you can download for flyers or parcels. Each works once.':

@@ -73,6 +73,8 @@ export const otherFields = () => ({
   excess_minor: t('Beyond what the order can take'),
   exclusive: t('Can’t be combined'),
   expires_at: t('Expires'),
+  file_name: t('File'),
+  filters: t('Filters'),
   finish_overtime: t('Close completed orders after'),
   flag_cases_per_month: t('Cases of one buyer in a month'),
   flag_rate_bps: t('Share of a buyer’s orders with cases'),

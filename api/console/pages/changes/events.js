@@ -219,6 +219,7 @@ export const names = () =>
     'wallet.credit.requested': t('Wallet credit requested'),
     'wallet.credit.approved': t('Wallet credit approved'),
     'wallet.credit.rejected': t('Wallet credit rejected'),
+    'shop.export.created': t('File exported'),
     'catalog.import.created': t('Import started'),
     'catalog.import.progressed': t('{what} changed', { what: t('Import') }),
     'catalog.import.completed': t('Import finished'),

@@ -41,6 +41,16 @@ async fn a_window_with_a_refund_of_the_shop_matches_during_an_upgrade() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_works_during_an_upgrade_and_is_recorded_after_it() {
+    let shop = upgrading_shop(Brand::Stripe).await;
+    assert_eq!(shop.send(get("/api/v2/exports/stock")).await.status, 200);
+    shop.state.shop.cluster().finish_upgrade().await.unwrap();
+    assert_eq!(shop.send(get("/api/v2/exports/prices")).await.status, 200);
+    let trail = shop.send(get("/api/v2/audit?topic_in=exports")).await.expect(200);
+    assert!(trail["data"][0]["changes"][0]["name"] == "prices.csv" && trail["data"][1].is_null(), "{trail}");
+}
+
 #[tokio::test]
 async fn a_dispute_is_booked_when_its_callback_is_repeated_after_the_upgrade() {
     let shop = upgrading_shop(Brand::Stripe).await;

@@ -56,6 +56,7 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
         }
         file.finish()
     })
+    .await
 }
 
 /// Reads products in the form in which files contain them.
@@ -161,6 +162,7 @@ pub async fn stock(call: Call) -> ApiResult<Reply> {
         })?;
         file.finish()
     })
+    .await
 }
 
 /// `GET /exports/prices`
@@ -189,4 +191,5 @@ pub async fn prices(call: Call) -> ApiResult<Reply> {
         }
         file.finish()
     })
+    .await
 }

@@ -72,4 +72,5 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
             }
         }
     })
+    .await
 }

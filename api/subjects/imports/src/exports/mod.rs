@@ -1,9 +1,10 @@
-//! `/exports`: products, stock, prices, orders and customers as CSV or XLSX.
+//! `/exports`: products, stock, prices, orders, customers and printed codes as CSV or XLSX.
 //!
 //! Each file shows the shop at one log index, which is in `X-Log-Index`. Only the figures of customers
 //! can be newer.
 
 mod catalogue;
+mod coupons;
 mod customers;
 
 use agora_api_base::{
@@ -41,7 +42,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .about("Returns all customers as a file, with the number and the value of their orders.")
             .reads(&["format", "bom"]),
+        Endpoint::get("/api/v2/exports/coupons", Access::Shop, "exportCoupons", coupons::export)
+            .needs(Permission::PromotionsRead)
+            .about(
+                "Returns the unused printed codes as a file. One that the client may not read has a mask and a note.",
+            )
+            .reads(&["batch", "format", "bom"])
+            .describes(coupons_parameter),
     ]
+}
+
+fn coupons_parameter(name: &str) -> Option<Value> {
+    (name == "batch").then(|| parameters::like("FLYER", "Selects by the code of the batch, in any case."))
 }
 
 fn products_parameter(name: &str) -> Option<Value> {

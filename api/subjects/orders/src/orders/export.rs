@@ -194,4 +194,5 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
             }
         }
     })
+    .await
 }

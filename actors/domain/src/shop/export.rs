@@ -1,0 +1,41 @@
+//! The record of a table that somebody has exported. It exists for the audit trail, which adds who did
+//! it, when and from which address.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, NoAction},
+    people::{AuditTopic, Permission},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Export {
+    /// Such as `customers.csv`.
+    pub file_name: String,
+    /// The query string of the request.
+    pub filters: String,
+}
+
+impl DocumentBody for Export {
+    const KIND: DocumentKind = DocumentKind {
+        number: 48,
+        name: "export",
+        id_prefix: "exp_",
+        event_prefix: "shop.export",
+        event_verbs: &["created"],
+        read_permission: Permission::AuditRead,
+        audit_topic: AuditTopic::Exports,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        Vec::new()
+    }
+}
