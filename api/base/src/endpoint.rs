@@ -32,7 +32,7 @@ use tokio::time::Instant;
 use crate::{
     access::{
         auth::{Access, Caller, Principal, key_hash, key_ref},
-        code_masks::mask_result,
+        code_masks::{CodeMasks, mask_result},
         identity::{admit, identify},
         limits::Allowance,
         permissions::{AccessRules, OpenTo},
@@ -352,6 +352,15 @@ impl Call {
     /// Whether the caller has a permission, for responses that contain only what the caller may read.
     pub fn may(&self, permission: Permission) -> bool {
         self.caller.permissions.has(permission)
+    }
+
+    /// Returns `None` if the caller may read all coupon codes. Call it after reading what it will mask,
+    /// so that it knows all those coupons.
+    ///
+    /// # Errors
+    /// 500 and 503 when the rows cannot be read.
+    pub fn code_masks(&self) -> ApiResult<Option<CodeMasks>> {
+        CodeMasks::new(&self.api, self.caller, self.requester)
     }
 
     pub fn method(&self) -> &Method {

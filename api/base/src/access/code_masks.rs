@@ -19,7 +19,6 @@ use serde_json::{Value, json};
 
 use crate::{
     access::auth::Caller,
-    endpoint::Call,
     response::{
         problem::{ApiResult, Details, Problem, WasApplied},
         reply::Reply,
@@ -39,16 +38,8 @@ pub struct CodeMasks {
 }
 
 impl CodeMasks {
-    /// Returns `None` if no code is hidden from the client. Call it after reading what it will mask, so
-    /// that it knows all those coupons.
-    ///
-    /// # Errors
-    /// 500 and 503 when the rows cannot be read.
-    pub fn of(call: &Call) -> ApiResult<Option<Self>> {
-        Self::new(&call.api, call.caller, call.requester())
-    }
-
-    fn new(api: &ApiState, caller: Caller, requester: Requester) -> ApiResult<Option<Self>> {
+    /// Returns `None` if no code is hidden from the client.
+    pub(crate) fn new(api: &ApiState, caller: Caller, requester: Requester) -> ApiResult<Option<Self>> {
         if !caller.may_be_staff {
             return Ok(None);
         }

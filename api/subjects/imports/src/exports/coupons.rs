@@ -3,7 +3,6 @@
 use std::io;
 
 use agora_api_base::{
-    access::code_masks::CodeMasks,
     endpoint::Call,
     request::{cursor::now_ms, headers::Reading},
     response::{
@@ -37,7 +36,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
         }
         None => ListKey::ALL,
     };
-    let (masks, now_ms) = (CodeMasks::of(&call)?, now_ms());
+    let (masks, now_ms) = (call.code_masks()?, now_ms());
     download(&call, rows, "coupons", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Coupons", COLUMNS)?;
         let is_unused =

@@ -6,7 +6,6 @@ use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{
         auth::{Access, Principal},
-        code_masks::CodeMasks,
         identity,
         permissions::OpenTo,
     },
@@ -204,7 +203,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let mut choices = parse::<CartPatch>(&call.body().await?)?.into_choices()?;
     let (StoredCart { id, cart, .. }, view) = StoredCart::latest(&call).await?;
-    let (mut requested, masks) = (choices.clone(), CodeMasks::of(&call)?);
+    let (mut requested, masks) = (choices.clone(), call.code_masks()?);
     for pair in requested.iter_mut().zip(&mut choices) {
         if let (CartChoice::CouponCodes(sent), CartChoice::CouponCodes(codes)) = pair {
             if let Some(masks) = &masks {

@@ -5,7 +5,7 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    access::{code_masks::CodeMasks, identity::read, permissions::OpenTo},
+    access::{identity::read, permissions::OpenTo},
     documents::json_text,
     endpoint::{Call, Endpoint, odd_answer, written_document},
     request::{
@@ -155,7 +155,7 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
 }
 
 fn has_hidden_code(call: &Call, cart: &Cart) -> ApiResult<bool> {
-    let Some(masks) = CodeMasks::of(call)? else { return Ok(false) };
+    let Some(masks) = call.code_masks()? else { return Ok(false) };
     cart.coupon_codes.iter().try_fold(false, |found, code| Ok(found || masks.of_typed(code)?.is_some()))
 }
 

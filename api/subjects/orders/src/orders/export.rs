@@ -3,7 +3,7 @@
 use std::io;
 
 use agora_api_base::{
-    access::{auth::Caller, code_masks::CodeMasks},
+    access::auth::Caller,
     endpoint::Call,
     request::headers::Reading,
     response::{
@@ -145,7 +145,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     if let Some(text) = text {
         query.text = Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names)).await?.0);
     }
-    let (caller, masks) = (call.caller, CodeMasks::of(&call)?);
+    let (caller, masks) = (call.caller, call.code_masks()?);
     download(&call, rows, "orders", format, move |rows, output| {
         let omitted = usize::from(!has_details) * DETAIL_COLUMNS
             + usize::from(!has_refunds) * REFUND_COLUMNS

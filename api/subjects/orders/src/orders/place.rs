@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
-    access::{code_masks::CodeMasks, identity, permissions::OpenTo},
+    access::{identity, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
     request::{body::parse, check::Check, fields::Object},
     response::{
@@ -183,7 +183,7 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
         let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.order(order)?;
         let applied = stored.iter().filter_map(Order::bill).flat_map(|bill| &bill.promotions);
         let codes: Vec<String> = applied.filter_map(|promotion| promotion.coupon_code.clone()).collect();
-        CodeMasks::of(&call)?.map_or(Ok(()), |masks| masks.unmask(sent, &codes))?;
+        call.code_masks()?.map_or(Ok(()), |masks| masks.unmask(sent, &codes))?;
     }
     let written = call.write_under(key, command(edit)).await?;
     show_written(&call, Success::Ok, &written)
