@@ -16,7 +16,7 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
-    flows::{documents, order_steps::add_step, refund_creation, rule_checks::refuse},
+    flows::{approvals, documents, order_steps::add_step, refund_creation, rule_checks::refuse},
     read::ReadView,
 };
 
@@ -89,11 +89,22 @@ impl<'a> CaseChange<'a> {
     pub(super) async fn pay(&mut self, decided: &mut Decided) -> FlowResult<()> {
         let mut paybacks = self.paybacks()?;
         let sum: i64 = paybacks.iter().map(|payback| payback.order.refunded_minor() + payback.amount_minor).sum();
+        let rules = approvals::rules(self.checkout)?;
+        let coupons_minor = ReadView::of(self.checkout.rows.as_ref())?.coupons_of_case_minor(
+            &rules,
+            self.id,
+            &self.case,
+            &self.orders,
+        )?;
         let is_above = refund_creation::approval_limit(self.checkout, self.case.order_id, RefundDestination::Original)?
-            .is_some_and(|limit| sum > limit);
-        let needs_approval = is_above && self.case.amount.minor > 0;
+            .is_some_and(|limit| sum.saturating_add(coupons_minor) > limit);
+        let needs_approval = is_above && (self.case.amount.minor > 0 || coupons_minor > 0);
         if needs_approval {
-            paybacks = paybacks.into_iter().max_by_key(|payback| payback.amount_minor).into_iter().collect();
+            paybacks = paybacks
+                .into_iter()
+                .max_by_key(|payback| (payback.amount_minor, payback.scope.is_some()))
+                .into_iter()
+                .collect();
         }
         self.add_refunds(paybacks, needs_approval, decided).await
     }
@@ -119,7 +130,8 @@ impl<'a> CaseChange<'a> {
                 expected_amount: None,
                 by: self.context.by.clone(),
             };
-            let (id, limit) = (checkout.ids.next(checkout.now_ms, checkout.reign), needs_approval.then_some(0));
+            // Even a refund of nothing is above this limit.
+            let (id, limit) = (checkout.ids.next(checkout.now_ms, checkout.reign), needs_approval.then_some(-1));
             let refund =
                 Box::pin(refund_creation::add(checkout, id, &request, Some((self.id, hold)), limit, decided)).await?;
             self.case.record_refund(id, &refund);

@@ -85,7 +85,8 @@ async fn check_grant(
         return Ok(());
     }
     let settings = change.context.settings.clone().in_currency(case.amount.currency, &rules);
-    let coupons_minor = ReadView::of(checkout.rows.as_ref())?.coupons_at_stake_minor(&rules, &change.orders)?;
+    let coupons_minor =
+        ReadView::of(checkout.rows.as_ref())?.coupons_of_case_minor(&rules, change.id, case, &change.orders)?;
     case.check_limit(step, &settings, &change.orders, coupons_minor).map_err(|why| refuse(checkout, why))?;
     let given = case.given_by(step, &change.orders, coupons_minor);
     let (Some(limit), Some(amount)) = (settings.support_daily_limit_minor, given) else { return Ok(()) };
@@ -125,7 +126,7 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     };
     let approval = approvals::rules(checkout)?;
     let settings = context.settings.clone().in_currency(case.amount.currency, &approval);
-    let coupons_minor = ReadView::of(checkout.rows.as_ref())?.coupons_at_stake_minor(&approval, &orders)?;
+    let coupons_minor = ReadView::of(checkout.rows.as_ref())?.coupons_of_case_minor(&approval, id, &case, &orders)?;
     let is_approved =
         may_approve && !approval.needs_second_person() && case.is_approved_by(&settings, &orders, coupons_minor);
     let mut change = CaseChange { checkout, id, case, version: None, orders, context };
@@ -253,7 +254,7 @@ impl CaseChange<'_> {
     async fn appeal(&mut self, reason: &str, evidence: &[String], decided: &mut Decided) -> FlowResult<()> {
         let checkout = self.checkout;
         let window = ReturnWindow::of(
-            &self.orders[0],
+            &self.orders,
             &checkout.applied_rules()?.checkout,
             &self.context.settings,
             checkout.now_ms,

@@ -264,15 +264,15 @@ impl StepEffects<'_> {
 }
 
 impl ReadView {
-    /// Returns the codes of the coupons that a full refund of an order makes available again: all of
-    /// them if it [`Order::drops_free_units`].
+    /// Returns the codes of the coupons that a full refund of an order makes available again: with
+    /// `restores_all`, also those without `return_on_refund`.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn returnable_coupons(&self, order: &Order, drops_free_units: bool) -> agora_storage::Result<Vec<String>> {
+    pub fn returnable_coupons(&self, order: &Order, restores_all: bool) -> agora_storage::Result<Vec<String>> {
         let mut codes = Vec::new();
         for id in order.holdings().coupons {
-            let coupon = self.content::<Coupon>(id)?.filter(|coupon| coupon.return_on_refund || drops_free_units);
+            let coupon = self.content::<Coupon>(id)?.filter(|coupon| coupon.return_on_refund || restores_all);
             codes.extend(coupon.map(|coupon| coupon.code));
         }
         Ok(codes)

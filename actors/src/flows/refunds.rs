@@ -27,6 +27,7 @@ use crate::{
         refund_creation::{self, approval_limit},
         rule_checks::refuse,
     },
+    read::ReadView,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &RefundRequest) -> FlowResult<Decided> {
@@ -55,16 +56,18 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RefundRequest) ->
 async fn create(checkout: &Checkout<'_>, request: &NewRefund) -> FlowResult<Decided> {
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
-    refund_creation::add(
-        checkout,
-        id,
-        request,
-        None,
-        approval_limit(checkout, request.order, request.to)?,
-        &mut decided,
-    )
-    .await?;
+    let coupons_minor = coupons_minor(checkout, id, request)?;
+    let limit = approval_limit(checkout, request.order, request.to)?.map(|limit| limit - coupons_minor);
+    refund_creation::add(checkout, id, request, None, limit, &mut decided).await?;
     Ok(decided)
+}
+
+/// Returns the discount of the coupons that a new refund would give back.
+fn coupons_minor(checkout: &Checkout<'_>, id: Uid, request: &NewRefund) -> FlowResult<i64> {
+    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    let Some(order) = view.order(request.order)? else { return Ok(0) };
+    let Ok(planned) = order.plan_refund(&request.for_order(id), &rules.policies) else { return Ok(0) };
+    Ok(view.coupons_of_refund_minor(&approvals::rules(checkout)?, &order, &planned)?)
 }
 
 async fn step(checkout: &Checkout<'_>, id: Uid, mut action: RefundAction) -> FlowResult<Decided> {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use agora_domain::{
     Order, OrderId, Sku, SkuId, Uid,
     aftersales::{
-        Aftersale, AftersaleSettings, BUYER, CaseContext, CaseFlag, CaseStatus, CaseType, NewCase, RefundTerms,
-        ReturnWindow, exchange_line,
+        Aftersale, AftersaleSettings, BUYER, CaseContext, CaseFlag, CaseLine, CaseStatus, CaseType, NewCase,
+        RefundTerms, ReturnWindow, exchange_line,
     },
     catalogue::Product,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, RefusalCode},
@@ -139,8 +139,7 @@ impl ReadView {
         rules: &ShopRules,
         context: &CaseContext,
     ) -> Result<Aftersale, CaseError> {
-        ReturnWindow::of(&orders[0], &rules.checkout, &context.settings, context.now_ms)
-            .check(request.ignore_window)?;
+        ReturnWindow::of(orders, &rules.checkout, &context.settings, context.now_ms).check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
         case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
@@ -153,7 +152,7 @@ impl ReadView {
                 );
             }
             let (old, new) = (self.named_sku(line.sku_id)?, self.named_sku(new)?);
-            line.exchange = Some(exchange_line(orders, line, &old, &new)?);
+            line.exchange = Some(exchange_line(orders, line, (&old, self.price_then_minor(orders, line)?), &new)?);
         }
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
@@ -166,6 +165,18 @@ impl ReadView {
         self.add_evidence(&mut case, &request.evidence)?;
         case.enter(CaseStatus::Requested, "", context);
         Ok(case)
+    }
+
+    /// Returns the own price that the SKU of a line had when the buyer got it.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn price_then_minor(&self, orders: &[Arc<Order>], line: &CaseLine) -> StorageResult<i64> {
+        let (order, line_id) = line.origin_of_sku(orders);
+        if order.replaces().is_none() {
+            return Ok(order.list_price_minor(line_id));
+        }
+        Ok(self.price_as_of(line.sku_id, order.steps[0].index)?.map_or(0, |price| price.minor))
     }
 
     fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {

@@ -60,9 +60,11 @@ impl ReadView {
         for source in order.receipt_sources().filter(|_| !reversals.is_empty()) {
             excess_minor += self.content::<Payment>(source.payment)?.map_or(0, |payment| payment.excess_minor);
         }
-        let ending = order.refunds().last().filter(|_| !order.holdings().coupons.is_empty());
-        let ending = ending.map_or(Ok(None), |refund| self.content::<Refund>(refund.id))?;
-        let coupons_returned = ending.map(|refund| refund.coupons_returned).unwrap_or_default();
+        let coupons_returned = match order.refunds().last() {
+            Some(last) => self.content::<Refund>(last.id)?.map(|refund| refund.coupons_returned).unwrap_or_default(),
+            None if order.is_reduced_to_nothing() => self.returnable_coupons(&order, true)?,
+            None => Vec::new(),
+        };
         Ok(ShippedOrder { order, cases, reversals, excess_minor, coupons_returned })
     }
 
@@ -80,7 +82,7 @@ impl ReadView {
 
     /// Returns the price that a SKU had after the entry `index`, or the present one if the audit trail
     /// shows no later change.
-    fn price_as_of(&self, sku: SkuId, index: u64) -> Result<Option<Money>> {
+    pub(super) fn price_as_of(&self, sku: SkuId, index: u64) -> Result<Option<Money>> {
         let list = AuditList::Object(sku.0);
         let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
         let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);

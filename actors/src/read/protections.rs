@@ -1,10 +1,12 @@
 //! Queries for the settings that protect a shop.
 
-use std::borrow::Borrow;
+use std::sync::Arc;
 
 use agora_domain::{
     Document, Kind, Order, Uid,
+    aftersales::Aftersale,
     document::DocumentBody,
+    order::OrderRefund,
     payments::{ApprovalRules, Refund, RefundCause, RefundDestination, RefundSettings},
     people::{Actor, Requester},
     shop::{GeneralSettings, ProtectedSettings},
@@ -45,20 +47,37 @@ impl ReadView {
         {
             return Ok(Some(0));
         }
-        let Some(limit) = rules.refund_limit(order.total.currency, to) else { return Ok(None) };
-        Ok(Some((limit - self.coupons_at_stake_minor(rules, &[order])?).max(0)))
+        Ok(rules.refund_limit(order.total.currency, to))
     }
 
-    /// Returns the discount of the coupons that a full refund of a shipped purchase gives back. It counts
-    /// towards limits like money, because the buyer may keep the goods. `orders` ends with the first order.
+    /// Returns the discount of the coupons that a refund gives back, as far as it counts towards limits.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn coupons_at_stake_minor(&self, rules: &ApprovalRules, orders: &[impl Borrow<Order>]) -> Result<i64> {
-        let first = orders.last().map(Borrow::borrow);
-        let Some(order) = first.filter(|order: &&Order| rules.settings.four_eyes && order.was_shipped()) else {
+    pub fn coupons_of_refund_minor(&self, rules: &ApprovalRules, order: &Order, refund: &OrderRefund) -> Result<i64> {
+        if order.returns_coupons(refund) { self.limited_coupons_minor(rules, order) } else { Ok(0) }
+    }
+
+    /// Returns the same for the case `id`.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn coupons_of_case_minor(
+        &self,
+        rules: &ApprovalRules,
+        id: Uid,
+        case: &Aftersale,
+        orders: &[Arc<Order>],
+    ) -> Result<i64> {
+        let first = orders.last().filter(|_| case.takes_last_units(id, orders));
+        first.map_or(Ok(0), |order| self.limited_coupons_minor(rules, order))
+    }
+
+    /// After a shipment, the buyer may keep the goods, so a coupon that comes back counts like money.
+    fn limited_coupons_minor(&self, rules: &ApprovalRules, order: &Order) -> Result<i64> {
+        if !rules.settings.four_eyes || !order.was_shipped() {
             return Ok(0);
-        };
+        }
         Ok(order.coupon_discount(&self.returnable_coupons(order, false)?).minor)
     }
 

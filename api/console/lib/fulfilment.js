@@ -82,7 +82,7 @@ export const linesFor = ({ lines }, kind) =>
 
 /** Whether a gift needs no other items in a kind of case. @param {Returnable} returnable @param {string} kind */
 export const takesGiftAlone = ({ withheld }, kind) =>
-  kind === 'EXCHANGE' || (!!withheld && ['RETURN_REFUND', 'UNSHIPPED'].includes(kind));
+  kind === 'EXCHANGE' || !!withheld;
 
 /** @param {Returnable} returnable */
 export const kindsFor = returnable =>

@@ -18,14 +18,15 @@ use crate::{
     sku::Sku,
 };
 
-/// Returns the exchange of a line's units, whose SKU is `old`, for as many of `new`.
+/// Returns the exchange of a line's units, whose SKU is `old`, for as many of `new`. `then_minor` is
+/// the own price of `old` when the buyer got it.
 ///
 /// # Errors
 /// The new SKU is not sold, or not in the order's currency.
 pub fn exchange_line(
     orders: &[Arc<Order>],
     line: &CaseLine,
-    old: &Sku,
+    (old, then_minor): (&Sku, i64),
     new: &Sku,
 ) -> Result<ExchangeLine, CodedRefusal> {
     let (terms, currency) = (&new.terms, line.value.currency);
@@ -38,7 +39,7 @@ pub fn exchange_line(
     } else if terms.price == old.terms.price {
         0
     } else if terms.price.currency == currency && old.terms.price.currency == currency {
-        difference_minor(orders, line, old.terms.price.minor, terms.price.minor)
+        difference_minor(orders, line, then_minor, terms.price.minor)
     } else {
         return Err(refusal(&format!("has no comparable price in {currency}")));
     };
@@ -50,9 +51,11 @@ pub fn exchange_line(
     Ok(ExchangeLine { sku_id: new.id, sku_code: terms.code.clone(), name: short_name(&terms.name), difference })
 }
 
-fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, present_minor: i64, new_minor: i64) -> i64 {
+fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, then_minor: i64, new_minor: i64) -> i64 {
     let (order, at) = (&orders[0], line.line_id as usize - 1);
-    let old_minor = bought_price_minor(orders, line, present_minor);
+    // The prices in a replacement are only surcharges. A rise that the buyer has not paid earns nothing.
+    let paid_minor = line_history(orders, line.line_id).map(|(order, id)| order.list_price_minor(id)).sum();
+    let old_minor = then_minor.min(paid_minor);
     if new_minor < old_minor {
         return -round(line.value.minor, old_minor - new_minor, old_minor, Rounding::HalfEven);
     }
@@ -65,11 +68,11 @@ fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, present_minor: i64, 
     (net + tax).saturating_mul(line.quantity.into())
 }
 
-/// Returns the own price at which the buyer has got the SKU of a line. The prices in a replacement are only
-/// surcharges, so that of another SKU is estimated: a later rise of its price earns the buyer nothing.
-fn bought_price_minor(orders: &[Arc<Order>], line: &CaseLine, present_minor: i64) -> i64 {
-    let history = || line_history(orders, line.line_id);
-    let paid_minor = history().map(|(order, line_id)| order.list_price_minor(line_id)).sum();
-    let is_as_ordered = history().all(|(order, line_id)| order.lines[line_id as usize - 1].sku == line.sku_id);
-    if is_as_ordered { paid_minor } else { present_minor.min(paid_minor) }
+impl CaseLine {
+    /// Returns the order in which the buyer first got the SKU, with the id of its line there.
+    pub fn origin_of_sku<'a>(&self, orders: &'a [Arc<Order>]) -> (&'a Order, u32) {
+        let history = line_history(orders, self.line_id);
+        let same = history.take_while(|(order, id)| order.lines[*id as usize - 1].sku == self.sku_id);
+        same.last().unwrap_or((&orders[0], self.line_id))
+    }
 }

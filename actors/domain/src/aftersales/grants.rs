@@ -49,8 +49,8 @@ impl Aftersale {
     pub fn given_by(&self, step: &CaseStep, orders: &[Arc<Order>], coupons_minor: i64) -> Option<Money> {
         match step {
             CaseStep::Approve(_) if self.kind == CaseType::Exchange => Some(self.worth(orders)),
-            CaseStep::Approve(_) if !self.kind.needs_goods() => Some(self.with_coupons(coupons_minor)),
-            CaseStep::Refund(_) if self.status.is_unsettled() => Some(self.with_coupons(coupons_minor)),
+            CaseStep::Approve(_) if !self.kind.needs_goods() => Some(self.given(orders, coupons_minor)),
+            CaseStep::Refund(_) if self.status.is_unsettled() => Some(self.given(orders, coupons_minor)),
             CaseStep::Approve(_)
             | CaseStep::Reject
             | CaseStep::Appeal { .. }

@@ -25,7 +25,7 @@ pub struct ShippedOrder {
     pub reversals: Vec<Reversal>,
     /// The sum of [`crate::payments::Payment::excess_minor`] of the payments that the order has taken.
     pub excess_minor: i64,
-    /// The codes of the coupons that a refund has given back.
+    /// The codes of the coupons that the buyer has got back.
     pub coupons_returned: Vec<String>,
 }
 

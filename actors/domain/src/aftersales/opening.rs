@@ -44,14 +44,16 @@ pub struct ReturnWindow {
 }
 
 impl ReturnWindow {
-    pub fn of(order: &Order, settings: &CheckoutSettings, cases: &AftersaleSettings, now_ms: i64) -> Self {
+    /// `orders` has an order, then the one that it replaces, and so on.
+    pub fn of(orders: &[Arc<Order>], settings: &CheckoutSettings, cases: &AftersaleSettings, now_ms: i64) -> Self {
+        let (order, first) = (&orders[0], &orders[orders.len() - 1]);
         let (status, is_replacement) = (order.status(), order.replaces().is_some());
         let until_ms = match (order.step_to(OrderStatus::Closed), order.due()) {
             (Some(closed), _) => Some(closed.at_ms),
             (None, Some(due)) if status == OrderStatus::Completed => Some(due.at_ms),
             _ => received_ms(order, settings).map(|ms| ms.saturating_add_unsigned(settings.overtimes().finish_ms)),
         };
-        let promised_ms = after_delivery_ms(order, settings, cases).max(after_withholding_ms(order, cases));
+        let promised_ms = after_delivery_ms(order, settings, cases).max(after_withholding_ms(first, cases));
         let until_ms = until_ms.map(|until_ms| promised_ms.map_or(until_ms, |least_ms| until_ms.max(least_ms)));
         // A replacement whose surcharge was refunded can still have goods that the original paid for.
         let obstacle = if status.is_cancelled() && !(is_replacement && order.was_shipped()) {
@@ -211,11 +213,7 @@ impl Aftersale {
         let gift = lines.find(|(line, wanted)| line.is_gift(orders) && !is_replaced(line, wanted));
         let (Some((gift, _)), Some(order)) = (gift, orders.last()) else { return Ok(()) };
         let has_purchase = self.lines.iter().any(|line| !line.is_gift(orders));
-        let earlier = order.refunds().map(|refund| &refund.shares).chain(order.reductions().map(|less| &less.shares));
-        let is_charged = earlier.map(|shares| shares.withheld_minor).sum::<i64>() > 0;
-        if (self.kind != CaseType::Exchange || !self.shipped)
-            && (has_purchase || is_charged)
-        {
+        if (self.kind != CaseType::Exchange || !self.shipped) && (has_purchase || order.withheld().is_some()) {
             return Ok(());
         }
         let detail = format!(

@@ -165,16 +165,31 @@ impl Aftersale {
     }
 
     /// Returns the figure to which limits apply. Earlier refunds count, so splitting does not help.
-    /// `coupons_minor` is the discount of the coupons that a full refund gives back.
+    /// `coupons_minor` is the discount of the coupons that the case gives back.
     pub(super) fn granted_minor(&self, orders: &[Arc<Order>], coupons_minor: i64) -> i64 {
-        let own = if self.kind == CaseType::Exchange { self.value() } else { self.with_coupons(coupons_minor) };
+        let own = if self.kind == CaseType::Exchange { self.value() } else { self.given(orders, coupons_minor) };
         own.minor + orders.iter().map(|order| order.refunded_minor()).sum::<i64>()
     }
 
-    /// Returns the amount, with the discount of some coupons if the case can give them back.
-    pub(super) fn with_coupons(&self, coupons_minor: i64) -> Money {
-        let minor = self.amount.minor.saturating_add(if self.refunds_units() { coupons_minor } else { 0 });
-        Money::new(minor, self.amount.currency)
+    /// Returns the amount, with the discount of some coupons, and with the gifts that are said to be missing.
+    pub(super) fn given(&self, orders: &[Arc<Order>], coupons_minor: i64) -> Money {
+        let gifts = self.missing_gifts(orders).map(|line| line.worth(orders, line.quantity).minor);
+        Money::new(gifts.chain([coupons_minor]).fold(self.amount.minor, i64::saturating_add), self.amount.currency)
+    }
+
+    /// Returns the shipped gifts of a case in which no goods come back.
+    pub(super) fn missing_gifts(&self, orders: &[Arc<Order>]) -> impl Iterator<Item = &CaseLine> {
+        self.lines.iter().filter(move |line| self.shipped && !self.kind.needs_goods() && line.is_gift(orders))
+    }
+
+    /// Whether the case `id` refunds the last units of the first order of its purchase.
+    pub fn takes_last_units(&self, id: Uid, orders: &[Arc<Order>]) -> bool {
+        self.paybacks(id, orders).into_iter().flatten().any(|Payback { order, scope, .. }| {
+            let Some(RefundScope::Lines { lines, .. }) = scope.filter(|_| order.replaces().is_none()) else {
+                return false;
+            };
+            lines.iter().map(|(_, quantity, _)| u64::from(*quantity)).sum::<u64>() == order.units_left()
+        })
     }
 
     /// Returns the money for each line. An exchange pays only for a lower price.

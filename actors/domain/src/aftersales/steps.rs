@@ -163,8 +163,7 @@ impl Aftersale {
             && orders[0].deposit_to_keep().is_none()
             // Another SKU may not have earned the discounts and gifts of the order.
             && self.lines.iter().all(|line| line.exchange.as_ref().is_none_or(|new| new.sku_id == line.sku_id))
-            // Nobody inspects a gift that is said to be missing.
-            && (self.kind.needs_goods() || !self.shipped || self.lines.iter().all(|line| !line.is_gift(orders)))
+            && self.missing_gifts(orders).next().is_none()
             && self.granted_minor(orders, coupons_minor) <= settings.auto_approve_max_minor
             && orders.iter().all(|order| order.is_paid() && order.cases().is_empty())
     }
@@ -233,7 +232,10 @@ impl Aftersale {
         } else {
             Refunding
         };
-        self.refunds.retain(|refund| refund.status != RefundStatus::Rejected && refund.amount.minor > 0);
+        self.refunds.retain(|refund| {
+            refund.status == RefundStatus::Requested
+                || (refund.status != RefundStatus::Rejected && refund.amount.minor > 0)
+        });
         // The status of an exchange follows its goods.
         if self.kind == CaseType::Exchange {
             if self.refunds.is_empty() {

@@ -86,7 +86,7 @@ impl Order {
     }
 
     /// Returns the units of all lines that have been neither refunded nor removed.
-    pub(super) fn units_left(&self) -> u64 {
+    pub(crate) fn units_left(&self) -> u64 {
         self.lines.iter().zip(1..).map(|(line, id)| u64::from(line.quantity - self.unsold_quantity(id))).sum()
     }
 

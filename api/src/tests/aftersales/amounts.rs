@@ -43,10 +43,17 @@ async fn a_lost_parcel_with_a_gift_is_refunded_in_full_by_a_person() {
     let gifts = items(&[(&bench.sku("CUP", 300, 5).await, 1)]);
     let promotion = json!({"code": "CUP", "type": "GIFT", "min_minor": 2_000, "gifts": gifts});
     bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
-    configure(&bench, "aftersales", json!({"auto_approve_types": ["CLAIM", "REFUND_ONLY"]})).await;
+    configure(
+        &bench,
+        "aftersales",
+        json!({"auto_approve_types": ["CLAIM", "REFUND_ONLY"], "support_limit_minor": 2_299}),
+    )
+    .await;
+    let support = key_with(&bench, &["aftersales:write"]).await;
     let lines = json!([units(2)[0], {"line_id": 2, "quantity": 1}]);
     for kind in ["CLAIM", "REFUND_ONLY"] {
         let case = Bought::shipped(&bench).await.open(kind, json!({"lines": lines})).await;
+        bench.write(with(case.request("approve"), &support)).await.problem(403, "FORBIDDEN");
         assert_eq!((case.walk("approve").await["amount"].take(), bench.books().await), (money(2_000), json!({})));
     }
 }

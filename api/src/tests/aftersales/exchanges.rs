@@ -184,16 +184,16 @@ async fn a_gift_is_withheld_after_an_exchange_for_a_higher_price_and_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_free_exchange_does_not_raise_the_price_that_the_buyer_has_paid() {
+async fn a_price_rise_after_an_exchange_earns_the_buyer_nothing() {
     let bench = Bench::start().await;
-    for is_same_sku in [true, false] {
+    for (code, price, surcharge) in [("", 1_000, 500), ("TWIN", 1_000, 500), ("CHEAP", 400, 1_100)] {
         let bought = Bought::shipped(&bench).await;
-        let sku = if is_same_sku { bought.sku.clone() } else { bench.sku("TWIN", 1_000, 1).await };
+        let sku = if code.is_empty() { bought.sku.clone() } else { bench.sku(code, price, 1).await };
         let shipped = exchange(&bought, &sku).await.walk("approve receive inspect ship-replacement").await;
         let rise = ask(Method::PATCH, &format!("/api/v2/skus/{sku}")).json(&json!({"price": money(2_000)}));
         bench.write(rise.header("if-match", "*")).await.expect(200);
         let other = bench.sku(&bought.order_no, 1_500, 1).await;
-        assert_eq!(exchange(&bought.replacement(&shipped), &other).await.read().await["surcharge"], money(500));
+        assert_eq!(exchange(&bought.replacement(&shipped), &other).await.read().await["surcharge"], money(surcharge));
     }
 }
 

@@ -80,6 +80,9 @@ async fn unpaid_goods_that_the_buyer_has_had_keep_their_coupon_unless_they_come_
         let usage = bench.send(get(&format!("/api/v2/promotions/{}/usage", text(&promotion)))).await.expect(200);
         let order = bench.send(get(&bought.path())).await.expect(200);
         assert_eq!((&order["amount_due"], &usage["uses"]), (&money(due), &json!(uses)), "{steps} {disposition}");
+        if (steps, disposition) == ("approve receive", "LOST") {
+            assert_eq!(losses::listed(&bought).await, Some([2_000, 0, 0, 2_000]));
+        }
     }
 }
 
@@ -104,4 +107,29 @@ async fn a_coupon_comes_back_if_its_free_line_is_cancelled_with_the_paid_one() {
         let returned = bought.refund(refund).await.expect(201)["coupons_returned"].take();
         assert_eq!((returned.as_array().unwrap().len(), bought.status().await), (coupons, json!("CANCELLED")));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_refund_that_gives_a_coupon_back_waits_for_approval_even_if_it_pays_nothing() {
+    let bench = Bench::start().await;
+    voucher(&bench, json!({"off_minor": 2_000}), json!({})).await;
+    bench.set_up().await;
+    configure(&bench, "refunds", json!({"approval_above_minor": 1_000})).await;
+    let shipped = async || {
+        let bought = Bought::unpaid(&bench, 1_000, json!({"coupon_codes": ["VOUCHER"]})).await;
+        bought.ship().await;
+        bought
+    };
+    let bought = shipped().await;
+    for status in ["SUCCEEDED", "REQUESTED"] {
+        assert_eq!(bought.refund(json!({"lines": units(1)})).await.expect(201)["status"], status);
+    }
+    let bought = shipped().await;
+    let exchange = bought.open("EXCHANGE", json!({"lines": units(2)})).await;
+    let replacement = bought.replacement(&exchange.walk("approve receive inspect ship-replacement").await);
+    let case = replacement.open("REFUND_ONLY", json!({"lines": units(2)})).await;
+    let waiting = case.walk("approve").await;
+    assert_eq!(words(&waiting["refunds"], "status"), "REQUESTED");
+    bench.write(refund_step(&waiting, "approve")).await.expect(200);
+    assert_eq!((case.read().await["status"].take(), bought.status().await), (json!("REFUNDED"), json!("REFUNDED")));
 }

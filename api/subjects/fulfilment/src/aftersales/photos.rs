@@ -66,7 +66,7 @@ async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
     call.require_level(FULFILMENT_LEVEL)?;
     let (orders, rules) = (own_orders(call, &view, order)?, call.api.shop.rules()?);
     let settings = view.aftersale_settings()?;
-    let window = ReturnWindow::of(&orders[0], &rules.checkout, &settings, call.api.shop.wall_ms());
+    let window = ReturnWindow::of(&orders, &rules.checkout, &settings, call.api.shop.wall_ms());
     let ignores_deadline = !call.caller.is_buyer() || !orders[0].cases().is_empty();
     window.check(ignores_deadline).map_err(|refusal| Box::new(Problem::from(&refusal)))
 }

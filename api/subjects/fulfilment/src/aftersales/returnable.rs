@@ -114,7 +114,7 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
         });
     }
     let settings = view.aftersale_settings()?;
-    let window = ReturnWindow::of(order, &rules.checkout, &settings, call.api.shop.wall_ms());
+    let window = ReturnWindow::of(&orders, &rules.checkout, &settings, call.api.shop.wall_ms());
     let withheld = orders.last().and_then(|first| first.withheld()).map(MoneyView::from);
     let body = ReturnableView { order_no: id.number(), window, withheld, lines };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
@@ -135,5 +135,6 @@ fn choices(
         let in_stock = view.orderable_units(rules, exchange.sku_id, None)? > 0;
         Ok(ExchangeChoice { exchange, in_stock })
     };
-    skus.iter().filter_map(|new| exchange_line(orders, unit, &skus[0], new).ok()).map(choice).collect()
+    let then_minor = view.price_then_minor(orders, unit)?;
+    skus.iter().filter_map(|new| exchange_line(orders, unit, (&skus[0], then_minor), new).ok()).map(choice).collect()
 }

@@ -126,7 +126,8 @@ async fn check_caller(call: &Call, id: DocumentId<Aftersale>, step: &CaseStep) -
         return Ok(());
     }
     let settings = settings.in_currency(case.amount.currency, &rules);
-    let checked = case.check_limit(step, &settings, &orders, view.coupons_at_stake_minor(&rules, &orders)?);
+    let checked =
+        case.check_limit(step, &settings, &orders, view.coupons_of_case_minor(&rules, id.uid(), &case, &orders)?);
     checked.map_err(|refusal| Problem::new(Code::Forbidden, refusal.detail))
 }
 
