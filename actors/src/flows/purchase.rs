@@ -166,9 +166,7 @@ async fn place_after(
     let mut quote = checked_quote(checkout, &ReadView::of(checkout.rows.as_ref())?, rules, purchase, own, admitted)?;
     if let Some(counter) = of_network {
         let promotions = quote.priced.bill.promotions.iter().map(|applied| HeldSupply::Promotion(applied.id));
-        let gifts = quote.priced.bill.lines.iter().filter(|line| line.gift).map(|line| (line.sku, line.quantity));
-        let given = units_of(&rules.policies, gifts).into_keys().map(HeldSupply::Stock);
-        counter.check_abandoned(checkout, rules, promotions.chain(given))?;
+        counter.check_abandoned(checkout, rules, promotions)?;
     }
     let id = OrderId(checkout.ids.next(checkout.now_ms, checkout.reign));
     let (total, method) = (quote.priced.bill.grand_total(), purchase.payment_method);

@@ -68,13 +68,11 @@ impl UnpaidCounter {
         rules: &ShopRules,
         supplies: impl Iterator<Item = HeldSupply>,
     ) -> FlowResult<()> {
-        let Some((limit, network)) = rules.checkout.abandoned_holds_max.zip(self.network) else { return Ok(()) };
+        let Some(network) = self.network else { return Ok(()) };
         let view = ReadView::of(checkout.rows.as_ref())?;
         for supply in supplies {
-            let holds = AbandonedHolds { network, supply };
-            for quota in holds.quotas(checkout.now_ms) {
-                let checked = holds.check(view.quota_used(quota)?, limit);
-                checked.map_err(|refusal| Halt::Undecided(Undecided::TooManyUnpaid(refusal)))?;
+            if let Some(refusal) = view.abandoned_refusal(rules, AbandonedHolds { network, supply }, checkout.now_ms)? {
+                return Err(Halt::Undecided(Undecided::TooManyUnpaid(refusal)));
             }
         }
         Ok(())

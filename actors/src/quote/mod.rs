@@ -111,6 +111,8 @@ pub(crate) fn quote(
         purchase.account,
         units_of(&supply.rules.policies, items.iter().copied()),
         simulation.map(|simulation| &simulation.uses),
+        network,
+        options.now_ms,
     );
     let basket = Basket {
         currency,

@@ -11,6 +11,7 @@ use agora_domain::{
     pricing::{Article, Availability, Bill},
     quota::{QuotaKey, QuotaUse},
     rejection::Shortage,
+    shop::{AbandonedHolds, HeldSupply},
     sku::QUANTITY_UNITS_MAX,
     stock::units_of,
 };
@@ -143,6 +144,8 @@ pub(super) struct StoredAvailability<'a> {
     purchased: UnitsBySku,
     /// The buyer's uses of promotions in a simulation.
     uses: Option<&'a BTreeMap<Uid, u64>>,
+    network: Option<Uid>,
+    now_ms: i64,
     error: Cell<Option<Error>>,
 }
 
@@ -152,13 +155,23 @@ impl<'a> StoredAvailability<'a> {
         buyer: Option<AccountId>,
         purchased: UnitsBySku,
         uses: Option<&'a BTreeMap<Uid, u64>>,
+        network: Option<Uid>,
+        now_ms: i64,
     ) -> Self {
-        Self { supply, buyer, purchased, uses, error: Cell::new(None) }
+        Self { supply, buyer, purchased, uses, network, now_ms, error: Cell::new(None) }
     }
 
     /// Returns an error if any answer was wrong because a row could not be read.
     pub(super) fn finish(self) -> Result<()> {
         self.error.into_inner().map_or(Ok(()), Err)
+    }
+
+    /// Buyers cannot decline a gift, so one that their network may not hold counts as sold out.
+    fn giftable_units(&self, sku: SkuId) -> Result<u64> {
+        let Some(network) = self.network else { return self.supply.free_units(sku) };
+        let holds = AbandonedHolds { network, supply: HeldSupply::Stock(sku) };
+        let refusal = self.supply.view.abandoned_refusal(self.supply.rules, holds, self.now_ms)?;
+        if refusal.is_some() { Ok(0) } else { self.supply.free_units(sku) }
     }
 
     fn read<T>(&self, result: Result<T>) -> Option<T> {
@@ -183,7 +196,7 @@ impl Availability for StoredAvailability<'_> {
         let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable)?;
         let given = units_of(&self.supply.rules.policies, earlier.iter().copied());
         let taken = |sku: SkuId| self.purchased.get(&sku).unwrap_or(&0) + given.get(&sku).unwrap_or(&0);
-        let left = |sku| Ok(self.supply.free_units(sku)?.saturating_sub(taken(sku)));
+        let left = |sku| Ok(self.giftable_units(sku)?.saturating_sub(taken(sku)));
         self.read(self.supply.article(&gift)).zip(self.read(complete_units(self.supply.rules, sku, left)))
     }
 }

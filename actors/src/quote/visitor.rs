@@ -1,6 +1,13 @@
 //! Applies the rules for visitors to a quote. The rules are in [`agora_domain::shop::VisitorRules`].
 
-use agora_domain::{Sku, SkuId, Uid, pricing::Bill, quota::QuotaKey, shop::VisitorRules, stock::units_of};
+use agora_domain::{
+    Sku, SkuId, Uid,
+    document::CodedRefusal,
+    pricing::Bill,
+    quota::QuotaKey,
+    shop::{AbandonedHolds, VisitorRules},
+    stock::units_of,
+};
 use agora_storage::Result;
 
 use super::supply::Supply;
@@ -26,6 +33,18 @@ impl ReadView {
         let on_hand = self.sku(sku)?.map_or(0, |sku| sku.on_hand_units);
         let caps = rules.policies.get(&sku).into_iter().flat_map(|policy| [policy.backorder_cap, policy.presale_quota]);
         Ok(rules.for_visitors().unpaid_units_max(caps.flatten().fold(on_hand, u64::saturating_add)))
+    }
+
+    /// Returns the refusal of a supply that a network has left unpaid too often.
+    pub(crate) fn abandoned_refusal(
+        &self,
+        rules: &ShopRules,
+        holds: AbandonedHolds,
+        now_ms: i64,
+    ) -> Result<Option<CodedRefusal>> {
+        let Some(limit) = rules.checkout.abandoned_holds_max else { return Ok(None) };
+        let [of_day, of_period] = holds.quotas(now_ms);
+        Ok(holds.check(self.quota_used(of_day)?.max(self.quota_used(of_period)?), limit).err())
     }
 }
 

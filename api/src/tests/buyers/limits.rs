@@ -432,13 +432,15 @@ async fn an_order_whose_direct_debit_has_failed_counts_as_a_long_hold() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_cannot_hold_a_stock_as_a_gift_again_and_again() {
+async fn a_network_that_has_abandoned_a_gift_orders_without_it() {
     let bench = shop_with(json!({"abandoned_holds_max": 1})).await;
     let (tea, cup) = (bench.sku("TEA", 100, 100).await, bench.sku("CUP", 100, 1).await);
     create(&bench, "/api/v2/promotions", json!({"code": "CUP", "type": "GIFT", "gifts": items(&[(&cup, 1)])})).await;
     abandon(&bench, &tea).await;
-    let refused = buy(&bench, &tea, 1, "mock").await.problem(409, "LIMIT_EXCEEDED");
-    assert_eq!(refused["details"], json!({"reason": "ABANDONED", "limit": 1, "sku_id": cup}));
+    buy(&bench, &tea, 1, "mock").await.expect(201);
+    assert_eq!(bench.stock(&cup).await, (1, 0, 1));
+    guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&tea, 1), "mock").await.expect(201);
+    assert_eq!(bench.stock(&cup).await, (1, 1, 0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
