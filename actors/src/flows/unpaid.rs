@@ -211,15 +211,11 @@ fn abandoned_shares(
     Ok(shares)
 }
 
-/// Whether a visitor's order would exceed the unpaid share if it held its units for long. The units of a
-/// flash sale have no such share, so they are never held for long.
+/// Whether a visitor's order would exceed the unpaid share if it held its units for long.
 pub(super) fn would_exceed_share(checkout: &Checkout<'_>, order: &Order) -> FlowResult<bool> {
     let (rules, counted) = (checkout.applied_rules()?, order.unpaid_quotas());
     if counted.is_empty() || rules.checkout.unpaid_share_max_bps.is_none() {
         return Ok(false);
-    }
-    if order.bill().is_some_and(|bill| bill.promotions.iter().any(|applied| applied.is_flash_sale)) {
-        return Ok(true);
     }
     let view = ReadView::of(checkout.rows.as_ref())?;
     for (sku, units) in order.holdings().units() {

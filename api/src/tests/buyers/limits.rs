@@ -406,13 +406,16 @@ async fn direct_debits_keep_their_orders_only_within_the_unpaid_share() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_direct_debit_does_not_keep_the_units_of_a_flash_sale() {
+async fn an_order_of_a_flash_sale_waits_for_its_direct_debit_as_a_long_hold() {
     let shop = ProviderBench::start(Brand::Stripe).await;
-    configure(&shop, json!({"unpaid_share_max_bps": 5000})).await.expect(200);
+    configure(&shop, json!({"unpaid_share_max_bps": 5000, "abandoned_holds_max": 1})).await.expect(200);
     let tea = shop.sku("TEA", 2_000, 100).await;
     flash_sale(&shop, &tea, 4).await;
     let order = buy(&shop, &tea, 4, "stripe").await.expect(201);
-    assert_eq!(begin_debit(&shop, &order).await.1["expire_time"], order["expire_time"]);
+    assert_ne!(begin_debit(&shop, &order).await.1["expire_time"], order["expire_time"]);
+    // A cancellation by the shop counts only for a long hold.
+    shop.write(step(&order, "cancel", json!({}))).await.expect(200);
+    assert_eq!(reason(&buy(&shop, &tea, 1, "stripe").await, "LIMIT_EXCEEDED"), "ABANDONED");
 }
 
 #[tokio::test(flavor = "multi_thread")]
