@@ -240,6 +240,18 @@ impl ReadView {
         newest_first: bool,
         limit: usize,
     ) -> Result<(Page<Order>, Option<OrderId>)> {
+        self.orders_where(filter, after, newest_first, limit, &|_| true)
+    }
+
+    /// Like [`Self::orders`], with a further condition.
+    pub(crate) fn orders_where(
+        &self,
+        filter: OrderFilter,
+        after: Option<OrderId>,
+        newest_first: bool,
+        limit: usize,
+        matches: &dyn Fn(&Order) -> bool,
+    ) -> Result<(Page<Order>, Option<OrderId>)> {
         let limit = limit.clamp(1, PAGE_MAX);
         let (keyspace, prefix) = match filter {
             OrderFilter { account: Some(account), .. } => {
@@ -284,7 +296,7 @@ impl ReadView {
                 Keyspace::Entity => schema::decode_entity(&value)?.0,
                 _ => self.order(id)?.ok_or_else(|| Error::corrupt(format!("an index names {id}, which has no row")))?,
             };
-            if filter.status.is_none_or(|status| order.status() == status) {
+            if filter.status.is_none_or(|status| order.status() == status) && matches(&order) {
                 items.push(order);
             }
         }

@@ -16,7 +16,8 @@ use agora_storage::Result;
 use super::{buyer::coupons_in_batch, supply::Supply};
 use crate::read::{OrderFilter, OtherAccount};
 
-/// Maximum number of orders of the other account that are read. If it has more, its whole quota counts.
+/// Maximum number of orders of the other account that are added up. If it has more, its quota
+/// counts, less the orders that a guest has given up.
 const SHARED_ORDERS_MAX: usize = 100;
 
 impl Supply<'_> {
@@ -73,11 +74,19 @@ impl Supply<'_> {
         }
         let filter = OrderFilter { account: Some(other.id), status: None };
         let (orders, _) = self.view.orders(filter, None, true, SHARED_ORDERS_MAX)?;
-        if orders.more {
+        let amount_of = |order: &Order| order.use_of(quota).map_or(0, |(_, amount)| amount);
+        if !orders.more {
+            return Ok(orders.items.iter().filter(|order| self.counts_for_both(&other, order)).map(amount_of).sum());
+        }
+        if other.registration != Registration::Guest {
             return Ok(used);
         }
-        let counted = orders.items.iter().filter(|order| self.counts_for_both(&other, order));
-        Ok(counted.filter_map(|order| order.use_of(quota)).map(|(_, amount)| amount).sum())
+        // An order that was cancelled unpaid has released its use already.
+        let is_given_up = |order: &Order| {
+            !order.status().is_cancelled() && amount_of(order) > 0 && !self.counts_for_both(&other, order)
+        };
+        let (given_up, _) = self.view.orders_where(filter, None, true, SHARED_ORDERS_MAX, &is_given_up)?;
+        Ok(used.saturating_sub(given_up.items.iter().map(amount_of).sum()))
     }
 
     /// Whether an order of the other account counts against the buyer.

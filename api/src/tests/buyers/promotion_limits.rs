@@ -108,13 +108,25 @@ async fn the_order_of_a_guest_holds_the_limit_of_the_customer_only_until_it_ends
 
 #[tokio::test]
 async fn a_stranger_who_does_not_pay_holds_the_limit_of_a_customer_for_an_hour() {
+    check_hour_of_stranger(false).await;
+}
+
+#[tokio::test]
+async fn cancelled_orders_do_not_extend_the_hour_of_a_stranger() {
+    check_hour_of_stranger(true).await;
+}
+
+async fn check_hour_of_stranger(has_cancelled_orders: bool) {
     let bench = Bench::with_paused_clock().await;
     bench.offer_all_methods().await;
     public_code(&bench, json!({"uses_per_customer_max": 1}), json!({})).await;
     let (sku, guest) = (bench.sku("TEA", 1_000, 5).await, Shopper::guest(&bench).await);
     guest.put(&sku, 1).await;
     guest.send(change(&guest.cart, json!({"coupon_codes": ["TEN"]}))).await.expect(200);
-    guest.check_out(json!({"email": EMAIL, "payment_provider": "bank_transfer"})).await.expect(201);
+    let unpaid = guest.check_out(json!({"email": EMAIL, "payment_provider": "bank_transfer"})).await.expect(201);
+    if has_cancelled_orders {
+        bench.place_and_cancel_hundred(&text(&unpaid["user_id"]), &sku).await;
+    }
     // A paused clock would outrun the thread that hashes the password.
     let (_, customer) = Shopper::customer(&bench, EMAIL).await;
     tokio::time::pause();
