@@ -66,10 +66,13 @@ function Coupons() {
     const code = text.normalize('NFKC').trim().toUpperCase();
     setRefusal('');
     if (!code) return;
-    await changeCart({ coupon_codes: [...without(code), code] });
-    const rejection = couponRejection(code);
+    const others = without(code);
+    await changeCart({ coupon_codes: [...others, code] });
+    // After a password reset, the cart has a mask in place of the code.
+    const shown = cart.value.coupon_codes.find((/** @type {string} */ one) => !others.includes(one)) ?? code;
+    const rejection = couponRejection(shown);
     if (!rejection || WITHIN_REACH.includes(rejection.reason)) return setText('');
-    await remove(code);
+    await remove(shown);
     setRefusal(couponReason(rejection, cart.value.quote));
   };
   return html`

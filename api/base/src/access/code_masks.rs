@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use agora_actors::{ReadView, ShopRules};
 use agora_domain::{
+    Uid,
     buyers::Customer,
     people::{Permission, Requester},
     pricing::Coupon,
@@ -35,6 +36,8 @@ pub struct CodeMasks {
     rows: ReadView,
     /// The client's name in [`Coupon::printed_by`], if it may read the codes that it has printed.
     printer: Option<String>,
+    /// Has the key for the tags of a customer's masks. `None` for staff.
+    tagger: Option<ApiState>,
 }
 
 impl CodeMasks {
@@ -49,7 +52,8 @@ impl CodeMasks {
         if rules.pricing.set().batches.is_empty() || (may_print && supervised.is_none()) {
             return Ok(None);
         }
-        Ok(Some(Self { rules, rows, printer: supervised.filter(|_| may_print) }))
+        let tagger = caller.is_buyer().then(|| api.clone());
+        Ok(Some(Self { rules, rows, printer: supervised.filter(|_| may_print), tagger }))
     }
 
     /// Returns the mask of a coupon's code, if it is hidden.
@@ -64,7 +68,7 @@ impl CodeMasks {
             Some(owner) => self.rows.content::<Customer>(owner.0)?.is_some_and(|customer| customer.is_guest()),
             None => true,
         };
-        Ok(is_usable.then(|| format!("{}-…", coupon.batch)))
+        Ok(is_usable.then(|| self.tagged(format!("{}-…", coupon.batch), &coupon.code)))
     }
 
     /// Returns the mask of a code that a buyer has typed, if it is hidden.
@@ -78,7 +82,8 @@ impl CodeMasks {
         let set = self.rules.pricing.set();
         let batches = set.batches.values().map(|batch| batch.code.as_str());
         let known = batches.chain(set.promotions.values().map(|promotion| promotion.code.as_str()));
-        Ok(Coupon::masked_code(&Coupon::normal_code(typed), known))
+        let code = Coupon::normal_code(typed);
+        Ok(Coupon::masked_code(&code, known).map(|mask| self.tagged(mask, &code)))
     }
 
     /// Returns a text with masks for the whole codes in it, if any of them is hidden.
@@ -110,6 +115,13 @@ impl CodeMasks {
             }
         }
         Ok(())
+    }
+
+    /// Makes a customer's masks distinct, so that a page can tell which code of a cart is rejected.
+    fn tagged(&self, mask: String, code: &str) -> String {
+        let Some(api) = &self.tagger else { return mask };
+        let [high, low, ..] = api.tokens.secret("mask", Uid::hash_of(code.as_bytes()).0);
+        format!("{mask}{high:02X}{low:02X}")
     }
 
     fn coupon(&self, code: &str) -> ApiResult<Option<Coupon>> {

@@ -24,6 +24,17 @@ async fn enter(buyer: &Shopper<'_>, sku: &str, codes: Value) {
     buyer.send(change(&buyer.cart, json!({"coupon_codes": codes}))).await.expect(200);
 }
 
+/// Lets a manager reset the password of `bo@example.com`, and signs in again.
+async fn after_reset<'a>(buyer: Shopper<'a>, account: &str) -> Shopper<'a> {
+    let bench = buyer.bench;
+    let reset = post(&format!("/api/v2/customers/{account}/reset-password"), json!({}));
+    let reset = bench.write(with(reset, &bench.signed_in_as("MANAGER").await)).await.expect(200);
+    let sign_in =
+        post("/api/v2/auth/customer/login", json!({"email": "bo@example.com", "password": reset["password"]}));
+    let token = text(&bench.send(sign_in.without("authorization")).await.expect(200)["access_token"]);
+    Shopper { token, ..buyer }
+}
+
 /// Whether a response has the end of a code, in any case.
 async fn shows(bench: &Bench, token: &str, path: &str, code: &str) -> bool {
     let got = bench.send(with(get(path), token)).await;
@@ -49,16 +60,11 @@ async fn after_a_reset_a_customer_reads_only_codes_that_nobody_else_can_use() {
     let (buyer, account) = Shopper::customer(&bench, "bo@example.com").await;
     enter(&buyer, &sku, json!([code])).await;
     assert_eq!(buyer.read().await["coupon_codes"], json!([code]));
-    let reset = post(&format!("/api/v2/customers/{account}/reset-password"), json!({}));
-    let reset = bench.write(with(reset, &bench.signed_in_as("MANAGER").await)).await.expect(200);
-    let sign_in =
-        post("/api/v2/auth/customer/login", json!({"email": "bo@example.com", "password": reset["password"]}));
-    let token = text(&bench.send(sign_in.without("authorization")).await.expect(200)["access_token"]);
-    let buyer = Shopper { token, ..buyer };
+    let buyer = after_reset(buyer, &account).await;
     assert!(!shows(&bench, &buyer.token, &buyer.cart, &code).await);
 
     // The real customer can still use it, which binds it to the account.
-    enter(&buyer, &sku, json!(["CARD-…"])).await;
+    enter(&buyer, &sku, buyer.read().await["coupon_codes"].take()).await;
     let placed = buyer.check_out(json!({"payment_provider": "mock"})).await.expect(201);
     bench.write(post(&format!("/api/v2/orders/{}/cancel", text(&placed["order_no"])), json!({}))).await.expect(200);
     assert!(shows(&bench, &buyer.token, "/api/v2/me/coupons", &code).await);
@@ -66,6 +72,21 @@ async fn after_a_reset_a_customer_reads_only_codes_that_nobody_else_can_use() {
     enter(&guest, &sku, json!([code])).await;
     let namesake = json!({"email": "bo@example.com", "payment_provider": "mock"});
     guest.check_out(namesake).await.problem(409, "COUPON_INVALID");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_reset_a_customer_removes_a_mistyped_code_and_keeps_the_valid_one() {
+    let (bench, sku, code) = shop_with_code().await;
+    let (buyer, account) = Shopper::customer(&bench, "bo@example.com").await;
+    let buyer = after_reset(buyer, &account).await;
+    enter(&buyer, &sku, json!([format!("{code}X"), code])).await;
+    let cart = buyer.read().await;
+    let (mistyped, valid) = (&cart["coupon_codes"][0], &cart["coupon_codes"][1]);
+    assert!(mistyped != valid && text(valid).starts_with("CARD-…"), "{cart}");
+    assert_eq!(column(&cart["quote"]["rejected"], "coupon_code"), json!([mistyped]));
+    enter(&buyer, &sku, json!([valid])).await;
+    let placed = buyer.check_out(json!({"payment_provider": "mock"})).await.expect(201);
+    assert_eq!(column(&placed["promotions"], "coupon_code"), json!([code]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
