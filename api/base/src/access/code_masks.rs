@@ -29,6 +29,28 @@ use crate::{
 
 /// Names of the fields with codes as buyers have typed them.
 const TYPED_FIELDS: [&str; 3] = ["coupon_code", "coupon_codes", "invalid_coupons"];
+/// Names of the maps whose keys users choose.
+const USER_MAPS: [&str; 3] = ["attributes", "options", "promotion_names"];
+
+/// The meaning of a JSON value, by the names of the fields that lead to it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum JsonPlace {
+    Text,
+    TypedCode,
+    InUserMap,
+}
+
+impl JsonPlace {
+    fn of_field(self, name: &str) -> Self {
+        if self == Self::InUserMap || USER_MAPS.contains(&name) {
+            Self::InUserMap
+        } else if TYPED_FIELDS.contains(&name) || (self == Self::TypedCode && name == "code") {
+            Self::TypedCode
+        } else {
+            Self::Text
+        }
+    }
+}
 
 /// Masks printed codes for a client that may not read all of them.
 pub struct CodeMasks {
@@ -131,20 +153,20 @@ impl CodeMasks {
 
     /// Returns whether anything was masked.
     fn mask_json(&self, body: &mut Value) -> ApiResult<bool> {
-        let (mut pending, mut is_masked) = (vec![(body, false)], false);
-        while let Some((value, is_typed)) = pending.pop() {
+        let (mut pending, mut is_masked) = (vec![(body, JsonPlace::Text)], false);
+        while let Some((value, place)) = pending.pop() {
             match value {
                 Value::String(text) => {
-                    let masked = if is_typed { self.of_typed(text)? } else { self.of_text(text)? };
+                    let masked = if place == JsonPlace::TypedCode { self.of_typed(text)? } else { self.of_text(text)? };
                     if let Some(masked) = masked {
                         *text = masked;
                         is_masked = true;
                     }
                 }
-                Value::Array(items) => pending.extend(items.iter_mut().map(|item| (item, is_typed))),
-                Value::Object(fields) => pending.extend(fields.iter_mut().map(|(name, field)| {
-                    (field, TYPED_FIELDS.contains(&name.as_str()) || (is_typed && name == "code"))
-                })),
+                Value::Array(items) => pending.extend(items.iter_mut().map(|item| (item, place))),
+                Value::Object(fields) => {
+                    pending.extend(fields.iter_mut().map(|(name, field)| (field, place.of_field(name))))
+                }
                 Value::Null | Value::Bool(_) | Value::Number(_) => {}
             }
         }

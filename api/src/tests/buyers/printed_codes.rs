@@ -130,3 +130,13 @@ async fn staff_get_no_code_by_checking_out_the_cart_of_a_guest() {
     assert_eq!(column(&placed["promotions"], "coupon_code"), json!(["CARD-…"]));
     assert!(placed["order_token"].is_null());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_attribute_that_is_named_like_a_field_of_codes_is_not_masked() {
+    let (bench, ..) = shop_with_code().await;
+    let attributes = json!({"coupon_code": "PARTNER2025"});
+    let variant = json!({"code": "CUP", "price": money(100)});
+    let product = post("/api/v2/products", json!({"title": "Cup", "attributes": attributes, "variants": [variant]}));
+    let created = bench.write(with(product, &bench.signed_in_as("CATALOG").await)).await.expect(201);
+    assert_eq!(created["attributes"], attributes);
+}
