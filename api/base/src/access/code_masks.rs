@@ -13,8 +13,9 @@ use agora_actors::{ReadView, ShopRules};
 use agora_domain::{
     Uid,
     buyers::Customer,
+    document::ListKey,
     people::{Permission, Requester},
-    pricing::Coupon,
+    pricing::{Coupon, CouponBatch},
 };
 use serde_json::{Value, json};
 
@@ -71,7 +72,10 @@ impl CodeMasks {
         let (rows, rules) = (api.shop.read_local()?, api.shop.rules()?);
         let supervised = rows.approval_rules(&rules, requester)?.supervised_name();
         let may_print = caller.permissions.has(Permission::PromotionsWrite);
-        if rules.pricing.set().batches.is_empty() || (may_print && supervised.is_none()) {
+        // The rules learn of a batch only after its codes are in the rows.
+        if (may_print && supervised.is_none())
+            || rows.document_ids::<CouponBatch>(ListKey::ALL, None, false).next().is_none()
+        {
             return Ok(None);
         }
         let tagger = caller.is_buyer().then(|| api.clone());
