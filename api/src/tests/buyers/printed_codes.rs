@@ -118,6 +118,28 @@ async fn the_code_of_a_guest_stays_masked_and_survives_an_edit() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn staff_cannot_send_an_unpaid_order_with_a_hidden_code_elsewhere() {
+    let (bench, sku, code) = shop_with_code().await;
+    let (guest, manager) = (Shopper::guest(&bench).await, bench.signed_in_as("MANAGER").await);
+    enter(&guest, &sku, json!([code])).await;
+    let (mut checkout, mut elsewhere) = (as_guest(), address());
+    checkout["address"] = address();
+    elsewhere["line1"] = json!("西湖路 2");
+    let number = text(&guest.check_out(checkout).await.expect(201)["order_no"]);
+    let two = items(&[(&sku, 2)]);
+    for (step, body, status) in [
+        ("lines:edit", json!({"items": two, "address": elsewhere}), 403),
+        ("lines:edit", json!({"items": two, "address": elsewhere, "coupon_codes": ["CARD-…"]}), 403),
+        ("lines:edit", json!({"items": two, "address": address()}), 200),
+        ("address", json!({"address": elsewhere}), 403),
+        ("address", json!({"address": elsewhere, "keep_price": true}), 403),
+        ("lines:edit", json!({"items": two, "address": elsewhere, "coupon_codes": []}), 200),
+    ] {
+        bench.write(with(post(&format!("/api/v2/orders/{number}/{step}"), body), &manager)).await.expect(status);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn staff_get_no_code_by_checking_out_the_cart_of_a_guest() {
     let (bench, sku, code) = shop_with_code().await;
     let (guest, manager) = (Shopper::guest(&bench).await, bench.signed_in_as("MANAGER").await);

@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{cart_quote::purchase_of, cart_view::gets_guest_tokens};
-use crate::orders::{self, OrderView, replies::ORDERS};
+use crate::orders::{self, OrderView, hidden_codes::has_hidden_code, replies::ORDERS};
 
 /// A version that no cart has.
 const NO_VERSION: u64 = 0;
@@ -136,16 +136,17 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     let requested = Purchase { note: json_text(&(&chosen.purchase.note, &chosen.email)), ..chosen.purchase.clone() };
     let key = call.key(&command(chosen.seen_version.unwrap_or(NO_VERSION), requested))?;
     let is_as_seen = chosen.seen_version.is_none_or(|seen| seen == version);
+    let hides_code = has_hidden_code(&call, &cart.coupon_codes)?;
     let command = if call.is_retry(&view)? {
         command(NO_VERSION, Purchase::default())
     } else if cart.check_orderable(is_as_seen).is_ok() {
-        command(version, complete(&call, &view, &cart, chosen).await?)
+        command(version, complete(&call, &view, &cart, chosen, hides_code).await?)
     } else {
         // The leader rejects this command, unless it has the outcome of an earlier attempt.
         command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
     };
     // The token would show the order with its codes.
-    let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !has_hidden_code(&call, &cart)?;
+    let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !hides_code;
     let written = call.write_under(key, command).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
@@ -154,16 +155,17 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     Ok(reply.version(order.version()).written(written.index, written.replayed))
 }
 
-fn has_hidden_code(call: &Call, cart: &Cart) -> ApiResult<bool> {
-    let Some(masks) = call.code_masks()? else { return Ok(false) };
-    cart.coupon_codes.iter().try_fold(false, |found, code| Ok(found || masks.of_typed(code)?.is_some()))
-}
-
 /// Combines the request with the cart, and checks the result.
-async fn complete(call: &Call, view: &ReadView, cart: &Cart, chosen: CheckoutChoices) -> ApiResult<Purchase> {
+async fn complete(
+    call: &Call,
+    view: &ReadView,
+    cart: &Cart,
+    chosen: CheckoutChoices,
+    hides_code: bool,
+) -> ApiResult<Purchase> {
     call.check_public()?;
     // Staff choose the buyer and the address, so they could spend the code without reading it.
-    if has_hidden_code(call, cart)? && approval_rules(call, view)?.needs_second_person() {
+    if hides_code && approval_rules(call, view)?.needs_second_person() {
         let detail = "the cart has a coupon code that you may not read: remove it, or let the buyer check out";
         return Err(Problem::new(Code::Forbidden, detail));
     }

@@ -5,6 +5,7 @@ mod checkout_settings;
 mod events;
 mod export;
 mod goods_views;
+pub(crate) mod hidden_codes;
 mod history;
 pub mod list;
 pub mod place;

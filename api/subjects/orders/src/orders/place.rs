@@ -20,7 +20,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Answer, Command, ItemAnswer, Order,
+    Answer, Command, ItemAnswer,
     command::BATCH_ORDERS_MAX,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
@@ -33,6 +33,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{
+    hidden_codes::{check_destination, codes_of},
     replies::{ORDERS, order_of, show_written},
     views::{BatchItemView, BatchView, OrderView},
 };
@@ -181,9 +182,11 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let key = call.key(&command(edit.clone()))?;
     if let Some(sent) = edit.coupon_codes.as_mut().filter(|_| call.caller.may_be_staff) {
         let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.order(order)?;
-        let applied = stored.iter().filter_map(Order::bill).flat_map(|bill| &bill.promotions);
-        let codes: Vec<String> = applied.filter_map(|promotion| promotion.coupon_code.clone()).collect();
+        let codes = stored.as_ref().map(codes_of).unwrap_or_default();
         call.code_masks()?.map_or(Ok(()), |masks| masks.unmask(sent, &codes))?;
+    }
+    if let Some(to) = &edit.destination {
+        check_destination(&call, order, to, edit.coupon_codes.as_deref()).await?;
     }
     let written = call.write_under(key, command(edit)).await?;
     show_written(&call, Success::Ok, &written)

@@ -11,14 +11,16 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, OrderId,
-    order::{OrderAction, PaymentMethod, StaffOrderAction},
+    order::{OrderAction, OrderCorrection, PaymentMethod, StaffOrderAction},
     people::{Permission, Staff},
+    purchase::Destination,
 };
 use http::Method;
 use serde::de::DeserializeOwned;
 
 use super::{
     bodies::{AddressChange, Cancellation, Payment, Shipment},
+    hidden_codes::check_destination,
     replies::{order_of, show_written},
     staff_bodies::{HoldReason, NewStaffNote, OrderTags, PaymentConfirmation, RefundConfirmation, staff_command},
 };
@@ -116,10 +118,10 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
             OrderAction::Staff(StaffOrderAction::Note(note) | StaffOrderAction::Hold(Some(note))) => {
                 note.author = author(call)?
             }
-            OrderAction::ChangeAddress(_)
-            | OrderAction::ProcessDue
-            | OrderAction::Staff(_)
-            | OrderAction::Correct(_) => {}
+            OrderAction::ChangeAddress(to) | OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(to)) => {
+                check_destination(call, order, &Destination::Address(to.clone()), None).await?;
+            }
+            OrderAction::ProcessDue | OrderAction::Staff(_) | OrderAction::Correct(_) => {}
         },
         _ => {}
     }
