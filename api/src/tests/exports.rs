@@ -145,7 +145,7 @@ async fn every_export_is_in_the_audit_trail() {
     }
     let manager = bench.signed_in_as("MANAGER").await;
     bench.set_up().await;
-    let request = sign_in::with(get("/api/v2/orders/export?q=ada&format=xlsx"), &manager);
+    let request = sign_in::with(get("/api/v2/orders/export?%71=ada&format=xlsx"), &manager);
     assert_eq!(bench.send(request).await.status, 200);
     let record = latest().await;
     assert!(text(&record["actor"]).starts_with("stf_"), "{record}");

@@ -13,7 +13,7 @@ use crate::{
 pub struct Export {
     /// Such as `customers.csv`.
     pub file_name: String,
-    /// The query string of the request.
+    /// The query parameters of the request, without a search text and the ends of long values.
     pub filters: String,
 }
 

@@ -23,6 +23,8 @@ pub const LIST_VALUES_MAX: usize = 200;
 const WAIT_MAX: Duration = Duration::from_secs(30);
 /// Maximum number of parameters in a query string.
 const PARAMETERS_MAX: usize = 64;
+/// Maximum length of a value in a summary. Each has its own limit, so that a long one hides no other.
+const SUMMARY_VALUE_CHARS_MAX: usize = 100;
 
 /// The parameters of a query string. Each name occurs at most once.
 #[derive(Debug, Default)]
@@ -74,6 +76,16 @@ impl<'a> Query<'a> {
 
     pub fn get(&self, name: &str) -> Option<&str> {
         self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| &**value)
+    }
+
+    /// Returns the decoded parameters for a record, without the value of `hidden` and the ends of long ones.
+    pub(crate) fn summary(&self, hidden: &str) -> String {
+        let pairs = self.pairs.iter().map(|(name, value)| {
+            let chars_max = if name == hidden { 0 } else { SUMMARY_VALUE_CHARS_MAX };
+            let shown: String = value.chars().take(chars_max).collect();
+            format!("{name}={shown}{}", if shown.len() < value.len() { "…" } else { "" })
+        });
+        pairs.collect::<Vec<_>>().join("&")
     }
 
     /// Returns the value of a parameter for which an empty value means the same as none, because
@@ -313,6 +325,13 @@ mod tests {
         assert_eq!(query.get("user_id"), None);
         assert!(Query::parse(Some(""), ALLOWED).unwrap().pairs.is_empty());
         assert!(Query::parse(Some("&&"), ALLOWED).unwrap().pairs.is_empty());
+    }
+
+    #[test]
+    fn a_summary_hides_a_value_in_any_spelling_and_cuts_long_ones() {
+        let text = format!("%71=Ada&&status={}&limit=%35", "%E5%85%83".repeat(101));
+        let query = Query::parse(Some(&text), &["q", "status", "limit"]).unwrap();
+        assert_eq!(query.summary("q"), format!("q=…&status={}…&limit=5", "元".repeat(100)));
     }
 
     #[test]

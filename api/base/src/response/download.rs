@@ -132,9 +132,7 @@ fn record<'a>(call: &'a Call, rows: &'a ReadView, file_name: String) -> BoxFutur
             return Ok(());
         }
         // A search text can be a buyer's name or address, which auditors may not read.
-        let pairs = call.uri.query().unwrap_or_default().split('&');
-        let pairs: Vec<&str> = pairs.map(|pair| if pair.starts_with("q=") { "q=…" } else { pair }).collect();
-        let export = Export { file_name, filters: pairs.join("&") };
+        let export = Export { file_name, filters: call.query()?.summary("q") };
         let write = write_unkeyed::<Export>(call, None, None, DocumentOperation::Create(json_text(&export)));
         if matches!(tokio::time::timeout(RECORD_TIME_MAX, write).await, Ok(Ok(_))) {
             return Ok(());
