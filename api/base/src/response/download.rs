@@ -101,7 +101,7 @@ impl Write for TableOutput {
             return Err(io::Error::other("the node is stopping"));
         }
         let rows = self.api.shop.read_local().map_err(io::Error::other)?;
-        revocation::check(&rows, self.credential).map_err(|problem| io::Error::other(problem.detail.into_owned()))?;
+        revocation::check(&rows, self.credential)?;
         drop(rows);
         let part = std::mem::replace(&mut self.part, Vec::with_capacity(CHUNK_BYTES + CHUNK_BYTES / 8));
         match self.parts.try_send(Ok(part.into())) {

@@ -16,7 +16,7 @@
 mod codes;
 mod schemas;
 
-use std::{borrow::Cow, time::Duration};
+use std::{borrow::Cow, io, time::Duration};
 
 use agora_actors::{ReadError, WriteError};
 use agora_domain::{
@@ -470,6 +470,12 @@ const AFTER_UPGRADE: Duration = Duration::from_secs(30);
 impl From<agora_storage::Error> for Box<Problem> {
     fn from(error: agora_storage::Error) -> Self {
         Problem::storage(error)
+    }
+}
+
+impl From<Box<Problem>> for io::Error {
+    fn from(problem: Box<Problem>) -> Self {
+        Self::other(problem.detail.into_owned())
     }
 }
 

@@ -44,8 +44,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
         for id in rows.document_ids::<Coupon>(key, None, false) {
             let coupon = rows.content::<Coupon>(id.map_err(io::Error::other)?.uid()).map_err(io::Error::other)?;
             let Some(coupon) = coupon.filter(is_unused) else { continue };
-            let mask = masks.as_ref().map_or(Ok(None), |masks| masks.of_coupon(&coupon));
-            match mask.map_err(|problem| io::Error::other(problem.detail.into_owned()))? {
+            match masks.as_ref().map_or(Ok(None), |masks| masks.of_coupon(&coupon))? {
                 Some(mask) => file.row(&[mask.as_str(), HIDDEN])?,
                 None => file.row(&[coupon.code.as_str(), ""])?,
             }

@@ -158,8 +158,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
             let (page, last) = rows.find_orders(ids, newest_first, PAGE, matches).map_err(io::Error::other)?;
             for order in &page.items {
                 let customer = if has_names { rows.account(order.account).map_err(io::Error::other)? } else { None };
-                let masked = masks.as_ref().map_or(Ok(None), |masks| masks.of_text(&order.note));
-                let note = masked.map_err(|problem| io::Error::other(problem.detail.into_owned()))?;
+                let note = masks.as_ref().map_or(Ok(None), |masks| masks.of_text(&order.note))?;
                 for (at, line) in order.lines.iter().enumerate() {
                     let mut cells = vec![
                         order.id.number(),
