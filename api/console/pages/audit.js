@@ -48,7 +48,7 @@ const amountNames = () => ({
   DAMAGED: t('Goods that came back damaged'),
   BUNDLE_CONTENTS: t('Worth of the contents'),
   BUNDLE_PRICE: t('Price of the bundle'),
-  SPENT_SINCE: t('Spent from the wallet since'),
+  SPENT_SINCE: t('Spent from the wallet since, at least'),
   IN_WALLET: t('In the wallet now'),
   PAID_BACK: t('Paid back to the buyer'),
   COUPONS_RETURNED: t('Worth of the coupons given back'),

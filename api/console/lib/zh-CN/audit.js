@@ -32,7 +32,7 @@ export default {
   'Goods that came back damaged': '退回时已损坏的商品',
   'Worth of the contents': '所含商品价值',
   'Price of the bundle': '组合售价',
-  'Spent from the wallet since': '此后的钱包消费',
+  'Spent from the wallet since, at least': '此后的钱包消费（至少）',
   'In the wallet now': '钱包当前余额',
   'Dispute or refund at the provider': '争议或渠道退款',
   'Beyond what the order can take': '超出订单可退的金额',
