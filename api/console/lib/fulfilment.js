@@ -81,8 +81,7 @@ export const linesFor = ({ lines }, kind) =>
     .filter(line => kind !== 'EXCHANGE' || line.exchanges.length > 0);
 
 /** Whether a gift needs no other items in a kind of case. @param {Returnable} returnable @param {string} kind */
-export const takesGiftAlone = ({ withheld }, kind) =>
-  kind === 'EXCHANGE' || !!withheld;
+export const takesGiftAlone = ({ withheld }, kind) => kind === 'EXCHANGE' || !!withheld;
 
 /** @param {Returnable} returnable */
 export const kindsFor = returnable =>

@@ -79,7 +79,8 @@ export default {
   'A decision was not saved. See After-sales.': '有一项处理结果未能保存，请到“售后”查看。',
   'Your decision is sent in a few seconds.': '处理结果将在几秒后提交。',
   'The replacement can be shipped when the buyer has paid the difference.': '买家补齐差价后才能发出换货商品。',
-  'If the buyer doesn’t pay, refund instead: that frees the reserved stock.': '如买家不补差价，请改为退款，预留的库存会随之释放。',
+  'If the buyer doesn’t pay, refund instead: that frees the reserved stock.':
+    '如买家不补差价，请改为退款，预留的库存会随之释放。',
   'Somebody who may give refunds has to approve this.': '此申请需要有退款权限的人员批准。',
   'Approving reserves the replacement and asks the buyer to send the items back.': '批准后将预留换货商品，并请买家寄回原商品。',
   'Approving asks the buyer to send the items back. You refund after the inspection.': '批准后买家将寄回商品，验货后再退款。',
