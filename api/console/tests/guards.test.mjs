@@ -7,16 +7,17 @@ import { beginToBuy, button, fill, follow, newEmail, orderPath, press, product, 
 import { api, home, signInApi } from './shop.mjs';
 
 const configure = settings => api('PATCH', '/config/checkout', settings, { 'if-match': '*' });
-let methods;
+let checkout;
 
 before(async () => {
   await signInApi();
-  methods = (await api('GET', '/config/checkout')).payment_methods;
+  checkout = await api('GET', '/config/checkout');
   await configure({ payment_methods: ['mock', 'cash_on_delivery', 'bank_transfer'] });
 });
 after(() =>
   configure({
-    payment_methods: methods,
+    payment_methods: checkout.payment_methods,
+    bank_details: checkout.bank_details,
     unpaid_share_max_bps: null,
     line_quantity_max: null,
     countries: null,
