@@ -8,7 +8,7 @@ use std::sync::Arc;
 use agora_domain::{
     Order, OrderCommand, OrderId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, Payback},
-    document::DocumentBody,
+    document::{AUDIT_LEVEL, DocumentBody},
     id::PrefixedId,
     order::CaseHold,
     payments::{NewRefund, Refund, RefundAction, RefundDestination, RefundStatus},
@@ -77,6 +77,18 @@ impl<'a> CaseChange<'a> {
     pub(super) async fn set_hold(&mut self, hold: CaseHold, decided: &mut Decided) -> FlowResult<()> {
         let step = Box::pin(add_step(self.checkout, self.case.order_id, OrderCommand::SetCase(hold), decided)).await?;
         self.orders[0] = step.after;
+        Ok(())
+    }
+
+    /// Sets the [`Aftersale::split_holds`], which release 0.7 would not find.
+    pub(super) async fn split_holds(&mut self, decided: &mut Decided) -> FlowResult<()> {
+        if self.checkout.journal.feature_level() < AUDIT_LEVEL {
+            return Ok(());
+        }
+        for (id, hold) in self.case.split_holds(&self.orders) {
+            let after = Box::pin(add_step(self.checkout, id, OrderCommand::SetCase(hold), decided)).await?.after;
+            self.orders.iter_mut().filter(|order| order.id == id).for_each(|order| *order = Arc::clone(&after));
+        }
         Ok(())
     }
 

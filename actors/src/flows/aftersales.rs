@@ -193,6 +193,7 @@ impl CaseChange<'_> {
                     NewShipment { order, lines: Vec::new(), location, carrier, tracking_no, note: note.to_owned(), by };
                 self.send_replacement(parcel, decided).await?;
                 self.set_hold(self.case.carrying_hold(self.id, &self.orders[0]), decided).await?;
+                self.split_holds(decided).await?;
                 self.enter(CaseStatus::ReplacementShipped, note);
                 self.pay(decided).await?;
             }

@@ -61,12 +61,16 @@ function usePreview(request, token) {
 }
 
 /** @param {Case} one */
-export function outlookOf({ amount, surcharge }) {
+export function outlookOf({ type, amount, surcharge }) {
   const parts = [
     amount.amount && t('If we approve, you get {amount} back.', { amount: money(amount) }),
     surcharge.amount && t('If we approve, you pay a difference of {amount}.', { amount: money(surcharge) }),
   ];
-  return parts.filter(Boolean).join(' ') || t('There is no price difference.');
+  const nothing =
+    type === 'EXCHANGE'
+      ? t('There is no price difference.')
+      : t('You would get no money back: these items were free, or free items that you keep are charged instead.');
+  return parts.filter(Boolean).join(' ') || nothing;
 }
 
 /** @param {{ returnable: Returnable, token?: string, onClose: () => void, onDone: () => Promise<void> }} props */

@@ -312,6 +312,8 @@ export default {
   'If we approve, you get {amount} back.': '审核通过后将退还 {amount}。',
   'If we approve, you pay a difference of {amount}.': '审核通过后需补差价 {amount}。',
   'There is no price difference.': '无需补差价。',
+  'You would get no money back: these items were free, or free items that you keep are charged instead.':
+    '本次没有可退金额：这些商品未收费，或您保留的赠品已抵扣退款。',
   'Choose the items and enter an amount.': '请选择商品并填写金额。',
   'Choose at least one item.': '请至少选择一件商品。',
   'What would you like to do?': '选择售后类型',

@@ -78,10 +78,11 @@ impl PurchaseLoss {
         let (order, mut sums) = (&first.order, PurchaseSums::default());
         sums.add_order(first, UnitsWorth::of_lines(order));
         let PurchaseSums { mut amounts, changed_ms, has_shrunk, rounding_minor } = sums;
-        // The buyer gets the discount of such a coupon once more.
-        amounts.discount_minor -= order.coupon_discount(&first.coupons_returned).minor.min(amounts.discount_minor);
+        // The buyer gets the discount of such a coupon once more, and has paid for a withheld gift.
+        let withdrawn = [order.coupon_discount(&first.coupons_returned)].into_iter().chain(order.withheld());
+        amounts.discount_minor -= withdrawn.map(|amount| amount.minor).sum::<i64>().min(amounts.discount_minor);
         let is_loss = amounts.loss_minor() > rounding_minor;
-        // Money beyond the bill, such as that withheld for a gift, pays the discount back.
+        // Other money beyond the bill pays the discount back.
         if !is_loss && amounts.discount_minor > 0 {
             amounts.discount_minor = amounts.goods_minor.saturating_sub(amounts.paid_minor).max(0);
         }

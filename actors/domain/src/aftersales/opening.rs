@@ -56,17 +56,18 @@ impl ReturnWindow {
         let promised_ms = after_delivery_ms(order, settings, cases).max(after_withholding_ms(first, cases));
         let until_ms = until_ms.map(|until_ms| promised_ms.map_or(until_ms, |least_ms| until_ms.max(least_ms)));
         // A replacement whose surcharge was refunded can still have goods that the original paid for.
-        let obstacle = if status.is_cancelled() && !(is_replacement && order.was_shipped()) {
-            Some(CaseObstacle::Cancelled)
-        } else if !order.was_shipped() && is_replacement {
-            Some(CaseObstacle::NotShipped)
-        } else if !order.was_shipped() && !order.is_paid() {
-            Some(CaseObstacle::NotPaid)
-        } else {
-            let is_over = (status == OrderStatus::Closed && promised_ms.is_none())
-                || until_ms.is_some_and(|until_ms| until_ms <= now_ms);
-            is_over.then_some(CaseObstacle::WindowClosed)
-        };
+        let obstacle =
+            if status.is_cancelled() && !(order.was_shipped() && (is_replacement || order.keeps_free_units())) {
+                Some(CaseObstacle::Cancelled)
+            } else if !order.was_shipped() && is_replacement {
+                Some(CaseObstacle::NotShipped)
+            } else if !order.was_shipped() && !order.is_paid() {
+                Some(CaseObstacle::NotPaid)
+            } else {
+                let is_over = (status == OrderStatus::Closed && promised_ms.is_none())
+                    || until_ms.is_some_and(|until_ms| until_ms <= now_ms);
+                is_over.then_some(CaseObstacle::WindowClosed)
+            };
         Self { until: until_ms.and_then(Timestamp::from_ms), obstacle }
     }
 

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
-    id::Uid,
+    id::{OrderId, Uid},
     json_text::money_object,
     money::Money,
     order::{CaseHold, CaseUnits, Order, RefundScope},
@@ -38,11 +38,22 @@ pub struct Payback {
 /// Follows a line through the earlier orders. Returns the hold of each exchange, and the position of
 /// the line in it.
 fn origins(orders: &[Arc<Order>], line_id: u32) -> impl Iterator<Item = (&CaseHold, usize)> {
-    orders.windows(2).scan(line_id, |line_id, pair| {
-        let exchange = pair[0].replaces()?.case;
-        let hold = pair[1].cases().into_iter().find(|hold| hold.case == exchange)?;
+    origins_from(orders, line_id, None)
+}
+
+/// Does the same for the units that a position of a later replacement has taken over.
+fn origins_from(
+    orders: &[Arc<Order>],
+    line_id: u32,
+    later: Option<(OrderId, usize)>,
+) -> impl Iterator<Item = (&CaseHold, usize)> {
+    let splits = Vec::from_iter(later.map(|(replacement, position)| (CaseHold::split_key(replacement), position)));
+    orders.windows(2).scan((line_id, splits), |(line_id, splits), pair| {
         // A replacement has the lines of its exchange, in the same order.
-        let position = *line_id as usize - 1;
+        let (own, holds) = ((pair[0].replaces()?.case, *line_id as usize - 1), pair[1].holds());
+        let find = |&(key, position): &(Uid, usize)| Some((*holds.iter().find(|hold| hold.case == key)?, position));
+        let (hold, position) = splits.iter().chain([&own]).find_map(find)?;
+        splits.push((CaseHold::split_key(pair[0].id), own.1));
         *line_id = hold.lines.get(position)?.line_id;
         Some((hold, position))
     })
@@ -95,6 +106,28 @@ impl Aftersale {
             }
             hold
         })
+    }
+
+    /// Returns the holds with which each earlier order carries the money of this exchange's units apart, in
+    /// the order in which to set them. Otherwise a lower price would be spread over all units of a hold.
+    pub fn split_holds(&self, orders: &[Arc<Order>]) -> Vec<(OrderId, CaseHold)> {
+        let replacement = self.replacement_order_id.filter(|_| self.differences().any(|minor| minor < 0));
+        let Some(case) = replacement.map(CaseHold::split_key) else { return Vec::new() };
+        let mut holds = Vec::new();
+        for (depth, order) in orders.iter().skip(1).enumerate() {
+            let (mut rest, mut lines) = (None, Vec::new());
+            for line in &self.lines {
+                let Some((hold, at)) = origins(orders, line.line_id).nth(depth) else { continue };
+                let units = &mut rest.get_or_insert_with(|| hold.clone()).lines[at];
+                let (quantity, carried_minor) = (line.quantity.min(units.quantity), carried(*units, line.quantity));
+                units.quantity -= quantity;
+                units.carried_minor -= carried_minor;
+                lines.push(CaseUnits { line_id: units.line_id, quantity, carried_minor });
+            }
+            let split = CaseHold { case, is_open: false, is_shipped: true, lines };
+            holds.extend(rest.into_iter().chain([split]).map(|hold| (order.id, hold)));
+        }
+        holds
     }
 
     /// Returns the hold after the case `id` has ended without a refund. Restocked units stay in it, and
@@ -221,11 +254,10 @@ impl Aftersale {
     /// An order does not have the money or the units.
     pub fn paybacks(&self, id: Uid, orders: &[Arc<Order>]) -> Result<Vec<Payback>, CodedRefusal> {
         let own = self.carrying_hold(id, &orders[0]);
-        let places = self
-            .lines
-            .iter()
-            .enumerate()
-            .map(|(at, line)| [(&own, at)].into_iter().chain(origins(orders, line.line_id)));
+        let places = self.lines.iter().enumerate().map(|(at, line)| {
+            let later = self.replacement_order_id.map(|replacement| (replacement, at));
+            [(&own, at)].into_iter().chain(origins_from(orders, line.line_id, later))
+        });
         let places: Vec<Vec<(&CaseHold, usize)>> = places.map(Iterator::collect).collect();
         // All lines have passed through the same holds.
         let holds = places.first().map(Vec::as_slice).unwrap_or_default().iter().map(|(hold, _)| *hold);

@@ -39,11 +39,12 @@ impl Order {
 }
 
 pub(super) fn set_case(order: &Order, hold: &CaseHold) -> OrderDecision {
-    let cases = order.cases();
+    let cases = order.holds();
     if cases.contains(&hold) {
         return NO_CHANGE;
     }
-    if cases.iter().filter(|other| other.case != hold.case).count() >= CASES_MAX {
+    if cases.iter().filter(|other| other.case != hold.case && other.is_split() == hold.is_split()).count() >= CASES_MAX
+    {
         return Err(CodedRefusal::limit("the after-sales cases of the order", CASES_MAX).into());
     }
     order.check_case(hold)?;

@@ -44,6 +44,7 @@ pub struct Withdrawn {
 /// The units that an after-sales case has. Nothing else can ship, refund or cancel them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaseHold {
+    /// The id of the case, or a [`Self::split_key`].
     pub case: Uid,
     /// An open case pauses the order's timers. A closed one keeps only units that were exchanged.
     pub is_open: bool,
@@ -62,6 +63,16 @@ pub struct CaseUnits {
 }
 
 impl CaseHold {
+    /// Returns the key of a hold that is split off that of an exchange, for the units that a later
+    /// `replacement` has taken over. No id has its highest bit set.
+    pub fn split_key(replacement: OrderId) -> Uid {
+        Uid(!replacement.0.0)
+    }
+
+    pub fn is_split(&self) -> bool {
+        self.case.0.leading_zeros() == 0
+    }
+
     pub fn units(&self) -> Vec<LineUnits> {
         self.lines.iter().map(|&CaseUnits { line_id, quantity, .. }| LineUnits { line_id, quantity }).collect()
     }

@@ -59,6 +59,13 @@ impl Order {
 
     /// Returns the present hold of each case, the oldest case first.
     pub fn cases(&self) -> Vec<&CaseHold> {
+        let mut holds = self.holds();
+        holds.retain(|hold| !hold.is_split());
+        holds
+    }
+
+    /// Returns [`Self::cases`], and the holds that were split off them.
+    pub(crate) fn holds(&self) -> Vec<&CaseHold> {
         let mut holds: Vec<&CaseHold> = Vec::new();
         for (_, part) in &self.parts {
             let Part::Case(hold) = part else { continue };
@@ -112,7 +119,7 @@ impl Order {
             }
             line.kept = ordered.quantity - line.unshipped - self.unsold_quantity(line_id);
         }
-        for hold in self.cases().into_iter().filter(|hold| Some(hold.case) != case) {
+        for hold in self.holds().into_iter().filter(|hold| Some(hold.case) != case) {
             for units in &hold.lines {
                 let line = &mut lines[at(units.line_id)];
                 let held = if hold.is_shipped { &mut line.kept_in_cases } else { &mut line.unshipped_in_cases };

@@ -136,7 +136,7 @@ impl<'a> Refundable<'a> {
     /// a return belongs to no unit, so it is left out only `for_units`.
     fn without_settled(&self, for_units: bool) -> RefundShares {
         let mut rest = self.rest.clone();
-        let settled = self.order.cases().into_iter().filter(|hold| !hold.is_open).flat_map(|hold| &hold.lines);
+        let settled = self.order.holds().into_iter().filter(|hold| !hold.is_open).flat_map(|hold| &hold.lines);
         for units in settled.filter(|units| for_units || units.quantity > 0) {
             let left = &mut rest.lines[position(units.line_id)];
             left.quantity -= units.quantity;

@@ -227,3 +227,27 @@ async fn an_unpaid_surcharge_is_a_task_until_it_is_paid_or_the_goods_are_refunde
     check_fields(&abandoned.walk("refund").await, json!({"status": "REFUNDED", "amount": money(1_000)}));
     assert_eq!((unpaid().await, bench.stock(&dearer).await), (json!([0, null]), (2, 1, 1)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lower_price_for_a_part_of_a_replacement_changes_the_value_of_those_units_alone() {
+    let bench = Bench::start().await;
+    for (exchanges, is_cheap_first) in [(1, true), (1, false), (2, true), (2, false)] {
+        let bought = Bought::shipped(&bench).await;
+        let mut both = bought.clone();
+        for _ in 0..exchanges {
+            let case = both.open("EXCHANGE", json!({"lines": units(2)})).await;
+            both = both.replacement(&case.walk("approve receive inspect ship-replacement").await);
+        }
+        let (cheap, _) = replace(&both, 400).await;
+        let (cheaper, difference) = replace(&cheap, 100).await;
+        assert_eq!(difference, money(-300));
+        let mut returns = [(&both, 1_000), (&cheaper, 100)];
+        returns.rotate_left(is_cheap_first.into());
+        for (order, minor) in returns {
+            assert_eq!(order.return_one().await, money(minor), "{exchanges} {is_cheap_first}");
+        }
+        let first = bench.send(get(&bought.path())).await.expect(200);
+        assert_eq!((first["aftersales"].as_array().unwrap().len(), &first["status"]), (1, &json!("REFUNDED")));
+        assert_eq!((bench.books().await, losses::listed(&bought).await), (json!({}), None));
+    }
+}

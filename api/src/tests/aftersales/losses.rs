@@ -384,3 +384,14 @@ async fn losses_need_the_permission_for_payments_and_names_that_for_customers() 
     assert_eq!((amounts(&row), row.get("customer_name")), ([2_000, 0, 1_999, 1], None));
     bench.send(get(LOSSES).without("authorization")).await.expect(401);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn money_that_was_withheld_for_a_gift_hides_no_later_loss() {
+    let bench = Bench::start().await;
+    let gifts = items(&[(&bench.sku("CUP", 300, 9).await, 1)]);
+    promote(&bench, json!({"type": "GIFT", "min_minor": 2_000, "gifts": gifts})).await;
+    let bought = Bought::shipped(&bench).await;
+    assert_eq!((bought.return_one().await, listed(&bought).await), (money(700), None));
+    bought.open("CLAIM", json!({"amount": money(200)})).await.walk("approve").await;
+    assert_eq!(listed(&bought).await, Some([1_300, 0, 1_100, 200]));
+}

@@ -133,3 +133,20 @@ async fn only_the_refund_that_gives_a_coupon_back_waits_for_approval_even_if_it_
     bench.write(refund_step(&waiting, "approve")).await.expect(200);
     assert_eq!((case.read().await["status"].take(), bought.status().await), (json!("REFUNDED"), json!("REFUNDED")));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_item_that_a_coupon_has_paid_for_is_exchanged_after_all_money_was_refunded() {
+    let bench = Bench::start().await;
+    let (tea, cup, buyer) =
+        (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 300, 9).await, bench.account(9_000).await);
+    voucher(&bench, json!({"scope": {"sku_ids": [cup]}}), json!({})).await;
+    let request = merge([order(&buyer, &[(&tea, 1), (&cup, 1)]), json!({"coupon_codes": ["VOUCHER"]})]);
+    let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+    let bought = Bought { bench: &bench, sku: tea, buyer, order_no };
+    bought.pay().await;
+    bought.ship().await;
+    assert_eq!((bought.return_one().await, bought.status().await), (money(1_000), json!("REFUNDED")));
+    let exchange = bought.open("EXCHANGE", json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
+    let replacement = bought.replacement(&exchange.walk("approve receive inspect ship-replacement").await);
+    assert_eq!((replacement.status().await, bench.books().await), (json!("SHIPPED"), json!({})));
+}

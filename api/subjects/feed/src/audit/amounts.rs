@@ -252,7 +252,8 @@ fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
 fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmounts>> {
     let whole = Aftersale::replaced_by(event).map(|case| (Replaced, case));
     if let Some((kind, case)) = whole.or_else(|| Aftersale::abandoned_by(event).map(|case| (NotRefunded, case))) {
-        return Ok(Some(vec![(kind, case.worth(&rows.order_with_originals(case.order_id)?))]));
+        let worth = (kind, case.worth(&rows.order_with_originals(case.order_id)?));
+        return Ok(Some([worth].into_iter().chain((kind == Replaced).then_some((kind, case.surcharge))).collect()));
     }
     let Some(case) = Aftersale::inspected_by(event) else { return Ok(None) };
     let (orders, mut amounts) = (rows.order_with_originals(case.order_id)?, Vec::new());

@@ -213,7 +213,7 @@ fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
         Part::TransferGrace(ms) => ("transfer_grace_ms", json!(ms)),
         Part::TestPayment(_) => ("test", json!(true)),
         Part::Withdrawn(withdrawn) => ("unshipped_lines", json!(withdrawn.lines)),
-        Part::Case(hold) => ("aftersale", describe_hold(hold)),
+        Part::Case(hold) if !hold.is_split() => ("aftersale", describe_hold(hold)),
         Part::Replaces(exchange) => ("replaces", describe_exchange(*exchange)),
         _ => return None,
     })
