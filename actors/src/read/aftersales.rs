@@ -100,16 +100,19 @@ impl ReadView {
     }
 
     /// Returns the SKUs for which buyers may exchange a SKU: itself, then the other variants. Those
-    /// with a purchase cap are left out, because a replacement does not count towards it.
+    /// with a purchase cap are left out, because a replacement does not count towards it, and so are
+    /// those that are only given as gifts.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn exchange_choices(&self, sku: SkuId) -> StorageResult<Vec<SkuId>> {
+    pub fn exchange_choices(&self, sku: SkuId, rules: &ShopRules) -> StorageResult<Vec<SkuId>> {
         let product = self.product_of(sku)?.map_or(Ok(None), |id| self.content::<Product>(id.uid()))?;
         let variants = product.into_iter().flat_map(|product| product.variants).map(|variant| variant.sku_id);
+        let blocks_free = rules.checkout.free_skus_blocked && !rules.pricing.set().trade.allow_free_orders;
         let mut choices = vec![sku];
         for other in variants.filter(|other| *other != sku) {
-            if !self.has_purchase_cap(other)? {
+            let is_gift = blocks_free && self.sku(other)?.is_some_and(|stored| stored.terms.price.minor == 0);
+            if !is_gift && !self.has_purchase_cap(other)? {
                 choices.push(other);
             }
         }
@@ -144,7 +147,7 @@ impl ReadView {
         case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
             let new = wanted.exchange_sku.unwrap_or(line.sku_id);
-            if context.by == BUYER && !self.exchange_choices(line.sku_id)?.contains(&new) {
+            if context.by == BUYER && !self.exchange_choices(line.sku_id, rules)?.contains(&new) {
                 let detail =
                     format!("line {} can only be exchanged for the variants that the shop offers for it", line.line_id);
                 return Err(

@@ -9,9 +9,13 @@ fn photo(bought: &Bought<'_>, width: u32) -> Ask {
 
 /// Returns a guest's shipped order for the smaller of two variants, and its token.
 async fn guest_order(bench: &Bench) -> (Bought<'_>, String) {
+    guest_order_beside(bench, 1_200).await
+}
+
+async fn guest_order_beside(bench: &Bench, other_price: i64) -> (Bought<'_>, String) {
     bench.offer_all_methods().await;
     let variant = |code, price| json!({"code": code, "price": money(price), "on_hand": 5, "options": [code]});
-    let variants = [variant("S", 1_000), variant("L", 1_200)];
+    let variants = [variant("S", 1_000), variant("L", other_price)];
     let product = json!({"title": "Pot", "status": "ACTIVE", "options": ["Size"], "variants": variants});
     let sku = text(&bench.write(post("/api/v2/products", product)).await.expect(201)["variants"][0]["sku_id"]);
     let cart = bench.send(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
@@ -188,4 +192,17 @@ async fn a_photo_that_compresses_badly_is_kept_in_a_smaller_size() {
     noise.iter_mut().for_each(|byte| *byte = if *byte < 128 { 0 } else { 255 });
     let picture = encoded(image::RgbImage::from_raw(1_200, 1_800, noise).unwrap(), image::ImageFormat::Jpeg);
     bench.write(photo(&Bought::shipped(&bench).await, 4).bytes(picture)).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_exchange_for_a_variant_that_is_only_a_gift() {
+    let bench = Bench::start().await;
+    let (bought, token) = guest_order_beside(&bench, 0).await;
+    let free = bought.returnable().await["lines"][0]["exchanges"][1]["sku_id"].take();
+    configure(&bench, "checkout", json!({"free_skus_blocked": true})).await;
+    assert_eq!(words(&bought.returnable().await["lines"][0]["exchanges"], "sku_code"), "S");
+    let request =
+        bought.request("EXCHANGE", json!({"lines": [{"line_id": 1, "quantity": 1, "exchange_sku_id": free}]}));
+    bench.write(with(request.clone(), &token)).await.problem(409, "NOT_RETURNABLE");
+    bench.write(request).await.expect(201);
 }

@@ -126,7 +126,7 @@ fn choices(
     orders: &[Arc<Order>],
     unit: &CaseLine,
 ) -> ApiResult<Vec<ExchangeChoice>> {
-    let (ids, mut skus) = (view.exchange_choices(unit.sku_id)?, Vec::new());
+    let (ids, mut skus) = (view.exchange_choices(unit.sku_id, rules)?, Vec::new());
     // A gift is replaced only by its own SKU, which comes first.
     for id in ids.into_iter().take(if unit.is_gift(orders) { 1 } else { CHOICES_MAX / orders[0].lines.len() }) {
         skus.extend(view.sku(id)?);
