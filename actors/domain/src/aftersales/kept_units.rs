@@ -20,7 +20,7 @@ pub enum UnitsFate {
     Kept(SkuId),
     /// The buyer has them, and more than half of their money back.
     Compensated,
-    /// Another open case refunds them, unless it is withdrawn or rejected.
+    /// Another open case refunds or compensates them, unless it is withdrawn or rejected.
     Pending,
 }
 
@@ -47,8 +47,8 @@ impl KeptUnits {
                 let fate = match &line.exchange {
                     Some(exchange) if is_open => UnitsFate::Kept(exchange.sku_id),
                     None if is_open && case.refunds_units() && *id == own => continue,
-                    None if is_open && case.refunds_units() => UnitsFate::Pending,
-                    None if is_open && case.is_large_compensation() => UnitsFate::Compensated,
+                    None if is_open && case.is_large_compensation() && *id == own => UnitsFate::Compensated,
+                    None if is_open && (case.refunds_units() || case.is_large_compensation()) => UnitsFate::Pending,
                     None if is_open => UnitsFate::Kept(line.sku_id),
                     None if case.is_large_compensation() && !case.refunds.is_empty() => {
                         // After a compensation, the order counts the units as free again.

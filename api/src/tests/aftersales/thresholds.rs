@@ -160,3 +160,11 @@ async fn a_free_unit_that_an_exchange_and_a_return_lose_together_is_flagged() {
     assert_eq!(exchange.walk("approve receive inspect ship-replacement").await["flags"], json!([]));
     assert!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_claim_that_can_be_withdrawn_hides_no_lost_threshold() {
+    let bench = Bench::start().await;
+    let bought = four_of(&bench, &discounted_sku(&bench).await).await;
+    bought.open("CLAIM", json!({"amount": money(600)})).await;
+    assert!(is_flagged(&bought.open("RETURN_REFUND", json!({"lines": units(3)})).await).await);
+}
