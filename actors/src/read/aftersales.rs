@@ -182,7 +182,7 @@ impl ReadView {
         Ok(self.price_as_of(line.sku_id, order.steps[0].index)?.map_or(0, |price| price.minor))
     }
 
-    fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {
+    pub(super) fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {
         let mut refunds = Vec::new();
         for hold in orders.iter().flat_map(|order| order.cases()) {
             let exchange = self.content::<Aftersale>(hold.case)?.filter(|case| case.kind == CaseType::Exchange);

@@ -45,6 +45,13 @@ impl ReadView {
         rules: &RuleSet,
     ) -> Result<()> {
         let Some(first) = orders.last().filter(|_| self.state().feature_level >= AUDIT_LEVEL) else { return Ok(()) };
+        let flags = case.flags.clone();
+        case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
+        // The search appends its flag even to a case that has it.
+        case.flags = flags;
+        if case.compensated.is_some() {
+            case.flag(CaseFlag::Compensated);
+        }
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }

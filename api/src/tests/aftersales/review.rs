@@ -65,6 +65,18 @@ async fn an_exchange_shows_what_a_claim_has_paid_for_its_line() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_appeal_shows_what_a_claim_has_paid_since_the_rejection() {
+    let bench = Bench::start().await;
+    let bought = Bought::shipped(&bench).await;
+    let rejected = bought.open("RETURN_REFUND", json!({})).await;
+    rejected.walk("reject").await;
+    bought.open("CLAIM", json!({"amount": money(900)})).await.walk("approve").await;
+    for step in ["appeal", "approve"] {
+        check_fields(&rejected.walk(step).await, json!({"flags": ["COMPENSATED"], "compensated": money(900)}));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_refund_of_all_money_lists_the_gifts_that_the_buyer_keeps() {
     let bench = Bench::start().await;
     let cup = bench.sku("CUP", 300, 9).await;
