@@ -9,6 +9,7 @@ use agora_domain::{
     pricing::{Article, Coupon},
     quota::QuotaKey,
     sku::{LocatedUnits, LocationStock},
+    stock::SkuPolicy,
 };
 use agora_storage::Result;
 
@@ -67,6 +68,29 @@ impl OwnChanges {
     }
 }
 
+fn article_of(sku: &Sku, policy: Option<&SkuPolicy>, item: &dyn Fn(SkuId) -> Result<SkuItem>) -> Result<Article> {
+    let mut facts = item(sku.id)?.facts;
+    // A bundle without a weight of its own weighs as much as its components.
+    let has_weight = facts.weight_g > 0;
+    for component in policy.into_iter().flat_map(|policy| &policy.bundle) {
+        let (own, facts) = (item(component.sku_id)?.facts, Arc::make_mut(&mut facts));
+        if !has_weight {
+            facts.weight_g = facts.weight_g.saturating_add(own.weight_g.saturating_mul(component.quantity));
+        }
+        facts.components.push((component.sku_id, own.categories.clone()));
+    }
+    Ok(Article { sku: sku.id, own_price: sku.terms.price, facts })
+}
+
+impl ReadView {
+    /// Returns a SKU as pricing sees it, whether or not it is for sale.
+    pub(crate) fn stored_article(&self, id: SkuId) -> Result<Option<Article>> {
+        let (Some(sku), items) = (self.sku(id)?, SkuItems::default()) else { return Ok(None) };
+        let policy = self.content::<SkuPolicy>(id.0)?;
+        article_of(&sku, policy.as_ref(), &|sku| items.get(0, sku, || Ok(self))).map(Some)
+    }
+}
+
 pub(crate) struct Supply<'a> {
     pub(super) view: &'a ReadView,
     pub(super) rules: &'a ShopRules,
@@ -121,17 +145,7 @@ impl<'a> Supply<'a> {
     }
 
     pub(super) fn article(&self, sku: &Sku) -> Result<Article> {
-        let mut facts = self.item(sku.id)?.facts;
-        // A bundle without a weight of its own weighs as much as its components.
-        let has_weight = facts.weight_g > 0;
-        for component in self.rules.policies.get(&sku.id).into_iter().flat_map(|policy| &policy.bundle) {
-            let (own, facts) = (self.item(component.sku_id)?.facts, Arc::make_mut(&mut facts));
-            if !has_weight {
-                facts.weight_g = facts.weight_g.saturating_add(own.weight_g.saturating_mul(component.quantity));
-            }
-            facts.components.push((component.sku_id, own.categories.clone()));
-        }
-        Ok(Article { sku: sku.id, own_price: sku.terms.price, facts })
+        article_of(sku, self.rules.policies.get(&sku.id).map(Arc::as_ref), self.item)
     }
 
     /// Returns the articles of an order's lines, whether or not they are still for sale.

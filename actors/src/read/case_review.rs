@@ -1,14 +1,17 @@
 //! Finds the reasons why a person should decide an after-sales case: in the other cases of its
 //! purchase, and in the other orders of its buyer.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use agora_domain::{
-    AccountId, Order, Uid,
+    AccountId, Order, SkuId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
     document::AUDIT_LEVEL,
     id::PrefixedId,
-    pricing::RuleSet,
+    pricing::{Article, Bill, RuleSet},
 };
 use agora_storage::Result;
 
@@ -59,18 +62,39 @@ impl ReadView {
         if !case.shipped && first.deposit_to_keep().is_some() {
             case.flag(CaseFlag::DepositReturned);
         }
-        let (units, mut prices) = (self.kept_units(id, case, orders)?, BTreeMap::new());
-        for kept in &units {
-            let old = bill.lines[kept.line_id as usize - 1].sku;
-            let UnitsFate::Kept(new) = kept.fate else { continue };
-            for sku in [old, new].into_iter().filter(|_| old != new) {
-                prices.extend(self.sku(sku)?.map(|stored| (sku, stored.terms.price)));
-            }
-        }
-        if case.loses_threshold(orders, &units, &prices, rules) {
+        let units = self.kept_units(id, case, orders)?;
+        let articles = self.exchanged_articles(case, bill, &units)?;
+        if case.loses_threshold(orders, &units, &articles, rules) || case.moves_discount(orders, &articles, rules) {
             case.flag(CaseFlag::ThresholdLost);
         }
+        if case.avoids_shipping_fee(orders, &units, &articles, rules) {
+            case.flag(CaseFlag::HigherShipping);
+        }
         Ok(())
+    }
+
+    /// Returns the SKUs of a purchase and their replacements, or nothing if no SKU was exchanged for another.
+    fn exchanged_articles(
+        &self,
+        case: &Aftersale,
+        bill: &Bill,
+        units: &[KeptUnits],
+    ) -> Result<BTreeMap<SkuId, Article>> {
+        let mut skus = BTreeSet::new();
+        for kept in units {
+            let UnitsFate::Kept(sku) = kept.fate else { continue };
+            if sku != bill.lines[kept.line_id as usize - 1].sku {
+                skus.insert(sku);
+            }
+        }
+        if !skus.is_empty() {
+            skus.extend(bill.lines.iter().map(|line| line.sku).chain(case.lines.iter().map(|line| line.sku_id)));
+        }
+        let mut articles = BTreeMap::new();
+        for sku in skus {
+            articles.extend(self.stored_article(sku)?.map(|article| (sku, article)));
+        }
+        Ok(articles)
     }
 
     /// Follows the first order of a purchase through all its shipped replacements.

@@ -76,6 +76,8 @@ pub enum CaseFlag {
     EarlierReversal,
     /// The buyer has so many unshipped orders that earlier ones were not searched for patterns.
     ManyUnshipped,
+    /// The shipping fee would have been higher for the SKUs of an exchange.
+    HigherShipping,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,6 +9,7 @@
 
 mod case;
 mod exchange;
+mod exchange_gains;
 mod grants;
 mod inspection;
 mod kept_units;

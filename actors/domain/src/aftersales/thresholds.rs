@@ -12,11 +12,10 @@ use super::{
 };
 use crate::{
     id::{PrefixedId, SkuId},
-    money::Money,
     order::Order,
     pricing::{
-        AppliedPromotion, Bill, BillLine, Promotion, PromotionType, RuleSet, ShippingCoverage, ThresholdMode, round,
-        share_of_units,
+        AppliedPromotion, Article, Bill, BillLine, Promotion, PromotionType, RuleSet, ShippingCoverage, ThresholdMode,
+        round, share_of_units,
     },
     shop::Rounding,
 };
@@ -33,23 +32,23 @@ struct KeptGoods<'a> {
     order: &'a Order,
     bill: &'a Bill,
     units: &'a [KeptUnits],
-    prices: &'a BTreeMap<SkuId, Money>,
+    articles: &'a BTreeMap<SkuId, Article>,
 }
 
 impl Aftersale {
     /// Whether this case, together with the others of its purchase, takes that below the threshold of a
     /// discount, a quantity price or its free shipping. `units` are those of the first order and of all
-    /// shipped replacements. `prices` has the own prices of exchanged SKUs and of their replacements.
+    /// shipped replacements. `articles` has at least the exchanged SKUs and their replacements.
     pub fn loses_threshold(
         &self,
         orders: &[Arc<Order>],
         units: &[KeptUnits],
-        prices: &BTreeMap<SkuId, Money>,
+        articles: &BTreeMap<SkuId, Article>,
         rules: &RuleSet,
     ) -> bool {
         // A replacement has no promotions of its own.
         let Some((order, bill)) = orders.last().and_then(|order| Some((order, order.bill()?))) else { return false };
-        let goods = KeptGoods { order, bill, units, prices };
+        let goods = KeptGoods { order, bill, units, articles };
         let is_cheaper = self.lines.iter().any(|line| {
             let line_id = first_line(orders, line.line_id);
             line.exchange
@@ -85,7 +84,8 @@ impl KeptGoods<'_> {
     /// Returns the price of a SKU that replaces units of a line, if it is lower than theirs.
     fn lower_price_minor(&self, line_id: u32, sku: SkuId) -> Option<i64> {
         let line = &self.bill.lines[line_id as usize - 1];
-        let new = self.prices.get(&sku).filter(|new| Some(*new) != self.prices.get(&line.sku))?;
+        let price = |sku: SkuId| self.articles.get(&sku).map(|article| article.own_price);
+        let new = price(sku).filter(|new| Some(*new) != price(line.sku))?;
         (new.minor < line.list_price_minor).then_some(new.minor)
     }
 

@@ -189,6 +189,8 @@ export default {
   'Items are missing from this return. You may have a claim against the carrier.': '此次退货有商品缺失，可考虑向承运商索赔。',
   'This buyer has so many cancelled or unshipped orders that the earlier ones were not checked.':
     '该买家已取消或未发货的订单过多，更早的订单未经检查。',
+  'The shipping fee would have been higher for the new items. The exchange does not charge it.':
+    '按换货后的商品计算，运费会更高。换货不会补收这部分运费。',
   'Many of this buyer’s recent orders have cases.': '该买家近期订单的售后比例偏高。',
   'Earlier refunds of the order count too. Larger sums need somebody who may give refunds.':
     '包含该订单此前的退款。超过此金额需由有退款权限的人员批准。',

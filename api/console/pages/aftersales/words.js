@@ -49,6 +49,7 @@ const flagTexts = () => ({
   THRESHOLD_LOST: t(
     'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.',
   ),
+  HIGHER_SHIPPING: t('The shipping fee would have been higher for the new items. The exchange does not charge it.'),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });
 

@@ -168,3 +168,70 @@ async fn a_claim_that_can_be_withdrawn_hides_no_lost_threshold() {
     bought.open("CLAIM", json!({"amount": money(600)})).await;
     assert!(is_flagged(&bought.open("RETURN_REFUND", json!({"lines": units(3)})).await).await);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_exchange_is_flagged_if_the_new_sku_would_not_have_got_the_price() {
+    for offer in ["PERCENT", "MEMBER_PRICE", "flash sale", "price list"] {
+        let bench = Bench::start().await;
+        let (small, large) = (bench.sku("S", 1_000, 99).await, bench.sku("L", 1_000, 99).await);
+        let regular = bench.sku("REGULAR", 1_000, 99).await;
+        let create =
+            async |path: &str, body: Value| bench.write(post(&format!("/api/v2/{path}"), body)).await.expect(201);
+        let prices = [&small, &large].map(|sku| json!({"sku_id": sku, "price_minor": 300}));
+        match offer {
+            "PERCENT" => {
+                let scope = json!({"sku_ids": [small, large]});
+                create("promotions", json!({"code": "SALE", "type": offer, "off_bps": 7_000, "scope": scope})).await;
+            }
+            "MEMBER_PRICE" => {
+                create("promotions", json!({"code": "SALE", "type": offer, "prices": prices})).await;
+            }
+            "flash sale" => {
+                for (code, price) in ["SMALL", "LARGE"].into_iter().zip(prices) {
+                    create("flash-sales", merge([json!({"code": code, "quota": 50}), price])).await;
+                }
+            }
+            _ => {
+                let list = create("price-lists", json!({"code": "SALE", "name": "Sale", "currency": "CNY"})).await;
+                let prices = prices.map(|price| merge([json!({"min_quantity": 1}), price]));
+                let path = format!("/api/v2/price-lists/{}/prices", text(&list["id"]));
+                let request = ask(Method::PUT, &path).json(&json!({"prices": prices}));
+                bench.write(request.header("if-match", "*")).await.expect(200);
+            }
+        }
+        let bought = four_of(&bench, &small).await;
+        for (sku, expected) in [(&regular, true), (&large, false), (&small, false)] {
+            assert_eq!(is_flagged(&bought.open("EXCHANGE", exchange_for(sku)).await).await, expected, "{offer}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn exchanges_that_would_have_raised_the_shipping_fee_are_flagged() {
+    for (free_over, flags) in [(9_000, json!(["HIGHER_SHIPPING"])), (2_000, json!([]))] {
+        let bench = Bench::start().await;
+        let variant = |code: &str, weight_g: u32| json!({"code": code, "price": money(1_000), "on_hand": 9, "options": [code], "weight_g": weight_g});
+        let variants = [variant("S", 100), variant("L", 600)];
+        let product = json!({"title": "Pot", "status": "ACTIVE", "options": ["Size"], "variants": variants});
+        let product = bench.write(post("/api/v2/products", product)).await.expect(201);
+        let [light, heavy] = [0, 1].map(|at| text(&product["variants"][at]["sku_id"]));
+        let zone = json!({
+            "regions": ["*"], "first": 1_000, "first_fee_minor": 500, "step": 1_000, "step_fee_minor": 500,
+            "free_over_minor": free_over,
+        });
+        let template = json!({"code": "KILO", "by": "WEIGHT", "zones": [zone]});
+        let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
+        let method = json!({"code": "POST", "template_id": template["id"]});
+        let method = bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
+        let buyer = bench.account(100_000).await;
+        let delivery = json!({"address": {"country": "CN"}, "shipping_method_id": method["id"]});
+        let request = merge([order(&buyer, &[(light.as_str(), 2)]), delivery]);
+        let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+        let bought = Bought { bench: &bench, sku: light, buyer, order_no };
+        bought.pay().await;
+        bought.ship().await;
+        for flags in [json!([]), flags] {
+            assert_eq!(bought.open("EXCHANGE", exchange_for(&heavy)).await.read().await["flags"], flags);
+        }
+    }
+}

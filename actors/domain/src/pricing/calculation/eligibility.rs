@@ -5,7 +5,7 @@ use crate::{
     catalogue::is_for_customer,
     id::{AccountId, SkuId},
     pricing::{
-        basket::Basket,
+        basket::{Article, Basket},
         priced::RejectedRule,
         reason::RejectionReason,
         rule_set::ActiveOffer,
@@ -56,6 +56,16 @@ impl From<Obstacle<'_>> for RejectedRule {
             Obstacle::Closed { reason, by } => Self { by: Some(by.to_owned()), ..reason.into() },
             Obstacle::MissingGift(sku) => Self { sku_id: Some(sku), ..RejectionReason::GiftOutOfStock.into() },
         }
+    }
+}
+
+impl Promotion {
+    /// Whether one of its scopes covers an article.
+    pub(crate) fn has_in_scope(&self, scope: &PromotionScope, article: &Article) -> bool {
+        let mut components = article.facts.components.iter();
+        scope.covers(Some(article.sku), &article.facts.categories)
+            && !(self.except_components == Some(true)
+                && components.any(|(sku, categories)| scope.excepts(Some(*sku), categories)))
     }
 }
 
@@ -110,11 +120,7 @@ impl<'a> Worksheet<'a> {
     }
 
     fn is_in_scope(&self, promotion: &Promotion, scope: &PromotionScope, line: usize) -> bool {
-        let (article, _) = &self.basket.lines[line];
-        let mut components = article.facts.components.iter();
-        scope.covers(Some(article.sku), &article.facts.categories)
-            && !(promotion.except_components == Some(true)
-                && components.any(|(sku, categories)| scope.excepts(Some(*sku), categories)))
+        promotion.has_in_scope(scope, &self.basket.lines[line].0)
     }
 
     /// Finds the first promotion on a line with which `next` cannot be combined.

@@ -1,4 +1,4 @@
-//! Whether an order costs the same at another address.
+//! Whether an order costs the same at another address, or with other goods.
 //!
 //! Both places are judged by the present rules, so a fee or a rate that has changed since the order
 //! was placed does not count as a difference between them.
@@ -59,6 +59,21 @@ impl PlacedGoods<'_> {
         };
         classes.all(|class| is_taxed_alike(class.unwrap_or(STANDARD_TAX_CLASS)))
             && self.bill.and_then(|bill| Some((bill, bill.shipping.as_ref()?))).is_none_or(is_shipped_alike)
+    }
+
+    /// Whether the buyer would have paid a higher shipping fee for other lines.
+    pub(crate) fn ship_for_less_than(&self, other: &[(Article, u32)], (country, region): PricedPlace<'_>) -> bool {
+        let fees = self.bill.and_then(|bill| {
+            let shipping = bill.shipping.as_ref()?;
+            let method = self.rules.shipping_methods.get(&shipping.method)?;
+            let template = self.rules.shipping_templates.get(&method.template_id.uid())?;
+            let zone = template.zone(country, region)?;
+            Some([self.lines, other].map(|lines| {
+                let [lowest, highest, _] = PlacedGoods { lines, ..*self }.fees(bill, template, zone);
+                if shipping.fee_minor == 0 { highest } else { lowest }
+            }))
+        });
+        fees.is_some_and(|[own, other]| own < other)
     }
 
     /// Returns the buyer's fee in a zone for the lowest and the highest amount that can have counted

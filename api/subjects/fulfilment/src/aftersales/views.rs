@@ -59,6 +59,7 @@ pub fn schemas() -> Value {
                 "DEPOSIT_RETURNED",
                 "EARLIER_REVERSAL",
                 "MANY_UNSHIPPED",
+                "HIGHER_SHIPPING",
             ])),
         ),
         ("appealed", boolean()),
