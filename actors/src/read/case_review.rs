@@ -9,9 +9,11 @@ use std::{
 use agora_domain::{
     AccountId, Order, SkuId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
-    document::AUDIT_LEVEL,
+    buyers::{Customer, CustomerLevels},
+    document::{AUDIT_LEVEL, DocumentBody},
     id::PrefixedId,
     pricing::{Article, Bill, RuleSet},
+    quota::QuotaKey,
 };
 use agora_storage::Result;
 
@@ -58,6 +60,9 @@ impl ReadView {
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }
+        if self.loses_used_level(case, orders, rules)? {
+            case.flag(CaseFlag::LevelLost);
+        }
         let Some(bill) = first.bill() else { return Ok(()) };
         if !case.shipped && first.deposit_to_keep().is_some() {
             case.flag(CaseFlag::DepositReturned);
@@ -71,6 +76,38 @@ impl ReadView {
             case.flag(CaseFlag::HigherShipping);
         }
         Ok(())
+    }
+
+    /// Whether a case takes away growth points without which a later order would not have had its prices.
+    fn loses_used_level(&self, case: &Aftersale, orders: &[Arc<Order>], rules: &RuleSet) -> Result<bool> {
+        let earned = |order: &Order| if order.status().is_shipped() { order.growth() } else { 0 };
+        let own = orders.iter().map(|order| earned(order)).fold(0, u64::saturating_add);
+        let paid_minor: i64 = orders.iter().map(|order| order.refundable_minor()).sum();
+        let share = u128::from(own) * u128::from(case.amount.minor.unsigned_abs());
+        let lost = u64::try_from(share.div_ceil(u128::from(paid_minor.unsigned_abs().max(1)))).unwrap_or(own);
+        let Some(first) = orders.last().filter(|_| lost > 0) else { return Ok(false) };
+        let levels = self.content::<CustomerLevels>(CustomerLevels::KIND.only_id())?.unwrap_or_default();
+        let assigned = self.content::<Customer>(first.account.0)?.and_then(|customer| customer.level);
+        let pending = self.quota_used(QuotaKey::PendingGrowth(first.account))?;
+        let mut growth = self.quota_used(QuotaKey::Growth(first.account))?.saturating_sub(pending);
+        for later in self.recent_orders(first.account)?.items.iter().take_while(|order| order.id != first.id) {
+            // An order cannot have earned the level at which it was priced.
+            growth = growth.saturating_sub(earned(later));
+            let is_kept = !later.status().is_cancelled() && later.refunded_minor() < later.payable().minor;
+            let Some(bill) = later.bill().filter(|_| is_kept) else { continue };
+            let is_used = |code: &String| bill.lines.iter().any(|line| line.price_list.as_ref() == Some(code));
+            let lists = rules.price_lists.values().filter(|list| is_used(&list.code));
+            let promotions = bill.promotions.iter().filter_map(|applied| rules.promotions.get(&applied.id));
+            let mut needed =
+                lists.map(|list| &list.customer_levels).chain(promotions.map(|rule| &rule.customer_levels));
+            let has = |codes: &[String], growth: u64| {
+                levels.level_of(assigned.as_deref(), growth).is_some_and(|level| codes.contains(&level))
+            };
+            if needed.any(|codes| has(codes, growth) && !has(codes, growth.saturating_sub(lost))) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the SKUs of a purchase and their replacements, or nothing if no SKU was exchanged for another.

@@ -78,6 +78,8 @@ pub enum CaseFlag {
     ManyUnshipped,
     /// The shipping fee would have been higher for the SKUs of an exchange.
     HigherShipping,
+    /// The refund takes away a level whose prices a later order has used.
+    LevelLost,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -50,6 +50,7 @@ const flagTexts = () => ({
     'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.',
   ),
   HIGHER_SHIPPING: t('The shipping fee would have been higher for the new items. The exchange does not charge it.'),
+  LEVEL_LOST: t('Without this money, the buyer would not have had the level whose prices a later order has used.'),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });
 

@@ -171,3 +171,22 @@ async fn an_exchange_of_the_item_that_earned_a_free_one_is_flagged_unless_anothe
         assert_eq!(bought.open("EXCHANGE", exchange_for(&pin, 1)).await.read().await["flags"], flags);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_that_loses_a_level_is_flagged_once_a_later_order_has_used_it() {
+    let bench = Bench::start().await;
+    configure(&bench, "levels", json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 15}]})).await;
+    let offer = json!({"code": "GOLD", "type": "PERCENT", "off_bps": 1_000, "customer_levels": ["GOLD"]});
+    bench.write(post("/api/v2/promotions", offer)).await.expect(201);
+    let first = Bought::shipped(&bench).await;
+    let (large, small) = (first.open("RETURN_REFUND", json!({})).await, json!({"amount": money(500)}));
+    assert_eq!(large.read().await["flags"], json!([]));
+
+    // The later order's own points would be enough for the level.
+    let order_no = text(&bench.place(&first.buyer, &[(&first.sku, 4)]).await.expect(201)["order_no"]);
+    let later = Bought { order_no, ..first.clone() };
+    later.pay().await;
+    later.ship().await;
+    assert_eq!(large.read().await["flags"], json!(["LEVEL_LOST"]));
+    assert_eq!(first.open("CLAIM", small).await.read().await["flags"], json!([]));
+}

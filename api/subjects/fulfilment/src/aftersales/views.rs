@@ -60,6 +60,7 @@ pub fn schemas() -> Value {
                 "EARLIER_REVERSAL",
                 "MANY_UNSHIPPED",
                 "HIGHER_SHIPPING",
+                "LEVEL_LOST",
             ])),
         ),
         ("appealed", boolean()),
