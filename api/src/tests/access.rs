@@ -177,7 +177,7 @@ async fn metrics_count_and_the_document_is_served() {
         assert!(seen.insert(format!("family {family}")), "two metrics are called {family}");
     }
     let document = bench.send(get("/api/v2/openapi.json")).await.expect(200);
-    assert_eq!(document, bench.document);
+    assert_eq!(document, *bench.document);
 }
 
 #[tokio::test(flavor = "multi_thread")]

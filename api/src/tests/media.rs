@@ -210,7 +210,7 @@ pub(super) async fn two_nodes(dir: &std::path::Path) -> [Bench; 2] {
         tokio::spawn(crate::serve(listener, state.clone(), Box::pin(std::future::pending())));
         benches.push(Bench {
             router: router(state.clone()),
-            document: document(),
+            document: &OPENAPI,
             endpoints: endpoints(),
             state,
             keys: AtomicU64::new(0),

@@ -64,7 +64,7 @@ mod warnings;
 use std::{
     net::IpAddr,
     sync::{
-        Arc,
+        Arc, LazyLock,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -88,6 +88,9 @@ use crate::{
     resources::{document, endpoints, router, without_jobs},
 };
 
+/// Building it takes longer than most tests.
+static OPENAPI: LazyLock<Value> = LazyLock::new(document);
+
 pub const SHOP_KEY: &str = "shop-key-of-the-tests";
 pub const ADMIN_KEY: &str = "admin-key-of-the-tests";
 
@@ -96,7 +99,7 @@ pub struct Bench {
     pub state: ApiState,
     router: Router,
     endpoints: Vec<Endpoint>,
-    document: Value,
+    document: &'static Value,
     keys: AtomicU64,
 }
 
@@ -219,7 +222,7 @@ impl Bench {
         let state = start(shop, config);
         Self {
             router: router(state.clone()),
-            document: document(),
+            document: &OPENAPI,
             endpoints: endpoints(),
             state,
             keys: AtomicU64::new(0),

@@ -38,7 +38,7 @@ async fn the_document_is_the_same_with_any_key_and_can_be_compressed_and_cached(
     let bench = Bench::start().await;
     let open = get(DOCUMENT).without("authorization");
     let plain = bench.send(open.clone()).await;
-    assert_eq!(plain.expect(200), bench.document);
+    assert_eq!(plain.expect(200), *bench.document);
     let headers = ["content-type", "cache-control", "vary"].map(|name| plain.header(name));
     assert_eq!(headers, ["application/json", "no-cache", "accept-encoding"].map(Some));
     for key in [SHOP_KEY, ADMIN_KEY, "wrong"] {

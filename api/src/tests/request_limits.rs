@@ -241,7 +241,7 @@ async fn resources(bench: &ProviderBench) -> Samples {
     let rules = ["shipping-templates", "shipping-methods", "promotions", "coupons/batches", "flash-sales"];
     for path in plain.into_iter().chain(rules).map(|path| format!("/api/v2/{path}")) {
         let schema = &bench.document["paths"][&path]["post"]["requestBody"]["content"]["application/json"]["schema"];
-        let mut body = samples.value(&inlined(&bench.document, schema), "");
+        let mut body = samples.value(&inlined(bench.document, schema), "");
         if path.ends_with("promotions") {
             body = json!({"code": "FIVE", "type": "FIXED", "off_minor": 5, "needs_coupon": true});
         }
@@ -277,7 +277,7 @@ async fn requests_are_accepted_at_the_limits_of_their_schemas_and_rejected_beyon
     // The shop has no account at a carrier. Those at payment providers have the same patch.
     for endpoint in bench.endpoints.iter().filter(|endpoint| !endpoint.path.contains("{carrier_account_id}")) {
         let Some(name) = endpoint.takes.filter(|name| waiting.remove(name)) else { continue };
-        let schema = inlined(&bench.document, &bench.document["components"]["schemas"][name]);
+        let schema = inlined(bench.document, &bench.document["components"]["schemas"][name]);
         let mut request = request(&bench, &samples, endpoint);
         if endpoint.access == Access::Staff {
             request = with(request, &staff);
