@@ -8,11 +8,12 @@
 //! log indexes.
 //!
 //! Staff who have reset a password can sign in as that customer. So the subjects also list what
-//! such a customer does with money and goods that the account already has.
+//! such a customer does, except signing in and out. Anybody can order as a guest, so they also list
+//! the use of a coupon that a guest already has.
 //!
 //! These rows are part of the digest: a change of what is listed needs a new feature level.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use agora_domain::{
     AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
@@ -21,7 +22,7 @@ use agora_domain::{
     catalogue::{Category, ImportPart, Product, ProductVariant},
     document::DocumentBody,
     people::Actor,
-    pricing::Coupon,
+    pricing::{Coupon, CouponStatus},
     shop::QueuePlace,
     sku::StockHolder,
     transaction::Outcome,
@@ -58,7 +59,7 @@ pub enum AuditSubject {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AuditList {
     Actor(Actor),
-    /// Has only transactions of staff and programs, and of customers whose password staff may know.
+    /// Has only transactions of staff and programs, and of buyers as whom staff may have acted.
     Subject(AuditSubject),
     /// The changes of a SKU, an account or a document. Only these rows have a value: a [`Before`].
     Object(Uid),
@@ -138,13 +139,14 @@ impl AuditRows {
             self.rows.push((first_sub, AuditList::Actor(actor), Before::Nothing));
         }
         let may_be_staff = match actor {
-            Actor::Customer(account) if transaction.changes.iter().any(uses_belongings) => {
+            Actor::Customer(account) if transaction.changes.iter().any(may_be_worth_money) => {
                 let document = tables.documents.get(rows, account.0.0)?;
                 // Few customers have a reset, and parsing the others would slow down their orders.
                 let document = document.filter(|document| document.body.contains("\"password_reset\""));
                 let customer = document.and_then(|document| document.read::<Customer>().ok());
                 customer.is_some_and(|customer| customer.password_reset.is_some())
             }
+            Actor::Guest => spends_held_coupon(rows, tables, transaction)?,
             _ => false,
         };
         subjects.extend(may_be_staff.then_some(AuditSubject::Losses));
@@ -189,22 +191,47 @@ fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
         && if changes().any(spends) { actor == Actor::Shop } else { changes().any(places) }
 }
 
-/// Whether a customer's change draws on the wallet, a coupon or an existing order.
-fn uses_belongings(change: &Change) -> bool {
+/// Whether a customer's change is more than a step of signing in or out, or one that no list has.
+fn may_be_worth_money(change: &Change) -> bool {
     match change {
-        Change::Account(..) => true,
-        Change::Order(_, event) => event.sets_address(),
-        Change::Document(_, event) => [Aftersale::KIND.number, Coupon::KIND.number].contains(&event.kind()),
+        Change::Account(..) | Change::Order(..) => true,
+        Change::Document(_, event) => {
+            let (DocumentEvent::Written { kind, event_type, .. } | DocumentEvent::Removed { kind, event_type, .. }) =
+                event.as_ref();
+            let is_of_access =
+                [".session.", ".password_changed", ".signed_out"].iter().any(|one| event_type.contains(one));
+            !is_of_access && !UNLISTED_KINDS.contains(kind)
+        }
         Change::Sku(..) | Change::Claim(..) | Change::Quota(..) => false,
     }
 }
 
+/// Whether a transaction uses a coupon that already has an owner. Hiding its code would not protect a
+/// guest's coupon, because the code of its batch selects it too.
+fn spends_held_coupon(rows: &dyn Rows, tables: &mut Tables, transaction: &Transaction) -> Result<bool> {
+    for change in &transaction.changes {
+        if let Change::Document(id, event) = change
+            && event.kind() == Coupon::KIND.number
+            && let Some(coupon) = tables.documents.get(rows, id.0)?.and_then(|document| document.read::<Coupon>().ok())
+            && coupon.customer_id.is_some()
+            && coupon.status == CouponStatus::Available
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Whether a new content changes what somebody pays for the same goods. Discounts depend on a
 /// product's categories, on those above them and on a customer's level, tax on the class and shipping
-/// on the weight. A variant with other options sells other goods at its price.
+/// on the weight. A variant with other options sells other goods at its price, and a SKU that joins or
+/// leaves a product gains or loses all of these.
 fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
-    let DocumentEvent::Written { kind, body, .. } = event else { return false };
-    let product = |body: &str| Product::parse(body).ok();
+    let after = if let DocumentEvent::Written { body, .. } = event { Some(&**body) } else { None };
+    let product = |body: Option<&str>| body.and_then(|body| Product::parse(body).ok());
+    let skus = |product: Option<&Product>| -> BTreeSet<_> {
+        product.into_iter().flat_map(|product| &product.variants).map(|variant| variant.sku_id).collect()
+    };
     let is_repriced = |(old, new): (Product, Product)| {
         let differs = |was: &ProductVariant| {
             new.variants
@@ -213,12 +240,15 @@ fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
         };
         old.category_ids != new.category_ids || old.tax_class != new.tax_class || old.variants.iter().any(differs)
     };
+    if event.kind() == Product::KIND.number {
+        let (old, new) = (product(before), product(after));
+        return skus(old.as_ref()) != skus(new.as_ref()) || old.zip(new).is_some_and(is_repriced);
+    }
     let parent = |body: &str| Category::parse(body).ok().and_then(|category| category.parent_id);
     let level = |body: &str| Customer::parse(body).ok().and_then(|customer| customer.level);
-    before.is_some_and(|before| {
-        (*kind == Product::KIND.number && product(before).zip(product(body)).is_some_and(is_repriced))
-            || (*kind == Category::KIND.number && parent(before) != parent(body))
-            || (*kind == Customer::KIND.number && level(before) != level(body))
+    before.zip(after).is_some_and(|(before, after)| {
+        (event.kind() == Category::KIND.number && parent(before) != parent(after))
+            || (event.kind() == Customer::KIND.number && level(before) != level(after))
     })
 }
 

@@ -60,6 +60,8 @@ const amountNames = () => ({
   SALE_PRICE: t('Price in the sale'),
   USUAL_PRICE: t('Usual price'),
   GIFTS: t('Worth of the gifts'),
+  DISCOUNTED: t('Saved by discounts and price lists'),
+  REGROUPED: t('Price of the variants that join or leave'),
   REDIRECTED: t('Order sent to another address'),
   NOT_REFUNDED: t('Returned goods that are not refunded'),
   DISPATCHED: t('Goods sent to another location'),

@@ -564,6 +564,26 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_sku_that_leaves_or_joins_a_product_is_listed_with_its_price() {
+    let bench = Bench::start().await;
+    let variant = |size: &str, price| json!({"code": size, "price": money(price), "options": [size]});
+    let new = json!({"title": "Pot", "options": ["Size"], "variants": [variant("S", 100), variant("L", 900)]});
+    let product = bench.write(post("/api/v2/products", new)).await.expect(201);
+    assert!(bench.latest_amounts("prices").await.is_empty());
+    let [small, large] =
+        [(0, "S"), (1, "L")].map(|(at, size)| json!({"sku_id": product["variants"][at]["sku_id"], "options": [size]}));
+    let path = format!("/api/v2/products/{}", text(&product["id"]));
+    for (variants, count) in [(json!([small]), 2), (json!([small, large]), 3)] {
+        bench
+            .write(ask(Method::PATCH, &path).json(&json!({"variants": variants})).header("if-match", "*"))
+            .await
+            .expect(200);
+        assert_eq!(records(&bench, "topic_in=prices").await.len(), count);
+        assert_eq!(bench.latest_amounts("prices").await, [amount("REGROUPED", 900)]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_moved_category_is_listed_with_the_prices() {
     let bench = Bench::start().await;
     let create = async |name: &str| {

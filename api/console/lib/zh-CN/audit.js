@@ -51,6 +51,8 @@ export default {
   'Price in the sale': '秒杀价',
   'Usual price': '原价',
   'Worth of the gifts': '赠品价值',
+  'Saved by discounts and price lists': '优惠和价目表节省的金额',
+  'Price of the variants that join or leave': '移入或移出的规格的价格',
   'Coupons issued': '发放的优惠券',
   'Worth at most': '最高价值',
   'Damaged goods restored': '损坏商品已恢复',

@@ -162,3 +162,43 @@ async fn an_attribute_that_is_named_like_a_field_of_codes_is_not_masked() {
     let created = bench.write(with(product, &bench.signed_in_as("CATALOG").await)).await.expect(201);
     assert_eq!(created["attributes"], attributes);
 }
+
+async fn latest_money(bench: &Bench) -> Value {
+    let trail = get("/api/v2/audit?topic_in=money").header("consistency", "linearizable");
+    bench.send(trail).await.expect(200)["data"][0].take()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_use_of_a_coupon_that_a_guest_holds_is_listed_with_its_discount() {
+    let (bench, sku, code) = shop_with_code().await;
+    let guest = Shopper::guest(&bench).await;
+    enter(&guest, &sku, json!([code])).await;
+    let number = text(&guest.check_out(as_guest()).await.expect(201)["order_no"]);
+    assert_ne!(latest_money(&bench).await["actor"], "guest");
+    let account = bench.send(get(&format!("/api/v2/orders/{number}"))).await.expect(200)["user_id"].take();
+    bench.write(post("/api/v2/coupons/claim", json!({"code": "CARD", "customer_id": account}))).await.expect(201);
+
+    let namesake = Shopper::guest(&bench).await;
+    enter(&namesake, &sku, json!(["CARD"])).await;
+    namesake.check_out(as_guest()).await.expect(201);
+    assert_eq!(latest_money(&bench).await["actor"], "guest");
+    assert_eq!(bench.latest_amounts("money").await, [json!({"kind": "DISCOUNTED", "amount": money(500)})]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_reset_saved_addresses_and_orders_are_listed_with_their_savings() {
+    let (bench, sku) = open_shop().await;
+    let list = bench.write(post("/api/v2/price-lists", json!({"code": "TRADE", "name": "Trade"}))).await.expect(201);
+    let prices = ask(Method::PUT, &format!("/api/v2/price-lists/{}/prices", text(&list["id"])));
+    let prices = prices.json(&json!({"prices": [{"sku_id": sku, "price_minor": 600}]})).header("if-match", "*");
+    bench.write(prices).await.expect(200);
+    let (buyer, account) = Shopper::customer(&bench, "bo@example.com").await;
+    let buyer = after_reset(buyer, &account).await;
+    bench.write(with(post("/api/v2/me/addresses", address()), &buyer.token)).await.expect(201);
+    let record = latest_money(&bench).await;
+    assert!(record["password_reset"].is_object() && record["changes"][0]["after"]["addresses"].is_array(), "{record}");
+
+    buyer.put(&sku, 2).await;
+    buyer.check_out(json!({"payment_provider": "mock"})).await.expect(201);
+    assert_eq!(bench.latest_amounts("money").await, [json!({"kind": "DISCOUNTED", "amount": money(800)})]);
+}

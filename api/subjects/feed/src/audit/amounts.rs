@@ -1,6 +1,6 @@
 //! The money that a change puts at stake, where its fields do not show it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use agora_actors::{
     ReadView,
@@ -11,9 +11,10 @@ use agora_api_base::response::{
     schema::{object, of},
 };
 use agora_domain::{
-    AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderStatus, SkuId, Uid,
+    AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderStatus, SkuEvent, SkuId, Uid,
     aftersales::{Aftersale, InspectedUnits},
     buyers::Customer,
+    catalogue::Product,
     document::{DocumentBody, state::parse_body},
     payments::{Reconciliation, Refund},
     pricing::{FlashSale, Promotion},
@@ -25,9 +26,9 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use AmountKind::{
-    BundleContents, BundlePrice, CouponsReturned, Damaged, Dispatched, Fees, Gifts, InWallet, Lost, LostInTransit,
-    MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Replaced, Restocked, SalePrice,
-    SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
+    BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, Gifts, InWallet, Lost,
+    LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
+    Restocked, SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -51,6 +52,8 @@ enum AmountKind {
     SalePrice,
     UsualPrice,
     Gifts,
+    Discounted,
+    Regrouped,
     Redirected,
     NotRefunded,
     Replaced,
@@ -88,6 +91,8 @@ pub fn schema() -> Value {
         SalePrice,
         UsualPrice,
         Gifts,
+        Discounted,
+        Regrouped,
         Redirected,
         NotRefunded,
         Replaced,
@@ -118,6 +123,9 @@ pub fn amounts_of(
                 if *kind == Customer::KIND.number && event_type.ends_with(".password_changed") =>
             {
                 of_password(rows, AccountId(*id), record)?
+            }
+            DocumentEvent::Written { kind, body, .. } if *kind == Product::KIND.number => {
+                of_product(rows, *id, body, before, record)?
             }
             written @ DocumentEvent::Written { kind, body, .. } => match of_case(rows, written)? {
                 Some(amounts) => amounts,
@@ -153,6 +161,9 @@ fn of_order(rows: &ReadView, order: Order, version: u64, step: &OrderEvent) -> R
     let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
+    if step.is_placement() && order.replaces().is_none() {
+        amounts.extend(savings_of(&order).map(|saved| (Discounted, saved)));
+    }
     let is_redirected = step.sets_address() && order.clone().at_version(version - 1).address() != order.address();
     if is_redirected {
         amounts.push((Redirected, worth_of(rows, &order)?));
@@ -175,6 +186,39 @@ fn worth_of(rows: &ReadView, order: &Order) -> Result<Money> {
     let worth = lines.map(|(id, quantity)| order.unit_worth_minor(id).saturating_mul(quantity.into()));
     let minor = worth.fold(carried.transpose()?.unwrap_or(0), i64::saturating_add);
     Ok(Money::new(minor.max(order.payable().minor), order.total.currency))
+}
+
+/// Returns what price lists, discounts and gifts have saved the buyer of a new order.
+fn savings_of(order: &Order) -> Option<Money> {
+    let bill = order.bill()?;
+    let of_lines = bill.lines.iter().zip(1..).map(|(line, id)| {
+        let charged = line.total_minor - line.discounts.iter().map(|discount| discount.amount_minor).sum::<i64>();
+        order.unit_worth_minor(id).saturating_mul(line.quantity.into()).saturating_sub(charged).max(0)
+    });
+    let minor =
+        of_lines.fold(bill.shipping.as_ref().map_or(0, |shipping| shipping.discount_minor), i64::saturating_add);
+    (minor > 0).then(|| Money::new(minor, bill.currency))
+}
+
+/// Returns the prices of the existing SKUs that join or leave a product.
+fn of_product(
+    rows: &ReadView,
+    id: Uid,
+    body: &str,
+    before: &EarlierState,
+    record: &AuditRecord,
+) -> Result<KindsAndAmounts> {
+    let skus = |body: &str| -> Result<BTreeSet<SkuId>> {
+        Ok(parse::<Product>(id, body)?.variants.iter().map(|variant| variant.sku_id).collect())
+    };
+    let old = if let EarlierState::Content(earlier) = before { skus(earlier)? } else { BTreeSet::new() };
+    let mut moved = &old ^ &skus(body)?;
+    for one in &record.events {
+        if let Change::Sku(sku, SkuEvent::Created { .. }) = &one.event.change {
+            moved.remove(sku);
+        }
+    }
+    at_present_prices(rows, moved.into_iter().map(|sku| (Regrouped, sku, 1)))
 }
 
 /// Returns the units that a movement takes from the sellable stock without an order.
