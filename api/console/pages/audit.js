@@ -90,6 +90,23 @@ const couponFigures = coupons => [
   ...(coupons?.worth ? [[t('Worth at most'), money(coupons.worth)]] : []),
 ];
 
+/** Returns the size of some changes' offers, as pairs of a name and a text. @param {Change[]} changes */
+const offerFigures = changes =>
+  changes
+    .flatMap(change => change.offers ?? [])
+    .map(({ name, worth, uses_max, given, promotion }) => {
+      const { budget_minor: amount, currency } = /** @type {any} */ (promotion ?? {});
+      const figures = [
+        promotion && offerText(promotion),
+        worth && t('saves up to {amount} each time', { amount: money(worth) }),
+        uses_max && t('limited to {n}', { n: uses_max }),
+        amount && t('budget of {amount}', { amount: money({ amount, currency }) }),
+        given?.amount && t('{amount} given so far', { amount: money(given) }),
+      ];
+      return [name, figures.filter(Boolean).join(' · ')];
+    })
+    .filter(([, text]) => text);
+
 /** Returns the change that names a record. @param {AuditRecord} record */
 const headline = ({ changes }) =>
   HEADLINES.map(kind => changes.find(change => change.aggregate === kind)).find(Boolean) ?? changes[0];
@@ -110,16 +127,21 @@ const objectName = ({ aggregate, name }) => (NAMED_BY_ORDER.includes(aggregate) 
 /** @param {{ id: string }} props */
 const CategoryName = ({ id }) => useResource(may('catalog:read') && `/categories/${id}`).data?.name ?? id;
 
+/** @param {{ id: string }} props */
+function SkuName({ id }) {
+  const { data: sku } = useResource(may('catalog:read') && `/skus/${id}`);
+  return sku ? `${sku.sku_code} ${sku.name}` : id;
+}
+
 /** Shows a value, and SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
 function Value({ value, path }) {
-  const isSku = path.at(-1) === 'sku_id' && typeof value === 'string';
-  const { data: sku } = useResource(isSku && may('catalog:read') && `/skus/${value}`);
-  if (path.at(-1) === 'category_ids' && Array.isArray(value) && value.length)
-    return value.map((id, at) => html`
-      ${at > 0 && ', '}
-      <${CategoryName} id=${id} />
-    `);
-  return isSku && sku ? `${sku.sku_code} ${sku.name}` : valueText(value, path);
+  const kind = path.at(-1)?.match(/(sku|category)_ids$|^sku_id$/);
+  const ids = [value ?? []].flat();
+  if (!kind || !ids.length) return valueText(value, path);
+  return ids.map((id, at) => html`
+    ${at > 0 && ', '}
+    <${kind[1] === 'category' ? CategoryName : SkuName} id=${id} />
+  `);
 }
 
 /** @param {unknown} value @param {string[]} path */
@@ -129,7 +151,7 @@ const shortValue = (value, path) =>
 /** The most telling values of a record, each in one line. @param {AuditRecord} record */
 function summary({ changes, coupons }) {
   const rows = changes.flatMap(change => differences(change).map(row => ({ ...row, isNew: !change.before })));
-  const amounts = [...couponFigures(coupons), ...amountsOf(changes)].slice(0, VALUES_SHOWN);
+  const amounts = [...couponFigures(coupons), ...amountsOf(changes), ...offerFigures(changes).slice(0, 1)].slice(0, VALUES_SHOWN);
   // The name of the event tells the first status.
   const shown = rows
     .filter(row => !row.isNew || row.path[0] !== 'status')
@@ -294,6 +316,7 @@ function ChangeDetails({ change, onLeave }) {
       `}
       ${!readable && html`<p class="faint small">${t('You may not read these values.')}</p>`}
       ${change.amounts && html`<${Pairs} of=${[quantity !== undefined && [t('Quantity'), number(quantity)], ...amountsOf([change])]} />`}
+      ${change.offers && html`<${Pairs} of=${offerFigures([change])} />`}
       ${rows.length + secret.length > 0 && html`
         <table class="table">
           <thead>

@@ -584,6 +584,39 @@ async fn a_sku_that_leaves_or_joins_a_product_is_listed_with_its_price() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_an_offer_or_of_who_gets_it_shows_its_size() {
+    let bench = Bench::start().await;
+    let (sku, (customer, _)) = (bench.sku("TEA", 1_000, 9).await, register(&bench).await);
+    let create = async |path: &str, body: Value| {
+        text(&bench.write(post(&format!("/api/v2/{path}"), body)).await.expect(201)["id"])
+    };
+    let change = async |method: Method, path: String, body: Value| {
+        bench.write(ask(method, &format!("/api/v2/{path}")).json(&body).header("if-match", "*")).await.expect(200);
+    };
+    let check = async |expected: Value| {
+        let changes = records(&bench, "topic_in=prices").await.remove(0)["changes"].take();
+        check_fields(&changes.as_array().unwrap().iter().find_map(|one| one.get("offers")).unwrap()[0], expected);
+    };
+    let voucher =
+        json!({"code": "V", "name": "Voucher", "type": "FIXED", "off_minor": 500, "needs_coupon": true, "uses_max": 3});
+    let promotion = create("promotions", voucher).await;
+    let size = json!({"name": "Voucher", "worth": money(500), "uses_max": 3, "given": money(0)});
+    create("coupons/batches", json!({"code": "V", "promotion_id": promotion, "public": true})).await;
+    check(size.clone()).await;
+    change(Method::PATCH, format!("promotions/{promotion}"), json!({"status": "PAUSED"})).await;
+    check(size).await;
+    create("flash-sales", json!({"code": "FLASH", "sku_id": sku, "price_minor": 100, "quota": 5})).await;
+    check(json!({"worth": money(900), "uses_max": 5})).await;
+
+    let list = create("price-lists", json!({"code": "TRADE", "name": "Trade", "customer_levels": ["GOLD"]})).await;
+    change(Method::PUT, format!("price-lists/{list}/prices"), json!({"prices": [{"sku_id": sku, "price_minor": 600}]}))
+        .await;
+    check(json!({"name": "Trade", "worth": money(400)})).await;
+    change(Method::PATCH, format!("customers/{customer}"), json!({"level": "GOLD"})).await;
+    check(json!({"name": "Trade", "worth": money(400)})).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_moved_category_is_listed_with_the_prices() {
     let bench = Bench::start().await;
     let create = async |name: &str| {

@@ -58,7 +58,7 @@ fn new_coupon(one: &AuditEvent) -> Option<&str> {
 }
 
 /// Returns the most that one coupon is worth, or `None` if that grows with the order.
-fn worth_minor(rows: &ReadView, promotion: &Promotion) -> ApiResult<Option<i64>> {
+pub(super) fn worth_minor(rows: &ReadView, promotion: &Promotion) -> ApiResult<Option<i64>> {
     let mut once = promotion.off_minor.or(promotion.tiers.last().and_then(|tier| tier.off_minor));
     for gift in &promotion.gifts {
         let price_minor = rows.sku(gift.sku_id)?.map_or(0, |sku| sku.terms.price.minor);

@@ -25,7 +25,10 @@ use agora_domain::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::amounts::{AuditAmountView, amounts_of};
+use super::{
+    amounts::{AuditAmountView, amounts_of},
+    offers::{AuditOfferView, offers_of},
+};
 use crate::changes::{describe, terms};
 
 /// The fields that name a document, the best one first.
@@ -63,6 +66,8 @@ struct ChangedValues {
     data: Value,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     amounts: Vec<AuditAmountView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    offers: Vec<AuditOfferView>,
 }
 
 /// Describes the events of a transaction, except those of claims and quotas, which follow from the
@@ -85,6 +90,7 @@ pub fn changes_of(call: &Call, rows: &ReadView, record: &AuditRecord) -> ApiResu
             }
             keep_differences(&mut values.before, &mut values.after);
             values.amounts = amounts_of(rows, record, one)?;
+            values.offers = offers_of(call, rows, record.index, one)?;
         }
         let (kind, aggregate, aggregate_id) = (event.kind, event.aggregate, event.aggregate_id);
         changes.push(AuditChangeView { kind, aggregate, aggregate_id, readable, values });

@@ -6,6 +6,7 @@
 mod amounts;
 mod coupons;
 mod differences;
+mod offers;
 
 use std::net::IpAddr;
 
@@ -85,7 +86,9 @@ pub fn schemas() -> Value {
             ("secrets?", json!({"type": "array", "items": string()})),
             ("data?", open_object([])),
             ("amounts?", list("AuditAmount")),
+            ("offers?", list("AuditOffer")),
         ]),
+        "AuditOffer": offers::schema(),
         "AuditRecord": with_actor(object([
             ("id", string()),
             ("log_index", count()),

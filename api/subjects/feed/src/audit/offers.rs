@@ -1,0 +1,136 @@
+//! The size of the offers that a change concerns. The fields that differ do not tell it: a batch only
+//! names its promotion, and a resumed sale only has another status.
+
+use agora_actors::{
+    ReadView,
+    read::{AuditEvent, EarlierState},
+};
+use agora_api_base::{
+    endpoint::Call,
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem},
+        schema::{count, object, of, open_object, string},
+    },
+};
+use agora_domain::{
+    Change, Currency, DocumentEvent, Money, SkuId, Uid,
+    buyers::Customer,
+    catalogue::PriceList,
+    document::DocumentBody,
+    id::PrefixedId,
+    people::Permission,
+    pricing::{CouponBatch, FlashSale, Promotion},
+    quota::QuotaKey,
+};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::coupons::worth_minor;
+
+/// Maximum number of price lists, and of promotions, that are shown for a customer's level.
+const LEVEL_OFFERS_MAX: usize = 10;
+
+#[derive(Default, Serialize)]
+pub struct AuditOfferView {
+    name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    worth: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uses_max: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    given: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    promotion: Option<Promotion>,
+}
+
+pub fn schema() -> Value {
+    object([
+        ("name", string()),
+        ("worth?", of("Money")),
+        ("uses_max?", count()),
+        ("given?", of("Money")),
+        ("promotion?", open_object([])),
+    ])
+}
+
+/// Returns the offers that an event of the entry `index` changes or opens to somebody.
+///
+/// # Errors
+/// 500 when a row cannot be read.
+pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> ApiResult<Vec<AuditOfferView>> {
+    let Change::Document(id, event) = &one.event.change else { return Ok(Vec::new()) };
+    let DocumentEvent::Written { kind, body, .. } = event.as_ref() else { return Ok(Vec::new()) };
+    let mut offers = Vec::new();
+    if *kind == Promotion::KIND.number {
+        offers.push(of_promotion(rows, *id, parse(body)?)?);
+    } else if *kind == CouponBatch::KIND.number {
+        let id = parse::<CouponBatch>(body)?.promotion_id.uid();
+        if let Some(promotion) = rows.content_as_of::<Promotion>(id, index)? {
+            offers.push(of_promotion(rows, id, promotion)?);
+        }
+    } else if *kind == FlashSale::KIND.number {
+        let sale: FlashSale = parse(body)?;
+        let worth = largest_saving(rows, sale.currency, [(sale.sku_id, sale.price_minor)])?;
+        offers.push(AuditOfferView { name: sale.name, worth, uses_max: Some(sale.quota), ..AuditOfferView::default() });
+    } else if *kind == PriceList::KIND.number {
+        offers.push(of_price_list(rows, &parse(body)?)?);
+    } else if *kind == Customer::KIND.number
+        && let EarlierState::Content(earlier) = &one.before
+        && let Some(level) = parse::<Customer>(body)?.level
+        && parse::<Customer>(earlier)?.level.as_ref() != Some(&level)
+    {
+        return of_level(call, rows, &level);
+    }
+    Ok(offers)
+}
+
+fn parse<T: DocumentBody>(body: &str) -> ApiResult<T> {
+    T::parse(body).map_err(Problem::storage)
+}
+
+/// Returns the present offers that name a level.
+fn of_level(call: &Call, rows: &ReadView, level: &str) -> ApiResult<Vec<AuditOfferView>> {
+    let rules = call.api.shop.rules()?;
+    let set = rules.pricing.set();
+    let is_shown = |levels: &[String], permission| call.may(permission) && levels.iter().any(|one| one == level);
+    let lists = set.price_lists.values().filter(|list| is_shown(&list.customer_levels, Permission::CatalogRead));
+    let lists = lists.take(LEVEL_OFFERS_MAX).map(|list| of_price_list(rows, list));
+    let promotions =
+        set.promotions.iter().filter(|(_, one)| is_shown(&one.customer_levels, Permission::PromotionsRead));
+    let promotions = promotions.take(LEVEL_OFFERS_MAX).map(|(id, one)| of_promotion(rows, *id, Promotion::clone(one)));
+    lists.chain(promotions).collect()
+}
+
+fn of_promotion(rows: &ReadView, id: Uid, promotion: Promotion) -> ApiResult<AuditOfferView> {
+    let currency = promotion.currency;
+    let money = |minor| MoneyView::from(Money::new(minor, currency));
+    let given_minor = i64::try_from(rows.quota_used(QuotaKey::Budget(id))?).unwrap_or(i64::MAX);
+    let prices = promotion.prices.iter().map(|price| (price.sku_id, price.price_minor));
+    Ok(AuditOfferView {
+        name: promotion.name.clone(),
+        worth: worth_minor(rows, &promotion)?.map(money).or(largest_saving(rows, currency, prices)?),
+        uses_max: promotion.uses_max,
+        given: Some(money(given_minor)),
+        promotion: Some(promotion),
+    })
+}
+
+fn of_price_list(rows: &ReadView, list: &PriceList) -> ApiResult<AuditOfferView> {
+    let worth = largest_saving(rows, list.currency, list.prices.iter().map(|price| (price.sku_id, price.price_minor)))?;
+    Ok(AuditOfferView { name: list.name.clone(), worth, ..AuditOfferView::default() })
+}
+
+/// Returns the most that one of some prices lies below the present price of its SKU.
+fn largest_saving(
+    rows: &ReadView,
+    currency: Currency,
+    prices: impl IntoIterator<Item = (SkuId, i64)>,
+) -> ApiResult<Option<MoneyView>> {
+    let mut largest_minor = None;
+    for (sku, price_minor) in prices {
+        let usual = rows.sku(sku)?.map(|sku| sku.terms.price).filter(|usual| usual.currency == currency);
+        largest_minor = largest_minor.max(usual.map(|usual| usual.minor.saturating_sub(price_minor).max(0)));
+    }
+    Ok(largest_minor.map(|minor| Money::new(minor, currency).into()))
+}
