@@ -13,6 +13,7 @@ import { Card, Page } from '../components/page.js';
 import { Secret } from '../components/secret.js';
 import { Empty, Fault, Loading, Reason } from '../components/state.js';
 import { LeftKeys } from './staff/left-keys.js';
+import { ResetCustomers } from './staff/reset-customers.js';
 
 /** @typedef {import('../types').Staff} Staff */
 /** @typedef {import('../types').ApiKey} ApiKey */
@@ -124,7 +125,14 @@ function People({ onSecret }) {
           onClose=${() => setEditing(null)}
         />
       `}
-      ${!!changed?.api_keys?.length && may('api_keys:write') && html`
+      ${changed?.reset_customers && html`
+        <${ResetCustomers}
+          name=${changed.name}
+          customers=${changed.reset_customers}
+          onClose=${() => setChanged({ ...changed, reset_customers: undefined })}
+        />
+      `}
+      ${!!changed?.api_keys?.length && !changed.reset_customers && may('api_keys:write') && html`
         <${LeftKeys} name=${changed.name} keys=${changed.api_keys} onClose=${() => setChanged(null)} />
       `}
     <//>

@@ -411,6 +411,22 @@ async fn the_mark_and_the_amounts_of_a_reset_outlast_a_new_password_and_end_with
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn disabling_a_member_names_the_customers_whose_password_they_may_know() {
+    let bench = Bench::start().await;
+    let ((customer, _), manager) = (register(&bench).await, Worker::staff(&bench, "MANAGER").await);
+    let set = async |status: &str| {
+        let change = ask(Method::PATCH, &format!("/api/v2/staff/{}", manager.id)).json(&json!({"status": status}));
+        bench.write(change.header("if-match", "*")).await.expect(200)["reset_customers"].clone()
+    };
+    let reset = post(&format!("/api/v2/customers/{customer}/reset-password"), json!({}));
+    manager.send(reset.clone()).await;
+    assert_eq!(set("DISABLED").await, json!([{"id": customer, "email": "bo@example.com"}]));
+    assert_eq!(set("ACTIVE").await, Value::Null);
+    bench.write(reset).await.expect(200);
+    assert_eq!(set("DISABLED").await, Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_bundle_shows_the_worth_of_its_contents_and_keeps_their_limits() {
     let bench = Bench::start().await;
     let (cheap, dear) = (bench.sku("PIN", 100, 0).await, bench.sku("GOLD", 500_000, 9).await);

@@ -1,6 +1,11 @@
 //! `/staff` and `/roles`: who may sign in, and what each role may do.
 
-use agora_actors::Consistency;
+use std::collections::BTreeMap;
+
+use agora_actors::{
+    Consistency,
+    read::{AuditFilter, AuditSubject},
+};
 use agora_api_base::{
     access::{
         auth::{Access, Principal},
@@ -23,11 +28,12 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Answer, Command,
+    AccountId, Answer, Change, Command,
+    buyers::Customer,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
-    people::{ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
+    people::{Actor, ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -37,6 +43,8 @@ use crate::{session_steps::salted_hash, sign_in};
 
 const PATH: &str = "/api/v2/staff";
 const ONE: &str = "/api/v2/staff/{staff_id}";
+/// Maximum number of a member's changes of passwords among which customers are searched.
+const SEARCHED_RESETS_MAX: usize = 1_000;
 /// Maximum number of keys among which those of one member are searched.
 const SEARCHED_KEYS_MAX: usize = 10_000;
 
@@ -100,8 +108,12 @@ pub fn schemas() -> Value {
     changed["properties"]["api_keys"]["description"] =
         "After `DISABLED` or another role: the keys that the member has created. They work until they are deleted."
             .into();
+    changed["properties"]["reset_customers"] = list("ResetCustomer");
+    changed["properties"]["reset_customers"]["description"] =
+        "After `DISABLED` or another role: the customers whose password the member may know. Reset these again.".into();
     json!({
         "ChangedStaff": changed,
+        "ResetCustomer": object([("id", id(AccountId::PREFIX)), ("email", string())]),
         "NewStaff": body([
             ("email", email()),
             ("name", label(NAME_CHARS_MAX)),
@@ -166,6 +178,8 @@ struct ChangedStaffView {
     staff: DocumentView<Staff>,
     #[serde(skip_serializing_if = "Option::is_none")]
     api_keys: Option<Vec<DocumentView<ApiKey>>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reset_customers: Vec<Value>,
 }
 
 #[derive(Serialize)]
@@ -259,6 +273,8 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let loses_access = given.status == Some(StaffStatus::Disabled) || given.role.is_some();
     // Read before the write, so that a failed read does not hide its success.
     let api_keys = (loses_access && call.may(Permission::ApiKeysRead)).then(|| keys_of(&call, id)).transpose()?;
+    let reset_customers =
+        if loses_access && call.may(Permission::CustomersRead) { customers_reset_by(&call, id)? } else { Vec::new() };
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.set("email", given.email.map(|email| check.email(format_args!("/email"), &email)));
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX)));
@@ -280,8 +296,26 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
     let written = change::<Staff>(&call, id, Some(&expected), operation).await?;
     let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-    let view = ChangedStaffView { staff: DocumentView::new(document, written.index)?, api_keys };
+    let view = ChangedStaffView { staff: DocumentView::new(document, written.index)?, api_keys, reset_customers };
     Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
+}
+
+/// Returns the customers whose password a member of staff was the last to reset.
+fn customers_reset_by(call: &Call, member: DocumentId<Staff>) -> ApiResult<Vec<Value>> {
+    let (view, mut customers) = (call.api.shop.read_local()?, BTreeMap::new());
+    let (actor, subjects) = (Some(Actor::Staff(member.uid())), vec![AuditSubject::Passwords]);
+    let filter = AuditFilter { actor, subjects, ..AuditFilter::default() };
+    let (resets, _) = view.audit_trail(&filter, (view.index(), u32::MAX), SEARCHED_RESETS_MAX)?;
+    for one in resets.items.iter().flat_map(|record| &record.events) {
+        if let Change::Document(id, event) = &one.event.change
+            && event.kind() == Customer::KIND.number
+            && let Some(customer) = view.content::<Customer>(*id)?
+            && customer.password_reset.as_ref().is_some_and(|reset| reset.by.parse::<Actor>().ok() == actor)
+        {
+            customers.insert(customer.account_id.to_string(), customer.email.unwrap_or_default());
+        }
+    }
+    Ok(customers.into_iter().map(|(id, email)| json!({"id": id, "email": email})).collect())
 }
 
 /// Returns the keys that a member of staff has created, among the newest [`SEARCHED_KEYS_MAX`].

@@ -1,0 +1,20 @@
+// Names the customers as whom somebody who was disabled or has got another role can still sign in.
+
+import { t } from '../../lib/i18n.js';
+import { href } from '../../lib/router.js';
+import { html } from '../../lib/ui.js';
+import { Dialog } from '../../components/overlay.js';
+
+/** @param {{ name: string, customers: import('../../types').ResetCustomer[], onClose: () => void }} props */
+export const ResetCustomers = ({ name, customers, onClose }) => html`
+  <${Dialog} title=${t('{name} may know these customers’ passwords', { name })} onClose=${onClose}>
+    <div class="stack">
+      <p>${t('Set a new password for each of them, and pass it on to the customer.')}</p>
+      ${customers.map(({ id, email }) => html`
+        <a class="cut" key=${id} target="_blank" href=${href(`/customers/${id}`)}>
+          ${email}
+        </a>
+      `)}
+    </div>
+  <//>
+`;
