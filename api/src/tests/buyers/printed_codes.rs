@@ -165,7 +165,7 @@ async fn an_attribute_that_is_named_like_a_field_of_codes_is_not_masked() {
 
 async fn latest_money(bench: &Bench) -> Value {
     let trail = get("/api/v2/audit?topic_in=money").header("consistency", "linearizable");
-    bench.send(trail).await.expect(200)["data"][0].take()
+    bench.send(trail).await.expect(200)["data"][0].clone()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -194,7 +194,7 @@ async fn after_a_reset_saved_addresses_and_orders_are_listed_with_their_savings(
     bench.write(prices).await.expect(200);
     let (buyer, account) = Shopper::customer(&bench, "bo@example.com").await;
     let buyer = after_reset(buyer, &account).await;
-    bench.write(with(post("/api/v2/me/addresses", address()), &buyer.token)).await.expect(201);
+    bench.write(with(post("/api/v2/me/addresses", json!({"address": address()})), &buyer.token)).await.expect(201);
     let record = latest_money(&bench).await;
     assert!(record["password_reset"].is_object() && record["changes"][0]["after"]["addresses"].is_array(), "{record}");
 
