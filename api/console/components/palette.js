@@ -106,7 +106,7 @@ export function Palette({ places, onClose }) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) setAt((at + step + all.length) % all.length);
     else if (event.key === 'Enter' && all[at]) {
-      location.href = all[at].to;
+      location.href = all[at].to ?? location.href;
       onClose();
     } else return;
     event.preventDefault();

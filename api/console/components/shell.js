@@ -3,7 +3,7 @@
 import { heard, useResource } from '../lib/api.js';
 import { lang, languages, setLang, t } from '../lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
-import { go, href, route } from '../lib/router.js';
+import { go, href, restrictLinks, route } from '../lib/router.js';
 import { may, session, signOut } from '../lib/session.js';
 import { html, signal, useState } from '../lib/ui.js';
 import { Icon } from './basic.js';
@@ -81,6 +81,12 @@ const map = [
 /** Entries of the navigation that the person may open. */
 export const places = () => map.flatMap(([, group]) => group).filter(place => may(place.needs));
 
+// A page needs the permission of the entry under which it lies.
+restrictLinks(path => {
+  const place = map.flatMap(([, group]) => group).find(one => one.path.split('/')[1] === path.split('/')[1]);
+  return (!place || may(place.needs)) && (path !== '/refunds/credits' || may('customers:read'));
+});
+
 /** @type {import('../vendor/signals.js').Signal<'' | 'palette' | 'keys'>} */
 export const over = signal('');
 
@@ -131,7 +137,7 @@ export function Shell({ children }) {
       </button>
       <header class="side">
         <div class="side-head">
-          <a class="brand" href="#/">
+          <a class="brand" href=${href(open[0]?.path ?? '/')}>
             <${Mark} />
             <span>
               <b>Agora</b>

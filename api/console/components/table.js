@@ -28,7 +28,7 @@ import { Empty, Fault, Ghost } from './state.js';
  */
 
 /**
- * @param {{ id: string, path: string, columns: Column[], filters?: Filter[], views?: View[], search?: string, link?: (row: any) => string, fixed?: object,
+ * @param {{ id: string, path: string, columns: Column[], filters?: Filter[], views?: View[], search?: string, link?: (row: any) => string | undefined, fixed?: object,
  *   sort?: string, rowKey?: string | ((row: any) => string), actions?: (rows: any[], clear: () => void) => any, feed?: string[], empty?: any, limit?: number, label: string, count?: boolean,
  *   tools?: any, searchAs?: string, onOpen?: (row: any) => void }} props
  *   `fixed`: parameters that are not part of the URL. `feed`: events that add rows. `count`: asks for the number of all rows.
@@ -103,7 +103,7 @@ export function DataTable({
     k: () => move(-1),
     x: () => actions && rows[here] && pick(rows[here]),
     '/': () => box.current?.querySelector('input')?.focus(),
-    Enter: () => rows[here] && (link ? (location.hash = link(rows[here])) : onOpen?.(rows[here])),
+    Enter: () => rows[here] && (link ? (location.hash = link(rows[here]) ?? location.hash) : onOpen?.(rows[here])),
   });
 
   /** @param {any} row @param {number} at */

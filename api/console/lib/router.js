@@ -46,7 +46,7 @@ addEventListener('popstate', async ({ state }) => {
   const { hash } = location;
   const next = read();
   if (next.path !== route.value.path && mayLeave && !mayLeave()) {
-    return history.pushState({ entry }, '', href(route.value.path, route.value.query));
+    return history.pushState({ entry }, '', address(route.value.path, route.value.query));
   }
   await prepare(next.path);
   if (location.hash !== hash) return;
@@ -57,14 +57,25 @@ addEventListener('popstate', async ({ state }) => {
 });
 
 /** @param {string} path @param {Record<string, any>} [query] */
-export function href(path, query = {}) {
+function address(path, query = {}) {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== '');
   const search = new URLSearchParams(given).toString();
   return `#${path}${search && `?${search}`}`;
 }
 
+/** @type {(path: string) => boolean} */
+let mayOpen = () => true;
+/** Registers the function that says which pages the person may open. @param {typeof mayOpen} ask */
+export const restrictLinks = ask => void (mayOpen = ask);
+
+/**
+ * Returns the target of a link, or nothing if the person may not open it: the link is then plain text.
+ * @param {string} path @param {Record<string, any>} [query]
+ */
+export const href = (path, query) => (mayOpen(path) ? address(path, query) : undefined);
+
 /** @param {string} path @param {Record<string, any>} [query] */
-export const go = (path, query) => void (location.hash = href(path, query));
+export const go = (path, query) => void (location.hash = address(path, query));
 
 /**
  * Changes part of the query. By default, this adds no history entry: otherwise, each letter typed into
@@ -72,7 +83,7 @@ export const go = (path, query) => void (location.hash = href(path, query));
  * @param {Record<string, any>} change
  */
 export function setQuery(change, { replace = true } = {}) {
-  const next = href(route.value.path, { ...route.value.query, ...change });
+  const next = address(route.value.path, { ...route.value.query, ...change });
   if (next === location.hash) return;
   if (!replace) entry = uuid();
   history[replace ? 'replaceState' : 'pushState']({ entry }, '', next);

@@ -4,18 +4,25 @@ import { useResource } from '../lib/api.js';
 import { today } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href, route, setQuery } from '../lib/router.js';
+import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Badge, Money } from '../components/basic.js';
 import { Text } from '../components/fields.js';
 import { AsOfNote, Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { accountName } from './ledger/accounts.js';
+import Entries from './ledger/entries.js';
 
 /** @typedef {import('../types').TrialBalance} TrialBalance */
 
 const PATH = '/ledger/trial-balance';
 
+/** The totals need `customers:read`, which the postings do not. */
 export default function Ledger() {
+  return html`<${may('customers:read') ? Totals : Entries} />`;
+}
+
+function Totals() {
   const { as_of } = route.value.query;
   const { data, error } = useResource(PATH, { as_of });
   /** @type {TrialBalance | undefined} */

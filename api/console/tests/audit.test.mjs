@@ -70,3 +70,16 @@ test('every type of event has words', async () => {
     [],
   );
 });
+
+test('an auditor gets no link to a page without access', async () => {
+  const { email, password } = await api('POST', '/staff', { email: `links-${run}@example.com`, name: 'Links', role: 'AUDITOR' });
+  await visit();
+  await signIn(email, password);
+  await open('/ledger');
+  await page.getByRole('heading', { name: 'Postings' }).waitFor();
+  const links = await page.evaluate(async () => {
+    const { href } = await import('/console/lib/router.js');
+    return ['/customers/acc_1', '/refunds/credits', '/refunds'].map(path => href(path) ?? null);
+  });
+  assert.deepEqual(links, [null, null, '#/refunds']);
+});

@@ -256,7 +256,7 @@ export const iconOf = type => icons[type.split('.')[0]] ?? 'file-text';
 
 /** Address of the page that shows an aggregate. @param {{ aggregate: string, aggregate_id: string }} event */
 export const pageOf = ({ aggregate, aggregate_id: id }) =>
-  /** @type {Record<string, string>} */ ({
+  /** @type {Record<string, string | undefined>} */ ({
     order: href(`/orders/${id.replace('ord_', '')}`),
     payment: href(`/payments/${id.replace('pay_', '')}`),
     shipment: href(`/shipments/${id}`),

@@ -28,7 +28,7 @@ export function NewCaseDialog({ order, onClose }) {
   const preview = /** @type {any} */ (useQuote('/aftersales?dry_run=true', body));
   const write = async () => {
     const { id } = await send('POST', '/aftersales', { ...body, reason: values.reason.trim() });
-    location.hash = pageOfCase(id, order.order_no);
+    location.hash = pageOfCase(id, order.order_no) ?? location.hash;
   };
   return html`
     <${ActionDialog}
