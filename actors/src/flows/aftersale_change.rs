@@ -114,7 +114,9 @@ impl<'a> CaseChange<'a> {
         if needs_approval {
             paybacks = paybacks
                 .into_iter()
-                .max_by_key(|payback| (payback.amount_minor, payback.scope.is_some()))
+                .max_by_key(|payback| {
+                    (payback.amount_minor, payback.scope.is_some(), payback.order.replaces().is_none())
+                })
                 .into_iter()
                 .collect();
         }

@@ -63,6 +63,12 @@ pub(super) async fn add(
     }
     if step.after.requested_refund() != Some(id) {
         refund.grant(step.coupons_returned, checkout.now_ms);
+    } else {
+        let view = ReadView::of(checkout.rows.as_ref())?;
+        if view.coupons_of_refund_minor(&approvals::rules(checkout)?, &step.after, &planned)? > 0 {
+            // The approver must see why the refund waits.
+            refund.coupons_returned = view.returnable_coupons(&step.after, false)?;
+        }
     }
     documents::create(checkout, id, &refund, decided).await?;
     Ok(refund)

@@ -5,7 +5,7 @@
 //! document, lets the order decide, and begins again if the document has changed in between.
 
 use agora_domain::{
-    Uid,
+    OrderCommand, Uid,
     aftersales::{Aftersale, SYSTEM},
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId},
     id::PrefixedId,
@@ -17,6 +17,7 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
+    flows::order_steps::add_step,
     flows::{
         aftersale_change::CaseChange,
         approvals,
@@ -56,18 +57,29 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RefundRequest) ->
 async fn create(checkout: &Checkout<'_>, request: &NewRefund) -> FlowResult<Decided> {
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
-    let coupons_minor = coupons_minor(checkout, id, request)?;
+    let coupons_minor = coupons_minor(checkout, id, request, &mut decided).await?;
     let limit = approval_limit(checkout, request.order, request.to)?.map(|limit| limit - coupons_minor);
     refund_creation::add(checkout, id, request, None, limit, &mut decided).await?;
     Ok(decided)
 }
 
 /// Returns the discount of the coupons that a new refund would give back.
-fn coupons_minor(checkout: &Checkout<'_>, id: Uid, request: &NewRefund) -> FlowResult<i64> {
-    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
-    let Some(order) = view.order(request.order)? else { return Ok(0) };
-    let Ok(planned) = order.plan_refund(&request.for_order(id), &rules.policies) else { return Ok(0) };
-    Ok(view.coupons_of_refund_minor(&approvals::rules(checkout)?, &order, &planned)?)
+async fn coupons_minor(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    request: &NewRefund,
+    decided: &mut Decided,
+) -> FlowResult<i64> {
+    let stored = ReadView::of(checkout.rows.as_ref())?.order(request.order)?;
+    if stored.is_none_or(|order| order.holdings().coupons.is_empty()) {
+        return Ok(0);
+    }
+    // Without the grant, two refunds at once would each leave the last units to the other.
+    let order = Box::pin(add_step(checkout, request.order, OrderCommand::Use, decided)).await?.before;
+    let Ok(planned) = order.plan_refund(&request.for_order(id), &checkout.applied_rules()?.policies) else {
+        return Ok(0);
+    };
+    Ok(ReadView::of(checkout.rows.as_ref())?.coupons_of_refund_minor(&approvals::rules(checkout)?, &order, &planned)?)
 }
 
 async fn step(checkout: &Checkout<'_>, id: Uid, mut action: RefundAction) -> FlowResult<Decided> {

@@ -144,7 +144,6 @@ impl ReadView {
     ) -> Result<Aftersale, CaseError> {
         ReturnWindow::of(orders, &rules.checkout, &context.settings, context.now_ms).check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
-        case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
             let new = wanted.exchange_sku.unwrap_or(line.sku_id);
             if context.by == BUYER && !self.exchange_choices(line.sku_id, rules)?.contains(&new) {
@@ -159,6 +158,8 @@ impl ReadView {
         }
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
+            // Release 0.7 knows the flag, but not the sum.
+            case.find_compensation(orders, &[]);
             case.compensated = None;
         }
         let mut with_hold = orders.to_vec();

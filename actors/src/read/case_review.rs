@@ -50,13 +50,7 @@ impl ReadView {
         rules: &RuleSet,
     ) -> Result<()> {
         let Some(first) = orders.last().filter(|_| self.state().feature_level >= AUDIT_LEVEL) else { return Ok(()) };
-        let flags = case.flags.clone();
         case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
-        // The search appends its flag even to a case that has it.
-        case.flags = flags;
-        if case.compensated.is_some() {
-            case.flag(CaseFlag::Compensated);
-        }
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }
@@ -85,7 +79,9 @@ impl ReadView {
         let paid_minor: i64 = orders.iter().map(|order| order.refundable_minor()).sum();
         let share = u128::from(own) * u128::from(case.amount.minor.unsigned_abs());
         let lost = u64::try_from(share.div_ceil(u128::from(paid_minor.unsigned_abs().max(1)))).unwrap_or(own);
-        let Some(first) = orders.last().filter(|_| lost > 0) else { return Ok(false) };
+        let has_level_prices = rules.price_lists.values().any(|list| !list.customer_levels.is_empty())
+            || rules.promotions.values().any(|rule| !rule.customer_levels.is_empty());
+        let Some(first) = orders.last().filter(|_| lost > 0 && has_level_prices) else { return Ok(false) };
         let levels = self.content::<CustomerLevels>(CustomerLevels::KIND.only_id())?.unwrap_or_default();
         let assigned = self.content::<Customer>(first.account.0)?.and_then(|customer| customer.level);
         let pending = self.quota_used(QuotaKey::PendingGrowth(first.account))?;

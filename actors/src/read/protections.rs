@@ -69,7 +69,7 @@ impl ReadView {
         case: &Aftersale,
         orders: &[Arc<Order>],
     ) -> Result<i64> {
-        let first = orders.last().filter(|_| case.takes_last_units(id, orders));
+        let first = orders.last().filter(|_| case.undoes_sale(id, orders));
         first.map_or(Ok(0), |order| self.limited_coupons_minor(rules, order))
     }
 

@@ -124,7 +124,7 @@ async fn a_member_of_staff_can_be_restricted_to_one_customer_for_some_time() {
 #[test]
 fn no_response_contains_unmasked_contact_data_of_customers() {
     let masked = ["Address", "SavedAddress", "Customer", "Cart", "Order"];
-    let closed_to_support = ["Profile", "CartOrder", "AuditRecord"];
+    let closed_to_support = ["Profile", "CartOrder", "AuditRecord", "ResetCustomer"];
     let document = document();
     for (name, schema) in document["components"]["schemas"].as_object().unwrap() {
         // Staff have an e-mail address, and locations are warehouses.

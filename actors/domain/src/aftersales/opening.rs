@@ -149,6 +149,13 @@ impl Aftersale {
                 &json!({"obstacle": CaseObstacle::NotPaid}),
             ));
         }
+        let is_free = |line: &NewCaseLine| order.lines_free_by_coupon().any(|id| id == line.line_id);
+        let is_refunded = order.status().is_cancelled() && order.replaces().is_none();
+        if is_refunded && !(request.kind == CaseType::Exchange && request.lines.iter().all(is_free)) {
+            let detail = "all money of the order is refunded: items that a coupon has paid for can only be exchanged";
+            let details = json!({"obstacle": CaseObstacle::Cancelled});
+            return Err(CodedRefusal::new(RefusalCode::NotReturnable, detail, &details));
+        }
         if request.kind == CaseType::Exchange && orders.len() > EXCHANGES_MAX {
             return Err(CodedRefusal::limit("the exchanges of the same goods", EXCHANGES_MAX));
         }
@@ -201,7 +208,9 @@ impl Aftersale {
         });
         let minor = compensations.map(|paid| paid.share.amount_minor).reduce(i64::saturating_add);
         self.compensated = minor.map(|minor| Money::new(minor, self.amount.currency));
-        self.flags.extend(minor.map(|_| CaseFlag::Compensated));
+        if minor.is_some() {
+            self.flag(CaseFlag::Compensated);
+        }
     }
 
     /// Checks that gifts come back or are claimed only with purchased goods, or for money that was withheld for them.

@@ -21,7 +21,8 @@ use crate::{
     json_text::money_object,
     money::Money,
     order::{CaseHold, CaseUnits, Order, RefundScope},
-    pricing::{allocate, share_of_units},
+    pricing::{allocate, round, share_of_units},
+    shop::Rounding,
 };
 
 /// The part that one order has in settling a case.
@@ -156,7 +157,12 @@ impl Aftersale {
             return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"from": self.status})));
         }
         for line in &mut self.lines {
-            line.value.minor = value_of(orders, line.line_id, line.quantity);
+            let was_minor = std::mem::replace(&mut line.value.minor, value_of(orders, line.line_id, line.quantity));
+            // A lower price returns a share of the value, so it follows that.
+            if let Some(exchange) = line.exchange.as_mut().filter(|exchange| exchange.difference.minor < 0) {
+                let minor = round(line.value.minor, -exchange.difference.minor, was_minor.max(1), Rounding::HalfEven);
+                exchange.difference.minor = -minor;
+            }
         }
         let value = self.value();
         if let Some(amount) =
@@ -215,13 +221,14 @@ impl Aftersale {
         self.lines.iter().filter(move |line| self.shipped && !self.kind.needs_goods() && line.is_gift(orders))
     }
 
-    /// Whether the case `id` refunds the last units of the first order of its purchase.
-    pub fn takes_last_units(&self, id: Uid, orders: &[Arc<Order>]) -> bool {
-        self.paybacks(id, orders).into_iter().flatten().any(|Payback { order, scope, .. }| {
+    /// Whether the case `id` refunds the last units and the last money of the first order of its purchase.
+    pub fn undoes_sale(&self, id: Uid, orders: &[Arc<Order>]) -> bool {
+        self.paybacks(id, orders).into_iter().flatten().any(|Payback { order, scope, amount_minor, .. }| {
             let Some(RefundScope::Lines { lines, .. }) = scope.filter(|_| order.replaces().is_none()) else {
                 return false;
             };
             lines.iter().map(|(_, quantity, _)| u64::from(*quantity)).sum::<u64>() == order.units_left()
+                && amount_minor == order.refundable_minor()
         })
     }
 

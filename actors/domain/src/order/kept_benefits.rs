@@ -90,7 +90,7 @@ impl Order {
         self.lines_free_by_coupon().any(|id| self.line_progress()[id as usize - 1].kept > 0)
     }
 
-    fn lines_free_by_coupon(&self) -> impl Iterator<Item = u32> {
+    pub(crate) fn lines_free_by_coupon(&self) -> impl Iterator<Item = u32> {
         self.bill().into_iter().flat_map(|bill| {
             let is_of_coupon = |position: u32| bill.promotions[position as usize].coupon_code.is_some();
             let lines = bill.lines.iter().zip(1..).filter(|(line, _)| !line.gift && line.payable_minor == 0);

@@ -294,6 +294,7 @@ impl DocumentBody for Refund {
             }
             (Requested, RefundAction::Reject { by, reason }) => {
                 (self.status, self.reviewed_by, self.rejection, self.scope) = (Rejected, Some(by), Some(reason), None);
+                self.coupons_returned.clear();
             }
             (Requested, _) => return Err(self.refusal("approve it first")),
             (Rejected, RefundAction::Reject { .. }) => {}

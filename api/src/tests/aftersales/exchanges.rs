@@ -251,3 +251,16 @@ async fn a_lower_price_for_a_part_of_a_replacement_changes_the_value_of_those_un
         assert_eq!((bench.books().await, losses::listed(&bought).await), (json!({}), None));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lower_price_that_waits_for_approval_is_not_refunded_again_by_the_next_exchange() {
+    let bench = Bench::start().await;
+    let finance = key_with(&bench, &["refunds:approve"]).await;
+    configure(&bench, "refunds", json!({"approval_above_minor": 0})).await;
+    let bought = Bought::shipped(&bench).await;
+    let first = exchange(&bought, &bench.sku("CHEAP", 400, 1).await).await;
+    let shipped = first.walk("approve receive inspect ship-replacement").await;
+    let second = exchange(&bought.replacement(&shipped), &bench.sku("CHEAPER", 200, 1).await).await;
+    bench.write(with(refund_step(&shipped, "approve"), &finance)).await.expect(200);
+    assert_eq!(second.walk("approve receive inspect ship-replacement").await["amount"], money(200));
+}

@@ -53,7 +53,8 @@ async fn a_case_that_was_opened_before_a_chargeback_is_flagged_too() {
     let known = format!("\"{}\"", flagged["data"][0]["version"].as_u64().unwrap());
     let again = bench.send(get(&case.path).header("if-none-match", &known)).await.expect(200);
     for shown in [&flagged["data"][0], &again, &case.read().await, &case.walk("approve").await] {
-        assert_eq!(shown["flags"], json!(["PAYMENT_REVERSED"]));
+        assert!(shown["flags"].as_array().unwrap().contains(&json!("PAYMENT_REVERSED")), "{shown}");
+        assert_eq!(shown["compensated"], money(1_999));
     }
 }
 

@@ -121,9 +121,14 @@ async fn only_the_refund_that_gives_a_coupon_back_waits_for_approval_even_if_it_
         bought
     };
     let bought = shipped().await;
-    for status in ["SUCCEEDED", "REQUESTED"] {
-        assert_eq!(bought.refund(json!({"lines": units(1)})).await.expect(201)["status"], status);
-    }
+    let refunds = join_all([0, 1].map(|_| bought.refund(json!({"lines": units(1)})))).await;
+    let mut outcomes: Vec<_> = refunds
+        .iter()
+        .map(|got| got.expect(201))
+        .map(|one| (text(&one["status"]), one["coupons_returned"].as_array().unwrap().len()))
+        .collect();
+    outcomes.sort();
+    assert_eq!(outcomes, [("REQUESTED".to_owned(), 1), ("SUCCEEDED".to_owned(), 0)]);
     let bought = shipped().await;
     let exchange = bought.open("EXCHANGE", json!({"lines": units(2)})).await;
     let replacement = bought.replacement(&exchange.walk("approve receive inspect ship-replacement").await);
@@ -146,7 +151,9 @@ async fn an_item_that_a_coupon_has_paid_for_is_exchanged_after_all_money_was_ref
     bought.pay().await;
     bought.ship().await;
     assert_eq!((bought.return_one().await, bought.status().await), (money(1_000), json!("REFUNDED")));
-    let exchange = bought.open("EXCHANGE", json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
+    let free = json!({"lines": [{"line_id": 2, "quantity": 1}]});
+    bought.try_open("RETURN_REFUND", free.clone()).await.problem(409, "NOT_RETURNABLE");
+    let exchange = bought.open("EXCHANGE", free).await;
     let replacement = bought.replacement(&exchange.walk("approve receive inspect ship-replacement").await);
     assert_eq!((replacement.status().await, bench.books().await), (json!("SHIPPED"), json!({})));
 }

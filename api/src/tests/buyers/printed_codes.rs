@@ -176,10 +176,11 @@ async fn the_use_of_a_coupon_that_a_guest_holds_is_listed_with_its_discount() {
     let number = text(&guest.check_out(as_guest()).await.expect(201)["order_no"]);
     assert_ne!(latest_money(&bench).await["actor"], "guest");
     let account = bench.send(get(&format!("/api/v2/orders/{number}"))).await.expect(200)["user_id"].take();
-    bench.write(post("/api/v2/coupons/claim", json!({"code": "CARD", "customer_id": account}))).await.expect(201);
+    let claim = post("/api/v2/coupons/claim", json!({"code": "CARD", "customer_id": account}));
+    let issued = bench.write(claim).await.expect(201);
 
     let namesake = Shopper::guest(&bench).await;
-    enter(&namesake, &sku, json!(["CARD"])).await;
+    enter(&namesake, &sku, json!([issued["code"]])).await;
     namesake.check_out(as_guest()).await.expect(201);
     assert_eq!(latest_money(&bench).await["actor"], "guest");
     assert_eq!(bench.latest_amounts("money").await, [json!({"kind": "DISCOUNTED", "amount": money(500)})]);

@@ -45,6 +45,7 @@ const PATH: &str = "/api/v2/staff";
 const ONE: &str = "/api/v2/staff/{staff_id}";
 /// Maximum number of a member's changes of passwords among which customers are searched.
 const SEARCHED_RESETS_MAX: usize = 1_000;
+const RESETS_PER_PAGE: usize = 200;
 /// Maximum number of keys among which those of one member are searched.
 const SEARCHED_KEYS_MAX: usize = 10_000;
 
@@ -305,8 +306,16 @@ fn customers_reset_by(call: &Call, member: DocumentId<Staff>) -> ApiResult<Vec<V
     let (view, mut customers) = (call.api.shop.read_local()?, BTreeMap::new());
     let (actor, subjects) = (Some(Actor::Staff(member.uid())), vec![AuditSubject::Passwords]);
     let filter = AuditFilter { actor, subjects, ..AuditFilter::default() };
-    let (resets, _) = view.audit_trail(&filter, (view.index(), u32::MAX), SEARCHED_RESETS_MAX)?;
-    for one in resets.items.iter().flat_map(|record| &record.events) {
+    let (mut resets, mut until) = (Vec::new(), (view.index(), u32::MAX));
+    for _ in 0..SEARCHED_RESETS_MAX / RESETS_PER_PAGE {
+        let (page, next) = view.audit_trail(&filter, until, RESETS_PER_PAGE)?;
+        resets.extend(page.items);
+        until = next;
+        if !page.more {
+            break;
+        }
+    }
+    for one in resets.iter().flat_map(|record| &record.events) {
         if let Change::Document(id, event) = &one.event.change
             && event.kind() == Customer::KIND.number
             && let Some(customer) = view.content::<Customer>(*id)?

@@ -175,7 +175,8 @@ async fn read(call: Call) -> ApiResult<Reply> {
 /// Rejects a credit to a guest, who can never pay from the wallet. Release 0.7 accepts it.
 fn check_spendable(call: &Call, account: AccountId) -> ApiResult<()> {
     let rows = call.api.shop.read_local()?;
-    if rows.is_set_up()? && rows.content::<Customer>(account.0)?.is_some_and(|customer| customer.is_guest()) {
+    let is_guest = rows.content::<Customer>(account.0)?.is_some_and(|customer| customer.is_guest());
+    if is_guest && rows.is_set_up()? && !call.is_retry(&rows)? {
         let detail = "a guest cannot pay from a wallet: refund an order, or credit a registered customer";
         return Err(Problem::new(Code::InvalidTransition, detail));
     }

@@ -16,7 +16,7 @@ use agora_domain::{
     buyers::Customer,
     catalogue::Product,
     document::{DocumentBody, state::parse_body},
-    payments::{Reconciliation, Refund},
+    payments::{Reconciliation, Refund, RefundStatus},
     pricing::{FlashSale, Promotion},
     sku::{MoveKind, StockHolder, StockMovement},
     stock::{SkuPolicy, Transfer},
@@ -314,7 +314,8 @@ fn of_refund(rows: &ReadView, old: Option<&Refund>, new: &Refund) -> Result<Kind
     let payouts = old.into_iter().flat_map(|old| &old.payouts).zip(&new.payouts);
     let paid = payouts.filter(|(was, is)| is.has_succeeded() && !was.has_succeeded());
     let mut amounts: KindsAndAmounts = paid.map(|(_, payout)| (PaidBack, payout.amount)).collect();
-    if !new.coupons_returned.is_empty() && old.is_none_or(|old| old.coupons_returned.is_empty()) {
+    let is_granted = |refund: &Refund| !matches!(refund.status, RefundStatus::Requested | RefundStatus::Rejected);
+    if !new.coupons_returned.is_empty() && is_granted(new) && !old.is_some_and(is_granted) {
         let shipped = rows.order(new.order_id)?.filter(Order::was_shipped);
         amounts.extend(shipped.map(|order| (CouponsReturned, order.coupon_discount(&new.coupons_returned))));
     }

@@ -107,6 +107,7 @@ fn event_type(event: &OrderEvent) -> &'static str {
             Some(Part::RefundRequested(_) | Part::RefundRejected(_) | Part::PaidOut(_)) => REFUNDS_CHANGED,
             Some(Part::Parcel(_)) => type_of_status(*to),
             Some(Part::ParcelDelivered(_)) => PARCEL_DELIVERED,
+            Some(Part::Case(hold)) if hold.is_split() => REFUNDS_CHANGED,
             Some(Part::Case(_)) => AFTERSALES_CHANGED,
             Some(Part::Allocation(_)) => REALLOCATED,
             Some(Part::Reversal(_)) => REVERSALS_CHANGED,
