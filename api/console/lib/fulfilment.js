@@ -41,6 +41,9 @@ export function journeyOf({ tracking, created_at }) {
   });
 }
 
+/** Returns the contents of the parcels that are lost. @param {Shipment[]} [parcels] */
+export const lostLines = (parcels = []) => parcels.flatMap(parcel => (parcel.tracking.status === 'LOST' ? parcel.lines : []));
+
 /** @param {{ quantity: number }[]} lines */
 export const unitsOf = lines => lines.reduce((sum, line) => sum + line.quantity, 0);
 
@@ -73,6 +76,17 @@ export function outcomeOf({ status, history }) {
   return status === 'CLOSED' && ['REJECTED', 'REFUNDED', 'REPLACEMENT_SHIPPED'].includes(before) ? before : status;
 }
 
+/** Returns what the buyer paid for the units of a case. @param {Case} one */
+export const valueOf = one => ({ ...one.amount, amount: one.lines.reduce((sum, line) => sum + line.value.amount, 0) });
+
+/**
+ * Returns what gifts add to the refund of a case, in minor units: negative for kept ones, positive for returned ones.
+ * It is 0 if the amount also contains a shipping fee or a price difference, which the case does not list.
+ * @param {Case} one
+ */
+export const giftBalanceOf = one =>
+  one.shipping || one.type === 'EXCHANGE' ? 0 : one.amount.amount - (one.agreed_amount ?? valueOf(one)).amount;
+
 /** Returns the lines that a kind of case can have, each with its maximum quantity. @param {Returnable} returnable @param {string} kind */
 export const linesFor = ({ lines }, kind) =>
   lines
@@ -83,11 +97,14 @@ export const linesFor = ({ lines }, kind) =>
 /** Whether a gift needs no other items in a kind of case. @param {Returnable} returnable @param {string} kind */
 export const takesGiftAlone = ({ withheld }, kind) => kind === 'EXCHANGE' || !!withheld;
 
-/** @param {Returnable} returnable */
-export const kindsFor = returnable =>
-  Object.keys(caseKinds()).filter(kind =>
+/** @param {Returnable} returnable @param {import('../types').Order} order */
+export function kindsFor(returnable, { status, replaces }) {
+  // Such an order has only items left that a coupon has paid for.
+  const isRefunded = ['REFUNDING', 'REFUNDED'].includes(status) && !replaces;
+  return (isRefunded ? ['EXCHANGE'] : Object.keys(caseKinds())).filter(kind =>
     linesFor(returnable, kind).some(line => !line.gift || takesGiftAlone(returnable, kind)),
   );
+}
 
 /** Returns the chosen SKU, or else one that is in stock, preferably the same. @param {Returnable['lines'][number]} line @param {Record<string, string>} chosen */
 export function replacementOf({ line_id, sku_id, exchanges }, chosen) {

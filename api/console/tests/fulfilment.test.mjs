@@ -329,6 +329,7 @@ test('an unpaid exchange is refunded without the value of its gift, which the bu
   await see('that frees the reserved stock');
   await step('Refund instead');
   await dialog().getByText('The buyer gets back').waitFor();
+  await dialog().getByText('Withheld for a kept gift').waitFor();
   await assertAccessible('a refund in a case');
   await confirm('Refund ¥80.00');
   assert.equal((await api('GET', `/skus/${dearer.sku}/stock`)).available, 5);
@@ -336,12 +337,32 @@ test('an unpaid exchange is refunded without the value of its gift, which the bu
   await page.goto(ofBuyer);
   await see('We have withheld ¥20.00');
   await assertAccessible('withheld money');
-  await press('Return free items');
+  await press('Request this money');
   await page.getByRole('spinbutton').fill('1');
   await see('you get ¥20.00 back');
   await fill('Reason', 'Not needed');
   await press('Send request');
   await panel('Request 2').getByText('In review').waitFor();
+});
+
+test('the request for a lost parcel starts with all its units, and says what a gift that is left out costs', async () => {
+  const [tea, cup] = [await product(), await product(5, 2_000)];
+  const gifts = [{ sku_id: cup.sku, quantity: 1 }];
+  await api('POST', '/promotions', { code: unique(), type: 'GIFT', gifts, scope: { sku_ids: [tea.sku] } });
+  await visit(PHONE, '');
+  await add(tea);
+  await checkOut();
+  await press(/^Place order/);
+  await press(/^Pay ¥/);
+  await see('We’re packing your order');
+  const { order_no } = await api('GET', orderPath());
+  const { id } = await api('POST', '/shipments', { order_no, carrier: 'manual' });
+  await api('POST', `/shipments/${id}/events`, { status: 'LOST' });
+  await see('a parcel was lost');
+  await press('Return or exchange');
+  await see('you get ¥100.00 back');
+  await page.getByRole('spinbutton').last().fill('0');
+  await see('you get ¥80.00 back. ¥20.00 is deducted for free items');
 });
 
 test('the lists of shipments and cases are accessible on a dark phone', async () => {

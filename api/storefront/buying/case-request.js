@@ -6,12 +6,15 @@ import { money } from '../../console/lib/format.js';
 import {
   caseKinds,
   caseRequest,
+  giftBalanceOf,
   kindsFor,
   linesFor,
+  lostLines,
   REASON_CHARS_MAX,
   replacementOf,
   replacementOptions,
   takesGiftAlone,
+  unitsOf,
 } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -60,10 +63,21 @@ function usePreview(request, token) {
   return result.key === key ? result : {};
 }
 
+/** Says why a refund differs from the value of its items. @param {Case} one */
+export function giftNoteOf(one) {
+  const balance = giftBalanceOf(one);
+  const amount = money({ ...one.amount, amount: Math.abs(balance) });
+  if (balance < 0)
+    return t('{amount} is deducted for free items that your order no longer earns and that are not in this request.', { amount });
+  return balance ? t('This includes {amount} that we had withheld for free items.', { amount }) : '';
+}
+
 /** @param {Case} one */
-export function outlookOf({ type, amount, surcharge }) {
+export function outlookOf(one) {
+  const { type, amount, surcharge } = one;
   const parts = [
     amount.amount && t('If we approve, you get {amount} back.', { amount: money(amount) }),
+    amount.amount && giftNoteOf(one),
     surcharge.amount && t('If we approve, you pay a difference of {amount}.', { amount: money(surcharge) }),
   ];
   const nothing =
@@ -73,16 +87,24 @@ export function outlookOf({ type, amount, surcharge }) {
   return parts.filter(Boolean).join(' ') || nothing;
 }
 
-/** @param {{ returnable: Returnable, token?: string, onClose: () => void, onDone: () => Promise<void> }} props */
-export function CaseRequest({ returnable, token, onClose, onDone }) {
-  const kinds = kindsFor(returnable);
+/** Returns the kind and the units that the form starts with. @param {Returnable} returnable @param {string[]} kinds @param {any} order */
+function firstChoice(returnable, kinds, order) {
+  const lost = linesFor(returnable, 'REFUND_ONLY')
+    .map(({ line_id }) => [line_id, unitsOf(lostLines(order.parcels).filter(line => line.line_id === line_id))])
+    .filter(([, quantity]) => quantity);
+  if (lost.length && kinds.includes('REFUND_ONLY')) return { kind: 'REFUND_ONLY', units: Object.fromEntries(lost) };
   const [first, second] = returnable.lines;
+  return { kind: kinds[0], units: second ? {} : { [first.line_id]: 1 } };
+}
+
+/** @param {{ order: any, returnable: Returnable, token?: string, onClose: () => void, onDone: () => Promise<void> }} props */
+export function CaseRequest({ order, returnable, token, onClose, onDone }) {
+  const kinds = kindsFor(returnable, order);
   const [choice, setChoice] = useState(
     /** @type {any} */ ({
-      kind: kinds[0],
-      units: second ? {} : { [first.line_id]: 1 },
+      ...firstChoice(returnable, kinds, order),
       replacements: {},
-      amount: { currency: first.unit_value.currency },
+      amount: { currency: order.totals.grand_total.currency },
     }),
   );
   const choose = (/** @type {object} */ some) => setChoice({ ...choice, ...some });

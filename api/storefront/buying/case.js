@@ -7,7 +7,7 @@ import { kindOf, outcomeOf, REASON_CHARS_MAX } from '../../console/lib/fulfilmen
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { send } from './api.js';
-import { outlookOf } from './case-request.js';
+import { giftNoteOf, outlookOf } from './case-request.js';
 import { useForm } from './form.js';
 import { Failure, link, useAction } from './page.js';
 import { Photos, usePhotos } from './photos.js';
@@ -26,7 +26,7 @@ function standingOf(one) {
     ];
   const values = { amount: money(one.amount), time: one.deadline && time(one.deadline) };
   const checking = [t('Received'), 'info', t('Your items have arrived. We’re checking them.')];
-  const refunding = [t('Refund pending'), 'info', t('We’ll pay {amount} back to you.', values)];
+  const refunding = [t('Refund pending'), 'info', `${t('We’ll pay {amount} back to you.', values)} ${giftNoteOf(one)}`];
   /** @type {Record<string, string[]>} */
   const texts = {
     REQUESTED: [t('In review'), 'info', `${t('We’ll answer here by {time}.', values)} ${outlookOf(one)}`],
@@ -44,7 +44,7 @@ function standingOf(one) {
       : checking,
     REFUNDING: refunding,
     REFUND_FAILED: refunding,
-    REFUNDED: [t('Refunded'), 'good', t('We have refunded {amount}.', values)],
+    REFUNDED: [t('Refunded'), 'good', `${t('We have refunded {amount}.', values)} ${giftNoteOf(one)}`],
     REPLACEMENT_SHIPPED: [t('Exchanged'), 'good', t('We have shipped your replacement.')],
     CLOSED: [t('Closed'), '', t('This request was closed without a return.')],
   };

@@ -1,5 +1,6 @@
 // The status of an order in the words of its buyer.
 
+import { lostLines } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 
 /** Returns a label for lists, its tone, and the heading of the order's page. @param {any} order */
@@ -27,6 +28,8 @@ export function statusOf(order) {
     CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
   };
   if (order.replaces) texts.PAID = [t('Reserved'), 'info', t('Your replacement is reserved.')];
+  if (lostLines(order.parcels).length)
+    texts.SHIPPED = texts.PARTIALLY_SHIPPED = [t('Lost in transit'), 'bad', t('We’re sorry, a parcel was lost.')];
   const [label, tone, heading] = texts[order.status] ?? [order.status_text, '', order.status_text];
   return { label, tone, heading };
 }

@@ -82,7 +82,7 @@ function Order({ first, bank, transfers, methods, regions, countries }) {
   const { returnable, replaces } = order;
   const isUnshipped = order.fulfilment_status === 'UNFULFILLED';
   const canRequest =
-    returnable && !returnable.obstacle && kindsFor(returnable).length > 0 && !(isUnshipped && unitsOf(order.lines) === 1);
+    returnable && !returnable.obstacle && kindsFor(returnable, order).length > 0 && !(isUnshipped && unitsOf(order.lines) === 1);
   const keepsFreeItem = returnable?.lines?.some(
     (/** @type {any} */ line) => !line.unit_value.amount && line.shipped + line.unshipped > 0,
   );
@@ -106,6 +106,7 @@ function Order({ first, bank, transfers, methods, regions, countries }) {
       <div class="status">
         ${header}
         <${CaseRequest}
+          order=${order}
           returnable=${requesting}
           token=${token}
           onClose=${() => request(null)}
@@ -141,11 +142,14 @@ function Order({ first, bank, transfers, methods, regions, countries }) {
       <${Refunds} of=${order.refunds} order=${order} />
       ${canRequest && returnable.withheld && keepsFreeItem && html`
         <${Notice}
-          text=${t('We have withheld {amount} for free items that your order no longer earns. Return them to get this money.', {
-            amount: money(returnable.withheld),
-          })}>
+          text=${t(
+            'We have withheld {amount} for free items that your order no longer earns. To get this money, return them or tell us that they never arrived.',
+            {
+              amount: money(returnable.withheld),
+            },
+          )}>
           <button type="button" onClick=${() => request(returnable)}>
-            ${t('Return free items')}
+            ${t('Request this money')}
           </button>
         <//>
       `}

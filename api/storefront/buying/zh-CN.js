@@ -112,6 +112,7 @@ export default {
   'We’re checking your order.': '我们正在核对您的订单。',
   'In transit': '运输中',
   'Your order is in transit.': '您的订单正在配送途中。',
+  'We’re sorry, a parcel was lost.': '很抱歉，有包裹在运输中丢失。',
   Closed: '已关闭',
   'This order is closed.': '订单已关闭。',
   'Refund pending': '退款中',
@@ -311,6 +312,9 @@ export default {
   'Get your money back for items not yet shipped': '为尚未发货的商品申请退款',
   'If we approve, you get {amount} back.': '审核通过后将退还 {amount}。',
   'If we approve, you pay a difference of {amount}.': '审核通过后需补差价 {amount}。',
+  '{amount} is deducted for free items that your order no longer earns and that are not in this request.':
+    '订单已不满足赠送条件，本次申请未包含的赠品扣除 {amount}。',
+  'This includes {amount} that we had withheld for free items.': '其中 {amount} 是此前扣除的赠品价值。',
   'There is no price difference.': '无需补差价。',
   'You would get no money back: these items were free, or free items that you keep are charged instead.':
     '本次没有可退金额：这些商品未收费，或您保留的赠品已抵扣退款。',
@@ -323,9 +327,9 @@ export default {
   Reason: '申请原因',
   Back: '返回',
   'Send request': '提交申请',
-  'We have withheld {amount} for free items that your order no longer earns. Return them to get this money.':
-    '订单已不满足赠送条件，我们扣除了赠品价值 {amount}。退回赠品即可取回这笔款项。',
-  'Return free items': '退回赠品',
+  'We have withheld {amount} for free items that your order no longer earns. To get this money, return them or tell us that they never arrived.':
+    '订单已不满足赠送条件，我们扣除了赠品价值 {amount}。退回赠品，或告知我们赠品未送达，即可取回这笔款项。',
+  'Request this money': '申请退还',
   'Gift: only together with other items': '赠品：需与其他商品一并退回',
   'Exchange for': '换成',
   Received: '已收货',

@@ -1,8 +1,8 @@
 // One after-sales case: what the buyer wants and why, and what has happened since.
 
-import { useResource } from '../../lib/api.js';
+import { useList, useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
-import { kindOf } from '../../lib/fulfilment.js';
+import { kindOf, lostLines } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { refundStatuses } from '../../lib/payments.js';
 import { href, route } from '../../lib/router.js';
@@ -24,6 +24,8 @@ import { caseBadge, caseStatuses, flagBanner, moneyOfCase, pageOfCase } from './
 export function CaseView({ one, onDecide }) {
   const { data: replacement } = useResource(!!one.replacement_order_no && `/orders/${one.replacement_order_no}`);
   const { data: order } = useResource(`/orders/${one.order_no}`);
+  const { data: parcels } = useList(!!order?.shipments && '/shipments', { order_no: one.order_no });
+  const isLost = lostLines(parcels?.data).some(lost => one.lines.some(line => line.line_id === lost.line_id));
   const others = (order?.aftersales?.length ?? 1) - 1;
   const appeal =
     one.appealed && one.status === 'REQUESTED' && one.history.findLast(step => step.status === 'REQUESTED' && step.note)?.note;
@@ -80,7 +82,7 @@ export function CaseView({ one, onDecide }) {
         of=${[
           ...moneyOfCase(one),
           one.compensated && [t('Already refunded for these items'), html`<b class="strong warn">${money(one.compensated)}</b>`],
-          [t('Shipment'), order && deliveryOf(order)],
+          [t('Shipment'), isLost ? html`<b class="strong bad">${t('Lost in transit')}</b>` : order && deliveryOf(order)],
           one.return_parcel && [
             t('Return parcel'),
             html`

@@ -10,7 +10,7 @@ import { tidy, useWrite } from '../../components/edit.js';
 import { useDraft } from '../../components/form.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Pairs } from '../../components/page.js';
-import { flagBanner, moneyOfCase } from './words.js';
+import { flagBanner, giftRow, moneyOfCase } from './words.js';
 
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
 
@@ -41,7 +41,7 @@ export function PayingDialog({ id, step, onClose }) {
       ${form?.(field)}
       <div class="stack" data-gap="s" aria-live="polite" aria-busy=${preview.busy}>
         ${one && flagBanner(one)}
-        ${one && html`<${Pairs} end of=${one.status === 'REQUESTED' ? moneyOfCase(one) : [paidBack(one)]} />`}
+        ${one && html`<${Pairs} end of=${one.status === 'REQUESTED' ? moneyOfCase(one) : [giftRow(one), paidBack(one)]} />`}
       </div>
     <//>
   `;

@@ -2,7 +2,7 @@
 
 import { useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
-import { OWN_DELIVERY, REASON_CHARS_MAX } from '../../lib/fulfilment.js';
+import { OWN_DELIVERY, REASON_CHARS_MAX, valueOf } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { useKeys } from '../../lib/keys.js';
 import { isUnpaid } from '../../lib/orders.js';
@@ -22,9 +22,6 @@ import { obstacleTexts } from './words.js';
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
 /** @typedef {import('../../components/form.js').Binder} Binder */
 /** @typedef {import('../../types').Order} Order */
-
-/** Returns what the buyer paid for the units of a case. @param {Case} one */
-const valueOf = one => ({ ...one.amount, amount: one.lines.reduce((sum, line) => sum + line.value.amount, 0) });
 
 /** @param {Case} one */
 const isFromBuyer = one => !!one.return_parcel || one.history[0].by === 'buyer';

@@ -1,7 +1,7 @@
 // After-sales cases in the words of staff.
 
 import { money } from '../../lib/format.js';
-import { outcomeOf } from '../../lib/fulfilment.js';
+import { giftBalanceOf, outcomeOf } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
@@ -69,12 +69,22 @@ export const obstacleTexts = () => ({
   APPEALED: t('Only the buyer or an owner can withdraw an appeal.'),
 });
 
+/** Says why a refund differs from the value of its items, as a row of `Pairs`. @param {Case} one */
+export function giftRow(one) {
+  const amount = giftBalanceOf(one);
+  return (
+    amount !== 0 && [amount < 0 ? t('Withheld for a kept gift') : t('Paid for a returned gift'), money({ ...one.amount, amount })]
+  );
+}
+
 /** Returns who pays whom, as rows of `Pairs`. @param {Case} one */
-export function moneyOfCase({ amount, surcharge, shipping, status, waived }) {
+export function moneyOfCase(one) {
+  const { amount, surcharge, shipping, status, waived } = one;
   const strong = (/** @type {import('../../types').Money} */ value) => html`<b class="strong">${money(value)}</b>`;
   if (waived) return [[t('No longer charged'), strong(waived)]];
-  if (!amount.amount && !surcharge.amount) return [[t('Price difference'), t('None')]];
+  if (!amount.amount && !surcharge.amount) return [giftRow(one) || [t('Price difference'), t('None')]];
   return [
+    giftRow(one),
     amount.amount > 0 && [
       status === 'REQUESTED' ? t('Refund if approved') : t('Amount'),
       html`

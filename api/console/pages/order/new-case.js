@@ -20,7 +20,7 @@ import { moneyOfCase, pageOfCase } from '../aftersales/words.js';
 export function NewCaseDialog({ order, onClose }) {
   const { data: returnable, error } = useResource(`/orders/${order.order_no}/returnable`);
   const { busy, problem, run } = useWrite(onClose);
-  const kinds = returnable ? kindsFor(returnable) : [];
+  const kinds = returnable ? kindsFor(returnable, order) : [];
   const amount = { currency: order.totals.grand_total.currency };
   const { values, field } = useDraft({ kind: kinds[0], units: {}, replacements: {}, amount, reason: '' }, problem);
   const request = returnable && caseRequest(returnable, values);
