@@ -181,13 +181,13 @@ const showFault = () =>
 export function useWrite(onClose) {
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState(/** @type {any} */ (null));
-  /** @param {() => Promise<unknown>} write @param {string | ((result: any) => string)} done */
+  /** @param {() => Promise<unknown>} write @param {string | ((result: any) => string)} [done] */
   const run = async (write, done) => {
     setBusy(true);
     setProblem(null);
     try {
       const result = await write();
-      toast(typeof done === 'string' ? done : done(result));
+      if (done) toast(typeof done === 'string' ? done : done(result));
       onClose();
     } catch (fault) {
       setProblem(fault);

@@ -138,9 +138,10 @@ function Value({ value, path }) {
   const kind = path.at(-1)?.match(/(sku|category)_ids$|^sku_id$/);
   const ids = [value ?? []].flat();
   if (!kind || !ids.length) return valueText(value, path);
+  const Name = kind[1] === 'category' ? CategoryName : SkuName;
   return ids.map((id, at) => html`
     ${at > 0 && ', '}
-    <${kind[1] === 'category' ? CategoryName : SkuName} id=${id} />
+    <${Name} id=${id} />
   `);
 }
 
@@ -148,31 +149,35 @@ function Value({ value, path }) {
 const shortValue = (value, path) =>
   path.at(-1) === 'category_ids' ? html`<${Value} value=${value} path=${path} />` : shortText(value, path);
 
-/** The most telling values of a record, each in one line. @param {AuditRecord} record */
+/** The most telling values of a record. @param {AuditRecord} record */
 function summary({ changes, coupons }) {
   const rows = changes.flatMap(change => differences(change).map(row => ({ ...row, isNew: !change.before })));
   const amounts = [...couponFigures(coupons), ...amountsOf(changes), ...offerFigures(changes).slice(0, 1)].slice(0, VALUES_SHOWN);
+  // An offer is the state after a change, so it must not displace the change.
+  const isOfferChanged = changes.some(change => change.offers && change.before);
   // The name of the event tells the first status.
   const shown = rows
     .filter(row => !row.isNew || row.path[0] !== 'status')
     .sort((a, b) => a.rank - b.rank)
-    .slice(0, VALUES_SHOWN - amounts.length);
+    .slice(0, isOfferChanged ? VALUES_SHOWN : VALUES_SHOWN - amounts.length);
   if (!changes.some(change => change.readable)) return html`<span class="faint">${t('You may not read these values.')}</span>`;
+  const figures = amounts.map(([label, value]) => html`
+    <span>
+      <b class="strong">${value}</b>
+      ${` ${label}`}
+    </span>
+  `);
   return html`
     <span class="audit-values">
-      ${amounts.map(([label, value]) => html`
-        <span class="cut">
-          <b class="strong">${value}</b>
-          ${` ${label}`}
-        </span>
-      `)}
+      ${!isOfferChanged && figures}
       ${shown.map(({ path, before, after, isNew }) => html`
-        <span class="cut">
+        <span>
           <span class="faint">${fieldName(path)}</span>
           ${isNew ? ' ' : [' ', shortValue(before, path), ' → ']}
           <b class="strong">${shortValue(after, path)}</b>
         </span>
       `)}
+      ${isOfferChanged && figures}
     </span>
   `;
 }

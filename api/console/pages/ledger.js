@@ -19,7 +19,7 @@ const PATH = '/ledger/trial-balance';
 
 /** The totals need `customers:read`, which the postings do not. */
 export default function Ledger() {
-  return html`<${may('customers:read') ? Totals : Entries} />`;
+  return may('customers:read') ? html`<${Totals} />` : html`<${Entries} />`;
 }
 
 function Totals() {

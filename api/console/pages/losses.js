@@ -37,12 +37,23 @@ const columns = () => [
     end: true,
     phone: 'state',
     cell: row => html`
-      <span class="only-phone">${`${t('Discount kept')} `}</span>
-      <${Money} of=${row.discount} quiet />
+      <span class=${row.discount.amount ? undefined : 'not-phone'}>
+        <span class="only-phone">${`${t('Discount kept')} `}</span>
+        <${Money} of=${row.discount} quiet />
+      </span>
     `,
   },
   { id: 'paid', label: t('Paid'), end: true, cell: row => html`<${Money} of=${row.paid} />` },
-  { id: 'loss', label: t('Loss'), end: true, phone: 'end', cell: row => html`<b class="strong">${money(row.loss)}</b>` },
+  {
+    id: 'loss',
+    label: t('Loss'),
+    end: true,
+    phone: 'end',
+    cell: row => html`
+      <span class="only-phone dim">${`${t('Loss')} `}</span>
+      <b class="strong">${money(row.loss)}</b>
+    `,
+  },
 ];
 
 /** @param {{ label: string, name: string, day: string }} props */

@@ -65,6 +65,12 @@ function People({ onSecret }) {
     const status = one.status === 'ACTIVE' ? 'DISABLED' : 'ACTIVE';
     run(() => send('PATCH', `/staff/${one.id}`, { status }, { version: one.version }).then(setChanged), t('Saved'));
   };
+  /** Only the response to disabling has the list, and disabling again changes no access. @param {Staff} one */
+  const showResets = one =>
+    run(async () => {
+      const staff = await send('PATCH', `/staff/${one.id}`, { status: 'DISABLED' }, { version: one.version });
+      setChanged({ reset_customers: [], ...staff, api_keys: undefined });
+    });
   return html`
     <${Card}
       title=${t('People')}
@@ -103,6 +109,11 @@ function People({ onSecret }) {
                 <${Item} icon="key-round" onClick=${() => reset(one)}>
                   ${t('Set a new password')}
                 <//>
+                ${one.status === 'DISABLED' && may('customers:read') && html`
+                  <${Item} icon="users" onClick=${() => showResets(one)}>
+                    ${t('Known customer passwords')}
+                  <//>
+                `}
                 <hr />
                 <${Item}
                   icon=${one.status === 'ACTIVE' ? 'ban' : 'check'}

@@ -92,10 +92,12 @@ export default function Today() {
       </div>
       ${live?.test && html`
         <p class="small dim">
-          ${t('Not included: {n} test order for {amount}.|Not included: {n} test orders for {amount}.', {
-            n: live.test.orders,
-            amount: money(live.test.revenue),
-          })}
+          ${live.test.revenue.amount
+            ? t('Not included: {n} test order for {amount}.|Not included: {n} test orders for {amount}.', {
+                n: live.test.orders,
+                amount: money(live.test.revenue),
+              })
+            : t('Not included: {n} test order.|Not included: {n} test orders.', { n: live.test.orders })}
         </p>
       `}
 
@@ -147,7 +149,16 @@ export default function Today() {
                 </li>
               `)}
             </ul>
-            ${!live.best.length && html`<${Empty} icon="tag" title=${t('Nothing sold yet')} />`}
+            ${!live.best.length && html`
+              <${Empty}
+                icon="tag"
+                title=${
+                  live.figures.orders
+                    ? t('No sales in {currency} in this period', { currency: live.figures.revenue.currency })
+                    : t('Nothing sold yet')
+                }
+              />
+            `}
           ` : html`
             <${Loading} />
           `}

@@ -76,7 +76,7 @@ test('an auditor gets no link to a page without access', async () => {
   await visit();
   await signIn(email, password);
   await open('/ledger');
-  await page.getByRole('heading', { name: 'Postings' }).waitFor();
+  await page.getByRole('heading', { name: 'Postings', exact: true }).waitFor();
   const links = await page.evaluate(async () => {
     const { href } = await import('/console/lib/router.js');
     return ['/customers/acc_1', '/refunds/credits', '/refunds'].map(path => href(path) ?? null);

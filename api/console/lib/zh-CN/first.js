@@ -5,6 +5,7 @@ export default {
   'dispute or outside refund|disputes or outside refunds': '争议或渠道退款',
   'Not included: {n} test order for {amount}.|Not included: {n} test orders for {amount}.':
     '未计入：{n} 个测试订单，共 {amount}。',
+  'Not included: {n} test order.|Not included: {n} test orders.': '未计入：{n} 个测试订单。',
   '{n} protection is off|{n} protections are off': '{n} 项保护措施未开启',
   'Set up shop': '完成店铺设置',
   'Set up your shop before you sell: choose its country and currency, and turn the protections on.':
@@ -175,6 +176,7 @@ export default {
   'per day': '每天',
   'Orders, compared with one week earlier': '订单数，与一周前比较',
   'Nothing sold yet': '还没有销售',
+  'No sales in {currency} in this period': '该时段没有以 {currency} 计价的销售',
   'From order to parcel': '从下单到发货',
   'order to ship|orders to ship': '待发货订单',
   'oldest: {time}': '最早：{time}',
@@ -205,6 +207,7 @@ export default {
   Marketing: '营销',
   'To ship, unpaid': '待发货（到付）',
   'name to check|names to check': '待核对名称',
+  'Buyers can’t order: no shipping fees in {currency}': '买家无法下单：未设置 {currency} 运费',
   'order on hold|orders on hold': '已挂起订单',
   'order to refund|orders to refund': '待退款订单',
   Coupons: '优惠券',

@@ -32,6 +32,7 @@ export default {
     '位于 {address} 的代理尚未配置，所有访客共用一位访客的限额。',
   'Add its address to limits.proxies in the configuration of each node, and restart them one by one.':
     '请将该地址加入每个节点配置中的 limits.proxies，然后逐个重启节点。',
+  'Known customer passwords': '其可能知道密码的客户',
   '{name} may know these customers’ passwords': '{name} 可能知道这些客户的密码',
   'Set a new password for each of them, and pass it on to the customer.': '请为每位客户设置新密码，并告知客户本人。',
   'Revoke the keys that {name} created?': '作废 {name} 创建的密钥？',

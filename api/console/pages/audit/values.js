@@ -1,6 +1,7 @@
 // Turns the two sides of a change into rows: a field, its value before and its value after.
 
 import { home, money, number, time } from '../../lib/format.js';
+import { trackingStatuses } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { paymentStatuses, reconciliationStatuses, refundStatuses, reversalStatuses } from '../../lib/payments.js';
 import { states } from '../../components/basic.js';
@@ -73,6 +74,7 @@ export function differences({ aggregate, before, after }) {
   /** @param {any} value @param {string[]} path */
   const typed = (value, path) => {
     const field = path.at(-1) ?? '';
+    if (value && field === 'status' && path[0] === 'tracking') return trackingStatuses()[value]?.[0] ?? value;
     if (value && field === 'status') return statusName(value, aggregate);
     if (value && field.endsWith('_status')) return progressNames()[field]?.[value] ?? value;
     if (value && ['provider', 'payment_provider'].includes(field)) return methodName(value);
@@ -85,7 +87,8 @@ export function differences({ aggregate, before, after }) {
     .filter(({ path }) => !path.includes('calls') && path[0] !== 'history')
     .map(({ path, before, after }) => {
       const at =
-        path.length === 1 || path.join('.').match(/^(receipts\.\d+\.amount|totals\.grand_total)$/)
+        path.length === 1 ||
+        path.join('.').match(/^(receipts\.\d+\.amount|totals\.grand_total|tracking\.(events\.\d+\.)?status)$/)
           ? telling.indexOf(path.at(-1) ?? '')
           : -1;
       return { path, before: typed(before, path), after: typed(after, path), rank: at < 0 ? lastRank(path[0]) : at };

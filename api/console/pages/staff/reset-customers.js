@@ -9,7 +9,7 @@ import { Dialog } from '../../components/overlay.js';
 export const ResetCustomers = ({ name, customers, onClose }) => html`
   <${Dialog} title=${t('{name} may know these customers’ passwords', { name })} onClose=${onClose}>
     <div class="stack">
-      <p>${t('Set a new password for each of them, and pass it on to the customer.')}</p>
+      <p>${customers.length ? t('Set a new password for each of them, and pass it on to the customer.') : t('None')}</p>
       ${customers.map(({ id, email }) => html`
         <a class="cut" key=${id} target="_blank" href=${href(`/customers/${id}`)}>
           ${email}

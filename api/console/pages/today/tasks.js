@@ -144,7 +144,9 @@ function useLosses() {
 /** @param {{ of: import('../../types').Tasks }} props */
 export function Tasks({ of }) {
   const { tasks, matchedDay } = useMoneyTasks(of);
-  const names = useTask('/warnings', {}, 'tag', n => t('name to check|names to check', { n }));
+  const { data: warnings } = useResource('/warnings');
+  const noFees = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES');
+  const names = warnings?.data.length - Number(!!noFees) || undefined;
   /** @type {{ count?: number, label: string, more?: any, to?: string, icon: string }[]} */
   const rows = [
     {
@@ -193,16 +195,31 @@ export function Tasks({ of }) {
     },
     ...tasks,
     useLosses(),
-    names,
+    {
+      count: names,
+      label: t('name to check|names to check', { n: names }),
+      more: warnings?.has_more && t('and more'),
+      to: href('/warnings'),
+      icon: 'tag',
+    },
   ].filter(row => row.count !== undefined);
   return html`
     <ul class="tasks">
+      ${noFees && html`
+        <li>
+          <a href=${href('/settings/shipping')}>
+            <${Icon} name="circle-alert" />
+            <span class="strong bad">${t('Buyers can’t order: no shipping fees in {currency}', { currency: noFees.value })}</span>
+            <${Icon} name="chevron-right" size="s" />
+          </a>
+        </li>
+      `}
       ${rows.map(({ count = 0, label, more, to, icon }) => html`
         <li key=${to ?? icon}>
           <a href=${to}>
             <${Icon} name=${icon} />
             <b>${number(count)}</b>
-            <span class="cut">${label}</span>
+            <span>${label}</span>
             ${more && html`<span class="dim tiny nowrap">${more}</span>`}
             <${Icon} name="chevron-right" size="s" />
           </a>
