@@ -111,7 +111,7 @@ export function Trial({ document, operations, operation, example, onClose }) {
   const [draft, setDraft] = useState(drafts.get(operation.id) ?? fresh);
   drafts.set(operation.id, draft);
   const [state, setState] = useState(
-    /** @type {{ isBusy?: boolean, outcome?: Outcome, failure?: string, missing?: string[], hasListed?: boolean }} */ ({}),
+    /** @type {{ isBusy?: boolean, outcome?: Outcome, failure?: string, missing?: string[], unlisted?: string }} */ ({}),
   );
   const result = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => {
@@ -141,7 +141,11 @@ export function Trial({ document, operations, operation, example, onClose }) {
     setDraft((/** @type {Draft} */ old) => ({ ...old, ...withIds(old, exampleIds(operation, example, old), real) }));
     // The old key may have the rejection of the example's ids as its outcome.
     if (real.size) set('Idempotency-Key', uuid());
-    setState({ hasListed: true });
+    setState({
+      unlisted: bearerKey.value.trim()
+        ? t('This key finds none in a list of this shop. Enter them yourself.')
+        : t('Finding them in this shop needs a key.'),
+    });
   };
 
   /** @param {import('./document.js').Parameter} parameter */
@@ -204,7 +208,7 @@ export function Trial({ document, operations, operation, example, onClose }) {
               <${Icon} name="info" />
               <p>
                 ${t('These ids are only examples: {names}.', { names: [...new Set(invented.map(one => one.name))].join(', ') })}${' '}
-                ${state.hasListed && t('This key finds none in a list of this shop. Enter them yourself.')}${' '}
+                ${state.unlisted}${' '}
                 <button type="button" onClick=${fillIn}>
                   ${t('Use ids of this shop')}
                 </button>

@@ -65,6 +65,7 @@ export default {
   'This is a real request to this shop.': '这是发给本店铺的真实请求。',
   'This is required.': '此项必填。',
   'This is the stored response. Nothing has happened a second time.': '这是已保存的响应，操作没有重复执行。',
+  'Finding them in this shop needs a key.': '需要先填写密钥，才能在本店铺中查找这些 ID。',
   'This key finds none in a list of this shop. Enter them yourself.': '用此密钥在本店铺的列表中找不到可用的 ID，请自行填写。',
   'This version of the API has no such page': '此版本的 API 没有这个页面',
   'Token of a buyer': '买家令牌',
