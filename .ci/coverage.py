@@ -31,7 +31,8 @@ CORE_GOAL_PERCENT = 95
 CORE = {"agora-domain", "agora-apply", "agora-actors", "agora-raft", "agora-storage"}
 
 # Cargo calls this for the workspace's crates only, so dependencies keep their speed.
-WRAPPER = """#!/bin/sh
+# dash would drop variables such as CARGO_BIN_EXE_agora-test-node, whose names have a hyphen.
+WRAPPER = """#!/usr/bin/env bash
 [ "${CARGO_CRATE_NAME-build_script_build}" != build_script_build ] || exec "$@"
 exec "$@" -C instrument-coverage -C llvm-args=-runtime-counter-relocation
 """
