@@ -73,20 +73,22 @@ pub struct PurchaseLoss {
 
 impl PurchaseLoss {
     /// Returns the outcome of an order and its replacements if it is a loss, or if the buyer keeps a
-    /// discount although units were returned, cancelled or exchanged for cheaper ones.
+    /// discount although units were returned, cancelled or exchanged for other SKUs.
     pub fn of(first: &ShippedOrder) -> Option<Self> {
         let (order, mut sums) = (&first.order, PurchaseSums::default());
         sums.add_order(first, UnitsWorth::of_lines(order));
-        let PurchaseSums { mut amounts, changed_ms, has_shrunk, rounding_minor } = sums;
-        // The buyer gets the discount of such a coupon once more, and has paid for a withheld gift.
-        let withdrawn = [order.coupon_discount(&first.coupons_returned)].into_iter().chain(order.withheld());
-        amounts.discount_minor -= withdrawn.map(|amount| amount.minor).sum::<i64>().min(amounts.discount_minor);
+        let PurchaseSums { mut amounts, changed_ms, has_other_goods, rounding_minor, kept } = sums;
+        // The buyer gets the discount of a returned coupon once more, and has to pay for gifts that the goods
+        // no longer earn.
+        let unearned_minor = order.owed_for_benefits(|line_id| kept.get(&line_id).copied().unwrap_or(0));
+        let withdrawn_minor = order.coupon_discount(&first.coupons_returned).minor.saturating_add(unearned_minor);
+        amounts.discount_minor -= withdrawn_minor.min(amounts.discount_minor);
         let is_loss = amounts.loss_minor() > rounding_minor;
         // Other money beyond the bill pays the discount back.
         if !is_loss && amounts.discount_minor > 0 {
             amounts.discount_minor = amounts.goods_minor.saturating_sub(amounts.paid_minor).max(0);
         }
-        let is_listed = is_loss || (has_shrunk && amounts.discount_minor > 0);
+        let is_listed = is_loss || (has_other_goods && amounts.discount_minor > 0);
         let (account, currency) = (order.account, order.total.currency);
         is_listed.then_some(Self { order: order.id, account, currency, changed_ms, amounts })
     }
@@ -95,6 +97,8 @@ impl PurchaseLoss {
 /// Some units of a line.
 #[derive(Clone, Copy)]
 struct UnitsWorth {
+    /// The line of the first order.
+    line_id: u32,
     quantity: u32,
     goods_minor: i64,
     /// The part of `goods_minor` that the buyer has to pay.
@@ -111,7 +115,7 @@ impl UnitsWorth {
         let lines = order.lines.iter().zip(1_u32..).map(|(line, line_id)| {
             let (quantity, due_minor, price_minor) = (line.quantity, line.total.minor, line.unit_price.minor);
             let Some(bill) = order.bill() else {
-                return Self { quantity, goods_minor: due_minor, due_minor, price_minor, added_tax_ppm: 0 };
+                return Self { line_id, quantity, goods_minor: due_minor, due_minor, price_minor, added_tax_ppm: 0 };
             };
             let billed = &bill.lines[line_id as usize - 1];
             let of_units = |minor: i64| minor.saturating_mul(quantity.into()).min(AMOUNT_MINOR_MAX);
@@ -121,6 +125,7 @@ impl UnitsWorth {
                 billed.discount_minor() + of_units((billed.list_price_minor - billed.unit_price_minor).max(0))
             };
             Self {
+                line_id,
                 quantity,
                 goods_minor: billed.payable_minor + discount_minor,
                 due_minor: billed.payable_minor,
@@ -166,10 +171,12 @@ impl UnitsWorth {
 struct PurchaseSums {
     amounts: LossAmounts,
     changed_ms: i64,
-    /// Whether units were returned, cancelled or exchanged for cheaper ones.
-    has_shrunk: bool,
+    /// Whether units were returned, cancelled or exchanged for other SKUs.
+    has_other_goods: bool,
     /// Maximum error of the amounts: an exchanged unit can carry one minor unit more than another.
     rounding_minor: i64,
+    /// The units of each line of the first order that the buyer has, or will get.
+    kept: BTreeMap<u32, u32>,
 }
 
 impl PurchaseSums {
@@ -191,7 +198,8 @@ impl PurchaseSums {
         for (mut units, ((line, progress), restocked)) in lines.into_iter().zip(counts) {
             let waiting = if order.status().holds_stock() { progress.unshipped } else { 0 };
             let cancelled = line.quantity - progress.shipped - waiting;
-            self.has_shrunk |= units.take(cancelled + restocked).quantity > 0;
+            self.has_other_goods |= units.take(cancelled + restocked).quantity > 0;
+            *self.kept.entry(units.line_id).or_default() += units.quantity;
             paid_minor = paid_minor.saturating_sub(units.take(waiting).due_minor).max(0);
             let (goods_minor, discount_minor) = (units.goods_minor, units.goods_minor - units.due_minor);
             self.amounts.add(&LossAmounts { goods_minor, discount_minor, paid_minor: 0 });
@@ -212,7 +220,7 @@ impl PurchaseSums {
             let price = other.and_then(|sku| ended.prices.get(&sku));
             let price = price.filter(|price| price.currency == line.value.currency);
             let new = price.map_or(old, |price| old.at_price(price.minor));
-            self.has_shrunk |= new.price_minor < old.price_minor;
+            self.has_other_goods |= other.is_some();
             self.rounding_minor += i64::from(line.quantity);
             replacing.push(new);
         }

@@ -1,7 +1,7 @@
 //! What remains of an order's promotions after refunds: the gifts and free units that the buyer keeps
 //! without earning them.
 
-use super::{parts::Part, payment::OrderRefund, refund_shares::LineShare, state::Order};
+use super::{parts::Part, payment::OrderRefund, state::Order};
 use crate::{
     money::{AMOUNT_MINOR_MAX, Money},
     pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, share_of_units},
@@ -17,11 +17,9 @@ impl Order {
         })?
     }
 
-    /// Returns the amount that the buyer owes for the gifts and free units among the `kept` units.
-    /// `kept` has all lines of the order.
-    pub(super) fn owed_for_benefits(&self, kept: &[LineShare]) -> i64 {
+    /// Returns the amount that the buyer owes for the gifts and free units among the `kept` units of each line.
+    pub(crate) fn owed_for_benefits(&self, kept: impl Fn(u32) -> u32 + Copy) -> i64 {
         let Some(bill) = self.bill() else { return 0 };
-        let kept = |line_id: u32| kept[line_id as usize - 1].quantity;
         let offers = self.promotion_terms().into_iter().flat_map(|terms| &terms.unit_offers);
         let gifts = bill.promotions.iter().map(|promotion| self.owed_for_gifts(promotion, kept));
         let units = offers.map(|(position, offer)| owed_for_units(bill, *position, offer, kept));

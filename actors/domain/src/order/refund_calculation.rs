@@ -180,7 +180,7 @@ impl<'a> Refundable<'a> {
         let mut shares = RefundShares { lines, shipping, withheld_minor: 0 };
         let mut kept = self.rest.clone();
         deduct(&mut kept, &shares);
-        let owed = self.order.owed_for_benefits(&kept.lines);
+        let owed = self.order.owed_for_benefits(|line_id| kept.lines[position(line_id)].quantity);
         let withheld_before = -self.rest.withheld_minor;
         shares.withheld_minor = (owed - withheld_before).min(shares.gross_minor());
         shares

@@ -200,7 +200,7 @@ async fn a_chain_of_exchanges_is_one_purchase() {
     let (coat, pin) = (bench.sku("COAT", 1_500, 9).await, bench.sku("PIN", 300, 9).await);
     let bought = Bought::shipped(&bench).await;
     let dearer = replace(&bought, 1, &coat, "GOOD").await;
-    assert_eq!(listed(&bought).await, None);
+    assert_eq!(listed(&bought).await, Some([2_500, 1_000, 1_500, 0]));
     let cheaper = replace(&dearer, 1, &pin, "GOOD").await;
     assert_eq!(listed(&bought).await, Some([1_300, 600, 700, 0]));
     let last = replace(&cheaper, 1, &pin, "DAMAGED").await;
@@ -394,4 +394,35 @@ async fn money_that_was_withheld_for_a_gift_hides_no_later_loss() {
     assert_eq!((bought.return_one().await, listed(&bought).await), (money(700), None));
     bought.open("CLAIM", json!({"amount": money(200)})).await.walk("approve").await;
     assert_eq!(listed(&bought).await, Some([1_300, 0, 1_100, 200]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gift_that_is_claimed_before_or_after_its_goods_go_back_is_a_loss() {
+    let bench = Bench::start().await;
+    let gifts = items(&[(&bench.sku("CUP", 300, 9).await, 1)]);
+    promote(&bench, json!({"type": "GIFT", "min_minor": 2_000, "gifts": gifts})).await;
+    let gift = json!({"line_id": 2, "quantity": 1});
+    let bought = Bought::shipped(&bench).await;
+    bought.return_one().await;
+    bought.open("REFUND_ONLY", json!({"lines": [gift]})).await.walk("approve").await;
+    assert_eq!(listed(&bought).await, Some([1_300, 0, 1_000, 300]));
+
+    let bought = Bought::shipped(&bench).await;
+    bought.open("REFUND_ONLY", json!({"lines": [units(1)[0], gift]})).await.walk("approve").await;
+    assert_eq!(listed(&bought).await, Some([2_300, 300, 1_000, 1_000]));
+    bought.return_one().await;
+    assert_eq!(listed(&bought).await, Some([1_300, 0, 0, 1_300]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_discount_that_an_exchange_moves_to_another_sku_is_listed() {
+    let bench = Bench::start().await;
+    let (old, new) = (bench.sku("OLD", 1_000, 9).await, bench.sku("NEW", 1_000, 9).await);
+    promote(&bench, json!({"type": "PERCENT", "off_bps": 7_000, "scope": {"sku_ids": [old]}})).await;
+    for (sku, expected) in [(&old, None), (&new, Some([1_000, 700, 300, 0]))] {
+        let bought = paid(&bench, &old, 1).await;
+        bought.ship().await;
+        replace(&bought, 1, sku, "GOOD").await;
+        assert_eq!(listed(&bought).await, expected);
+    }
 }
