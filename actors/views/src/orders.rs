@@ -5,13 +5,13 @@
 //! kept for any of them. Orders that are too old for the table are read from the rows.
 
 use std::{
-    collections::VecDeque,
+    collections::{BTreeMap, VecDeque},
     ops::{Range, RangeInclusive},
 };
 
 use agora_domain::{
     AccountId, Currency, Money, Order, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
-    order::{Line, Part, RefundShares, changes_sale},
+    order::{Line, Part, RefundShares, Savings, changes_sale},
     pricing::Bill,
 };
 
@@ -41,6 +41,8 @@ pub struct OrderEntry {
     pub total_minor: i64,
     /// The total less reductions and refunds.
     pub net_minor: i64,
+    /// See [`Savings`]. Bundles count at their own prices.
+    pub saved_minor: i64,
     pub currency: Currency,
     pub status: OrderStatus,
     /// True also if the order was cancelled after the payment.
@@ -51,6 +53,7 @@ pub struct OrderEntry {
     pub is_replacement: bool,
     /// Paid with test keys or the mock, so that it is no sale.
     pub is_test: bool,
+    pub has_bundle: bool,
     /// See [`Order::changed_ms`].
     pub changed_ms: i64,
     pub lines: Box<[OrderedUnits]>,
@@ -71,16 +74,24 @@ impl OrderEntry {
             account,
             total_minor: total.minor,
             net_minor: total.minor,
+            saved_minor: 0,
             currency: total.currency,
             status: OrderStatus::Created,
             was_paid: false,
             is_replacement: false,
             is_test: false,
+            has_bundle: false,
             was_shipped: false,
             changed_ms: 0,
             lines: lines.collect(),
             tags: Box::default(),
         }
+    }
+
+    /// `parts` are those of the placement or of an edit.
+    pub(crate) fn with_savings(self, parts: &[Part]) -> Self {
+        let has_bundle = parts.iter().any(|part| matches!(part, Part::Bundles(_)));
+        Self { saved_minor: Savings::in_parts(parts).saved_minor, has_bundle, ..self }
     }
 
     /// Returns the order after an event that follows its placement.
@@ -89,7 +100,7 @@ impl OrderEntry {
             return Self {
                 tags: self.tags.clone(),
                 changed_ms: self.changed_ms,
-                ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts))
+                ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts)).with_savings(parts)
             };
         }
         let mut after =
@@ -144,6 +155,8 @@ impl From<&Order> for OrderEntry {
             was_shipped: order.was_shipped(),
             is_replacement: order.replaces().is_some(),
             is_test: order.is_test(),
+            saved_minor: order.savings(&BTreeMap::new()).saved_minor,
+            has_bundle: !order.bundles().is_empty(),
             changed_ms: order.changed_ms(),
             tags: order.tags().into(),
             ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::less_part)
@@ -430,6 +443,8 @@ mod tests {
             account: AccountId(Uid(account)),
             total_minor,
             net_minor: total_minor,
+            saved_minor: 0,
+            has_bundle: false,
             currency: Currency::CNY,
             status: OrderStatus::Created,
             was_paid: false,

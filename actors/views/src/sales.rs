@@ -146,6 +146,8 @@ mod tests {
                 account: AccountId(Uid(account)),
                 total_minor,
                 net_minor: total_minor,
+                saved_minor: 0,
+                has_bundle: false,
                 currency: Currency::CNY,
                 status,
                 was_paid,

@@ -125,7 +125,7 @@ impl FeedView for ShopTables {
                     let bill = Part::bill_in(event.parts());
                     let is_replacement = event.parts().iter().any(|part| matches!(part, Part::Replaces(_)));
                     let entry = OrderEntry { is_replacement, ..OrderEntry::placed(*id, *account, *total, lines, bill) };
-                    self.place(entry, item.time_ms);
+                    self.place(entry.with_savings(event.parts()), item.time_ms);
                 }
                 _ => self.change_order(*id, event, item, rows)?,
             },

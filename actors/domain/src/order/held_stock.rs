@@ -128,7 +128,8 @@ impl Order {
         }
     }
 
-    pub(super) fn bundles(&self) -> SkuPolicies {
+    /// Returns the components that its bundles had at the time of the order.
+    pub fn bundles(&self) -> SkuPolicies {
         let recorded = self.latest(|part| match part {
             Part::Bundles(components) => Some(components.as_slice()),
             Part::Replaced { .. } => Some([].as_slice()),

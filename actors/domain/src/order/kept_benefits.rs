@@ -44,8 +44,7 @@ impl Order {
 
     /// Returns the value of one unit of a gift, whose line must exist.
     pub fn gift_value_minor(&self, line_id: u32) -> i64 {
-        let mut values = self.promotion_terms().into_iter().flat_map(|terms| &terms.gift_values);
-        let stated = values.find_map(|&(id, value_minor)| (id == line_id).then_some(value_minor));
+        let stated = self.promotion_terms().and_then(|terms| terms.gift_value_minor(line_id));
         stated.unwrap_or(self.lines[line_id as usize - 1].unit_price.minor)
     }
 

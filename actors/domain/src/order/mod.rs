@@ -47,6 +47,7 @@ mod reduction;
 mod refund_calculation;
 mod refund_shares;
 mod replacement;
+mod savings;
 mod settlement;
 mod state;
 mod status;
@@ -74,6 +75,7 @@ pub use payment::{
 pub use reduction::Reduction;
 pub use refund_calculation::Refundable;
 pub use refund_shares::{LineShare, RefundScope, RefundShares, Share};
+pub use savings::Savings;
 pub use settlement::Settlement;
 pub use state::{Order, Step};
 pub use status::{Cause, OrderStatus};

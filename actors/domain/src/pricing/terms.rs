@@ -15,6 +15,13 @@ pub struct PromotionTerms {
     pub released_on_cancel: Vec<u32>,
 }
 
+impl PromotionTerms {
+    /// Returns the value per unit of a gift, unless that is its price.
+    pub fn gift_value_minor(&self, line_id: u32) -> Option<i64> {
+        self.gift_values.iter().find_map(|&(id, value_minor)| (id == line_id).then_some(value_minor))
+    }
+}
+
 /// "Buy X, get Y" for the lines of one order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitOffer {

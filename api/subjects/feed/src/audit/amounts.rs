@@ -162,7 +162,8 @@ fn of_order(rows: &ReadView, order: Order, version: u64, step: &OrderEvent) -> R
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
     if step.is_placement() && order.replaces().is_none() {
-        amounts.extend(savings_of(&order).map(|saved| (Discounted, saved)));
+        let saved_minor = order.savings(&BTreeMap::new()).saved_minor;
+        amounts.extend((saved_minor > 0).then(|| (Discounted, Money::new(saved_minor, order.total.currency))));
     }
     let is_redirected = step.sets_address() && order.clone().at_version(version - 1).address() != order.address();
     if is_redirected {
@@ -186,18 +187,6 @@ fn worth_of(rows: &ReadView, order: &Order) -> Result<Money> {
     let worth = lines.map(|(id, quantity)| order.unit_worth_minor(id).saturating_mul(quantity.into()));
     let minor = worth.fold(carried.transpose()?.unwrap_or(0), i64::saturating_add);
     Ok(Money::new(minor.max(order.payable().minor), order.total.currency))
-}
-
-/// Returns what price lists, discounts and gifts have saved the buyer of a new order.
-fn savings_of(order: &Order) -> Option<Money> {
-    let bill = order.bill()?;
-    let of_lines = bill.lines.iter().zip(1..).map(|(line, id)| {
-        let charged = line.total_minor - line.discounts.iter().map(|discount| discount.amount_minor).sum::<i64>();
-        order.unit_worth_minor(id).saturating_mul(line.quantity.into()).saturating_sub(charged).max(0)
-    });
-    let minor =
-        of_lines.fold(bill.shipping.as_ref().map_or(0, |shipping| shipping.discount_minor), i64::saturating_add);
-    (minor > 0).then(|| Money::new(minor, bill.currency))
 }
 
 /// Returns the prices of the existing SKUs that join or leave a product.
