@@ -69,13 +69,13 @@ export const useVisibleTab = () =>
     [],
   );
 
-/** Links to the pages that share an entry of the navigation. @param {{ of: string[][], label: string }} props */
-export function Tabs({ of, label }) {
+/** Links to the pages that share an entry of the navigation. @param {{ of: string[][], label: string, query?: object }} props */
+export function Tabs({ of, label, query }) {
   useVisibleTab();
   return html`
     <nav class="tabs" aria-label=${label}>
       ${of.map(([to, name]) => html`
-        <a href=${href(to)} aria-current=${to === route.value.path ? 'page' : undefined}>
+        <a href=${href(to, query)} aria-current=${to === route.value.path ? 'page' : undefined}>
           ${name}
         </a>
       `)}

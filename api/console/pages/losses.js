@@ -1,34 +1,24 @@
 // Purchases that have lost money after the sale, or have kept a discount although units went back.
 
 import { useResource } from '../lib/api.js';
-import { money, number, today } from '../lib/format.js';
+import { money, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { href, route, setQuery } from '../lib/router.js';
+import { href, route } from '../lib/router.js';
 import { html } from '../lib/ui.js';
-import { Money, OrderNo, Time } from '../components/basic.js';
-import { Text } from '../components/fields.js';
-import { Figure, Page } from '../components/page.js';
-import { Banner, Empty } from '../components/state.js';
+import { Money, Time } from '../components/basic.js';
+import { Figure } from '../components/page.js';
+import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
+import { LossesFrame, chosenPeriod, orderColumns } from './losses/frame.js';
 
 /** @typedef {import('../types').PurchaseLoss} PurchaseLoss */
 
 const PATH = '/reports/losses';
 const PAGE_ROWS = 50;
-/** Time from the first to the last of 30 days. */
-const PERIOD_MS = 29 * 24 * 3_600_000;
 
 /** @returns {import('../components/table.js').Column[]} */
 const columns = () => [
-  { id: 'order', label: t('Order'), tight: true, phone: 'title', cell: row => html`<${OrderNo} of=${row.order_no} short />` },
-  {
-    id: 'customer',
-    label: t('Customer'),
-    cut: true,
-    width: '30%',
-    phone: 'sub',
-    cell: row => row.customer_name ?? row.customer_id,
-  },
+  ...orderColumns(),
   { id: 'at', label: t('Last change'), tight: true, cell: row => html`<${Time} at=${row.changed_at} exact />` },
   { id: 'goods', label: t('Goods gone'), end: true, cell: row => html`<${Money} of=${row.goods} />` },
   {
@@ -56,40 +46,17 @@ const columns = () => [
   },
 ];
 
-/** @param {{ label: string, name: string, day: string }} props */
-const DayField = ({ label, name, day }) => html`
-  <${Text}
-    type="date"
-    label=${label}
-    max=${today()}
-    value=${day}
-    onInput=${(/** @type {string} */ next) => next >= '2000' && setQuery({ [name]: next, cursor: undefined, from: undefined })}
-  />
-`;
-
 export default function Losses() {
-  // In the URL, `from` is the position of the table's page.
-  const { since, until, cursor } = route.value.query;
-  const to = until ?? today();
-  const period = { from: since ?? new Date(Date.parse(today()) - PERIOD_MS).toISOString().slice(0, 10), to };
+  const [period, { cursor }] = [chosenPeriod(), route.value.query];
   /** The table makes the same request, so both share it. @type {import('../types').LossReport | undefined} */
   const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
   return html`
-    <${Page}
-      title=${t('Losses')}
+    <${LossesFrame}
+      path=${PATH}
+      complete=${report?.complete}
       note=${t(
         'A loss is the price of the goods that are gone, less their discount and what was paid; purchases that kept a discount although units went back are listed too.',
-      )}
-      call=${{ path: PATH, query: period }}
-      actions=${
-        html`
-          <${DayField} label=${t('From')} name="since" day=${period.from} />
-          <${DayField} label=${t('To')} name="until" day=${to} />
-        `
-      }>
-      ${report?.complete === false && html`
-        <${Banner} tone="warn" text=${t('There are too many orders to include all of them. A shorter period may help.')} />
-      `}
+      )}>
       ${report?.totals.map(total => html`
         <div class="figures" key=${total.currency}>
           <${Figure}

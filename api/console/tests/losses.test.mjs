@@ -36,3 +36,27 @@ test('a refund without a return is a loss that leads to its order, and no other 
   await fill('To', '2020-01-31');
   await see('No losses in this period');
 });
+
+test('an order with a large discount is listed with its promotion, and both tabs share the period', async () => {
+  const [{ sku }, name, offer] = [await product(5, 8_765_400), `<i>${unique()}`, `<b>${unique()}`];
+  const { id: user_id } = await api('POST', '/accounts', { name, kind: 'customer' });
+  await api('POST', '/promotions', { code: unique(), name: offer, type: 'PERCENT', off_bps: 5_000, scope: { sku_ids: [sku] } });
+  const { order_no } = await api('POST', '/orders', { user_id, items: [{ sku_id: sku, quantity: 1 }] });
+  const row = () => page.getByRole('row').filter({ hasText: name });
+
+  for (const device of [PHONE, {}]) {
+    await visit({ ...device, bypassCSP: true });
+    await signIn();
+    await open('/losses/discounts');
+    await row().getByText('¥43,827.00').waitFor();
+    await row().getByText(offer).waitFor();
+    await assertAccessible(`/losses/discounts${device === PHONE ? ' on a phone' : ''}`);
+  }
+  await row().getByText('¥87,654.00').waitFor();
+  await row().getByRole('link').click();
+  await page.waitForURL(`**/orders/${order_no}`);
+
+  await open('/losses?since=2020-01-01&until=2020-01-31');
+  await page.getByRole('link', { name: 'Discounts', exact: true }).click();
+  await see('No discounts in this period');
+});

@@ -12,6 +12,7 @@ mod carriers;
 mod console;
 mod coupons;
 mod descriptions;
+mod discounts;
 mod documents;
 mod downloads;
 mod exports;

@@ -1,6 +1,8 @@
 //! Figures, tasks, warnings and the search across all subjects.
 
+mod discounts;
 mod losses;
+mod period;
 mod reports;
 mod search;
 mod warning_list;
@@ -18,16 +20,23 @@ const CHAPTER: Chapter = Chapter {
     title: "Data",
     tags: &[
         ("search", "Search", "Finds products for buyers, and anything for staff."),
-        ("reports", "Reports", "Sales figures, losses and open tasks."),
+        ("reports", "Reports", "Sales figures, losses, discounts and open tasks."),
         ("warnings", "Warnings", "What is allowed, but probably a mistake."),
     ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [reports::endpoints(), losses::endpoints(), warning_list::endpoints(), search::endpoints()].concat()
+    [reports::endpoints(), losses::endpoints(), discounts::endpoints(), warning_list::endpoints(), search::endpoints()]
+        .concat()
 }
 
 fn schemas() -> Value {
-    let schemas = union([reports::schemas(), losses::schemas(), warning_list::schemas(), search::schemas()]);
+    let schemas = union([
+        reports::schemas(),
+        losses::schemas(),
+        discounts::schemas(),
+        warning_list::schemas(),
+        search::schemas(),
+    ]);
     described(schemas, include_str!("descriptions.txt"))
 }

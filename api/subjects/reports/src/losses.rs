@@ -10,10 +10,8 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     request::{
-        cursor::{Cursor, now_ms, now_s},
+        cursor::{Cursor, now_s},
         headers::Reading,
-        parameters::like,
-        query::Query,
     },
     response::{
         money::MoneyView,
@@ -22,28 +20,22 @@ use agora_api_base::{
         reply::Reply,
         schema::{boolean, count, currency, id, list, object, of, string, time},
         text::Text,
-        time::{ShopZone, Time},
+        time::Time,
     },
-    shared::settings::settings_in,
 };
 use agora_domain::{
     AccountId, Currency, Money,
     aftersales::{LossAmounts, PurchaseLoss},
     people::Permission,
-    time::Timestamp,
 };
 use agora_views::{ShopTables, orders::first_id_at};
 use serde::Serialize;
 use serde_json::{Value, json};
-use tokio::sync::Semaphore;
 
-/// Length of a period without `from`, in days.
-const DEFAULT_DAYS: i32 = 30;
+use crate::period::{self, CALCULATIONS};
+
 /// Age up to which orders are expected to change, in milliseconds.
 const CHANGING_MS: i64 = 365 * 24 * 60 * 60 * 1_000;
-
-/// Reports that are calculated at the same time. Each of them needs a processor.
-static CALCULATIONS: Semaphore = Semaphore::const_new(2);
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -54,17 +46,9 @@ pub fn endpoints() -> Vec<Endpoint> {
                  went back. The latest change comes first.",
             )
             .reads(&["from", "to", "limit", "cursor"])
-            .describes(parameter)
+            .describes(period::parameter)
             .gives("LossReport"),
     ]
-}
-
-fn parameter(name: &str) -> Option<Value> {
-    match name {
-        "from" => Some(like("2026-11-01", "The first day, or the first instant. By default, the period has 30 days.")),
-        "to" => Some(like("2026-11-30", "The last day, or the first instant after the period. Default: today.")),
-        _ => None,
-    }
 }
 
 pub fn schemas() -> Value {
@@ -171,24 +155,12 @@ fn sort_key(loss: &PurchaseLoss) -> u128 {
     id.0 - first_id_at(id.time_ms()) + first_id_at(loss.changed_ms)
 }
 
-fn period(query: &Query<'_>, zone: &ShopZone) -> ApiResult<Range<i64>> {
-    let bound = |name, is_end| {
-        query.read_given(name, "a date such as 2026-11-20, or a time in RFC 3339", |text| {
-            zone.window_bound(text, is_end).map(Timestamp::ms)
-        })
-    };
-    let to_ms = bound("to", true)?.unwrap_or_else(|| zone.day_start(now_ms(), 1));
-    let from_ms = bound("from", false)?.unwrap_or_else(|| zone.day_start(to_ms - 1, 1 - DEFAULT_DAYS));
-    Ok(from_ms..to_ms)
-}
-
 async fn report(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let name = format!("losses {:?}", ["from", "to"].map(|name| query.given(name)));
     let (limit, cursor) = (query.limit()?, call.cursor(&query, &name)?);
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    let zone = ShopZone::named(settings_in(&rows, &call.api.shop)?.time_zone.as_deref());
-    let Range { start: from_ms, end: to_ms } = period(&query, &zone)?;
+    let Range { start: from_ms, end: to_ms } = period::read(&call, &query, &rows)?;
     let find = move |tables: &ShopTables| {
         let has_all_orders = tables.orders.complete_from() <= first_id_at(from_ms - CHANGING_MS);
         (tables.orders.changed_in(&(from_ms..to_ms), LOSS_ORDERS_MAX + 1), has_all_orders)

@@ -1,0 +1,75 @@
+// The orders that have saved the most at the sale.
+
+import { useResource } from '../../lib/api.js';
+import { money, number } from '../../lib/format.js';
+import { t } from '../../lib/i18n.js';
+import { href } from '../../lib/router.js';
+import { html } from '../../lib/ui.js';
+import { Money, Time } from '../../components/basic.js';
+import { Figure } from '../../components/page.js';
+import { Empty } from '../../components/state.js';
+import { DataTable } from '../../components/table.js';
+import { LossesFrame, chosenPeriod, orderColumns } from './frame.js';
+
+/** @typedef {import('../../types').DiscountedOrder} DiscountedOrder */
+
+const PATH = '/reports/discounts';
+
+/** @param {DiscountedOrder} row */
+const offers = row =>
+  [
+    ...row.price_lists.map(name => t('Price list: {name}', { name })),
+    ...row.promotions,
+    ...row.coupons.map(name => t('Coupon: {name}', { name })),
+    ...(row.has_bundle ? [t('Bundle')] : []),
+  ].join(' · ');
+
+/** @returns {import('../../components/table.js').Column[]} */
+const columns = () => [
+  ...orderColumns(),
+  { id: 'at', label: t('Placed'), tight: true, cell: row => html`<${Time} at=${row.created_at} exact />` },
+  {
+    id: 'offers',
+    label: t('Offers applied'),
+    cut: true,
+    width: '35%',
+    phone: 'state',
+    cell: row => html`
+      <span class="offer-names" title=${offers(row)}>
+        ${offers(row)}
+      </span>
+    `,
+  },
+  { id: 'goods', label: t('Before discounts'), end: true, cell: row => html`<${Money} of=${row.goods} />` },
+  { id: 'saved', label: t('Savings'), end: true, phone: 'end', cell: row => html`<b class="strong">${money(row.saved)}</b>` },
+];
+
+export default function Discounts() {
+  const period = chosenPeriod();
+  /** The table makes the same request, so both share it. @type {import('../../types').DiscountReport | undefined} */
+  const report = useResource(PATH, period).data;
+  return html`
+    <${LossesFrame}
+      path=${PATH}
+      complete=${report?.complete}
+      note=${t('The 50 orders of each currency that saved the most through price lists, promotions, coupons, gifts and bundles.')}>
+      ${report?.totals.map(total => html`
+        <div class="figures" key=${total.currency}>
+          <${Figure} name=${t('Savings')} value=${money(total.saved)} />
+          <${Figure} name=${t('Orders with savings')} value=${number(total.orders)} />
+        </div>
+      `)}
+      <${DataTable}
+        id="discounts"
+        label=${t('Orders')}
+        path=${PATH}
+        fixed=${{ ...period, limit: undefined }}
+        count=${false}
+        rowKey="order_no"
+        link=${(/** @type {DiscountedOrder} */ row) => href(`/orders/${row.order_no}`)}
+        columns=${columns()}
+        empty=${html`<${Empty} title=${t('No discounts in this period')} />`}
+      />
+    <//>
+  `;
+}

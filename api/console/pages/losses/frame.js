@@ -1,0 +1,70 @@
+// The frame of the reports of losses and discounts: their period and their tabs.
+
+import { today } from '../../lib/format.js';
+import { t } from '../../lib/i18n.js';
+import { route, setQuery } from '../../lib/router.js';
+import { html } from '../../lib/ui.js';
+import { OrderNo } from '../../components/basic.js';
+import { Text } from '../../components/fields.js';
+import { Page, Tabs } from '../../components/page.js';
+import { Banner } from '../../components/state.js';
+
+/** Time from the first to the last of 30 days. */
+const PERIOD_MS = 29 * 24 * 3_600_000;
+
+export function chosenPeriod() {
+  // In the URL, `from` is the position of the table's page.
+  const { since, until } = route.value.query;
+  return { from: since ?? new Date(Date.parse(today()) - PERIOD_MS).toISOString().slice(0, 10), to: until ?? today() };
+}
+
+/** @returns {import('../../components/table.js').Column[]} */
+export const orderColumns = () => [
+  { id: 'order', label: t('Order'), tight: true, phone: 'title', cell: row => html`<${OrderNo} of=${row.order_no} short />` },
+  {
+    id: 'customer',
+    label: t('Customer'),
+    cut: true,
+    width: '30%',
+    phone: 'sub',
+    cell: row => row.customer_name ?? row.customer_id,
+  },
+];
+
+/** @param {{ label: string, name: string, day: string }} props */
+const DayField = ({ label, name, day }) => html`
+  <${Text}
+    type="date"
+    label=${label}
+    max=${today()}
+    value=${day}
+    onInput=${(/** @type {string} */ next) => next >= '2000' && setQuery({ [name]: next, cursor: undefined, from: undefined })}
+  />
+`;
+
+/** @param {{ path: string, note: string, complete?: boolean, children: any }} props `path` is that of the report in the API. */
+export function LossesFrame({ path, note, complete, children }) {
+  const [period, { since, until }] = [chosenPeriod(), route.value.query];
+  const tabs = [
+    ['/losses', t('Losses')],
+    ['/losses/discounts', t('Discounts')],
+  ];
+  return html`
+    <${Page}
+      title=${t('Losses')}
+      note=${note}
+      call=${{ path, query: period }}
+      actions=${
+        html`
+          <${DayField} label=${t('From')} name="since" day=${period.from} />
+          <${DayField} label=${t('To')} name="until" day=${period.to} />
+        `
+      }>
+      <${Tabs} of=${tabs} label=${t('Losses')} query=${{ since, until }} />
+      ${complete === false && html`
+        <${Banner} tone="warn" text=${t('There are too many orders to include all of them. A shorter period may help.')} />
+      `}
+      ${children}
+    <//>
+  `;
+}

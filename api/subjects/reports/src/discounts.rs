@@ -1,0 +1,221 @@
+//! `GET /reports/discounts`: the orders that have saved the most at the sale.
+//!
+//! The table of orders has the savings. Only the listed orders are read from the rows, and those
+//! with bundles, whose worth depends on present prices.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{boolean, count, currency, id, list, object, of, string, time},
+        text::Text,
+        time::Time,
+    },
+};
+use agora_domain::{
+    AccountId, Currency, Money, Order, OrderId, catalogue::PriceList, order::Savings, people::Permission,
+};
+use agora_views::{ShopTables, orders::first_id_at};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::period::{self, CALCULATIONS};
+
+/// Maximum number of listed orders in each currency.
+const LISTED_MAX: usize = 50;
+/// Maximum number of orders whose bundles are compared with their components.
+const BUNDLE_ORDERS_MAX: usize = 10_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/reports/discounts", Access::Shop, "getDiscounts", report)
+            .needs(Permission::PaymentsRead)
+            .about(
+                "Lists the orders of a period that have saved the most by price lists, discounts, gifts and bundles.",
+            )
+            .reads(&["from", "to"])
+            .describes(period::parameter)
+            .gives("DiscountReport"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let names = || json!({"type": "array", "items": string()});
+    json!({
+        "DiscountedOrder": object([
+            ("order_no", string()),
+            ("created_at", time()),
+            ("customer_id", id("acc_")),
+            ("customer_name?", string()),
+            ("goods", of("Money")),
+            ("saved", of("Money")),
+            ("price_lists", names()),
+            ("promotions", names()),
+            ("coupons", names()),
+            ("has_bundle", boolean()),
+        ]),
+        "DiscountTotal": object([("currency", currency()), ("orders", count()), ("saved", of("Money"))]),
+        "DiscountReport": object([
+            ("from", time()),
+            ("to", time()),
+            ("totals", list("DiscountTotal")),
+            ("complete", boolean()),
+            ("data", list("DiscountedOrder")),
+            ("as_of_index", count()),
+        ]),
+    })
+}
+
+#[derive(Serialize)]
+struct DiscountReportView {
+    from: Time,
+    to: Time,
+    totals: Vec<DiscountTotalView>,
+    complete: bool,
+    data: Vec<DiscountedOrderView>,
+    as_of_index: u64,
+}
+
+#[derive(Serialize)]
+struct DiscountTotalView {
+    currency: Text<Currency>,
+    orders: usize,
+    saved: MoneyView,
+}
+
+#[derive(Serialize)]
+struct DiscountedOrderView {
+    order_no: String,
+    created_at: Time,
+    customer_id: Text<AccountId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_name: Option<String>,
+    goods: MoneyView,
+    saved: MoneyView,
+    price_lists: Vec<String>,
+    promotions: Vec<String>,
+    coupons: Vec<String>,
+    has_bundle: bool,
+}
+
+struct Candidate {
+    id: OrderId,
+    currency: Currency,
+    saved_minor: i64,
+    has_bundle: bool,
+}
+
+/// Returns the sales that have savings or bundles, newest first.
+fn candidates(tables: &ShopTables, ids: Range<u128>) -> Vec<Candidate> {
+    let orders = tables.orders.with_ids(ids).rev();
+    let sales = orders.filter(|order| !order.is_replacement && (order.was_shipped || !order.is_cancelled()));
+    let found = sales.filter(|order| order.saved_minor > 0 || order.has_bundle).map(|order| Candidate {
+        id: order.id,
+        currency: order.currency,
+        saved_minor: order.saved_minor,
+        has_bundle: order.has_bundle,
+    });
+    found.collect()
+}
+
+/// Values each bundle at the present prices of its components, if they are higher than its own.
+fn savings(rows: &ReadView, order: &Order) -> ApiResult<Savings> {
+    let mut contents_minor = BTreeMap::new();
+    for (bundle, policy) in order.bundles() {
+        let mut minor = 0_i64;
+        for component in &policy.bundle {
+            let price = rows.sku(component.sku_id)?.map(|sku| sku.terms.price);
+            let unit_minor =
+                price.filter(|price| price.currency == order.total.currency).map_or(0, |price| price.minor);
+            minor = minor.saturating_add(unit_minor.saturating_mul(component.quantity.into()));
+        }
+        contents_minor.insert(bundle, minor);
+    }
+    Ok(order.savings(&contents_minor))
+}
+
+/// Keeps the orders with savings, by currency and the largest first. Returns false if some orders were
+/// beyond [`BUNDLE_ORDERS_MAX`].
+fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<bool> {
+    let mut with_bundles = found.iter_mut().filter(|one| one.has_bundle);
+    for one in with_bundles.by_ref().take(BUNDLE_ORDERS_MAX) {
+        if let Some(order) = rows.order(one.id)? {
+            one.saved_minor = savings(rows, &order)?.saved_minor;
+        }
+    }
+    let has_read_all = with_bundles.next().is_none();
+    found.retain(|one| one.saved_minor > 0);
+    found.sort_unstable_by_key(|one| (one.currency, Reverse((one.saved_minor, one.id))));
+    Ok(has_read_all)
+}
+
+fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<DiscountedOrderView> {
+    let account = if call.may(Permission::CustomersRead) { rows.account(order.account)? } else { None };
+    let lines = order.bill().into_iter().flat_map(|bill| &bill.lines);
+    let mut price_lists = Vec::new();
+    for code in lines.filter_map(|line| line.price_list.as_deref()).collect::<BTreeSet<_>>() {
+        let stored = rows.document_by_code::<PriceList>(code)?.map(|list| list.read::<PriceList>()).transpose()?;
+        price_lists.push(stored.map_or_else(|| code.to_owned(), |list| list.name));
+    }
+    let names = |by_coupon: bool| -> Vec<String> {
+        let applied = order.bill().into_iter().flat_map(|bill| &bill.promotions);
+        applied.filter(|one| one.coupon_code.is_some() == by_coupon).map(|one| one.name.clone()).collect()
+    };
+    let Savings { goods_minor, saved_minor } = savings(rows, order)?;
+    Ok(DiscountedOrderView {
+        order_no: order.id.number(),
+        created_at: Time(order.created_ms()),
+        customer_id: Text(order.account),
+        customer_name: account.map(|account| account.name),
+        goods: Money::new(goods_minor, order.total.currency).into(),
+        saved: Money::new(saved_minor, order.total.currency).into(),
+        price_lists,
+        promotions: names(false),
+        coupons: names(true),
+        has_bundle: !order.bundles().is_empty(),
+    })
+}
+
+async fn report(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let rows = call.view(Reading::Many).await?;
+    let Range { start: from_ms, end: to_ms } = period::read(&call, &query, &rows)?;
+    // Taken first, because the candidates can need 32 MB.
+    let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
+    let find = move |tables: &ShopTables| {
+        let first = first_id_at(from_ms);
+        (candidates(tables, first..first_id_at(to_ms)), tables.orders.complete_from() <= first)
+    };
+    let ((mut found, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
+    let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+        let _permit = permit;
+        let complete = rank(&rows, &mut found)? && has_all_orders;
+        let (mut totals, mut data) = (Vec::new(), Vec::new());
+        for group in found.chunk_by(|one, next| one.currency == next.currency) {
+            let minor = group.iter().map(|one| one.saved_minor).fold(0, i64::saturating_add);
+            let saved = Money::new(minor, group[0].currency);
+            totals.push(DiscountTotalView { currency: Text(saved.currency), orders: group.len(), saved: saved.into() });
+            for one in group.iter().take(LISTED_MAX) {
+                // The table can be ahead of the rows.
+                if let Some(order) = rows.order(one.id)? {
+                    data.push(describe(&call, &rows, &order)?);
+                }
+            }
+        }
+        let as_of_index = tables_index.min(rows.index());
+        let body = DiscountReportView { from: Time(from_ms), to: Time(to_ms), totals, complete, data, as_of_index };
+        Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+    });
+    calculation.await.map_err(Problem::storage)?
+}
