@@ -6,7 +6,7 @@ use agora_domain::{
     Order, OrderId, Sku, SkuId, Uid,
     aftersales::{
         Aftersale, AftersaleSettings, BUYER, CaseContext, CaseFlag, CaseLine, CaseStatus, CaseType, NewCase,
-        RefundTerms, ReturnWindow, exchange_line,
+        RefundTerms, ReturnWindow, exchange_line, line_history, own_price_minor,
     },
     catalogue::Product,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, RefusalCode},
@@ -171,16 +171,24 @@ impl ReadView {
         Ok(case)
     }
 
-    /// Returns the own price that the SKU of a line had when the buyer got it.
+    /// Returns the own price at which the buyer has got the SKU of a line. A free exchange keeps the earlier one.
     ///
     /// # Errors
     /// Storage errors.
     pub fn price_then_minor(&self, orders: &[Arc<Order>], line: &CaseLine) -> StorageResult<i64> {
-        let (order, line_id) = line.origin_of_sku(orders);
-        if order.replaces().is_none() {
-            return Ok(order.list_price_minor(line_id));
+        let mut added_minor = 0;
+        for (order, line_id) in line_history(orders, line.line_id) {
+            let at = line_id as usize - 1;
+            let case = order.replaces().map_or(Ok(None), |exchange| self.content::<Aftersale>(exchange.case))?;
+            let exchange = case.and_then(|case| case.lines.into_iter().nth(at)?.exchange);
+            if exchange.is_some_and(|exchange| exchange.difference.minor < 0) {
+                let price = self.price_as_of(order.lines[at].sku, order.steps[0].index)?;
+                return Ok(added_minor + price.map_or(0, |price| price.minor));
+            }
+            // The prices in a replacement are only surcharges.
+            added_minor += own_price_minor(order, line_id, orders);
         }
-        Ok(self.price_as_of(line.sku_id, order.steps[0].index)?.map_or(0, |price| price.minor))
+        Ok(added_minor)
     }
 
     pub(super) fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {

@@ -6,7 +6,6 @@ use serde_json::json;
 
 use super::{
     case::{CaseLine, ExchangeLine, short_name},
-    payback::line_history,
     request::CASE_LINES_MAX,
 };
 use crate::{
@@ -19,7 +18,7 @@ use crate::{
 };
 
 /// Returns the exchange of a line's units, whose SKU is `old`, for as many of `new`. `then_minor` is
-/// the own price of `old` when the buyer got it.
+/// the own price at which the buyer has got `old`.
 ///
 /// # Errors
 /// The new SKU is not sold, or not in the order's currency.
@@ -51,28 +50,29 @@ pub fn exchange_line(
     Ok(ExchangeLine { sku_id: new.id, sku_code: terms.code.clone(), name: short_name(&terms.name), difference })
 }
 
-fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, then_minor: i64, new_minor: i64) -> i64 {
+fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, old_minor: i64, new_minor: i64) -> i64 {
     let (order, at) = (&orders[0], line.line_id as usize - 1);
-    // The prices in a replacement are only surcharges. A rise that the buyer has not paid earns nothing.
-    let paid_minor = line_history(orders, line.line_id).map(|(order, id)| order.list_price_minor(id)).sum();
-    let old_minor = then_minor.min(paid_minor);
     if new_minor < old_minor {
         return -round(line.value.minor, old_minor - new_minor, old_minor, Rounding::HalfEven);
     }
     let net = new_minor - old_minor;
-    let adds_tax = orders.iter().filter_map(|order| order.bill()).any(|bill| !bill.settings.prices_include_tax);
     let tax = order
         .bill()
-        .filter(|_| adds_tax)
+        .filter(|_| adds_tax(orders))
         .map_or(0, |bill| round(net, bill.lines[at].tax_rate_ppm.into(), WHOLE_PPM.into(), bill.settings.rounding));
     (net + tax).saturating_mul(line.quantity.into())
 }
 
-impl CaseLine {
-    /// Returns the order in which the buyer first got the SKU, with the id of its line there.
-    pub fn origin_of_sku<'a>(&self, orders: &'a [Arc<Order>]) -> (&'a Order, u32) {
-        let history = line_history(orders, self.line_id);
-        let same = history.take_while(|(order, id)| order.lines[*id as usize - 1].sku == self.sku_id);
-        same.last().unwrap_or((&orders[0], self.line_id))
-    }
+/// Returns the price of one unit of a line as SKUs state it. That of a replacement is its surcharge, which
+/// includes tax also if the purchase adds it.
+pub fn own_price_minor(order: &Order, line_id: u32, orders: &[Arc<Order>]) -> i64 {
+    let minor = order.list_price_minor(line_id);
+    order.bill().filter(|_| order.replaces().is_some() && adds_tax(orders)).map_or(minor, |bill| {
+        let gross_ppm = i64::from(WHOLE_PPM) + i64::from(bill.lines[line_id as usize - 1].tax_rate_ppm);
+        round(minor, WHOLE_PPM.into(), gross_ppm, Rounding::HalfEven)
+    })
+}
+
+fn adds_tax(orders: &[Arc<Order>]) -> bool {
+    orders.iter().filter_map(|order| order.bill()).any(|bill| !bill.settings.prices_include_tax)
 }

@@ -149,10 +149,10 @@ impl Aftersale {
                 &json!({"obstacle": CaseObstacle::NotPaid}),
             ));
         }
-        let is_free = |line: &NewCaseLine| order.lines_free_by_coupon().any(|id| id == line.line_id);
+        let is_free = |line: &NewCaseLine| order.free_lines().any(|id| id == line.line_id);
         let is_refunded = order.status().is_cancelled() && order.replaces().is_none();
         if is_refunded && !(request.kind == CaseType::Exchange && request.lines.iter().all(is_free)) {
-            let detail = "all money of the order is refunded: items that a coupon has paid for can only be exchanged";
+            let detail = "all money of the order is refunded: items that were free can only be exchanged";
             let details = json!({"obstacle": CaseObstacle::Cancelled});
             return Err(CodedRefusal::new(RefusalCode::NotReturnable, detail, &details));
         }

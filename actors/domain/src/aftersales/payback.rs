@@ -61,7 +61,7 @@ fn origins_from(
 }
 
 /// Returns a line and those that it replaces, each with its order, the newest first.
-pub(super) fn line_history(orders: &[Arc<Order>], line_id: u32) -> impl Iterator<Item = (&Order, u32)> {
+pub fn line_history(orders: &[Arc<Order>], line_id: u32) -> impl Iterator<Item = (&Order, u32)> {
     let earlier = origins(orders, line_id).map(|(hold, at)| hold.lines[at].line_id);
     orders.iter().map(Arc::as_ref).zip([line_id].into_iter().chain(earlier))
 }

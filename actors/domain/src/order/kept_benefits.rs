@@ -74,27 +74,26 @@ impl Order {
     /// Whether a refund that ends the order before any shipment also cancels units which it does not name,
     /// and which a coupon has made free.
     pub fn drops_free_units(&self, refund: &OrderRefund) -> bool {
+        let Some(bill) = self.bill().filter(|_| !self.was_shipped()) else { return false };
         let named = refund.lines();
-        !self.was_shipped()
-            && self.lines_free_by_coupon().any(|id| {
-                let refunded = named.iter().find(|units| units.line_id == id).map_or(0, |units| units.quantity);
-                self.unsold_quantity(id) + refunded < self.lines[id as usize - 1].quantity
-            })
-    }
-
-    /// Whether the buyer has units that a coupon has paid for. They outlast a refund of all money.
-    pub fn keeps_free_units(&self) -> bool {
-        self.lines_free_by_coupon().any(|id| self.line_progress()[id as usize - 1].kept > 0)
-    }
-
-    pub(crate) fn lines_free_by_coupon(&self) -> impl Iterator<Item = u32> {
-        self.bill().into_iter().flat_map(|bill| {
-            let is_of_coupon = |position: u32| bill.promotions[position as usize].coupon_code.is_some();
-            let lines = bill.lines.iter().zip(1..).filter(|(line, _)| !line.gift && line.payable_minor == 0);
-            lines
-                .filter(move |(line, _)| line.discounts.iter().any(|one| is_of_coupon(one.promotion)))
-                .map(|(_, id)| id)
+        self.free_lines().any(|id| {
+            let line = &bill.lines[id as usize - 1];
+            let refunded = named.iter().find(|units| units.line_id == id).map_or(0, |units| units.quantity);
+            let by_coupon =
+                line.discounts.iter().any(|one| bill.promotions[one.promotion as usize].coupon_code.is_some());
+            by_coupon && self.unsold_quantity(id) + refunded < line.quantity
         })
+    }
+
+    /// Whether the buyer has units that a promotion has made free. They outlast a refund of all money.
+    pub fn keeps_free_units(&self) -> bool {
+        self.free_lines().any(|id| self.line_progress()[id as usize - 1].kept > 0)
+    }
+
+    /// Returns the purchased lines that discounts have made free.
+    pub(crate) fn free_lines(&self) -> impl Iterator<Item = u32> {
+        let lines = self.bill().into_iter().flat_map(|bill| &bill.lines).zip(1..);
+        lines.filter(|(line, _)| !line.gift && line.payable_minor == 0 && !line.discounts.is_empty()).map(|(_, id)| id)
     }
 
     /// Whether the `kept` units earn less of an offer of free units than the `sold` ones.

@@ -426,3 +426,15 @@ async fn a_discount_that_an_exchange_moves_to_another_sku_is_listed() {
         assert_eq!(listed(&bought).await, expected);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_free_exchange_after_a_fall_of_prices_keeps_the_price_that_was_paid() {
+    let bench = Bench::start().await;
+    let bought = Bought::shipped(&bench).await;
+    set_price(&bench, &bought.sku, 500).await;
+    let twin = replace(&bought, 1, &bench.sku("TWIN", 500, 9).await, "GOOD").await;
+    let last = replace(&twin, 1, &bench.sku("USUAL", 1_000, 9).await, "GOOD").await;
+    assert_eq!((bench.books().await, listed(&bought).await), (json!({"sales_revenue": -2_000}), None));
+    last.open("CLAIM", json!({"amount": money(400)})).await.walk("approve").await;
+    assert_eq!(listed(&bought).await, Some([2_000, 0, 1_600, 400]));
+}
