@@ -9,11 +9,9 @@ use std::{
 use agora_domain::{
     AccountId, Order, SkuId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
-    buyers::{Customer, CustomerLevels},
-    document::{AUDIT_LEVEL, DocumentBody},
+    document::AUDIT_LEVEL,
     id::PrefixedId,
     pricing::{Article, Bill, RuleSet},
-    quota::QuotaKey,
 };
 use agora_storage::Result;
 
@@ -54,7 +52,7 @@ impl ReadView {
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }
-        if self.loses_used_level(case, orders, rules)? {
+        if self.may_lose_used_level(case, orders, rules)? {
             case.flag(CaseFlag::LevelLost);
         }
         let Some(bill) = first.bill() else { return Ok(()) };
@@ -72,38 +70,26 @@ impl ReadView {
         Ok(())
     }
 
-    /// Whether a case takes away growth points without which a later order would not have had its prices.
-    fn loses_used_level(&self, case: &Aftersale, orders: &[Arc<Order>], rules: &RuleSet) -> Result<bool> {
-        let earned = |order: &Order| if order.status().is_shipped() { order.growth() } else { 0 };
-        let own = orders.iter().map(|order| earned(order)).fold(0, u64::saturating_add);
-        let paid_minor: i64 = orders.iter().map(|order| order.refundable_minor()).sum();
-        let share = u128::from(own) * u128::from(case.amount.minor.unsigned_abs());
-        let lost = u64::try_from(share.div_ceil(u128::from(paid_minor.unsigned_abs().max(1)))).unwrap_or(own);
-        let has_level_prices = rules.price_lists.values().any(|list| !list.customer_levels.is_empty())
-            || rules.promotions.values().any(|rule| !rule.customer_levels.is_empty());
-        let Some(first) = orders.last().filter(|_| lost > 0 && has_level_prices) else { return Ok(false) };
-        let levels = self.content::<CustomerLevels>(CustomerLevels::KIND.only_id())?.unwrap_or_default();
-        let assigned = self.content::<Customer>(first.account.0)?.and_then(|customer| customer.level);
-        let pending = self.quota_used(QuotaKey::PendingGrowth(first.account))?;
-        let mut growth = self.quota_used(QuotaKey::Growth(first.account))?.saturating_sub(pending);
-        for later in self.recent_orders(first.account)?.items.iter().take_while(|order| order.id != first.id) {
-            // An order cannot have earned the level at which it was priced.
-            growth = growth.saturating_sub(earned(later));
-            let is_kept = !later.status().is_cancelled() && later.refunded_minor() < later.payable().minor;
-            let Some(bill) = later.bill().filter(|_| is_kept) else { continue };
-            let is_used = |code: &String| bill.lines.iter().any(|line| line.price_list.as_ref() == Some(code));
-            let lists = rules.price_lists.values().filter(|list| is_used(&list.code));
-            let promotions = bill.promotions.iter().filter_map(|applied| rules.promotions.get(&applied.id));
-            let mut needed =
-                lists.map(|list| &list.customer_levels).chain(promotions.map(|rule| &rule.customer_levels));
-            let has = |codes: &[String], growth: u64| {
-                levels.level_of(assigned.as_deref(), growth).is_some_and(|level| codes.contains(&level))
-            };
-            if needed.any(|codes| has(codes, growth) && !has(codes, growth.saturating_sub(lost))) {
-                return Ok(true);
-            }
+    /// Whether a case takes away growth points on which the prices of a later order may rest. That order
+    /// counts in any status, because a late payment revives an expired one.
+    fn may_lose_used_level(&self, case: &Aftersale, orders: &[Arc<Order>], rules: &RuleSet) -> Result<bool> {
+        let lowers_growth =
+            case.amount.minor > 0 && orders.iter().any(|order| order.status().is_shipped() && order.growth() > 0);
+        let Some(first) = orders.last().filter(|_| lowers_growth) else { return Ok(false) };
+        let lists = rules.price_lists.values().filter(|list| !list.customer_levels.is_empty());
+        let lists: BTreeSet<&String> = lists.map(|list| &list.code).collect();
+        let promotions = rules.promotions.iter().filter(|(_, rule)| !rule.customer_levels.is_empty());
+        let promotions: BTreeSet<Uid> = promotions.map(|(id, _)| *id).collect();
+        if lists.is_empty() && promotions.is_empty() {
+            return Ok(false);
         }
-        Ok(false)
+        let uses_level = |bill: &Bill| {
+            bill.lines.iter().filter_map(|line| line.price_list.as_ref()).any(|code| lists.contains(code))
+                || bill.promotions.iter().any(|applied| promotions.contains(&applied.id))
+        };
+        let recent = self.recent_orders(first.account)?.items;
+        let later = recent.iter().position(|order| order.id == first.id);
+        Ok(later.is_none_or(|count| recent[..count].iter().any(|order| order.bill().is_some_and(uses_level))))
     }
 
     /// Returns the SKUs of a purchase and their replacements, or nothing if no SKU was exchanged for another.
@@ -115,10 +101,8 @@ impl ReadView {
     ) -> Result<BTreeMap<SkuId, Article>> {
         let mut skus = BTreeSet::new();
         for kept in units {
-            let UnitsFate::Kept(sku) = kept.fate else { continue };
-            if sku != bill.lines[kept.line_id as usize - 1].sku {
-                skus.insert(sku);
-            }
+            let UnitsFate::Kept(possible) = kept.fate else { continue };
+            skus.extend(possible.into_iter().filter(|sku| *sku != bill.lines[kept.line_id as usize - 1].sku));
         }
         if !skus.is_empty() {
             skus.extend(bill.lines.iter().map(|line| line.sku).chain(case.lines.iter().map(|line| line.sku_id)));

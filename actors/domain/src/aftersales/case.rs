@@ -66,7 +66,7 @@ pub enum CaseFlag {
     LostGoods,
     /// The buyer has already received money for one of the lines, without returning goods.
     Compensated,
-    /// The units that the buyer keeps would not have earned a discount of the order.
+    /// The units that the buyer keeps may not have earned a discount of the order.
     ThresholdLost,
     /// A payment for the goods was disputed, or refunded at its provider.
     PaymentReversed,
@@ -78,7 +78,7 @@ pub enum CaseFlag {
     ManyUnshipped,
     /// The shipping fee would have been higher for the SKUs of an exchange.
     HigherShipping,
-    /// The refund takes away a level whose prices a later order has used.
+    /// The refund lowers the growth points, and a later order has the prices of a level.
     LevelLost,
 }
 

@@ -1,4 +1,4 @@
-//! Whether an exchange gives the buyer a SKU on better terms than an order for it would have had.
+//! Whether an exchange may give the buyer a SKU on better terms than an order for it would have had.
 //!
 //! Like those of `thresholds`, the results come from the present rules and change no amount.
 
@@ -10,20 +10,21 @@ use super::{
     payback::first_line,
 };
 use crate::{
-    id::{PrefixedId, SkuId},
+    id::SkuId,
     order::Order,
-    pricing::{Article, Bill, BillLine, FlashSale, LineDiscount, PlacedGoods, PromotionType, RuleSet, RuleStatus},
+    pricing::{Article, Bill, PlacedGoods, Promotion, PromotionType, RuleSet},
 };
 
 impl Aftersale {
-    /// Whether a new SKU would not have got a discount or a special price of the purchased one.
+    /// Whether a new SKU takes over a benefit of the purchased one that it may not have got itself.
     pub fn moves_discount(&self, orders: &[Arc<Order>], articles: &BTreeMap<SkuId, Article>, rules: &RuleSet) -> bool {
-        let Some((first, bill)) = orders.last().and_then(|order| Some((order, order.bill()?))) else { return false };
+        let Some(bill) = orders.last().and_then(|first| first.bill()) else { return false };
         self.lines.iter().any(|line| {
-            let sold = &bill.lines[first_line(orders, line.line_id) as usize - 1];
-            let new = line.exchange.as_ref().map(|new| new.sku_id).filter(|new| ![line.sku_id, sold.sku].contains(new));
-            let pair = articles.get(&sold.sku).zip(new.and_then(|new| articles.get(&new)));
-            pair.is_some_and(|pair| lacks_discount(bill, sold, pair, rules, first.id.uid().time_ms()))
+            let line_id = first_line(orders, line.line_id);
+            let sold = bill.lines[line_id as usize - 1].sku;
+            let new = line.exchange.as_ref().map(|new| new.sku_id).filter(|new| ![line.sku_id, sold].contains(new));
+            let pair = articles.get(&sold).zip(new.and_then(|new| articles.get(&new)));
+            pair.is_some_and(|pair| !are_treated_alike(bill, line_id, pair, rules))
         })
     }
 
@@ -46,8 +47,8 @@ impl Aftersale {
         for (line, line_id) in bill.lines.iter().zip(1_u32..).filter(|(line, _)| !line.gift) {
             let mut rest = line.quantity;
             for kept in units.iter().filter(|kept| kept.line_id == line_id) {
-                let UnitsFate::Kept(sku) = kept.fate else { continue };
-                // An exchange for lighter units does not count, because the buyer may withdraw it.
+                let UnitsFate::Kept([held, new]) = kept.fate else { continue };
+                let sku = if weight_g(new) > weight_g(held) { new } else { held };
                 if weight_g(sku) > weight_g(line.sku) {
                     rest = rest.saturating_sub(kept.quantity);
                     exchanged.extend(goods_of(sku, kept.quantity));
@@ -63,39 +64,37 @@ impl Aftersale {
     }
 }
 
-fn lacks_discount(
-    bill: &Bill,
-    line: &BillLine,
-    (old, new): (&Article, &Article),
-    rules: &RuleSet,
-    placed_ms: i64,
-) -> bool {
-    let surcharge_minor = (new.own_price.minor - line.list_price_minor).max(0);
-    let exceeds = |price: Option<i64>, old_minor: i64| price.is_none_or(|minor| minor > old_minor + surcharge_minor);
-    let list = rules.price_lists.values().find(|list| Some(&list.code) == line.price_list.as_ref());
-    let lacks_list_price = list.is_some_and(|list| {
-        let reached = list.prices.iter().filter(|price| price.sku_id == new.sku && price.min_quantity <= line.quantity);
-        exceeds(reached.map(|price| price.price_minor).min(), line.unit_price_minor)
-    });
-    let was_on_sale = |sale: &FlashSale| {
-        (sale.sku_id, sale.status) == (new.sku, RuleStatus::Active)
-            && sale.starts_at.is_none_or(|start| start.ms() <= placed_ms)
-            && sale.ends_at.is_none_or(|end| placed_ms < end.ms())
+/// Whether every rule that has priced or counted a line plainly gives the same to another SKU, in any
+/// quantity. A rule that is not listed here as harmless needs a person.
+fn are_treated_alike(bill: &Bill, line_id: u32, (old, new): (&Article, &Article), rules: &RuleSet) -> bool {
+    let line = &bill.lines[line_id as usize - 1];
+    // An exchange settles the difference of the own prices, which says nothing about special prices.
+    let cost_the_same = old.own_price == new.own_price;
+    let has_unit_price = |code: &String, sku: SkuId| {
+        let mut prices = rules.price_lists.values().filter(|list| list.code == *code).flat_map(|list| &list.prices);
+        prices.any(|price| (price.sku_id, price.min_quantity, price.price_minor) == (sku, 1, line.unit_price_minor))
     };
-    let is_lacking = |discount: &LineDiscount| {
-        let applied = &bill.promotions[discount.promotion as usize];
-        let old_minor = line.unit_price_minor - discount.amount_minor / i64::from(line.quantity.max(1));
-        if applied.is_flash_sale {
-            // Each size has a flash sale of its own.
-            let sales = rules.flash_sales.values().filter(|sale| was_on_sale(sale));
-            return exceeds(sales.map(|sale| sale.price_minor).min(), old_minor);
+    let is_alike = |rule: &Promotion| match rule.kind {
+        // Each SKU has a limit of its own.
+        PromotionType::Presale => false,
+        PromotionType::MemberPrice => {
+            let price_minor = rule.member_price_minor(old.sku);
+            cost_the_same && price_minor.is_some() && price_minor == rule.member_price_minor(new.sku)
         }
-        let Some(rule) = rules.promotions.get(&applied.id) else { return false };
-        if rule.kind == PromotionType::MemberPrice {
-            return exceeds(rule.member_price_minor(new.sku), old_minor);
+        PromotionType::Percent
+        | PromotionType::Fixed
+        | PromotionType::BuyXGetY
+        | PromotionType::ThresholdOff
+        | PromotionType::Gift
+        | PromotionType::FreeShipping => {
+            rule.scopes().any(|(_, scope)| rule.has_in_scope(scope, old))
+                && rule.scopes().all(|(_, scope)| rule.has_in_scope(scope, old) == rule.has_in_scope(scope, new))
         }
-        let mut scopes = [&rule.scope].into_iter().chain(&rule.get_scope);
-        scopes.any(|scope| rule.has_in_scope(scope, old) && !rule.has_in_scope(scope, new))
     };
-    lacks_list_price || line.discounts.iter().any(is_lacking)
+    let is_listed_alike =
+        |code: &String| cost_the_same && has_unit_price(code, old.sku) && has_unit_price(code, new.sku);
+    let mut applied = bill.promotions.iter().filter(|applied| applied.line_ids.contains(&line_id));
+    // A flash sale is not among the promotions, and its quota is for one SKU.
+    line.price_list.as_ref().is_none_or(is_listed_alike)
+        && applied.all(|applied| rules.promotions.get(&applied.id).is_some_and(|rule| is_alike(rule)))
 }

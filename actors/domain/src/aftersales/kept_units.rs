@@ -1,4 +1,4 @@
-//! The units that a buyer has of a purchase once all its cases are granted.
+//! The units that a buyer has of a purchase after all its cases.
 //!
 //! The result is the same however the buyer divides a request into cases, and in whatever order they
 //! are settled.
@@ -16,8 +16,9 @@ use crate::{
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnitsFate {
-    /// The buyer has them as this SKU, which may be a replacement.
-    Kept(SkuId),
+    /// The buyer has them as one of these SKUs. The two differ while another exchange is open, which
+    /// may be granted or withdrawn, so each check takes the one that is worse for the shop.
+    Kept([SkuId; 2]),
     /// The buyer has them, and more than half of their money back.
     Compensated,
     /// Another open case refunds or compensates them, unless it is withdrawn or rejected.
@@ -37,7 +38,7 @@ impl KeptUnits {
     /// those that the case `own` refunds. `cases` has the case of each hold of that order.
     pub fn of(orders: &[Arc<Order>], cases: &[(Uid, Aftersale)], own: Uid) -> Vec<Self> {
         let order = &orders[0];
-        let sku_of = |line_id: u32| order.lines[line_id as usize - 1].sku;
+        let unchanged = |line_id: u32| UnitsFate::Kept([order.lines[line_id as usize - 1].sku; 2]);
         let mut free: Vec<u32> = order.line_progress().iter().map(|line| line.free(true) + line.free(false)).collect();
         let (holds, mut kept) = (order.cases(), Vec::new());
         for (id, case) in cases {
@@ -45,11 +46,12 @@ impl KeptUnits {
             for line in &case.lines {
                 let mut quantity = line.quantity;
                 let fate = match &line.exchange {
-                    Some(exchange) if is_open => UnitsFate::Kept(exchange.sku_id),
+                    Some(exchange) if is_open && *id == own => UnitsFate::Kept([exchange.sku_id; 2]),
+                    Some(exchange) if is_open => UnitsFate::Kept([line.sku_id, exchange.sku_id]),
                     None if is_open && case.refunds_units() && *id == own => continue,
                     None if is_open && case.is_large_compensation() && *id == own => UnitsFate::Compensated,
                     None if is_open && (case.refunds_units() || case.is_large_compensation()) => UnitsFate::Pending,
-                    None if is_open => UnitsFate::Kept(line.sku_id),
+                    None if is_open => UnitsFate::Kept([line.sku_id; 2]),
                     None if case.is_large_compensation() && !case.refunds.is_empty() => {
                         // After a compensation, the order counts the units as free again.
                         let free = &mut free[line.line_id as usize - 1];
@@ -62,7 +64,7 @@ impl KeptUnits {
                 kept.push((line.line_id, quantity, fate));
             }
         }
-        kept.extend((1..).zip(free).map(|(line_id, quantity)| (line_id, quantity, UnitsFate::Kept(sku_of(line_id)))));
+        kept.extend((1..).zip(free).map(|(line_id, quantity)| (line_id, quantity, unchanged(line_id))));
         let kept = kept.into_iter().filter(|(_, quantity, _)| *quantity > 0);
         kept.map(|(line_id, quantity, fate)| Self { line_id: first_line(orders, line_id), quantity, fate }).collect()
     }

@@ -51,9 +51,9 @@ impl Aftersale {
         let goods = KeptGoods { order, bill, units, articles };
         let is_cheaper = self.lines.iter().any(|line| {
             let line_id = first_line(orders, line.line_id);
-            line.exchange
-                .as_ref()
-                .is_some_and(|new| new.sku_id != line.sku_id && goods.lower_price_minor(line_id, new.sku_id).is_some())
+            line.exchange.as_ref().is_some_and(|new| {
+                new.sku_id != line.sku_id && goods.lower_price_minor(line_id, [new.sku_id; 2]).is_some()
+            })
         });
         // A refund of units withholds the price of gifts and free units, but knows only refunded units.
         let misses_gifts = units.iter().any(|units| units.fate != UnitsFate::Pending && !goods.is_unchanged(units));
@@ -81,16 +81,16 @@ impl KeptGoods<'_> {
         line_ids.iter().flat_map(|id| self.of_line(*id)).any(|units| units.fate != UnitsFate::Compensated)
     }
 
-    /// Returns the price of a SKU that replaces units of a line, if it is lower than theirs.
-    fn lower_price_minor(&self, line_id: u32, sku: SkuId) -> Option<i64> {
+    /// Returns the lowest price of the SKUs that may replace units of a line, if it is lower than theirs.
+    fn lower_price_minor(&self, line_id: u32, skus: [SkuId; 2]) -> Option<i64> {
         let line = &self.bill.lines[line_id as usize - 1];
         let price = |sku: SkuId| self.articles.get(&sku).map(|article| article.own_price);
-        let new = price(sku).filter(|new| Some(*new) != price(line.sku))?;
-        (new.minor < line.list_price_minor).then_some(new.minor)
+        let others = skus.into_iter().filter_map(price).filter(|new| Some(*new) != price(line.sku));
+        others.map(|new| new.minor).min().filter(|minor| *minor < line.list_price_minor)
     }
 
     fn is_unchanged(&self, units: &KeptUnits) -> bool {
-        matches!(units.fate, UnitsFate::Kept(sku) if self.lower_price_minor(units.line_id, sku).is_none())
+        matches!(units.fate, UnitsFate::Kept(skus) if self.lower_price_minor(units.line_id, skus).is_none())
     }
 
     fn unrefunded(&self, line_id: u32) -> u32 {
@@ -185,8 +185,8 @@ impl KeptGoods<'_> {
             kept.units += i64::from(self.unchanged(line_id));
             kept.minor += share_of_units(minor, self.unchanged(line_id), line.quantity);
             for &KeptUnits { quantity, fate, .. } in self.of_line(line_id) {
-                let UnitsFate::Kept(sku) = fate else { continue };
-                let Some(new) = self.lower_price_minor(line_id, sku) else { continue };
+                let UnitsFate::Kept(skus) = fate else { continue };
+                let Some(new) = self.lower_price_minor(line_id, skus) else { continue };
                 let old_minor = share_of_units(minor, quantity, line.quantity);
                 kept.units += if new < unit_min_minor { 0 } else { i64::from(quantity) };
                 kept.minor += round(old_minor, new, line.list_price_minor, Rounding::HalfEven);

@@ -28,8 +28,8 @@ export default {
   '{amount} is due. Check the amount that has arrived.': '应收 {amount}，请核对实收金额。',
   'Shipping or tax differ there. Keep the price, use “Edit order” before payment, or place a new order.':
     '该地址的运费或税费不同。请选择保持原价，或在付款前使用“修改订单”，或重新下单。',
-  'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.':
-    '计入本单的全部售后申请后，买家保留的商品未达到优惠、阶梯价或包邮的门槛。',
+  'After all requests for this order, the kept items may not have earned its discount, special price or free shipping.':
+    '计入本单的全部售后申请后，买家保留的商品可能不符合优惠、特价或包邮的条件。',
   'If this is an unpaid parcel that was not delivered, its items are no longer charged.':
     '如果这是未付款且未签收的包裹，其中的商品将不再计费。',
   'This refund includes the deposit. To keep it, reject the request and cancel the order.':

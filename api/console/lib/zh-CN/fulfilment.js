@@ -191,8 +191,8 @@ export default {
     '该买家已取消或未发货的订单过多，更早的订单未经检查。',
   'The shipping fee would have been higher for the new items. The exchange does not charge it.':
     '按换货后的商品计算，运费会更高。换货不会补收这部分运费。',
-  'Without this money, the buyer would not have had the level whose prices a later order has used.':
-    '扣除这笔退款后，买家达不到之后的订单已享受其价格的会员等级。',
+  'This refund lowers the buyer’s growth points, and a later order may owe its prices to them.':
+    '这笔退款会扣减买家的成长值，而之后的订单可能凭这些成长值享受了会员等级价格。',
   'Many of this buyer’s recent orders have cases.': '该买家近期订单的售后比例偏高。',
   'Earlier refunds of the order count too. Larger sums need somebody who may give refunds.':
     '包含该订单此前的退款。超过此金额需由有退款权限的人员批准。',

@@ -47,10 +47,10 @@ const flagTexts = () => ({
   MANY_UNSHIPPED: t('This buyer has so many cancelled or unshipped orders that the earlier ones were not checked.'),
   DEPOSIT_RETURNED: t('This refund includes the deposit. To keep it, reject the request and cancel the order.'),
   THRESHOLD_LOST: t(
-    'After all requests for this order, the kept items would not have earned its discount, quantity price or free shipping.',
+    'After all requests for this order, the kept items may not have earned its discount, special price or free shipping.',
   ),
   HIGHER_SHIPPING: t('The shipping fee would have been higher for the new items. The exchange does not charge it.'),
-  LEVEL_LOST: t('Without this money, the buyer would not have had the level whose prices a later order has used.'),
+  LEVEL_LOST: t('This refund lowers the buyer’s growth points, and a later order may owe its prices to them.'),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });
 

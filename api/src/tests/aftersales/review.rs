@@ -154,7 +154,7 @@ async fn an_exchange_for_a_cheaper_item_is_flagged_if_it_loses_an_offer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_exchange_of_the_item_that_earned_a_free_one_is_flagged_unless_another_earns_it() {
+async fn an_exchange_of_the_item_that_earned_a_free_one_is_flagged_even_if_another_earns_it() {
     let bench = Bench::start().await;
     let (pot, cup) = (bench.sku("POT", 10_000, 9).await, bench.sku("CUP", 4_000, 9).await);
     let (pin, buyer) = (bench.sku("PIN", 100, 9).await, bench.account(100_000).await);
@@ -163,30 +163,61 @@ async fn an_exchange_of_the_item_that_earned_a_free_one_is_flagged_unless_anothe
         "scope": {"sku_ids": [pot]}, "get_scope": {"sku_ids": [cup]},
     });
     bench.write(post("/api/v2/promotions", offer)).await.expect(201);
-    for (pots, cups, flags) in [(1, 2, json!(["THRESHOLD_LOST"])), (2, 1, json!([]))] {
+    for (pots, cups) in [(1, 2), (2, 1)] {
         let order_no = text(&bench.place(&buyer, &[(&pot, pots), (&cup, cups)]).await.expect(201)["order_no"]);
         let bought = Bought { bench: &bench, sku: pot.clone(), buyer: buyer.clone(), order_no };
         bought.pay().await;
         bought.ship().await;
-        assert_eq!(bought.open("EXCHANGE", exchange_for(&pin, 1)).await.read().await["flags"], flags);
+        assert_eq!(
+            bought.open("EXCHANGE", exchange_for(&pin, 1)).await.read().await["flags"],
+            json!(["THRESHOLD_LOST"])
+        );
+    }
+}
+
+/// Returns an order that has earned the level GOLD, which has a discount.
+async fn earn_gold(bench: &Bench, off_bps: u32) -> Bought<'_> {
+    let level = |code: &str, min_growth: u32| json!({"code": code, "name": code, "min_growth": min_growth});
+    configure(bench, "levels", json!({"levels": [level("GOLD", 15), level("PLATINUM", 30)]})).await;
+    let offer = json!({"code": "GOLD", "type": "PERCENT", "off_bps": off_bps, "customer_levels": ["GOLD"]});
+    bench.write(post("/api/v2/promotions", offer)).await.expect(201);
+    Bought::shipped(bench).await
+}
+
+async fn order_again<'a>(first: &Bought<'a>) -> Bought<'a> {
+    let order_no = text(&first.bench.place(&first.buyer, &[(&first.sku, 4)]).await.expect(201)["order_no"]);
+    Bought { order_no, ..first.clone() }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_that_lowers_growth_is_flagged_once_a_later_order_has_used_a_level() {
+    for later_is in ["shipped", "cancelled", "free"] {
+        let bench = Bench::start().await;
+        configure(&bench, "trade", json!({"allow_free_orders": true})).await;
+        let first = earn_gold(&bench, if later_is == "free" { 10_000 } else { 1_000 }).await;
+        let case = first.open("RETURN_REFUND", json!({})).await;
+        assert_eq!(case.read().await["flags"], json!([]));
+        let later = order_again(&first).await;
+        if later_is == "shipped" {
+            later.pay().await;
+            later.ship().await;
+            assert_eq!(later.open("RETURN_REFUND", json!({})).await.read().await["flags"], json!([]));
+        } else if later_is == "cancelled" {
+            later.step("cancel", json!({})).await.expect(200);
+        }
+        assert_eq!(case.read().await["flags"], json!(["LEVEL_LOST"]), "{later_is}");
+        assert_eq!(first.open("EXCHANGE", json!({})).await.read().await["flags"], json!([]), "{later_is}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refund_that_loses_a_level_is_flagged_once_a_later_order_has_used_it() {
+async fn a_surcharge_that_earns_a_higher_level_hides_no_lost_one() {
     let bench = Bench::start().await;
-    configure(&bench, "levels", json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 15}]})).await;
-    let offer = json!({"code": "GOLD", "type": "PERCENT", "off_bps": 1_000, "customer_levels": ["GOLD"]});
-    bench.write(post("/api/v2/promotions", offer)).await.expect(201);
-    let first = Bought::shipped(&bench).await;
-    let (large, small) = (first.open("RETURN_REFUND", json!({})).await, json!({"amount": money(500)}));
-    assert_eq!(large.read().await["flags"], json!([]));
-
-    // The later order's own points would be enough for the level.
-    let order_no = text(&bench.place(&first.buyer, &[(&first.sku, 4)]).await.expect(201)["order_no"]);
-    let later = Bought { order_no, ..first.clone() };
-    later.pay().await;
-    later.ship().await;
-    assert_eq!(large.read().await["flags"], json!(["LEVEL_LOST"]));
-    assert_eq!(first.open("CLAIM", small).await.read().await["flags"], json!([]));
+    let first = earn_gold(&bench, 1_000).await;
+    let exchange = first.open("EXCHANGE", exchange_for(&bench.sku("DEAR", 3_000, 9).await, 1)).await;
+    let replacement = first.replacement(&exchange.walk("approve receive inspect").await);
+    order_again(&first).await;
+    replacement.pay().await;
+    exchange.walk("ship-replacement").await;
+    assert_eq!(replacement.open("RETURN_REFUND", json!({})).await.read().await["flags"], json!(["LEVEL_LOST"]));
 }

@@ -20,6 +20,20 @@ async fn discounted_sku(bench: &Bench) -> String {
     bench.sku("HAT", 1_000, 99).await
 }
 
+/// Returns a paid order whose shipping fee comes from a new template.
+async fn by_post<'a>(bench: &'a Bench, template: Value, lines: &[(&str, u64)]) -> Bought<'a> {
+    let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
+    let method = json!({"code": "POST", "template_id": template["id"]});
+    let method = bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
+    let buyer = bench.account(100_000).await;
+    let delivery = json!({"address": {"country": "CN"}, "shipping_method_id": method["id"]});
+    let request = merge([order(&buyer, lines), delivery]);
+    let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+    let bought = Bought { bench, sku: lines[0].0.to_owned(), buyer, order_no };
+    bought.pay().await;
+    bought
+}
+
 async fn is_flagged(case: &Case<'_>) -> bool {
     case.read().await["flags"].as_array().unwrap().contains(&json!("THRESHOLD_LOST"))
 }
@@ -134,15 +148,7 @@ async fn free_shipping_and_gifts_are_lost_behind_a_sale_or_with_the_only_item_th
             .expect(201);
         let zone = json!({"regions": ["*"], "first": 9, "first_fee_minor": 500, "free_over_minor": 7_000});
         let template = json!({"code": "FLAT", "by": "QUANTITY", "zones": [zone]});
-        let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
-        let method = json!({"code": "POST", "template_id": template["id"]});
-        let method = bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
-        let buyer = bench.account(100_000).await;
-        let delivery = json!({"address": {"country": "CN"}, "shipping_method_id": method["id"]});
-        let request = merge([order(&buyer, &[(hat.as_str(), 1), (cap.as_str(), 1)][..lines]), delivery]);
-        let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
-        let bought = Bought { bench: &bench, sku: hat, buyer, order_no };
-        bought.pay().await;
+        let bought = by_post(&bench, template, &[(hat.as_str(), 1), (cap.as_str(), 1)][..lines]).await;
         assert!(is_flagged(&bought.open("REFUND_ONLY", json!({})).await).await, "{offer}");
     }
 }
@@ -170,8 +176,8 @@ async fn a_claim_that_can_be_withdrawn_hides_no_lost_threshold() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_exchange_is_flagged_if_the_new_sku_would_not_have_got_the_price() {
-    for offer in ["PERCENT", "MEMBER_PRICE", "flash sale", "price list"] {
+async fn an_exchange_is_flagged_unless_both_skus_have_the_price_without_a_limit() {
+    for offer in ["PERCENT", "MEMBER_PRICE", "flash sale", "price list", "quantity price"] {
         let bench = Bench::start().await;
         let (small, large) = (bench.sku("S", 1_000, 99).await, bench.sku("L", 1_000, 99).await);
         let regular = bench.sku("REGULAR", 1_000, 99).await;
@@ -193,17 +199,55 @@ async fn an_exchange_is_flagged_if_the_new_sku_would_not_have_got_the_price() {
             }
             _ => {
                 let list = create("price-lists", json!({"code": "SALE", "name": "Sale", "currency": "CNY"})).await;
-                let prices = prices.map(|price| merge([json!({"min_quantity": 1}), price]));
+                let min_quantity = if offer == "quantity price" { 4 } else { 1 };
+                let prices = prices.map(|price| merge([json!({"min_quantity": min_quantity}), price]));
                 let path = format!("/api/v2/price-lists/{}/prices", text(&list["id"]));
                 let request = ask(Method::PUT, &path).json(&json!({"prices": prices}));
                 bench.write(request.header("if-match", "*")).await.expect(200);
             }
         }
         let bought = four_of(&bench, &small).await;
-        for (sku, expected) in [(&regular, true), (&large, false), (&small, false)] {
+        let has_limit = matches!(offer, "flash sale" | "quantity price");
+        for (sku, expected) in [(&regular, true), (&large, has_limit), (&small, false)] {
             assert_eq!(is_flagged(&bought.open("EXCHANGE", exchange_for(sku)).await).await, expected, "{offer}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_exchange_of_the_item_that_earned_a_benefit_is_flagged_if_it_leaves_the_scope() {
+    for offer in ["BUY_X_GET_Y", "GIFT", "FREE_SHIPPING"] {
+        let bench = Bench::start().await;
+        let (small, large) = (bench.sku("S", 1_000, 9).await, bench.sku("L", 1_000, 9).await);
+        let (regular, cup) = (bench.sku("REGULAR", 1_000, 9).await, bench.sku("CUP", 900, 9).await);
+        let terms = match offer {
+            "BUY_X_GET_Y" => json!({
+                "buy_quantity": 1, "get_quantity": 1, "allocation": "GET_LINES", "get_scope": {"sku_ids": [cup]},
+            }),
+            "GIFT" => json!({"gifts": items(&[(&bench.sku("MUG", 600, 9).await, 1)])}),
+            _ => json!({}),
+        };
+        let rule = json!({"code": "OFFER", "type": offer, "scope": {"sku_ids": [small, large]}});
+        bench.write(post("/api/v2/promotions", merge([rule, terms]))).await.expect(201);
+        let zone = json!({"regions": ["*"], "first": 9, "first_fee_minor": 500});
+        let template = json!({"code": "FLAT", "by": "QUANTITY", "zones": [zone]});
+        let bought = by_post(&bench, template, &[(small.as_str(), 2), (cup.as_str(), 2)]).await;
+        bought.ship().await;
+        for (sku, expected) in [(&large, false), (&regular, true)] {
+            assert_eq!(is_flagged(&bought.open("EXCHANGE", exchange_for(sku)).await).await, expected, "{offer}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_open_exchange_for_a_dearer_item_hides_no_lost_threshold() {
+    let bench = Bench::start().await;
+    let (hat, pin) = (discounted_sku(&bench).await, bench.sku("PIN", 100, 99).await);
+    let bought = four_of(&bench, &hat).await;
+    let cheaper = bought.open("EXCHANGE", exchange_for(&pin)).await;
+    let replacement = bought.replacement(&cheaper.walk("approve receive inspect ship-replacement").await);
+    assert!(!is_flagged(&replacement.open("EXCHANGE", exchange_for(&hat)).await).await);
+    assert!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -220,15 +264,7 @@ async fn exchanges_that_would_have_raised_the_shipping_fee_are_flagged() {
             "free_over_minor": free_over,
         });
         let template = json!({"code": "KILO", "by": "WEIGHT", "zones": [zone]});
-        let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
-        let method = json!({"code": "POST", "template_id": template["id"]});
-        let method = bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
-        let buyer = bench.account(100_000).await;
-        let delivery = json!({"address": {"country": "CN"}, "shipping_method_id": method["id"]});
-        let request = merge([order(&buyer, &[(light.as_str(), 2)]), delivery]);
-        let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
-        let bought = Bought { bench: &bench, sku: light, buyer, order_no };
-        bought.pay().await;
+        let bought = by_post(&bench, template, &[(light.as_str(), 2)]).await;
         bought.ship().await;
         for flags in [json!([]), flags] {
             assert_eq!(bought.open("EXCHANGE", exchange_for(&heavy)).await.read().await["flags"], flags);
