@@ -13,13 +13,13 @@
 //!
 //! These rows are part of the digest: a change of what is listed needs a new feature level.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use agora_domain::{
     AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
     aftersales::Aftersale,
     buyers::{Cart, Customer},
-    catalogue::{Category, ImportPart, Product, ProductVariant},
+    catalogue::{Category, ImportPart, Product},
     document::DocumentBody,
     people::Actor,
     pricing::{Coupon, CouponStatus},
@@ -40,7 +40,7 @@ pub enum AuditSubject {
     Orders,
     /// The transaction has postings.
     Ledger,
-    /// A SKU was created or got another price, or a change has the effect of a new price.
+    /// Any of the terms of a SKU, or a change that may have the effect of a new price.
     Prices,
     /// Any of the terms of a SKU.
     Skus,
@@ -222,27 +222,28 @@ fn spends_held_coupon(rows: &dyn Rows, tables: &mut Tables, transaction: &Transa
     Ok(false)
 }
 
-/// Whether a new content changes what somebody pays for the same goods. Discounts depend on a
-/// product's categories, on those above them and on a customer's level, tax on the class and shipping
-/// on the weight. A variant with other options sells other goods at its price, and a SKU that joins or
-/// leaves a product gains or loses all of these.
+/// Returns a product without its texts and pictures. Any other field may change what a buyer gets for
+/// a price.
+fn without_presentation(mut product: Product) -> Product {
+    for text in [&mut product.title, &mut product.slug, &mut product.description] {
+        text.clear();
+    }
+    product.tags.clear();
+    product.attributes.clear();
+    product.media.clear();
+    for variant in &mut product.variants {
+        variant.picture = None;
+    }
+    product
+}
+
+/// Whether a new content may change what somebody pays for the same goods. Discounts also depend on
+/// the categories above a product's own, and on a customer's level.
 fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
     let after = if let DocumentEvent::Written { body, .. } = event { Some(&**body) } else { None };
-    let product = |body: Option<&str>| body.and_then(|body| Product::parse(body).ok());
-    let skus = |product: Option<&Product>| -> BTreeSet<_> {
-        product.into_iter().flat_map(|product| &product.variants).map(|variant| variant.sku_id).collect()
-    };
-    let is_repriced = |(old, new): (Product, Product)| {
-        let differs = |was: &ProductVariant| {
-            new.variants
-                .iter()
-                .any(|is| is.sku_id == was.sku_id && (is.options != was.options || is.weight_g != was.weight_g))
-        };
-        old.category_ids != new.category_ids || old.tax_class != new.tax_class || old.variants.iter().any(differs)
-    };
     if event.kind() == Product::KIND.number {
-        let (old, new) = (product(before), product(after));
-        return skus(old.as_ref()) != skus(new.as_ref()) || old.zip(new).is_some_and(is_repriced);
+        let terms = |body: &str| Product::parse(body).ok().map(without_presentation);
+        return before.and_then(terms) != after.and_then(terms);
     }
     let parent = |body: &str| Category::parse(body).ok().and_then(|category| category.parent_id);
     let level = |body: &str| Customer::parse(body).ok().and_then(|customer| customer.level);
@@ -268,10 +269,9 @@ fn classify(
             subjects.extend((is_reduced || ends_unpaid).then_some(AuditSubject::Losses));
             None
         }
-        Change::Sku(id, SkuEvent::Created { terms, .. } | SkuEvent::Changed { terms }) => {
+        Change::Sku(id, SkuEvent::Created { .. } | SkuEvent::Changed { .. }) => {
             let before = tables.skus.get(rows, id.0.0)?.map(|sku| Arc::clone(&sku.terms));
-            subjects.push(AuditSubject::Skus);
-            subjects.extend(before.as_ref().is_none_or(|old| old.price != terms.price).then_some(AuditSubject::Prices));
+            subjects.extend([AuditSubject::Skus, AuditSubject::Prices]);
             Some((id.0, before.map_or(Before::Nothing, Before::Terms)))
         }
         Change::Sku(id, event) => match event.movement().and_then(|movement| movement.holder) {

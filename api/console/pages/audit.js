@@ -79,7 +79,8 @@ function amountsOf(changes) {
     const key = `${kind} ${amount.currency}`;
     // Each step of an order repeats what is due.
     const earlier = kind === 'UNPAID' ? 0 : (sums.get(key)?.amount.amount ?? 0);
-    sums.set(key, { kind, amount: { ...amount, amount: earlier + amount.amount } });
+    const total = kind === 'USUAL_PRICE' ? Math.max(earlier, amount.amount) : earlier + amount.amount;
+    sums.set(key, { kind, amount: { ...amount, amount: total } });
   }
   return [...sums.values()].map(({ kind, amount }) => [amountNames()[kind], money(amount)]);
 }
@@ -112,9 +113,9 @@ const headline = ({ changes }) =>
   HEADLINES.map(kind => changes.find(change => change.aggregate === kind)).find(Boolean) ?? changes[0];
 
 /** @param {Change} change */
-function eventName({ type, aggregate, amounts, data }) {
+function eventName({ type, amounts, data }) {
   // The types of movements do not tell a loss from a correction.
-  if (amounts && (aggregate === 'sku' || ['PAID_BACK', 'REDIRECTED'].includes(amounts[0].kind)))
+  if (amounts && (type.startsWith('inventory.') || ['PAID_BACK', 'REDIRECTED'].includes(amounts[0].kind)))
     return amountNames()[amounts[0].kind];
   if (/** @type {{ movement?: string }} */ (data)?.movement === 'REPAIRED') return t('Damaged goods restored');
   // Signing out and the expiry of a sign-in are the same event.

@@ -566,7 +566,10 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
     let customer = format!("/api/v2/customers/{}", register(&bench).await.0);
     for (path, change, is_listed) in [
         (&product, json!({"description": "Round"}), false),
+        (&product, json!({"tags": ["new"], "attributes": {"Origin": "Yixing"}}), false),
         (&product, json!({"category_ids": [category]}), true),
+        (&product, json!({"category_ids": [category]}), false),
+        (&product, json!({"options": ["Volume"]}), true),
         (&product, json!({"variants": swapped}), true),
         (&product, json!({"variants": lighter}), true),
         (&product, json!({"tax_class": "reduced"}), true),
@@ -595,7 +598,7 @@ async fn a_sku_that_leaves_or_joins_a_product_is_listed_with_its_price() {
             .await
             .expect(200);
         assert_eq!(records(&bench, "topic_in=prices").await.len(), count);
-        assert_eq!(bench.latest_amounts("prices").await, [amount("REGROUPED", 900)]);
+        assert!(bench.latest_amounts("prices").await.contains(&amount("REGROUPED", 900)));
     }
 }
 
@@ -661,5 +664,54 @@ async fn an_edit_redirects_an_order_only_if_the_address_differs() {
     ] {
         bench.write(with(step(&bought, "lines:edit", edit), &manager)).await.expect(200);
         assert_eq!(bench.latest_amounts("orders").await, amounts);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sku_that_is_renamed_or_offered_again_is_listed_with_its_price_and_contents() {
+    let bench = Bench::start().await;
+    let (pack, laptop) = (bench.sku("PACK", 500, 0).await, bench.sku("LAPTOP", 9_000, 9).await);
+    let change = async |sku: &str, body: Value| {
+        let request = ask(Method::PATCH, &format!("/api/v2/skus/{sku}")).json(&body);
+        bench.write(request.header("if-match", "*")).await.expect(200);
+        assert_eq!(records(&bench, "topic_in=prices").await[0]["changes"][0]["after"], body);
+        bench.latest_amounts("prices").await
+    };
+    for body in [json!({"name": "Mouse"}), json!({"listed": false}), json!({"listed": true})] {
+        assert_eq!(change(&laptop, body).await, [amount("USUAL_PRICE", 9_000)]);
+    }
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{pack}/policy"));
+    bench.write(policy.json(&json!({"bundle": items(&[(&laptop, 2)])})).header("if-match", "*")).await.expect(200);
+    for sellable in [false, true] {
+        let amounts = change(&pack, json!({"sellable": sellable})).await;
+        assert_eq!(amounts, [amount("BUNDLE_CONTENTS", 18_000), amount("BUNDLE_PRICE", 500)]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn goods_that_enter_or_leave_a_category_show_its_promotions() {
+    let bench = Bench::start().await;
+    let create = async |path: &str, body: Value| {
+        text(&bench.write(post(&format!("/api/v2/{path}"), body)).await.expect(201)["id"])
+    };
+    let sale = create("categories", json!({"name": "Sale"})).await;
+    let tea = create("categories", json!({"name": "Tea"})).await;
+    let scope = json!({"category_ids": [sale]});
+    create(
+        "promotions",
+        json!({"code": "S", "name": "Clearance", "type": "PERCENT", "off_bps": 7_000, "scope": scope}),
+    )
+    .await;
+    let variants = json!([{"code": "POT", "price": money(100), "options": []}]);
+    let product =
+        format!("/api/v2/products/{}", create("products", json!({"title": "Pot", "variants": variants})).await);
+    let put_in = |ids: Value| ask(Method::PATCH, &product).json(&json!({"category_ids": ids})).header("if-match", "*");
+    for (request, offer) in [
+        (put_in(json!([tea])), Value::Null),
+        (post(&format!("/api/v2/categories/{tea}/move"), json!({"parent_id": sale})), json!("Clearance")),
+        (put_in(json!([])), json!("Clearance")),
+    ] {
+        bench.write(request).await.expect(200);
+        assert_eq!(records(&bench, "topic_in=prices").await[0]["changes"][0]["offers"][0]["name"], offer);
     }
 }

@@ -133,6 +133,13 @@ pub fn amounts_of(
             },
             DocumentEvent::Removed { .. } => Vec::new(),
         },
+        Change::Sku(id, SkuEvent::Changed { terms }) => match rows.content::<SkuPolicy>(id.0)? {
+            Some(policy) if !policy.bundle.is_empty() => of_bundle(rows, *id, &policy)?,
+            _ if matches!(before, EarlierState::Terms(old) if old.price == terms.price) => {
+                vec![(UsualPrice, terms.price)]
+            }
+            _ => Vec::new(),
+        },
         Change::Sku(id, change) => {
             let is_of_order = || record.events.iter().any(|one| matches!(one.event.change, Change::Order(..)));
             let moved = change.movement().and_then(|movement| match movement.kind {

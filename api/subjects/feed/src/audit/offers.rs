@@ -1,6 +1,8 @@
 //! The size of the offers that a change concerns. The fields that differ do not tell it: a batch only
 //! names its promotion, and a resumed sale only has another status.
 
+use std::collections::BTreeSet;
+
 use agora_actors::{
     ReadView,
     read::{AuditEvent, EarlierState},
@@ -16,8 +18,8 @@ use agora_api_base::{
 use agora_domain::{
     Change, Currency, DocumentEvent, Money, SkuId, Uid,
     buyers::Customer,
-    catalogue::PriceList,
-    document::DocumentBody,
+    catalogue::{Category, PriceList, Product},
+    document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::Permission,
     pricing::{CouponBatch, FlashSale, Promotion},
@@ -28,8 +30,8 @@ use serde_json::Value;
 
 use super::coupons::worth_minor;
 
-/// Maximum number of price lists, and of promotions, that are shown for a customer's level.
-const LEVEL_OFFERS_MAX: usize = 10;
+/// Maximum number of price lists, and of promotions, that are shown for a level or for categories.
+const NAMING_OFFERS_MAX: usize = 10;
 
 #[derive(Default, Serialize)]
 pub struct AuditOfferView {
@@ -81,6 +83,8 @@ pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> 
         && parse::<Customer>(earlier)?.level.as_ref() != Some(&level)
     {
         return of_level(call, rows, &level);
+    } else if let EarlierState::Content(earlier) = &one.before {
+        return of_categories(call, rows, &categories_of(*kind, earlier)?, &categories_of(*kind, body)?);
     }
     Ok(offers)
 }
@@ -95,11 +99,44 @@ fn of_level(call: &Call, rows: &ReadView, level: &str) -> ApiResult<Vec<AuditOff
     let set = rules.pricing.set();
     let is_shown = |levels: &[String], permission| call.may(permission) && levels.iter().any(|one| one == level);
     let lists = set.price_lists.values().filter(|list| is_shown(&list.customer_levels, Permission::CatalogRead));
-    let lists = lists.take(LEVEL_OFFERS_MAX).map(|list| of_price_list(rows, list));
+    let lists = lists.take(NAMING_OFFERS_MAX).map(|list| of_price_list(rows, list));
     let promotions =
         set.promotions.iter().filter(|(_, one)| is_shown(&one.customer_levels, Permission::PromotionsRead));
-    let promotions = promotions.take(LEVEL_OFFERS_MAX).map(|(id, one)| of_promotion(rows, *id, Promotion::clone(one)));
+    let promotions = promotions.take(NAMING_OFFERS_MAX).map(|(id, one)| of_promotion(rows, *id, Promotion::clone(one)));
     lists.chain(promotions).collect()
+}
+
+/// Returns the categories that a document is directly in.
+fn categories_of(kind: u16, body: &str) -> ApiResult<Vec<DocumentId<Category>>> {
+    Ok(if kind == Product::KIND.number {
+        parse::<Product>(body)?.category_ids
+    } else if kind == Category::KIND.number {
+        parse::<Category>(body)?.parent_id.into_iter().collect()
+    } else {
+        Vec::new()
+    })
+}
+
+/// Returns the present promotions that name a category which goods have entered or left.
+fn of_categories(
+    call: &Call,
+    rows: &ReadView,
+    old: &[DocumentId<Category>],
+    new: &[DocumentId<Category>],
+) -> ApiResult<Vec<AuditOfferView>> {
+    if old == new || !call.may(Permission::PromotionsRead) {
+        return Ok(Vec::new());
+    }
+    let old: BTreeSet<Uid> = rows.with_ancestors(old)?.into_iter().collect();
+    let new: BTreeSet<Uid> = rows.with_ancestors(new)?.into_iter().collect();
+    let is_concerned = |promotion: &Promotion| {
+        let scopes = [&promotion.scope].into_iter().chain(&promotion.get_scope);
+        let mut named = scopes.flat_map(|scope| scope.category_ids.iter().chain(&scope.except_category_ids));
+        named.any(|id| old.contains(&id.uid()) != new.contains(&id.uid()))
+    };
+    let rules = call.api.shop.rules()?;
+    let promotions = rules.pricing.set().promotions.iter().filter(|(_, one)| is_concerned(one));
+    promotions.take(NAMING_OFFERS_MAX).map(|(id, one)| of_promotion(rows, *id, Promotion::clone(one))).collect()
 }
 
 fn of_promotion(rows: &ReadView, id: Uid, promotion: Promotion) -> ApiResult<AuditOfferView> {
