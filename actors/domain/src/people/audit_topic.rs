@@ -13,10 +13,12 @@ pub enum AuditTopic {
     Settings,
     SignIns,
     Exports,
+    /// Also has the orders of buyers.
+    Discounts,
 }
 
 impl AuditTopic {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Money,
         Self::Prices,
         Self::Stock,
@@ -27,6 +29,7 @@ impl AuditTopic {
         Self::Settings,
         Self::SignIns,
         Self::Exports,
+        Self::Discounts,
     ];
 
     /// Returns the name that the API uses.
@@ -42,6 +45,7 @@ impl AuditTopic {
             Self::Settings => "settings",
             Self::SignIns => "sign_ins",
             Self::Exports => "exports",
+            Self::Discounts => "discounts",
         }
     }
 }

@@ -183,7 +183,10 @@ async fn the_use_of_a_coupon_that_a_guest_holds_is_listed_with_its_discount() {
     enter(&namesake, &sku, json!([issued["code"]])).await;
     namesake.check_out(as_guest()).await.expect(201);
     assert_eq!(latest_money(&bench).await["actor"], "guest");
-    assert_eq!(bench.latest_amounts("money").await, [json!({"kind": "DISCOUNTED", "amount": money(500)})]);
+    let discounted = json!([{"kind": "DISCOUNTED", "amount": money(500)}]);
+    assert_eq!(json!(bench.latest_amounts("money").await), discounted);
+    let history = bench.send(get(&format!("/api/v2/audit?object={}", text(&issued["id"])))).await.expect(200);
+    assert_eq!(history["data"].as_array().unwrap().last().unwrap()["changes"][0]["amounts"], discounted);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -11,13 +11,13 @@ use agora_api_base::response::{
     schema::{object, of},
 };
 use agora_domain::{
-    AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderStatus, SkuEvent, SkuId, Uid,
+    AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderId, OrderStatus, SkuEvent, SkuId, Uid,
     aftersales::{Aftersale, InspectedUnits},
     buyers::Customer,
     catalogue::Product,
     document::{DocumentBody, state::parse_body},
     payments::{Reconciliation, Refund, RefundStatus},
-    pricing::{FlashSale, Promotion},
+    pricing::{Coupon, FlashSale, Promotion},
     sku::{MoveKind, StockHolder, StockMovement},
     stock::{SkuPolicy, Transfer},
 };
@@ -127,6 +127,9 @@ pub fn amounts_of(
             DocumentEvent::Written { kind, body, .. } if *kind == Product::KIND.number => {
                 of_product(rows, *id, body, before, record)?
             }
+            DocumentEvent::Written { kind, .. } if *kind == Coupon::KIND.number && event.version == 1 => {
+                of_new_coupon(rows, *id, record)?
+            }
             written @ DocumentEvent::Written { kind, body, .. } => match of_case(rows, written)? {
                 Some(amounts) => amounts,
                 None => of_document(rows, *id, *kind, body, before)?,
@@ -141,10 +144,9 @@ pub fn amounts_of(
             _ => Vec::new(),
         },
         Change::Sku(id, change) => {
-            let is_of_order = || record.events.iter().any(|one| matches!(one.event.change, Change::Order(..)));
             let moved = change.movement().and_then(|movement| match movement.kind {
                 // Nobody but the author of the refund says that the units are back.
-                MoveKind::Received if is_of_order() => Some((Restocked, movement.quantity)),
+                MoveKind::Received if is_of_order(record) => Some((Restocked, movement.quantity)),
                 _ => vanished(&movement),
             });
             at_present_prices(rows, moved.map(|(kind, units)| (kind, *id, units)))?
@@ -159,6 +161,19 @@ pub fn amounts_of(
     sums.retain(|(kind, _), minor| *kind != Fees || *minor != 0);
     let view = |((kind, currency), minor)| AuditAmountView { kind, amount: Money::new(minor, currency).into() };
     Ok(sums.into_iter().map(view).collect())
+}
+
+fn is_of_order(record: &AuditRecord) -> bool {
+    record.events.iter().any(|one| matches!(one.event.change, Change::Order(..)))
+}
+
+/// Returns the discount that a coupon has given since, unless its own order has claimed it.
+fn of_new_coupon(rows: &ReadView, id: Uid, record: &AuditRecord) -> Result<KindsAndAmounts> {
+    let Some(coupon) = rows.content::<Coupon>(id)? else { return Ok(Vec::new()) };
+    let number = coupon.order_no.filter(|_| !is_of_order(record));
+    let Some(id) = number.and_then(|number| number.parse::<Uid>().ok()) else { return Ok(Vec::new()) };
+    let discount = rows.order(OrderId(id))?.map(|order| order.coupon_discount(&[coupon.code]));
+    Ok(discount.map(|discount| (Discounted, discount)).into_iter().collect())
 }
 
 /// `order` has just taken the step.
