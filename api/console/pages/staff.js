@@ -1,6 +1,6 @@
 // People who may sign in, and keys for programs.
 
-import { refresh, send, useList } from '../lib/api.js';
+import { get, refresh, send, useList } from '../lib/api.js';
 import { fromShopTime } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
@@ -65,11 +65,11 @@ function People({ onSecret }) {
     const status = one.status === 'ACTIVE' ? 'DISABLED' : 'ACTIVE';
     run(() => send('PATCH', `/staff/${one.id}`, { status }, { version: one.version }).then(setChanged), t('Saved'));
   };
-  /** Only the response to disabling has the list, and disabling again changes no access. @param {Staff} one */
+  /** @param {Staff} one */
   const showResets = one =>
     run(async () => {
-      const staff = await send('PATCH', `/staff/${one.id}`, { status: 'DISABLED' }, { version: one.version });
-      setChanged({ reset_customers: [], ...staff, api_keys: undefined });
+      const { data: reset_customers } = await get(`/staff/${one.id}/reset-customers`);
+      setChanged({ ...one, reset_customers });
     });
   return html`
     <${Card}
@@ -109,7 +109,7 @@ function People({ onSecret }) {
                 <${Item} icon="key-round" onClick=${() => reset(one)}>
                   ${t('Set a new password')}
                 <//>
-                ${one.status === 'DISABLED' && may('customers:read') && html`
+                ${may('customers:read') && html`
                   <${Item} icon="users" onClick=${() => showResets(one)}>
                     ${t('Known customer passwords')}
                   <//>

@@ -420,7 +420,12 @@ async fn disabling_a_member_names_the_customers_whose_password_they_may_know() {
     };
     let reset = post(&format!("/api/v2/customers/{customer}/reset-password"), json!({}));
     manager.send(reset.clone()).await;
-    assert_eq!(set("DISABLED").await, json!([{"id": customer, "email": "bo@example.com"}]));
+    let known = json!([{"id": customer, "email": "bo@example.com"}]);
+    let path = format!("staff/{}/reset-customers", manager.id);
+    assert_eq!(json!(items_of(&bench, &path).await), known);
+    let auditor = bench.signed_in_as("AUDITOR").await;
+    bench.send(with(get(&format!("/api/v2/{path}")), &auditor)).await.problem(403, "FORBIDDEN");
+    assert_eq!(set("DISABLED").await, known);
     assert_eq!(set("ACTIVE").await, Value::Null);
     bench.write(reset).await.expect(200);
     assert_eq!(set("DISABLED").await, Value::Null);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_actors::{
-    Consistency,
+    Consistency, ReadView,
     read::{AuditFilter, AuditSubject},
 };
 use agora_api_base::{
@@ -18,7 +18,7 @@ use agora_api_base::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         fields::{nullable, present},
-        headers,
+        headers::{self, Reading},
     },
     response::{
         page,
@@ -76,6 +76,15 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Replaces the password by a new one, which the response contains once, and ends all sessions.")
             .may_take("Nothing")
             .gives("StaffWithPassword"),
+        Endpoint::get(
+            "/api/v2/staff/{staff_id}/reset-customers",
+            Access::Shop,
+            "listResetCustomers",
+            list_reset_customers,
+        )
+        .needs(Permission::StaffRead)
+        .about("Lists the customers whose password the member was the last to reset. Also needs `customers:read`.")
+        .gives("ResetCustomers"),
         Endpoint::get("/api/v2/roles", Access::Shop, "listRoles", roles)
             .needs(Permission::StaffRead)
             .about("Lists all roles with their permissions.")
@@ -115,6 +124,7 @@ pub fn schemas() -> Value {
     json!({
         "ChangedStaff": changed,
         "ResetCustomer": object([("id", id(AccountId::PREFIX)), ("email", string())]),
+        "ResetCustomers": object([("data", list("ResetCustomer"))]),
         "NewStaff": body([
             ("email", email()),
             ("name", label(NAME_CHARS_MAX)),
@@ -274,8 +284,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let loses_access = given.status == Some(StaffStatus::Disabled) || given.role.is_some();
     // Read before the write, so that a failed read does not hide its success.
     let api_keys = (loses_access && call.may(Permission::ApiKeysRead)).then(|| keys_of(&call, id)).transpose()?;
-    let reset_customers =
-        if loses_access && call.may(Permission::CustomersRead) { customers_reset_by(&call, id)? } else { Vec::new() };
+    let reset_customers = if loses_access && call.may(Permission::CustomersRead) {
+        customers_reset_by(&call.api.shop.read_local()?, id)?
+    } else {
+        Vec::new()
+    };
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.set("email", given.email.map(|email| check.email(format_args!("/email"), &email)));
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX)));
@@ -301,9 +314,20 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
 }
 
+async fn list_reset_customers(call: Call) -> ApiResult<Reply> {
+    let id = call.id::<DocumentId<Staff>>("staff_id")?;
+    let view = call.view(Reading::Many).await?;
+    documents::find(&view, id)?;
+    if !call.may(Permission::CustomersRead) {
+        return Err(Problem::new(Code::Forbidden, "this list also needs the permission customers:read"));
+    }
+    let body = json!({"data": customers_reset_by(&view, id)?});
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
 /// Returns the customers whose password a member of staff was the last to reset.
-fn customers_reset_by(call: &Call, member: DocumentId<Staff>) -> ApiResult<Vec<Value>> {
-    let (view, mut customers) = (call.api.shop.read_local()?, BTreeMap::new());
+fn customers_reset_by(view: &ReadView, member: DocumentId<Staff>) -> ApiResult<Vec<Value>> {
+    let mut customers = BTreeMap::new();
     let (actor, subjects) = (Some(Actor::Staff(member.uid())), vec![AuditSubject::Passwords]);
     let filter = AuditFilter { actor, subjects, ..AuditFilter::default() };
     let (mut resets, mut until) = (Vec::new(), (view.index(), u32::MAX));
