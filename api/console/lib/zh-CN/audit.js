@@ -85,6 +85,7 @@ export default {
   'Default location': '默认仓库',
   Listed: '对买家展示',
   'On sale': '在售',
+  Enabled: '已启用',
   'Set up on': '开店时间',
   'SKU code': 'SKU 编码',
   'Wallet credit requested': '已申请钱包入账',

@@ -102,6 +102,7 @@ export const otherFields = () => ({
   gifts: t('Gifts'),
   goes_first: t('Apply before automatic promotions'),
   good: t('Back on sale'),
+  history: t('History'),
   inspection: t('Inspection'),
   level: t('Level'),
   line_id: t('Line number'),

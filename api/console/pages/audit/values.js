@@ -38,6 +38,8 @@ function compare(before, after, path) {
 
 /** @param {string} status @param {string} aggregate */
 function statusName(status, aggregate) {
+  // In other languages, the word for an active product means that it is on sale.
+  if (status === 'ACTIVE' && !['product', 'reservation'].includes(aggregate)) return t('Enabled');
   const own = {
     refund: refundStatuses,
     wallet_credit: refundStatuses,
@@ -82,13 +84,14 @@ export function differences({ aggregate, before, after }) {
     const isAmount = Number.isInteger(value) && path.at(-1)?.endsWith('_minor');
     return isAmount ? { amount: value, currency: currency ?? amount?.currency ?? home.value } : value;
   };
-  // The schedule of calls to a provider is nobody's decision, and a history repeats the audit trail.
+  // The schedule of calls to a provider is nobody's decision, and a history repeats the audit trail,
+  // except for its notes.
   const rows = compare(before, after, [])
-    .filter(({ path }) => !path.includes('calls') && path[0] !== 'history')
+    .filter(({ path }) => !path.includes('calls') && (path[0] !== 'history' || path.at(-1) === 'note'))
     .map(({ path, before, after }) => {
       const at =
         path.length === 1 ||
-        path.join('.').match(/^(receipts\.\d+\.amount|totals\.grand_total|tracking\.(events\.\d+\.)?status)$/)
+        path.join('.').match(/^(receipts\.\d+\.amount|history\.\d+\.note|totals\.grand_total|tracking\.(events\.\d+\.)?status)$/)
           ? telling.indexOf(path.at(-1) ?? '')
           : -1;
       return { path, before: typed(before, path), after: typed(after, path), rank: at < 0 ? lastRank(path[0]) : at };
