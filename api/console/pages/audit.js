@@ -63,6 +63,7 @@ const amountNames = () => ({
   GIFTS: t('Worth of the gifts'),
   DISCOUNTED: t('Saved by discounts and price lists'),
   REGROUPED: t('Price of the variants that join or leave'),
+  REVIEWED: t('Amount concerned'),
   REDIRECTED: t('Order sent to another address'),
   NOT_REFUNDED: t('Returned goods that are not refunded'),
   DISPATCHED: t('Goods sent to another location'),

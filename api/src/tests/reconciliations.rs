@@ -197,6 +197,7 @@ async fn differences_block_the_day_until_they_are_resolved_or_disappear() {
     for note in ["Paid at the till", "Twice"] {
         assert_eq!(resolve(note).await.expect(200)["resolution"]["note"], "Paid at the till");
     }
+    assert!(shop.latest_amounts("money").await.contains(&json!({"kind": "REVIEWED", "amount": theirs["remote"]})));
     office.close(&path).await.problem(409, "INVALID_TRANSITION");
     let day = office.upload(&path, stripe_file(&date, &[&pay_no, "till"])).await.expect(200);
     assert!(day["status"] == "MATCHED" && day["resolved_differences"] == 1, "{day}");

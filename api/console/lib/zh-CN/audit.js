@@ -6,6 +6,7 @@ export default {
   'Passwords and access': '密码与权限',
   'Sign-ins': '登录',
   Exports: '导出记录',
+  'Amount concerned': '涉及金额',
   'Large discounts': '大额优惠',
   'File exported': '已导出文件',
   Filters: '筛选条件',

@@ -16,6 +16,7 @@ async fn a_dispute_holds_the_order_and_blocks_refunds_until_it_is_won() {
     sale.refund(json!({"all": true, "to": "WALLET"})).await.problem(409, "PAYMENT_DISPUTED");
     shop.write(post(&format!("/api/v2/reversals/{}/review", text(&dispute["id"])), json!({}))).await.expect(200);
     assert_eq!((tasks(&shop).await, &sale.order().await["disputed"]), (0, &json!(true)));
+    assert_eq!(shop.latest_amounts("money").await, [crate::tests::audit::amount("REVIEWED", 5_000)]);
 
     sale.deliver(&shop.fake.dispute(&sale.pay_no, "won")).await;
     sale.deliver(&opened).await;

@@ -16,7 +16,7 @@ use agora_domain::{
     buyers::Customer,
     catalogue::Product,
     document::{DocumentBody, state::parse_body},
-    payments::{Reconciliation, Refund, RefundStatus},
+    payments::{Difference, Reconciliation, Refund, RefundStatus, Reversal, WalletCredit},
     pricing::{Coupon, FlashSale, Promotion},
     sku::{MoveKind, StockHolder, StockMovement},
     stock::{SkuPolicy, Transfer},
@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 use AmountKind::{
     BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, Gifts, InWallet, Lost,
     LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
-    Restocked, SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
+    Restocked, Reviewed, SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -54,6 +54,7 @@ enum AmountKind {
     Gifts,
     Discounted,
     Regrouped,
+    Reviewed,
     Redirected,
     NotRefunded,
     Replaced,
@@ -93,6 +94,7 @@ pub fn schema() -> Value {
         Gifts,
         Discounted,
         Regrouped,
+        Reviewed,
         Redirected,
         NotRefunded,
         Replaced,
@@ -279,6 +281,9 @@ fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &Earlier
         return of_refund(rows, old.as_ref(), &parse(id, body)?);
     }
     let EarlierState::Content(earlier) = before else { return Ok(Vec::new()) };
+    if let Some(amount) = reviewed(id, kind, body)? {
+        return Ok(vec![(Reviewed, amount)]);
+    }
     if kind == Reconciliation::KIND.number {
         let mut amounts = Vec::new();
         for (content, sign) in [(&**earlier, -1), (body, 1)] {
@@ -298,6 +303,21 @@ fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &Earlier
         return at_present_prices(rows, ended.filter(|(.., units)| *units > 0));
     }
     Ok(Vec::new())
+}
+
+/// Returns the amount of something that staff sign off, which changes only its status or its note.
+fn reviewed(id: Uid, kind: u16, body: &str) -> Result<Option<Money>> {
+    Ok(if kind == Difference::KIND.number {
+        let Difference { mismatch, resolution, .. } = parse(id, body)?;
+        resolution.and(mismatch.local.into_iter().chain(mismatch.remote).max_by_key(|amount| amount.minor))
+    } else if kind == Reversal::KIND.number {
+        let Reversal { amount, review, .. } = parse(id, body)?;
+        review.and(amount)
+    } else if kind == WalletCredit::KIND.number {
+        Some(parse::<WalletCredit>(id, body)?.amount)
+    } else {
+        None
+    })
 }
 
 fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
