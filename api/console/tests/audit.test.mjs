@@ -83,3 +83,12 @@ test('an auditor gets no link to a page without access', async () => {
   });
   assert.deepEqual(links, [null, null, '#/refunds']);
 });
+
+test('only a product is called active, which other languages translate as on sale', async () => {
+  const { id } = await api('POST', '/staff', { email: `back-${run}@example.com`, name: `Back ${run}`, role: 'SUPPORT' });
+  await api('PATCH', `/staff/${id}`, { status: 'DISABLED' }, { 'if-match': '*' });
+  await visit();
+  await signIn();
+  await open(`/audit?object=${id}`);
+  await page.getByText('Enabled → Disabled').waitFor();
+});
