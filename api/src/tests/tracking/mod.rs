@@ -209,6 +209,16 @@ async fn each_parcel_gets_one_waybill_and_collects_the_cash_for_its_own_goods() 
 }
 
 #[tokio::test]
+async fn a_shop_that_is_set_up_accepts_no_event_from_before_the_order() {
+    let depot = Depot::start().await;
+    let id = depot.ship(&depot.order().await, "manual", None).await;
+    depot.bench.set_up().await;
+    let backdated = json!({"status": "DELIVERED", "at": "2020-01-01T00:00:00Z"});
+    assert_eq!(depot.post(&id, "events", backdated).await.expect(400)["errors"][0]["pointer"], "/at");
+    depot.post(&id, "events", json!({"status": "DELIVERED"})).await.expect(200);
+}
+
+#[tokio::test]
 async fn events_by_hand_give_the_same_status_in_any_order() {
     let depot = Depot::start().await;
     let order_no = depot.order().await;

@@ -71,11 +71,14 @@ struct NewTrackingEvent {
 }
 
 impl NewTrackingEvent {
-    fn check(self, now_ms: i64) -> ApiResult<TrackingReport> {
+    fn check(self, earliest_ms: Option<i64>, now_ms: i64) -> ApiResult<TrackingReport> {
         let mut check = Check::default();
         let at = self.at.and_then(|text| check.timestamp(format_args!("/at"), &text));
         if at.is_some_and(|at| at.ms() > now_ms + CLOCK_TOLERANCE_MS) {
             check.wrong(format_args!("/at"), "INVALID", format_args!("must not be in the future: check its time zone"));
+        }
+        if at.zip(earliest_ms).is_some_and(|(at, earliest_ms)| at.ms() < earliest_ms - CLOCK_TOLERANCE_MS) {
+            check.wrong(format_args!("/at"), "INVALID", format_args!("must not be before the order was placed"));
         }
         let mut text = |name, given: Option<String>, chars_max| {
             check.long_text(format_args!("/{name}"), given.unwrap_or_default(), chars_max).unwrap_or_default()
@@ -121,9 +124,21 @@ async fn refresh(call: Call) -> ApiResult<Reply> {
     show_written(&call, &call.write(command).await?)
 }
 
+/// Returns the time of the shipment's order, because a parcel can be entered after it has left. Only a
+/// shop that is set up has this limit: release 0.7 accepts any past time.
+async fn earliest_event_ms(call: &Call, id: DocumentId<Shipment>) -> ApiResult<Option<i64>> {
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    if !view.is_set_up()? || call.is_retry(&view)? {
+        return Ok(None);
+    }
+    let Some(shipment) = view.content::<Shipment>(id.uid())? else { return Ok(None) };
+    Ok(view.order(shipment.order_id)?.map(|order| order.created_ms()))
+}
+
 async fn add_event(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Shipment>(&call)?;
-    let report = parse::<NewTrackingEvent>(&call.body().await?)?.check(call.api.shop.wall_ms())?;
+    let given = parse::<NewTrackingEvent>(&call.body().await?)?;
+    let report = given.check(earliest_event_ms(&call, id).await?, call.api.shop.wall_ms())?;
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 
