@@ -52,7 +52,7 @@ export default function CustomerPage({ id }) {
       object=${id}
       actions=${
         html`
-          ${may('wallets:write') && html`
+          ${may('wallets:write') && (customer.registration !== 'GUEST' || wallets.some(one => one.available.amount > 0)) && html`
             <button type="button" class="btn" data-kind="main" onClick=${() => setChanging(true)}>
               <${Icon} name="wallet" size="s" />
               ${t('Change wallet')}
@@ -158,7 +158,9 @@ const columns = () => [
 
 /** @param {{ customer: import('../types').Customer, onClose: () => void }} props */
 function Change({ customer, onClose }) {
-  const [kind, setKind] = useState('add');
+  // A guest cannot pay from a wallet.
+  const isGuest = customer.registration === 'GUEST';
+  const [kind, setKind] = useState(isGuest ? 'withdraw' : 'add');
   const [amount, setAmount] = useState({
     amount: /** @type {any} */ (undefined),
     currency: customer.wallets[0]?.currency ?? home.value,
@@ -187,7 +189,7 @@ function Change({ customer, onClose }) {
         value=${kind}
         onInput=${setKind}
         options=${[
-          ['add', t('Add')],
+          ...(isGuest ? [] : [['add', t('Add')]]),
           ['withdraw', t('Withdraw')],
         ]}
       />
