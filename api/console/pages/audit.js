@@ -138,10 +138,10 @@ function SkuName({ id }) {
 
 /** Shows a value, and SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
 function Value({ value, path }) {
-  const kind = path.at(-1)?.match(/(sku|category)_ids$|^sku_id$/);
+  const kind = path.at(-1)?.match(/(sku|category)_ids$|^(sku|parent)_id$/);
   const ids = [value ?? []].flat();
   if (!kind || !ids.length) return valueText(value, path);
-  const Name = kind[1] === 'category' ? CategoryName : SkuName;
+  const Name = kind[0].startsWith('sku') ? SkuName : CategoryName;
   return ids.map((id, at) => html`
     ${at > 0 && ', '}
     <${Name} id=${id} />
@@ -150,7 +150,7 @@ function Value({ value, path }) {
 
 /** @param {unknown} value @param {string[]} path */
 const shortValue = (value, path) =>
-  path.at(-1) === 'category_ids' ? html`<${Value} value=${value} path=${path} />` : shortText(value, path);
+  ['category_ids', 'parent_id'].includes(path.at(-1) ?? '') ? html`<${Value} value=${value} path=${path} />` : shortText(value, path);
 
 /** The most telling values of a record. @param {AuditRecord} record */
 function summary({ changes, coupons }) {

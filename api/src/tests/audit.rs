@@ -518,6 +518,10 @@ async fn a_flash_sale_shows_both_prices_and_a_gift_its_worth() {
     let gift = json!({"code": "GIFT", "type": "GIFT", "gifts": [{"sku_id": sku, "quantity": 3, "value_minor": 1}]});
     bench.write(post("/api/v2/promotions", gift)).await.expect(201);
     assert_eq!(bench.latest_amounts("prices").await, [amount("GIFTS", 60_000)]);
+    let abroad = json!({"code": "ABROAD", "type": "GIFT", "currency": "CAD", "gifts": items(&[(&sku, 1)])});
+    bench.write(post("/api/v2/promotions", abroad)).await.expect(201);
+    let change = records(&bench, "topic_in=prices").await[0]["changes"][0].take();
+    assert_eq!((&change["amounts"], change["offers"][0].get("worth")), (&json!([amount("GIFTS", 20_000)]), None));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -75,6 +75,8 @@ export function differences({ aggregate, before, after }) {
   const { currency, amount } = /** @type {any} */ (after ?? before ?? {});
   /** @param {any} value @param {string[]} path */
   const typed = (value, path) => {
+    // Users choose the names of a product's attributes.
+    if (path[0] === 'attributes') return value;
     const field = path.at(-1) ?? '';
     if (value && field === 'status' && path[0] === 'tracking') return trackingStatuses()[value]?.[0] ?? value;
     if (value && field === 'status') return statusName(value, aggregate);

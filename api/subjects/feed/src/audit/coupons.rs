@@ -57,11 +57,16 @@ fn new_coupon(one: &AuditEvent) -> Option<&str> {
     (*kind == Coupon::KIND.number && one.event.version == 1).then_some(&**body)
 }
 
-/// Returns the most that one coupon is worth, or `None` if that grows with the order.
+/// Returns the most that one coupon is worth, or `None` if that grows with the order or is in
+/// another currency.
 pub(super) fn worth_minor(rows: &ReadView, promotion: &Promotion) -> ApiResult<Option<i64>> {
     let mut once = promotion.off_minor.or(promotion.tiers.last().and_then(|tier| tier.off_minor));
     for gift in &promotion.gifts {
-        let price_minor = rows.sku(gift.sku_id)?.map_or(0, |sku| sku.terms.price.minor);
+        let price = rows.sku(gift.sku_id)?.map(|sku| sku.terms.price);
+        if price.is_some_and(|price| price.currency != promotion.currency) {
+            return Ok(None);
+        }
+        let price_minor = price.map_or(0, |price| price.minor);
         once = Some(once.unwrap_or(0).saturating_add(price_minor.saturating_mul(gift.quantity.into())));
     }
     let is_repeated = promotion.each == Some(true) || promotion.repeat == Some(true);
