@@ -62,7 +62,7 @@ const amountNames = () => ({
   USUAL_PRICE: t('Usual price'),
   GIFTS: t('Worth of the gifts'),
   DISCOUNTED: t('Saved by discounts and price lists'),
-  REGROUPED: t('Price of the variants that join or leave'),
+  REGROUPED: t('Price of the variants concerned'),
   REVIEWED: t('Amount concerned'),
   REDIRECTED: t('Order sent to another address'),
   NOT_REFUNDED: t('Returned goods that are not refunded'),

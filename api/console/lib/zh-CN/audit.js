@@ -60,7 +60,7 @@ export default {
   'Usual price': '原价',
   'Worth of the gifts': '赠品价值',
   'Saved by discounts and price lists': '优惠和价目表节省的金额',
-  'Price of the variants that join or leave': '移入或移出的规格的价格',
+  'Price of the variants concerned': '所涉规格的价格',
   'Coupons issued': '发放的优惠券',
   'Worth at most': '最高价值',
   'saves up to {amount} each time': '每次最多优惠 {amount}',

@@ -213,7 +213,7 @@ fn worth_of(rows: &ReadView, order: &Order) -> Result<Money> {
     Ok(Money::new(minor.max(order.payable().minor), order.total.currency))
 }
 
-/// Returns the prices of the existing SKUs that join or leave a product.
+/// Returns the prices of the existing SKUs that join or leave a product, or get other options.
 fn of_product(
     rows: &ReadView,
     id: Uid,
@@ -221,11 +221,13 @@ fn of_product(
     before: &EarlierState,
     record: &AuditRecord,
 ) -> Result<KindsAndAmounts> {
-    let skus = |body: &str| -> Result<BTreeSet<SkuId>> {
-        Ok(parse::<Product>(id, body)?.variants.iter().map(|variant| variant.sku_id).collect())
+    let options = |body: &str| -> Result<BTreeMap<SkuId, Vec<String>>> {
+        Ok(parse::<Product>(id, body)?.variants.into_iter().map(|variant| (variant.sku_id, variant.options)).collect())
     };
-    let old = if let EarlierState::Content(earlier) = before { skus(earlier)? } else { BTreeSet::new() };
-    let mut moved = &old ^ &skus(body)?;
+    let old = if let EarlierState::Content(earlier) = before { options(earlier)? } else { BTreeMap::new() };
+    let new = options(body)?;
+    let skus = old.keys().chain(new.keys()).copied();
+    let mut moved: BTreeSet<SkuId> = skus.filter(|sku| old.get(sku) != new.get(sku)).collect();
     for one in &record.events {
         if let Change::Sku(sku, SkuEvent::Created { .. }) = &one.event.change {
             moved.remove(sku);
