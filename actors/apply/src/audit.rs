@@ -9,8 +9,7 @@
 //!
 //! Staff who have reset a password can sign in as that customer. So the subjects also list what
 //! such a customer does, except signing in and out. Anybody can order as a guest, so they also list
-//! the use of a coupon that a guest already has. Many changes can lead to a discount, so one list has
-//! the orders with large ones, whoever places them.
+//! the use of a coupon that a guest already has.
 //!
 //! These rows are part of the digest: a change of what is listed needs a new feature level.
 
@@ -22,9 +21,8 @@ use agora_domain::{
     buyers::{Cart, Customer},
     catalogue::{Category, ImportPart, Product},
     document::DocumentBody,
-    order::Part,
     people::Actor,
-    pricing::{Bill, Coupon, CouponStatus},
+    pricing::{Coupon, CouponStatus},
     shop::QueuePlace,
     sku::StockHolder,
     transaction::Outcome,
@@ -35,9 +33,6 @@ use serde::{Deserialize, Serialize};
 use crate::{schema, tables::Tables};
 
 const UNLISTED_KINDS: [u16; 3] = [Cart::KIND.number, QueuePlace::KIND.number, ImportPart::KIND.number];
-
-/// The share of the goods' own prices from which a discount is large, in percent.
-const LARGE_DISCOUNT_PERCENT: i128 = 20;
 
 /// Something that a transaction changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,16 +53,13 @@ pub enum AuditSubject {
     Documents(u16),
     /// The shop or a buyer may lose money or goods without a posting.
     Losses,
-    /// Anybody places an order with a large discount.
-    Discounts,
 }
 
 /// A list of transactions, in the order of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AuditList {
     Actor(Actor),
-    /// Except for discounts, has only transactions of staff and programs, and of buyers as whom staff
-    /// may have acted.
+    /// Has only transactions of staff and programs, and of buyers as whom staff may have acted.
     Subject(AuditSubject),
     /// The changes of a SKU, an account or a document. Only these rows have a value: a [`Before`].
     Object(Uid),
@@ -92,7 +84,6 @@ impl AuditList {
             Self::Subject(AuditSubject::Accounts) => (5, 6),
             Self::Subject(AuditSubject::Passwords) => (5, 7),
             Self::Subject(AuditSubject::Losses) => (5, 8),
-            Self::Subject(AuditSubject::Discounts) => (5, 9),
             Self::Subject(AuditSubject::Documents(kind)) => (6, kind.into()),
             Self::Object(id) => (7, id.0),
         };
@@ -132,9 +123,6 @@ impl AuditRows {
         actor: Actor,
         first_sub: u32,
     ) -> Result<()> {
-        if transaction.changes.iter().filter_map(new_bill).any(has_large_discount) {
-            self.rows.push((first_sub, AuditList::Subject(AuditSubject::Discounts), Before::Nothing));
-        }
         if transaction.changes.is_empty() || is_passed_on(actor, transaction) {
             return Ok(());
         }
@@ -188,24 +176,6 @@ impl AuditRows {
             batch.insert(Keyspace::Index, &*list.key(index, *sub), value);
         }
     }
-}
-
-/// Returns the bill of the order that a change places.
-fn new_bill(change: &Change) -> Option<&Bill> {
-    let Change::Order(_, event) = change else { return None };
-    let parts = event.is_placement().then(|| event.parts())?;
-    parts.iter().find_map(|part| if let Part::Bill(bill) = part { Some(bill.as_ref()) } else { None })
-}
-
-fn has_large_discount(bill: &Bill) -> bool {
-    let (mut worth, mut saved) = (0, 0);
-    for line in &bill.lines {
-        let usual = i128::from(line.list_price_minor) * i128::from(line.quantity);
-        let discount: i128 = line.discounts.iter().map(|one| i128::from(one.amount_minor)).sum();
-        worth += usual;
-        saved += (usual - i128::from(line.total_minor) + discount).max(0);
-    }
-    saved > 0 && saved * 100 >= worth * LARGE_DISCOUNT_PERCENT
 }
 
 /// Whether a program only passes on a buyer's purchase. The shop's key is the owner's, so it may also

@@ -30,7 +30,6 @@ const NAMED_BY_ORDER = ['order', 'aftersale', 'refund'];
 const topics = () => ({
   money: t('Money'),
   prices: t('Prices'),
-  discounts: t('Large discounts'),
   stock: t('Stock'),
   access: t('Passwords and access'),
   orders: t('Orders'),

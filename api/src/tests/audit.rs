@@ -727,20 +727,3 @@ async fn goods_that_enter_or_leave_a_category_show_its_promotions() {
         assert_eq!(records(&bench, "topic_in=prices").await[0]["changes"][0]["offers"][0]["name"], offer);
     }
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn orders_with_a_large_discount_have_their_own_list() {
-    let bench = Bench::start().await;
-    let (sku, account) = (bench.sku("TEA", 1_000, 9).await, bench.account(0).await);
-    // The discounts of a promotion in another currency are in none of its counters.
-    let sale = json!({"code": "SALE", "type": "PERCENT", "off_bps": 1_900, "currency": "CAD"});
-    let sale = bench.write(post("/api/v2/promotions", sale)).await.expect(201);
-    bench.place(&account, &[(&sku, 2)]).await.expect(201);
-    assert!(records(&bench, "topic_in=discounts").await.is_empty());
-    let path = format!("/api/v2/promotions/{}", text(&sale["id"]));
-    bench.write(patch(&path, 1, json!({"off_bps": 2_000}))).await.expect(200);
-    let own_work = column(&records(&bench, "").await, "id");
-    bench.place(&account, &[(&sku, 2)]).await.expect(201);
-    assert_eq!(bench.latest_amounts("discounts").await, [amount("DISCOUNTED", 400)]);
-    assert_eq!(column(&records(&bench, "").await, "id"), own_work);
-}

@@ -13,12 +13,10 @@ pub enum AuditTopic {
     Settings,
     SignIns,
     Exports,
-    /// Also has the orders of buyers.
-    Discounts,
 }
 
 impl AuditTopic {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 10] = [
         Self::Money,
         Self::Prices,
         Self::Stock,
@@ -29,7 +27,6 @@ impl AuditTopic {
         Self::Settings,
         Self::SignIns,
         Self::Exports,
-        Self::Discounts,
     ];
 
     /// Returns the name that the API uses.
@@ -45,7 +42,6 @@ impl AuditTopic {
             Self::Settings => "settings",
             Self::SignIns => "sign_ins",
             Self::Exports => "exports",
-            Self::Discounts => "discounts",
         }
     }
 }

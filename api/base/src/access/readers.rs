@@ -10,7 +10,7 @@ use agora_domain::{
     people::{AuditTopic, Permission},
 };
 
-use AuditTopic::{Access, Catalog, Customers, Discounts, Exports, Money, Orders, Prices, Settings, SignIns, Stock};
+use AuditTopic::{Access, Catalog, Customers, Exports, Money, Orders, Prices, Settings, SignIns, Stock};
 use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRead};
 
 use crate::access::auth::Caller;
@@ -20,7 +20,6 @@ pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
     let own: &[AuditSubject] = match topic {
         Money => &[AuditSubject::Ledger, AuditSubject::Losses],
         Prices => &[AuditSubject::Prices],
-        Discounts => &[AuditSubject::Discounts],
         Stock => &[AuditSubject::Stock],
         Access => &[AuditSubject::Passwords],
         Orders => &[AuditSubject::Orders],

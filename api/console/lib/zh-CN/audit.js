@@ -7,7 +7,6 @@ export default {
   'Sign-ins': '登录',
   Exports: '导出记录',
   'Amount concerned': '涉及金额',
-  'Large discounts': '大额优惠',
   'File exported': '已导出文件',
   Filters: '筛选条件',
   Worth: '价值',

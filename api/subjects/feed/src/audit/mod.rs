@@ -67,10 +67,7 @@ fn parameter(name: &str) -> Option<Value> {
     match name {
         "actor" => Some(actor_schema()),
         "object" => Some(json!({"type": "string", "description": "The id of any object, or an order number."})),
-        "topic_in" => Some(parameters::choices(
-            &topics,
-            "Selects what staff and programs did, by topic. `discounts` has anybody's orders.",
-        )),
+        "topic_in" => Some(parameters::choices(&topics, "Selects what staff and programs did, by topic.")),
         _ => None,
     }
 }
@@ -158,7 +155,7 @@ fn filter(query: &Query<'_>) -> ApiResult<AuditFilter> {
         return Err(Problem::invalid(FieldError::parameter("topic_in", "INVALID", message)));
     }
     if topics.is_empty() && actor.is_none() && object.is_none() {
-        topics = AuditTopic::ALL.into_iter().filter(|topic| *topic != AuditTopic::Discounts).collect();
+        topics = AuditTopic::ALL.into();
     }
     let chosen = AuditTopic::ALL.into_iter().filter(|topic| topics.contains(topic));
     Ok(AuditFilter { actor, subjects: chosen.flat_map(subjects_of).collect(), object, first_index: 0 })
