@@ -288,6 +288,7 @@ export type ReservationExtension = { ttl_s?: number };
 export type ReservationPage = { as_of_index: number; data: (Reservation)[]; has_more: boolean; next_cursor: string | null };
 export type ReservedUnits = { location_id: string; quantity: number; sku_id: string };
 export type ResetCustomer = { email: string; id: string };
+export type ResetCustomers = { data: (ResetCustomer)[] };
 export type ResolvedPrice = { candidates: (PriceCandidate)[]; price: Money };
 export type ReturnParcel = { carrier: string; tracking_no: string };
 export type Returnable = { lines: (ReturnableLine)[]; obstacle: "NOT_PAID" | "CANCELLED" | "NOT_SHIPPED" | "WINDOW_CLOSED" | null; order_no: string; until: string | null; withheld?: Money };

@@ -188,10 +188,7 @@ function Change({ customer, onClose }) {
         label=${t('Type')}
         value=${kind}
         onInput=${setKind}
-        options=${[
-          ...(isGuest ? [] : [['add', t('Add')]]),
-          ['withdraw', t('Withdraw')],
-        ]}
+        options=${[...(isGuest ? [] : [['add', t('Add')]]), ['withdraw', t('Withdraw')]]}
       />
       <${Amount} label=${t('Amount')} autofocus value=${amount} onInput=${setAmount} fault=${problem?.at?.('/amount')} />
       <${Text}
