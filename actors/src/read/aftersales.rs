@@ -159,7 +159,7 @@ impl ReadView {
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
             // Release 0.7 knows the flag, but not the sum.
-            case.find_compensation(orders, &[]);
+            case.find_compensation(orders, &self.refunds_of_exchanges(orders)?);
             case.compensated = None;
         }
         let mut with_hold = orders.to_vec();
@@ -176,19 +176,21 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn price_then_minor(&self, orders: &[Arc<Order>], line: &CaseLine) -> StorageResult<i64> {
-        let mut added_minor = 0;
-        for (order, line_id) in line_history(orders, line.line_id) {
+        let mut minor = 0;
+        for (order, line_id) in Vec::from_iter(line_history(orders, line.line_id)).into_iter().rev() {
             let at = line_id as usize - 1;
             let case = order.replaces().map_or(Ok(None), |exchange| self.content::<Aftersale>(exchange.case))?;
-            let exchange = case.and_then(|case| case.lines.into_iter().nth(at)?.exchange);
-            if exchange.is_some_and(|exchange| exchange.difference.minor < 0) {
-                let price = self.price_as_of(order.lines[at].sku, order.steps[0].index)?;
-                return Ok(added_minor + price.map_or(0, |price| price.minor));
-            }
-            // The prices in a replacement are only surcharges.
-            added_minor += own_price_minor(order, line_id, orders);
+            minor = match case.and_then(|case| case.lines.get(at)?.lower_prices_minor(minor)) {
+                // The price may have changed between the request and its approval.
+                Some(prices) => {
+                    let approved = self.price_as_of(order.lines[at].sku, order.steps[0].index)?;
+                    approved.map_or(0, |price| price.minor).clamp(*prices.start(), *prices.end())
+                }
+                // The prices in a replacement are only surcharges.
+                None => minor + own_price_minor(order, line_id, orders),
+            };
         }
-        Ok(added_minor)
+        Ok(minor)
     }
 
     pub(super) fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {

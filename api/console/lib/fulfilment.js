@@ -81,11 +81,11 @@ export const valueOf = one => ({ ...one.amount, amount: one.lines.reduce((sum, l
 
 /**
  * Returns what gifts add to the refund of a case, in minor units: negative for kept ones, positive for returned ones.
- * It is 0 if the amount also contains a shipping fee or a price difference, which the case does not list.
+ * It is 0 if the amount may also contain a shipping fee or a price difference, which the case does not list.
  * @param {Case} one
  */
 export const giftBalanceOf = one =>
-  one.shipping || one.type === 'EXCHANGE' ? 0 : one.amount.amount - (one.agreed_amount ?? valueOf(one)).amount;
+  one.shipping || !one.shipped || one.type === 'EXCHANGE' ? 0 : one.amount.amount - (one.agreed_amount ?? valueOf(one)).amount;
 
 /** Returns the lines that a kind of case can have, each with its maximum quantity. @param {Returnable} returnable @param {string} kind */
 export const linesFor = ({ lines }, kind) =>

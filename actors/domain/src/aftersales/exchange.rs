@@ -1,6 +1,6 @@
 //! The price of an exchange. It compares the SKUs' own prices, so the buyer keeps any discount.
 
-use std::sync::Arc;
+use std::{ops::RangeInclusive, sync::Arc};
 
 use serde_json::json;
 
@@ -71,6 +71,17 @@ pub fn own_price_minor(order: &Order, line_id: u32, orders: &[Arc<Order>]) -> i6
         let gross_ppm = i64::from(WHOLE_PPM) + i64::from(bill.lines[line_id as usize - 1].tax_rate_ppm);
         round(minor, WHOLE_PPM.into(), gross_ppm, Rounding::HalfEven)
     })
+}
+
+impl CaseLine {
+    /// Returns the new prices that, after rounding, lead from the old one to this line's refund. `None` without one.
+    pub fn lower_prices_minor(&self, old_minor: i64) -> Option<RangeInclusive<i64>> {
+        let difference = self.exchange.as_ref().map(|exchange| exchange.difference.minor).filter(|minor| *minor < 0)?;
+        let value = self.value.minor.max(1);
+        let price =
+            |error: i64| round(old_minor, (value + difference + error).clamp(0, value), value, Rounding::HalfEven);
+        Some(price(-1)..=price(1))
+    }
 }
 
 fn adds_tax(orders: &[Arc<Order>]) -> bool {

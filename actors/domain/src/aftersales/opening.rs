@@ -149,9 +149,9 @@ impl Aftersale {
                 &json!({"obstacle": CaseObstacle::NotPaid}),
             ));
         }
-        let is_free = |line: &NewCaseLine| order.free_lines().any(|id| id == line.line_id);
-        let is_refunded = order.status().is_cancelled() && order.replaces().is_none();
-        if is_refunded && !(request.kind == CaseType::Exchange && request.lines.iter().all(is_free)) {
+        let is_exchange =
+            request.kind == CaseType::Exchange && request.lines.iter().all(|line| order.can_exchange(line.line_id));
+        if order.status().is_cancelled() && order.replaces().is_none() && !is_exchange {
             let detail = "all money of the order is refunded: items that were free can only be exchanged";
             let details = json!({"obstacle": CaseObstacle::Cancelled});
             return Err(CodedRefusal::new(RefusalCode::NotReturnable, detail, &details));

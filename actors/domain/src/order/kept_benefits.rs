@@ -90,8 +90,14 @@ impl Order {
         self.free_lines().any(|id| self.line_progress()[id as usize - 1].kept > 0)
     }
 
+    /// Whether a line can be exchanged: after a refund of all money, only one that was free.
+    pub fn can_exchange(&self, line_id: u32) -> bool {
+        let is_refunded = self.status().is_cancelled() && self.replaces().is_none();
+        self.is_paid() && (!is_refunded || self.free_lines().any(|id| id == line_id))
+    }
+
     /// Returns the purchased lines that discounts have made free.
-    pub(crate) fn free_lines(&self) -> impl Iterator<Item = u32> {
+    fn free_lines(&self) -> impl Iterator<Item = u32> {
         let lines = self.bill().into_iter().flat_map(|bill| &bill.lines).zip(1..);
         lines.filter(|(line, _)| !line.gift && line.payable_minor == 0 && !line.discounts.is_empty()).map(|(_, id)| id)
     }

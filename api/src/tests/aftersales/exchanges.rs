@@ -264,3 +264,15 @@ async fn a_lower_price_that_waits_for_approval_is_not_refunded_again_by_the_next
     bench.write(with(refund_step(&shipped, "approve"), &finance)).await.expect(200);
     assert_eq!(second.walk("approve receive inspect ship-replacement").await["amount"], money(200));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_price_rise_before_the_approval_of_an_exchange_earns_the_buyer_nothing() {
+    let bench = Bench::start().await;
+    let (bought, cheap) = (Bought::shipped(&bench).await, bench.sku("CHEAP", 400, 1).await);
+    let case = exchange(&bought, &cheap).await;
+    let rise = ask(Method::PATCH, &format!("/api/v2/skus/{cheap}")).json(&json!({"price": money(2_000)}));
+    bench.write(rise.header("if-match", "*")).await.expect(200);
+    let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
+    let next = exchange(&replacement, &bench.sku("DEAR", 1_900, 1).await).await.read().await;
+    assert!((1_499..=1_500).contains(&next["surcharge"]["amount"].as_i64().unwrap()), "{next}");
+}

@@ -96,8 +96,11 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
     for (progress, line_id) in order.line_progress().into_iter().zip(1..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
         let (gift, shipped, unshipped) = (unit.is_gift(&orders), progress.free(true), progress.free(false));
-        let exchanges =
-            if shipped > 0 && order.is_paid() { choices(&view, &rules, &orders, &unit)? } else { Vec::new() };
+        let exchanges = if shipped > 0 && order.can_exchange(line_id) {
+            choices(&view, &rules, &orders, &unit)?
+        } else {
+            Vec::new()
+        };
         lines.push(ReturnableLine {
             line_id,
             sku_id: Text(unit.sku_id),
