@@ -203,7 +203,16 @@ impl Bench {
     }
 
     pub async fn with(config: ApiConfig) -> Self {
-        Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await
+        let bench = Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await;
+        // Like a client that waits for `/readyz`. Before that, a write is treated as in an upgrade.
+        let shop = bench.state.shop.clone();
+        let wait = move || {
+            for _ in (0..5_000).take_while(|_| !shop.cluster().journal().knows_feature_level()) {
+                std::thread::sleep(std::time::Duration::from_millis(1));
+            }
+        };
+        tokio::task::spawn_blocking(wait).await.unwrap();
+        bench
     }
 
     pub async fn in_world(config: ApiConfig, world: World) -> Self {
