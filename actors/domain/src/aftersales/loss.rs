@@ -220,8 +220,8 @@ impl PurchaseSums {
             let price = other.and_then(|sku| ended.prices.get(&sku));
             let price = price.filter(|price| price.currency == line.value.currency);
             // After a fall of both prices, the exchange is free and the units keep their worth.
-            let is_refunded = line.exchange.as_ref().is_some_and(|exchange| exchange.difference.minor < 0);
-            let price = price.filter(|price| is_refunded || price.minor > old.price_minor);
+            let is_free = line.exchange.as_ref().is_some_and(|exchange| exchange.difference.minor == 0);
+            let price = price.filter(|price| !is_free || price.minor > old.price_minor);
             let new = price.map_or(old, |price| old.at_price(price.minor));
             self.has_other_goods |= other.is_some();
             self.rounding_minor += i64::from(line.quantity);
