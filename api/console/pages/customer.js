@@ -52,12 +52,13 @@ export default function CustomerPage({ id }) {
       object=${id}
       actions=${
         html`
-          ${may('wallets:write') && (customer.registration !== 'GUEST' || wallets.some(one => one.available.amount > 0)) && html`
-            <button type="button" class="btn" data-kind="main" onClick=${() => setChanging(true)}>
-              <${Icon} name="wallet" size="s" />
-              ${t('Change wallet')}
-            </button>
-          `}
+          ${may('wallets:write') &&
+            (customer.registration !== 'GUEST' || wallets.some((/** @type {any} */ one) => one.available.amount > 0)) && html`
+              <button type="button" class="btn" data-kind="main" onClick=${() => setChanging(true)}>
+                <${Icon} name="wallet" size="s" />
+                ${t('Change wallet')}
+              </button>
+            `}
           ${may('customers:write') && html`<${Manage} customer=${customer} />`}
         `
       }>

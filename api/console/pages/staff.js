@@ -68,8 +68,8 @@ function People({ onSecret }) {
   /** @param {Staff} one */
   const showResets = one =>
     run(async () => {
-      const { data: reset_customers } = await get(`/staff/${one.id}/reset-customers`);
-      setChanged({ ...one, reset_customers });
+      const { body } = await get(`/staff/${one.id}/reset-customers`);
+      setChanged({ ...one, reset_customers: body.data });
     });
   return html`
     <${Card}
