@@ -18,7 +18,7 @@ const PAGE_ROWS = 50;
 
 /** @returns {import('../components/table.js').Column[]} */
 const columns = () => [
-  ...orderColumns(),
+  ...orderColumns('changed_at'),
   { id: 'at', label: t('Last change'), tight: true, cell: row => html`<${Time} at=${row.changed_at} exact />` },
   { id: 'goods', label: t('Goods gone'), end: true, cell: row => html`<${Money} of=${row.goods} />` },
   {
@@ -54,9 +54,7 @@ export default function Losses() {
     <${LossesFrame}
       path=${PATH}
       complete=${report?.complete}
-      note=${t(
-        'A loss is the price of the goods that are gone, less their discount and what was paid; purchases that kept a discount although units went back are listed too.',
-      )}>
+      note=${t('Goods that are gone, less their discount and what was paid.')}>
       ${report?.totals.map(total => html`
         <div class="figures" key=${total.currency}>
           <${Figure}

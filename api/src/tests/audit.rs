@@ -588,7 +588,7 @@ async fn categories_options_and_levels_are_listed_with_the_prices() {
         let count = records(&bench, "topic_in=prices").await.len();
         bench.write(ask(Method::PATCH, path).json(&change).header("if-match", "*")).await.expect(200);
         assert_eq!(records(&bench, "topic_in=prices").await.len(), count + usize::from(is_listed), "{change}");
-        if change["variants"][0]["options"].is_array() {
+        if change["variants"].is_array() || change["tax_class"].is_string() {
             assert!(bench.latest_amounts("prices").await.contains(&amount("REGROUPED", 1_000)));
         }
     }

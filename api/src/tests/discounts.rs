@@ -54,7 +54,7 @@ async fn a_coupon_is_listed_by_its_promotion_and_never_by_its_code() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_currency_lists_its_fifty_largest_savings_and_sums_all() {
+async fn the_pages_list_all_savings_by_currency_and_size_and_each_sums_all() {
     let bench = Bench::start().await;
     promote(&bench, json!({})).await;
     let import = json!({"sku_code": "IMPORT", "name": "Tea", "price": {"amount": 20, "currency": "USD"}});
@@ -62,19 +62,23 @@ async fn each_currency_lists_its_fifty_largest_savings_and_sums_all() {
     bench.receive(&[(&import, 1)]).await.expect(200);
     buy(&bench, &import, 1).await;
     let sku = bench.sku("TEA", 100, 99).await;
-    for quantity in [2, 1, 3].into_iter().chain([1; 48]) {
+    for quantity in [2, 1, 3].into_iter().chain([1; 2]) {
         buy(&bench, &sku, quantity).await;
     }
-    let expected = [vec![[300, 150], [200, 100]], vec![[100, 50]; 48], vec![[20, 10]]].concat();
-    assert_eq!(listed(&bench).await, expected);
+    assert_eq!(listed(&bench).await, [[300, 150], [200, 100], [100, 50], [100, 50], [20, 10]]);
     let (shown, dollars) = (report(&bench, "").await, json!({"amount": 10, "currency": "USD"}));
     // The promotion is in yuan.
-    check_fields(&shown["data"][50], json!({"saved": dollars, "promotions": ["Spring"], "coupons": []}));
+    check_fields(&shown["data"][4], json!({"saved": dollars, "promotions": ["Spring"], "coupons": []}));
     let totals = json!([
-        {"currency": "CNY", "orders": 51, "saved": money(2_700)},
+        {"currency": "CNY", "orders": 4, "saved": money(350)},
         {"currency": "USD", "orders": 1, "saved": dollars},
     ]);
-    assert_eq!(shown["totals"], totals);
+    let first = report(&bench, "limit=3").await;
+    let second = report(&bench, &format!("limit=3&cursor={}", text(&first["next_cursor"]))).await;
+    let all = shown["data"].as_array().unwrap();
+    for (page, rows, has_more) in [(&first, &all[..3], true), (&second, &all[3..], false)] {
+        assert_eq!((&page["data"], &page["has_more"], &page["totals"]), (&json!(rows), &json!(has_more), &totals));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -13,8 +13,7 @@ export default {
   'No losses in this period': '这段时间没有损失',
   'A purchase appears on the day of its last refund, case, reduction or dispute.':
     '交易按最近一次退款、售后、减免或争议的日期列出。',
-  'A loss is the price of the goods that are gone, less their discount and what was paid; purchases that kept a discount although units went back are listed too.':
-    '损失是未收回商品的原价减去其优惠和已付金额；部分商品已退回但仍保留优惠的交易也会列出。',
+  'Goods that are gone, less their discount and what was paid.': '未收回商品的原价减去其优惠和已付金额。',
   'There are too many orders to include all of them. A shorter period may help.': '订单过多，未能全部计入。可尝试缩短时间范围。',
   'Price list: {name}': '价目表：{name}',
   'Coupon: {name}': '优惠券：{name}',
@@ -23,8 +22,7 @@ export default {
   Savings: '优惠金额',
   'Orders with savings': '有优惠的订单',
   'No discounts in this period': '这段时间没有优惠',
-  'The 50 orders of each currency that saved the most through price lists, promotions, coupons, gifts and bundles.':
-    '每种货币中，通过价目表、促销、优惠券、赠品和组合商品获得优惠最多的 50 个订单。',
+  'Savings by price lists, promotions, coupons, gifts and bundles.': '通过价目表、促销、优惠券、赠品和组合商品获得的优惠。',
   Dispute: '争议',
   'Refund at the provider': '支付渠道退款',
   'Respond by {time}.': '请在 {time} 前回复。',

@@ -3,7 +3,7 @@
 import { useResource } from '../../lib/api.js';
 import { money, number } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
-import { href } from '../../lib/router.js';
+import { href, route } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
 import { Money, Time } from '../../components/basic.js';
 import { Figure } from '../../components/page.js';
@@ -14,6 +14,7 @@ import { LossesFrame, chosenPeriod, orderColumns } from './frame.js';
 /** @typedef {import('../../types').DiscountedOrder} DiscountedOrder */
 
 const PATH = '/reports/discounts';
+const PAGE_ROWS = 50;
 
 /** @param {DiscountedOrder} row */
 const offers = row =>
@@ -26,33 +27,42 @@ const offers = row =>
 
 /** @returns {import('../../components/table.js').Column[]} */
 const columns = () => [
-  ...orderColumns(),
+  ...orderColumns('created_at'),
   { id: 'at', label: t('Placed'), tight: true, cell: row => html`<${Time} at=${row.created_at} exact />` },
   {
     id: 'offers',
     label: t('Offers applied'),
-    cut: true,
     width: '35%',
     phone: 'state',
     cell: row => html`
-      <span class="offer-names" title=${offers(row)}>
+      <span class="offer-names">
         ${offers(row)}
       </span>
     `,
   },
   { id: 'goods', label: t('Before discounts'), end: true, cell: row => html`<${Money} of=${row.goods} />` },
-  { id: 'saved', label: t('Savings'), end: true, phone: 'end', cell: row => html`<b class="strong">${money(row.saved)}</b>` },
+  {
+    id: 'saved',
+    label: t('Savings'),
+    end: true,
+    phone: 'end',
+    cell: row => html`
+      <span class="only-phone dim">${`${t('Savings')} `}</span>
+      <b class="strong">${money(row.saved)}</b>
+      <div class="only-phone dim">${`${t('Before discounts')} ${money(row.goods)}`}</div>
+    `,
+  },
 ];
 
 export default function Discounts() {
-  const period = chosenPeriod();
+  const [period, { cursor }] = [chosenPeriod(), route.value.query];
   /** The table makes the same request, so both share it. @type {import('../../types').DiscountReport | undefined} */
-  const report = useResource(PATH, period).data;
+  const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
   return html`
     <${LossesFrame}
       path=${PATH}
       complete=${report?.complete}
-      note=${t('The 50 orders of each currency that saved the most through price lists, promotions, coupons, gifts and bundles.')}>
+      note=${t('Savings by price lists, promotions, coupons, gifts and bundles.')}>
       ${report?.totals.map(total => html`
         <div class="figures" key=${total.currency}>
           <${Figure} name=${t('Savings')} value=${money(total.saved)} />
@@ -63,7 +73,8 @@ export default function Discounts() {
         id="discounts"
         label=${t('Orders')}
         path=${PATH}
-        fixed=${{ ...period, limit: undefined }}
+        limit=${PAGE_ROWS}
+        fixed=${period}
         count=${false}
         rowKey="order_no"
         link=${(/** @type {DiscountedOrder} */ row) => href(`/orders/${row.order_no}`)}

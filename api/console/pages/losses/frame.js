@@ -4,7 +4,7 @@ import { today } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { route, setQuery } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
-import { OrderNo } from '../../components/basic.js';
+import { OrderNo, Time } from '../../components/basic.js';
 import { Text } from '../../components/fields.js';
 import { Page, Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
@@ -18,8 +18,11 @@ export function chosenPeriod() {
   return { from: since ?? new Date(Date.parse(today()) - PERIOD_MS).toISOString().slice(0, 10), to: until ?? today() };
 }
 
-/** @returns {import('../../components/table.js').Column[]} */
-export const orderColumns = () => [
+/**
+ * @param {string} time The field whose time phones show below the customer.
+ * @returns {import('../../components/table.js').Column[]}
+ */
+export const orderColumns = time => [
   { id: 'order', label: t('Order'), tight: true, phone: 'title', cell: row => html`<${OrderNo} of=${row.order_no} short />` },
   {
     id: 'customer',
@@ -27,7 +30,10 @@ export const orderColumns = () => [
     cut: true,
     width: '30%',
     phone: 'sub',
-    cell: row => row.customer_name ?? row.customer_id,
+    cell: row => html`
+      ${row.customer_name ?? row.customer_id}
+      <div class="only-phone"><${Time} at=${row[time]} exact /></div>
+    `,
   },
 ];
 

@@ -185,6 +185,19 @@ async fn a_return_that_ends_without_a_refund_shows_its_value_and_keeps_its_appea
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_exchange_for_a_bundle_shows_the_price_of_its_components() {
+    let bench = Bench::start().await;
+    let (camera, set) = (bench.sku("CAMERA", 5_000, 9).await, bench.sku("SET", 1_000, 0).await);
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{set}/policy"));
+    let policy = policy.json(&json!({"bundle": items(&[(&camera, 2)])}));
+    bench.write(policy.header("if-match", "*")).await.expect(200);
+    let lines = json!({"lines": [{"line_id": 1, "quantity": 1, "exchange_sku_id": set}]});
+    let case = Bought::shipped(&bench).await.open("EXCHANGE", lines).await;
+    case.walk("approve receive inspect ship-replacement").await;
+    assert_eq!(bench.latest_amounts("money").await, [amount("REPLACED", 10_000)]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_exchange_above_the_limit_needs_a_second_person_and_shows_its_value() {
     let bench = Bench::start().await;
     let (manager, warehouse) = (bench.signed_in_as("MANAGER").await, bench.signed_in_as("WAREHOUSE").await);

@@ -99,6 +99,8 @@ async fn a_late_payment_takes_stock_and_coupon_again_and_a_cancellation_returns_
     assert_eq!((sale.bench.stock(&sale.sku).await, sale.growth()), ((10, 1, 9), [103, 103]));
     assert_eq!(sale.read(&format!("coupons/{coupon}")).await["status"], "REDEEMED");
     assert_eq!(sale.read("changes?types=order.order.late_paid").await["data"][0]["data"]["status"], "PAID");
+    let discounted = json!({"kind": "DISCOUNTED", "amount": {"amount": 1_000, "currency": "CNY"}});
+    assert!(sale.bench.latest_amounts("money").await.contains(&discounted));
     assert_eq!(sale.bench.books().await, json!({"provider_clearing:mock": 10_301, "sales_revenue": -10_301}));
 
     assert_eq!(statuses(&sale.take(&order, "cancel").await), "REFUNDING PAID UNFULFILLED PENDING");

@@ -13,9 +13,13 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::headers::Reading,
+    request::{
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
     response::{
         money::MoneyView,
+        page::{self, PageView},
         problem::{ApiResult, Problem, Success},
         reply::Reply,
         schema::{boolean, count, currency, id, list, object, of, string, time},
@@ -24,7 +28,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Currency, Money, Order, OrderId, catalogue::PriceList, order::Savings, people::Permission,
+    AccountId, Currency, Money, Order, OrderId, Uid, catalogue::PriceList, order::Savings, people::Permission,
 };
 use agora_views::{ShopTables, orders::first_id_at};
 use serde::Serialize;
@@ -32,8 +36,6 @@ use serde_json::{Value, json};
 
 use crate::period::{self, CALCULATIONS};
 
-/// Maximum number of listed orders in each currency.
-const LISTED_MAX: usize = 50;
 /// Maximum number of orders whose bundles are compared with their components.
 const BUNDLE_ORDERS_MAX: usize = 10_000;
 
@@ -44,7 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Lists the orders of a period that have saved the most by price lists, discounts, gifts and bundles.",
             )
-            .reads(&["from", "to"])
+            .reads(&["from", "to", "limit", "cursor"])
             .describes(period::parameter)
             .gives("DiscountReport"),
     ]
@@ -52,6 +54,14 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     let names = || json!({"type": "array", "items": string()});
+    let mut report = page::schema("DiscountedOrder");
+    for (name, schema) in [("from", time()), ("to", time()), ("totals", list("DiscountTotal")), ("complete", boolean())]
+    {
+        report["properties"][name] = schema;
+        if let Some(required) = report["required"].as_array_mut() {
+            required.push(name.into());
+        }
+    }
     json!({
         "DiscountedOrder": object([
             ("order_no", string()),
@@ -66,14 +76,7 @@ pub fn schemas() -> Value {
             ("has_bundle", boolean()),
         ]),
         "DiscountTotal": object([("currency", currency()), ("orders", count()), ("saved", of("Money"))]),
-        "DiscountReport": object([
-            ("from", time()),
-            ("to", time()),
-            ("totals", list("DiscountTotal")),
-            ("complete", boolean()),
-            ("data", list("DiscountedOrder")),
-            ("as_of_index", count()),
-        ]),
+        "DiscountReport": report,
     })
 }
 
@@ -83,8 +86,8 @@ struct DiscountReportView {
     to: Time,
     totals: Vec<DiscountTotalView>,
     complete: bool,
-    data: Vec<DiscountedOrderView>,
-    as_of_index: u64,
+    #[serde(flatten)]
+    page: PageView<DiscountedOrderView>,
 }
 
 #[derive(Serialize)]
@@ -160,6 +163,16 @@ fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<bool> {
     Ok(has_read_all)
 }
 
+/// Returns the position in the ranking that follows an order, which may have been cancelled since it was listed.
+fn position_after(rows: &ReadView, ranked: &[Candidate], id: OrderId) -> ApiResult<usize> {
+    if let Some(position) = ranked.iter().position(|one| one.id == id) {
+        return Ok(position + 1);
+    }
+    let Some(order) = rows.order(id)? else { return Ok(0) };
+    let last = (order.total.currency, Reverse((savings(rows, &order)?.saved_minor, id)));
+    Ok(ranked.partition_point(|one| (one.currency, Reverse((one.saved_minor, one.id))) <= last))
+}
+
 fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<DiscountedOrderView> {
     let account = if call.may(Permission::CustomersRead) { rows.account(order.account)? } else { None };
     let lines = order.bill().into_iter().flat_map(|bill| &bill.lines);
@@ -189,7 +202,9 @@ fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<Discounted
 
 async fn report(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
-    let rows = call.view(Reading::Many).await?;
+    let name = format!("discounts {:?}", ["from", "to"].map(|name| query.given(name)));
+    let (limit, cursor) = (query.limit()?, call.cursor(&query, &name)?);
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let Range { start: from_ms, end: to_ms } = period::read(&call, &query, &rows)?;
     // Taken first, because the candidates can need 32 MB.
     let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
@@ -206,15 +221,20 @@ async fn report(call: Call) -> ApiResult<Reply> {
             let minor = group.iter().map(|one| one.saved_minor).fold(0, i64::saturating_add);
             let saved = Money::new(minor, group[0].currency);
             totals.push(DiscountTotalView { currency: Text(saved.currency), orders: group.len(), saved: saved.into() });
-            for one in group.iter().take(LISTED_MAX) {
-                // The table can be ahead of the rows.
-                if let Some(order) = rows.order(one.id)? {
-                    data.push(describe(&call, &rows, &order)?);
-                }
+        }
+        let start = cursor.map_or(Ok(0), |cursor| position_after(&rows, &found, OrderId(Uid(cursor.after))))?;
+        let rest = &found[start..];
+        for one in rest.iter().take(limit) {
+            // The table can be ahead of the rows.
+            if let Some(order) = rows.order(one.id)? {
+                data.push(describe(&call, &rows, &order)?);
             }
         }
-        let as_of_index = tables_index.min(rows.index());
-        let body = DiscountReportView { from: Time(from_ms), to: Time(to_ms), totals, complete, data, as_of_index };
+        let (has_more, as_of_index) = (rest.len() > limit, tables_index.min(rows.index()));
+        let next = has_more.then(|| Cursor { after: rest[limit - 1].id.0.0, index: rows.index() });
+        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+        let page = PageView { data, has_more, next_cursor, as_of_index };
+        let body = DiscountReportView { from: Time(from_ms), to: Time(to_ms), totals, complete, page };
         Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
     });
     calculation.await.map_err(Problem::storage)?

@@ -185,7 +185,7 @@ fn of_order(rows: &ReadView, order: Order, version: u64, step: &OrderEvent) -> R
     let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
-    if step.is_placement() && order.replaces().is_none() {
+    if (step.is_placement() || step.is_revival()) && order.replaces().is_none() {
         let saved_minor = order.savings(&BTreeMap::new()).saved_minor;
         amounts.extend((saved_minor > 0).then(|| (Discounted, Money::new(saved_minor, order.total.currency))));
     }
@@ -213,7 +213,7 @@ fn worth_of(rows: &ReadView, order: &Order) -> Result<Money> {
     Ok(Money::new(minor.max(order.payable().minor), order.total.currency))
 }
 
-/// Returns the prices of the existing SKUs that join or leave a product, or get other options.
+/// Returns the prices of the existing SKUs that join or leave a product, or get other options, weights or taxes.
 fn of_product(
     rows: &ReadView,
     id: Uid,
@@ -221,11 +221,12 @@ fn of_product(
     before: &EarlierState,
     record: &AuditRecord,
 ) -> Result<KindsAndAmounts> {
-    let options = |body: &str| -> Result<BTreeMap<SkuId, Vec<String>>> {
-        Ok(parse::<Product>(id, body)?.variants.into_iter().map(|variant| (variant.sku_id, variant.options)).collect())
+    let terms = |body: &str| -> Result<BTreeMap<SkuId, _>> {
+        let Product { variants, tax_class, .. } = parse::<Product>(id, body)?;
+        Ok(variants.into_iter().map(|one| (one.sku_id, (one.options, one.weight_g, tax_class.clone()))).collect())
     };
-    let old = if let EarlierState::Content(earlier) = before { options(earlier)? } else { BTreeMap::new() };
-    let new = options(body)?;
+    let old = if let EarlierState::Content(earlier) = before { terms(earlier)? } else { BTreeMap::new() };
+    let new = terms(body)?;
     let skus = old.keys().chain(new.keys()).copied();
     let mut moved: BTreeSet<SkuId> = skus.filter(|sku| old.get(sku) != new.get(sku)).collect();
     for one in &record.events {
@@ -329,8 +330,12 @@ fn parse<T: DocumentBody>(id: Uid, body: &str) -> Result<T> {
 fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmounts>> {
     let whole = Aftersale::replaced_by(event).map(|case| (Replaced, case));
     if let Some((kind, case)) = whole.or_else(|| Aftersale::abandoned_by(event).map(|case| (NotRefunded, case))) {
-        let worth = (kind, case.worth(&rows.order_with_originals(case.order_id)?));
-        return Ok(Some([worth].into_iter().chain((kind == Replaced).then_some((kind, case.surcharge))).collect()));
+        let mut amounts = vec![(kind, case.worth(&rows.order_with_originals(case.order_id)?))];
+        if kind == Replaced {
+            let minor = case.surcharge.minor.max(bundles_excess_minor(rows, &case)?);
+            amounts.push((kind, Money::new(minor, case.surcharge.currency)));
+        }
+        return Ok(Some(amounts));
     }
     let Some(case) = Aftersale::inspected_by(event) else { return Ok(None) };
     let (orders, mut amounts) = (rows.order_with_originals(case.order_id)?, Vec::new());
@@ -340,6 +345,22 @@ fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmou
         amounts.extend(found.map(|(kind, units)| (kind, line.worth(&orders, units))));
     }
     Ok(Some(amounts))
+}
+
+/// Returns how much more the components of the bundles in a replacement cost now than the units that they replace.
+fn bundles_excess_minor(rows: &ReadView, case: &Aftersale) -> Result<i64> {
+    let (orders, mut excess) = (rows.order_with_originals(case.order_id)?, 0_i64);
+    for line in &case.lines {
+        let Some(exchange) = &line.exchange else { continue };
+        let Some(policy) = rows.content::<SkuPolicy>(exchange.sku_id.0)? else { continue };
+        let worth = line.worth(&orders, line.quantity);
+        let prices = of_bundle(rows, exchange.sku_id, &policy)?.into_iter();
+        let contents = prices.filter(|(kind, price)| *kind == BundleContents && price.currency == worth.currency);
+        let unit_minor = contents.map(|(_, price)| price.minor).fold(0, i64::saturating_add);
+        let more = unit_minor.saturating_mul(i64::from(line.quantity)).saturating_sub(worth.minor);
+        excess = excess.saturating_add(more.max(0));
+    }
+    Ok(excess)
 }
 
 /// Returns the payouts that a change of a refund completes, and the coupons of shipped goods that it gives back.
