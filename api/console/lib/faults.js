@@ -46,7 +46,7 @@ const messages = [
     ([, min, max]) => t('Choose from {min} to {max}', { min: period(min), max: period(max) }),
   ],
   [/^must be a time\b/, () => t('Enter a date and time')],
-  [/^must be (?:in the future|after )/, () => t('Choose a later time')],
+  [/^must be (?:in the future|after )|^must not be before /, () => t('Choose a later time')],
   [/^must be an IANA time zone/, () => t('Choose a time zone')],
   [/^not a currency/, () => t('Choose a currency')],
   [/^must be an e-mail address/, () => t('Enter an e-mail address such as {example}', { example: 'ada@example.com' })],

@@ -51,10 +51,7 @@ export default function Losses() {
   /** The table makes the same request, so both share it. @type {import('../types').LossReport | undefined} */
   const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
   return html`
-    <${LossesFrame}
-      path=${PATH}
-      complete=${report?.complete}
-      note=${t('Goods that are gone, less their discount and what was paid.')}>
+    <${LossesFrame} path=${PATH} complete=${report?.complete} note=${t('Goods that are gone, less their discount and what was paid.')}>
       ${report?.totals.map(total => html`
         <div class="figures" key=${total.currency}>
           <${Figure}

@@ -52,7 +52,7 @@ test('an order with a large discount is listed with its promotion, and both tabs
     await row().getByText(offer).waitFor();
     await assertAccessible(`/losses/discounts${device === PHONE ? ' on a phone' : ''}`);
   }
-  await row().getByText('¥87,654.00').waitFor();
+  await row().getByText('¥87,654.00').filter({ visible: true }).waitFor();
   await row().getByRole('link').click();
   await page.waitForURL(`**/orders/${order_no}`);
 

@@ -34,11 +34,7 @@ const columns = () => [
     label: t('Offers applied'),
     width: '35%',
     phone: 'state',
-    cell: row => html`
-      <span class="offer-names">
-        ${offers(row)}
-      </span>
-    `,
+    cell: row => html`<span class="offer-names">${offers(row)}</span>`,
   },
   { id: 'goods', label: t('Before discounts'), end: true, cell: row => html`<${Money} of=${row.goods} />` },
   {

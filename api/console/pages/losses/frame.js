@@ -32,7 +32,9 @@ export const orderColumns = time => [
     phone: 'sub',
     cell: row => html`
       ${row.customer_name ?? row.customer_id}
-      <div class="only-phone"><${Time} at=${row[time]} exact /></div>
+      <div class="only-phone">
+        <${Time} at=${row[time]} exact />
+      </div>
     `,
   },
 ];
