@@ -62,7 +62,7 @@ async fn the_pages_list_all_savings_by_currency_and_size_and_each_sums_all() {
     bench.receive(&[(&import, 1)]).await.expect(200);
     buy(&bench, &import, 1).await;
     let sku = bench.sku("TEA", 100, 99).await;
-    for quantity in [2, 1, 3].into_iter().chain([1; 2]) {
+    for quantity in [2, 1, 3, 1] {
         buy(&bench, &sku, quantity).await;
     }
     assert_eq!(listed(&bench).await, [[300, 150], [200, 100], [100, 50], [100, 50], [20, 10]]);
