@@ -53,7 +53,7 @@ export default function Losses() {
   return html`
     <${LossesFrame} path=${PATH} complete=${report?.complete} note=${t('Goods that are gone, less their discount and what was paid.')}>
       ${report?.totals.map(total => html`
-        <div class="figures" key=${total.currency}>
+        <div class="figures long-amounts" key=${total.currency}>
           <${Figure}
             name=${t('Loss')}
             value=${money(total.loss)}

@@ -60,7 +60,7 @@ export default function Discounts() {
       complete=${report?.complete}
       note=${t('Savings by price lists, promotions, coupons, gifts and bundles.')}>
       ${report?.totals.map(total => html`
-        <div class="figures" key=${total.currency}>
+        <div class="figures long-amounts" key=${total.currency}>
           <${Figure} name=${t('Savings')} value=${money(total.saved)} />
           <${Figure} name=${t('Orders with savings')} value=${number(total.orders)} />
         </div>
