@@ -181,7 +181,8 @@ impl Subject for Sku {
             Action::Move(StockMovement { kind: MoveKind::SafetySet, .. }) if book.sets_safety => return None,
             Action::Move(ref movement) => movement.clone().into(),
             Action::Count { location, quantity, stale } => {
-                let expected_version = Some(state?.locations().at(location).version + u64::from(stale));
+                // A later version would name a movement in flight, and only a log keeps the count behind that.
+                let expected_version = Some(state?.locations().at(location).version.wrapping_sub(stale.into()));
                 let actor = String::new();
                 SkuCommand::Count(Box::new(StockCount {
                     location,
