@@ -16,8 +16,8 @@ use agora_storage::Result;
 use super::{buyer::coupons_in_batch, supply::Supply};
 use crate::read::{OrderFilter, OtherAccount};
 
-/// Maximum number of orders of the other account that are added up. If it has more, its quota
-/// counts, less the orders that a guest has given up.
+/// Maximum number of orders of the other account that are added up. If it has more, its whole quota
+/// counts, except a guest's unpaid orders that are closed, or unshipped and older than [`SHORT_HOLD_MS`].
 const SHARED_ORDERS_MAX: usize = 100;
 
 impl Supply<'_> {

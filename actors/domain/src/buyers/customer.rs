@@ -54,8 +54,8 @@ pub struct SavedAddress {
 
 /// A member of staff has received the customer's password, and so can sign in as the customer.
 ///
-/// Only the next reset ends this. Whoever knows the password can change it, so a change does not prove
-/// that the customer has the account again.
+/// The record stays until the next reset. A change of the password does not remove it, because the
+/// member of staff may have made that change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordReset {
