@@ -99,6 +99,7 @@ pub(super) async fn add_step(
         | OrderCommand::ChangeAddress { .. }
         | OrderCommand::ProcessDue { .. }
         | OrderCommand::Staff(_)
+        | OrderCommand::UndoRefund { .. }
         | OrderCommand::MarkReversal { .. }
         | OrderCommand::AwaitTransit { .. }
         | OrderCommand::AwaitTransfer { .. }

@@ -84,6 +84,10 @@ pub(super) async fn add_report(
         query_at_ms: next_query_ms(checkout, reversal_id, &booking.reversal),
     };
     perform_on::<Payment>(checkout, id, version, &action, decided).await?;
+    if let Some((refund, _, version)) = refunds.iter().find(|(refund, ..)| Some(*refund) == booking.undone) {
+        Box::pin(add_step(checkout, order_id, OrderCommand::UndoRefund { refund: *refund }, decided)).await?;
+        perform_on::<Refund>(checkout, *refund, *version, &RefundAction::Undo, decided).await?;
+    }
     Box::pin(refund_order(checkout, &mut booking, decided)).await?;
     Box::pin(change_payouts(checkout, &booking, &refunds, decided)).await?;
     if booking.owed_minor > 0 {

@@ -117,16 +117,20 @@ impl OrderEntry {
     }
 
     fn less_part(self, part: &Part) -> Self {
+        if let Part::RefundUndone(refund) = part {
+            return self.less(&refund.shares, -1);
+        }
         let shares = part.as_refund().map(|refund| &refund.shares).or(part.as_reduction().map(|less| &less.shares));
-        shares.into_iter().fold(self, Self::less)
+        shares.into_iter().fold(self, |entry, shares| entry.less(shares, 1))
     }
 
-    fn less(mut self, shares: &RefundShares) -> Self {
-        self.net_minor = self.net_minor.saturating_sub(shares.amount_minor());
+    /// `sign` is -1 for a refund that is undone, which has no units.
+    fn less(mut self, shares: &RefundShares, sign: i64) -> Self {
+        self.net_minor = self.net_minor.saturating_sub(shares.amount_minor().saturating_mul(sign));
         for refunded in &shares.lines {
             if let Some(line) = self.lines.get_mut((refunded.line_id as usize).wrapping_sub(1)) {
                 line.quantity = line.quantity.saturating_sub(refunded.quantity);
-                line.total_minor = line.total_minor.saturating_sub(refunded.share.amount_minor);
+                line.total_minor = line.total_minor.saturating_sub(refunded.share.amount_minor.saturating_mul(sign));
             }
         }
         self

@@ -63,6 +63,8 @@ pub enum RefundStatus {
     Processing,
     Failed,
     Succeeded,
+    /// A chargeback whose money is back.
+    Rejected,
 }
 
 /// A part of an order's line.

@@ -246,10 +246,11 @@ impl ShippedOrder {
         charged_minor - refunded.sum::<i64>()
     }
 
-    /// Returns the most that the buyer has received through a refund. An order keeps that of a lost
-    /// dispute even if the money returns.
+    /// Returns the most that the buyer has received through a refund. An order that a lost dispute has
+    /// ended between two parcels keeps its refund even if the money returns.
     fn taken_minor(&self, refund: Uid) -> i64 {
-        match self.reversals.iter().find(|reversal| reversal.refund_id.map(PrefixedId::uid) == Some(refund)) {
+        let reversal = self.reversals.iter().find(|reversal| reversal.refund_id.map(PrefixedId::uid) == Some(refund));
+        match reversal.filter(|_| self.order.is_sold()) {
             Some(Reversal { status: ReversalStatus::Won, .. }) => 0,
             Some(Reversal { amount: Some(amount), won_minor, .. }) if *won_minor > 0 => amount.minor - won_minor,
             _ => i64::MAX,

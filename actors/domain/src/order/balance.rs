@@ -57,16 +57,25 @@ impl Order {
 
     /// Returns the refunds that are in effect, oldest first.
     pub fn refunds(&self) -> impl Iterator<Item = &OrderRefund> {
-        self.parts.iter().filter_map(|(_, part)| part.as_refund())
+        self.parts.iter().filter_map(|(_, part)| part.as_refund()).filter(|refund| !self.is_undone(refund.id))
+    }
+
+    pub fn is_undone(&self, refund: Uid) -> bool {
+        self.parts.iter().any(|(_, part)| matches!(part, Part::RefundUndone(undone) if undone.id == refund))
     }
 
     /// Returns the refund that waits for its approval. A reversal can add another one meanwhile.
     pub fn requested_refund(&self) -> Option<Uid> {
+        self.undecided_refund().filter(|_| !self.status().is_cancelled())
+    }
+
+    /// Returns the requested refund also after a chargeback has ended the order, because that can be undone.
+    pub(super) fn undecided_refund(&self) -> Option<Uid> {
         let id = self.latest(|part| if let Part::RefundRequested(id) = part { Some(*id) } else { None })?;
         let mut later = self.parts.iter().rev().take_while(|(_, part)| *part != Part::RefundRequested(id));
         let is_rejected = later.any(|(_, part)| *part == Part::RefundRejected(id));
         let is_decided = is_rejected || self.refunds().any(|refund| refund.id == id);
-        (!is_decided && !self.status().is_cancelled()).then_some(id)
+        (!is_decided).then_some(id)
     }
 
     /// Returns the sum of [`Self::refunds`].
@@ -157,8 +166,16 @@ impl Order {
                     && ends_sale == self.is_ended_by(refund)
             }
             [Part::PaidOut(paid)] => self.open_payout(*paid).is_some() && !ends_sale,
+            [Part::RefundUndone(undone)] => {
+                self.undoing(undone.id).is_some_and(|step| step.status() == to && step.parts() == parts)
+            }
             [Part::DepositForfeited] => !self.was_shipped(),
-            _ if parts.iter().any(|part| matches!(part, Part::Refund(_) | Part::PaidOut(_))) => false,
+            _ if parts
+                .iter()
+                .any(|part| matches!(part, Part::Refund(_) | Part::RefundUndone(_) | Part::PaidOut(_))) =>
+            {
+                false
+            }
             _ => !(ends_sale && (self.was_shipped() || self.needs_refund_document())),
         };
         if is_possible {

@@ -183,6 +183,10 @@ pub enum OrderCommand {
         payment: Uid,
         amount_minor: i64,
     },
+    /// Takes back the refund of a lost dispute whose money has returned.
+    UndoRefund {
+        refund: Uid,
+    },
     MarkReversal {
         mark: ReversalMark,
         holds: bool,
@@ -267,6 +271,7 @@ impl OrderCommand {
             | Self::Capture { .. }
             | Self::Refund { .. }
             | Self::Reverse { .. }
+            | Self::UndoRefund { .. }
             | Self::MarkReversal { .. }
             | Self::AwaitTransit { .. }
             | Self::AwaitTransfer { .. }

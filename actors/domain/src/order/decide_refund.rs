@@ -110,7 +110,7 @@ pub(super) fn refund(
 }
 
 pub(super) fn reject(order: &Order, refund: Uid) -> OrderDecision {
-    if order.requested_refund() == Some(refund) {
+    if order.undecided_refund() == Some(refund) {
         Ok(amend(order, "", vec![Part::RefundRejected(refund)]))
     } else {
         NO_CHANGE

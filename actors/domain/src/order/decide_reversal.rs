@@ -1,6 +1,8 @@
 //! The rules by which an order follows the reversals of its payments. The money has moved already,
 //! so the order refuses none of them.
 
+use std::sync::Arc;
+
 use serde_json::json;
 
 use super::{
@@ -9,7 +11,7 @@ use super::{
     event::OrderEvent,
     parts::Part,
     payment::{OrderPayout, OrderRefund, ReversalMark},
-    refund_shares::RefundScope,
+    refund_shares::{LineShare, RefundScope},
     state::Order,
     status::{Cause, OrderStatus},
 };
@@ -17,6 +19,7 @@ use crate::{
     document::{CodedRefusal, RefusalCode},
     id::Uid,
     money::Money,
+    pricing::share_of_units,
 };
 
 impl Order {
@@ -57,6 +60,37 @@ impl Order {
     /// Returns how much of an amount that was taken from a payment the order can record as a refund.
     pub fn reversible_minor(&self, payment: Uid, amount_minor: i64) -> i64 {
         self.plan_reversal(Uid(0), payment, amount_minor).map_or(0, |refund| refund.amount_minor())
+    }
+
+    /// Whether the buyer has, or will get, goods for the money of a dispute.
+    pub(crate) fn is_sold(&self) -> bool {
+        !self.status().is_cancelled() || (self.was_shipped() && self.units_left() > 0)
+    }
+
+    /// Returns the step that takes back a refund without units. An order that has ended continues
+    /// where it was, unless it has released stock.
+    pub(crate) fn undoing(&self, refund: Uid) -> Option<OrderEvent> {
+        let refund = self.refunds().find(|known| known.id == refund && known.lines().is_empty())?;
+        let (from, to) = (self.status(), self.steps.iter().rfind(|step| !step.status.is_cancelled())?.status);
+        let parts = vec![Part::RefundUndone(Arc::new(refund.clone()))];
+        (from == to || (to.is_shipped() && self.is_sold()))
+            .then(|| OrderEvent::step(from, to, Cause::Request, String::new(), parts))
+    }
+
+    pub(crate) fn was_shipped_before(&self, refund: Uid) -> bool {
+        let recorded = self.parts.iter().find(|(_, part)| part.as_refund().is_some_and(|known| known.id == refund));
+        recorded.is_some_and(|(step, _)| self.was_shipped_by(*step))
+    }
+
+    /// Returns the part of a refund without units that falls on units which were not shipped.
+    pub(crate) fn unshipped_part_minor(&self, refund: &OrderRefund) -> i64 {
+        let progress = self.line_progress();
+        let part = |line: &LineShare| {
+            let units = progress[line.line_id as usize - 1];
+            (units.unshipped > 0)
+                .then(|| share_of_units(line.share.amount_minor, units.unshipped, units.unshipped + units.kept))
+        };
+        refund.shares.lines.iter().filter_map(part).sum()
     }
 
     fn plan_reversal(&self, id: Uid, payment: Uid, amount_minor: i64) -> Option<OrderRefund> {

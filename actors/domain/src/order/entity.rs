@@ -137,6 +137,7 @@ impl Order {
         let can_move = status.next().contains(&to)
             && self.can_become(to)
             && (to != OrderStatus::Paid || self.received_minor().is_none());
+        let undoes_refund = matches!(event.parts(), [Part::RefundUndone(_)]);
         self.check_refunds(to, event.parts())?;
         self.check_goods(to, event.parts())?;
         let (cause, note, parts) = match event {
@@ -146,7 +147,7 @@ impl Order {
                 (Cause::Request, details.text(), vec![Part::ShippingDetails(details.clone())])
             }
             OrderEvent::Stepped { from, cause, note, parts, .. }
-                if *from == status && (to == status || self.can_become(to)) =>
+                if *from == status && (to == status || undoes_refund || self.can_become(to)) =>
             {
                 self.check_payment(to, parts)?;
                 (*cause, note.clone(), parts.clone())

@@ -234,6 +234,8 @@ pub enum Part {
     Visitor(VisitorOrder),
     /// The order waits this many milliseconds beyond the deadline of its balance for an open transfer.
     TransferGrace(u64),
+    /// The refund of a lost dispute no longer counts, because its money is back.
+    RefundUndone(Arc<OrderRefund>),
 }
 
 impl Part {

@@ -196,6 +196,7 @@ impl Order {
             | Part::RefundRequested(_)
             | Part::RefundRejected(_)
             | Part::Refund(_)
+            | Part::RefundUndone(_)
             | Part::PaidOut(_)
             | Part::Parcel(_)
             | Part::ParcelDelivered(_)

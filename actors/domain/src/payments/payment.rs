@@ -154,6 +154,7 @@ pub enum PaymentAction {
     /// Records a reversal with the refunds that it completes, and schedules a query unless one is.
     Reverse {
         reversal: ReversalId,
+        /// Negative if a refund is undone.
         refunded_minor: i64,
         excess_minor: i64,
         query_at_ms: Option<i64>,
@@ -356,6 +357,11 @@ impl Payment {
         }
         if let Some(at_ms) = query_at_ms.filter(|_| self.calls.is_idle()) {
             self = self.called_at(at_ms);
+        }
+        if refunded_minor < 0 {
+            self.refunded_minor += refunded_minor;
+            self.status =
+                if self.refunded_minor == 0 { AttemptStatus::Captured } else { AttemptStatus::PartiallyRefunded };
         }
         Ok(if refunded_minor > 0 { (self.refunded(refunded_minor)?, REFUNDED) } else { (self, "changed") })
     }

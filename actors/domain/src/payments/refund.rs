@@ -37,6 +37,7 @@ const BY_PAYOUT_TIME: u8 = 3;
 pub enum RefundStatus {
     /// It waits for a second person, and has moved neither money nor stock.
     Requested,
+    /// Also the refund of a lost dispute that is undone.
     Rejected,
     /// It waits for the call to the provider, or for staff to pay it.
     Approved,

@@ -26,6 +26,7 @@ const PROCESSING_DAYS_MAX: i64 = 30;
 /// Age at which a refund that still waits for a dispute becomes a dead letter.
 const DEFERRED_DAYS_MAX: i64 = 365;
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+const RETURNED: &str = "the provider has returned the money to the shop";
 
 /// Only the flow of refunds may perform these actions, because it also moves the money.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -70,6 +71,8 @@ pub enum RefundAction {
         refund_no: String,
         now_ms: i64,
     },
+    /// Records that the money of a chargeback is back, and that the shop owes nothing for it.
+    Undo,
     /// Keeps a payout as it is. See [`Payout::pinned`].
     Pin {
         refund_no: String,
@@ -318,9 +321,16 @@ impl DocumentBody for Refund {
                 self.change_payout(&refund_no, now_ms, |payout| payout.settle(&provider_ref, now_ms))?;
             }
             (_, RefundAction::Bounce { refund_no, now_ms }) => self.change_payout(&refund_no, now_ms, |payout| {
-                payout.fail(PayoutStatus::Failed, "the provider has returned the money to the shop");
+                payout.fail(PayoutStatus::Failed, RETURNED);
                 (payout.by_hand, payout.bounced, payout.succeeded_at) = (false, true, None);
             })?,
+            (_, RefundAction::Undo) => {
+                (self.status, self.rejection) = (Rejected, Some(RETURNED.to_owned()));
+                for payout in &mut self.payouts {
+                    payout.fail(PayoutStatus::Failed, RETURNED);
+                    payout.succeeded_at = None;
+                }
+            }
             (_, RefundAction::Pin { refund_no }) => {
                 self.payouts.iter_mut().for_each(|payout| payout.pinned |= payout.refund_no == refund_no);
             }

@@ -18,11 +18,12 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
+    entity::At,
     id::{PrefixedId, Uid},
     ledger::{self, LedgerAccount, Leg},
     lengths::TEXT_CHARS_MAX,
     money::Money,
-    order::{Order, Part},
+    order::{Order, OrderRefund, Part},
     time::Timestamp,
 };
 
@@ -42,6 +43,9 @@ pub struct ReversalBooking {
     pub id: Option<Uid>,
     pub reversal: Reversal,
     pub holds_order: bool,
+    /// The refund that the order loses, before it gets a new one.
+    pub undone: Option<Uid>,
+    undone_minor: i64,
     /// The amount of the refund that the order gets.
     pub to_order_minor: i64,
     /// The part of that refund which the provider has not moved.
@@ -54,7 +58,7 @@ pub struct ReversalBooking {
     pub set_off: Option<(Uid, i64)>,
     /// The payment's excess afterwards.
     pub excess_minor: i64,
-    /// Money that was set off against an excess which no longer exists, and so is owed again.
+    /// Money that the shop owes without a refund of the order, such as a set-off of an excess that is undone.
     pub owed_minor: i64,
     /// The postings besides those of the refunds.
     legs: Vec<Leg>,
@@ -118,6 +122,8 @@ impl PaymentBooks<'_> {
             reversal: self.next(before, report, (status, won_minor), amount, now_ms),
             // Staff who have released the order during a dispute decide again when it is lost.
             holds_order: !status.is_returned() && status != ReversalStatus::Dismissed,
+            undone: None,
+            undone_minor: 0,
             to_order_minor: 0,
             rounding_minor: 0,
             settled: Vec::new(),
@@ -128,13 +134,13 @@ impl PaymentBooks<'_> {
             legs: Vec::new(),
         };
         if let Some(lost) = before.filter(|known| known.status == status) {
-            booking.win_part(lost, self.payment);
+            self.win_part(&mut booking, lost);
             return Ok(Some(booking));
         }
         if was == Some(ReversalStatus::Open) {
             booking.post(LedgerAccount::DisputedFunds, -amount.minor, self.payment);
-        } else if was.is_some_and(ReversalStatus::is_paid_back) {
-            self.undo(&mut booking, amount.minor - before.map_or(0, |known| known.won_minor));
+        } else if let Some(paid) = before.filter(|known| known.status.is_paid_back()) {
+            self.undo(&mut booking, paid, amount.minor - paid.won_minor);
         }
         if status == ReversalStatus::Open {
             booking.post(LedgerAccount::DisputedFunds, amount.minor, self.payment);
@@ -272,24 +278,67 @@ impl PaymentBooks<'_> {
         booking.post(LedgerAccount::Chargebacks, excess_minor, self.payment);
     }
 
-    /// The order keeps its refund. After a failed refund the shop owes it again. After a won dispute it
-    /// does only if the buyer has no goods, because the loss has cancelled the order.
-    fn undo(&self, booking: &mut ReversalBooking, amount_minor: i64) {
-        let Some((_, before)) = self.reversals.iter().find(|(id, _)| Some(*id) == booking.id) else { return };
-        let is_sold = self.order.was_shipped() || !self.order.status().is_cancelled();
-        let not_owed =
-            before.refund_id.filter(|_| before.kind == ReversalKind::Dispute && is_sold).map(PrefixedId::uid);
+    /// Returns the refund of a lost dispute, unless the buyer has no goods for its money.
+    fn unowed_refund(&self, lost: &Reversal) -> Option<&OrderRefund> {
+        let id = lost.refund_id.filter(|_| lost.kind == ReversalKind::Dispute && self.order.is_sold())?.uid();
+        self.order.refunds().find(|refund| refund.id == id)
+    }
+
+    /// Takes a refund back from order and payment. Returns the order afterwards, or `None` if it cannot.
+    fn undo_refund(&self, booking: &mut ReversalBooking, refund: &OrderRefund) -> Option<Order> {
+        let (step, mut order) = (self.order.undoing(refund.id)?, self.order.clone());
+        order.advance(&step, At::default()).ok()?;
+        (booking.undone, booking.undone_minor) = (Some(refund.id), refund.amount_minor());
+        if !self.order.was_shipped_before(refund.id) {
+            let tax = Money::new(refund.shares.tax_minor(), self.payment.currency);
+            booking.legs.extend(ledger::transfer(LedgerAccount::Chargebacks, LedgerAccount::TaxPayable, tax));
+        }
+        Some(order)
+    }
+
+    /// Books that the money of a reversal is back. The shop owes every refund that it has paid again,
+    /// except that of a dispute about goods which the buyer has or will get.
+    fn undo(&self, booking: &mut ReversalBooking, before: &Reversal, amount_minor: i64) {
+        let unowed = self.unowed_refund(before);
         let is_owed = |(refund, payout): &&(Uid, Payout)| {
-            before.refund_nos.contains(&payout.refund_no) && payout.by_hand && Some(*refund) != not_owed
+            before.refund_nos.contains(&payout.refund_no)
+                && payout.by_hand
+                && unowed.is_none_or(|unowed| unowed.id != *refund)
         };
         booking.bounced = self.payouts.iter().filter(is_owed).cloned().collect();
         booking.reversal.refund_nos.retain(|number| booking.bounced.iter().all(|(_, owed)| owed.refund_no != *number));
         let owed_minor: i64 = booking.bounced.iter().map(|(_, payout)| payout.sent().minor).sum();
         booking.post(LedgerAccount::Chargebacks, owed_minor - amount_minor, self.payment);
-        let excess_minor = booking.excess_minor - before.excess_minor;
-        (booking.excess_minor, booking.owed_minor) = (excess_minor.max(0), (-excess_minor).max(0));
-        let owed = Money::new(booking.owed_minor, self.payment.currency);
-        booking.legs.extend(ledger::transfer(LedgerAccount::Chargebacks, LedgerAccount::RefundClearing, owed));
+        let mut due_minor = before.excess_minor;
+        // The order has ended between two parcels, so the buyer never gets the other units.
+        if let Some(refund) = unowed
+            && self.undo_refund(booking, refund).is_none()
+        {
+            let unshipped = Money::new(self.order.unshipped_part_minor(refund), self.payment.currency);
+            due_minor += unshipped.minor - self.payment.provider.remainder_minor(unshipped);
+        }
+        booking.owe(due_minor, self.payment);
+    }
+
+    /// Books that a part of a lost dispute has returned since. It lowers the excess first, and then
+    /// replaces the order's refund by a smaller one. The shop owes what neither can take.
+    fn win_part(&self, booking: &mut ReversalBooking, lost: &Reversal) {
+        let won_minor = booking.reversal.won_minor - lost.won_minor;
+        let (beyond_minor, mut due_minor) = (won_minor - lost.excess_minor.max(0), won_minor);
+        if let Some(refund) = self.unowed_refund(lost).filter(|_| beyond_minor > 0) {
+            let payout = self.payouts.iter().find(|(id, _)| *id == refund.id);
+            let taken_minor = payout.map_or(0, |(_, payout)| payout.sent().minor);
+            if let Some(order) = self.undo_refund(booking, refund) {
+                booking.to_order_minor = order.reversible_minor(self.id, taken_minor - beyond_minor);
+                due_minor -= taken_minor - booking.to_order_minor;
+            } else {
+                due_minor -= beyond_minor.min(taken_minor);
+            }
+        }
+        booking.reversal.excess_minor = lost.excess_minor - due_minor;
+        booking.holds_order = false;
+        booking.post(LedgerAccount::Chargebacks, -won_minor - booking.to_order_minor, self.payment);
+        booking.owe(due_minor, self.payment);
     }
 }
 
@@ -300,32 +349,32 @@ impl ReversalBooking {
         self.legs.extend(ledger::transfer(account, provider, Money::new(minor, payment.currency)));
     }
 
-    /// Records that a part of a lost dispute has returned since. The order keeps its refund.
-    fn win_part(&mut self, lost: &Reversal, payment: &Payment) {
-        let won_minor = self.reversal.won_minor - lost.won_minor;
-        let of_excess = won_minor.min(lost.excess_minor).clamp(0, self.excess_minor);
-        self.reversal.excess_minor = lost.excess_minor - of_excess;
-        self.excess_minor -= of_excess;
-        self.holds_order = false;
-        self.post(LedgerAccount::Chargebacks, -won_minor, payment);
+    /// Lowers the payment's excess by an amount. The shop owes what is beyond it.
+    fn owe(&mut self, minor: i64, payment: &Payment) {
+        let excess_minor = self.excess_minor - minor;
+        (self.excess_minor, self.owed_minor) = (excess_minor.max(0), (-excess_minor).max(0));
+        let owed = Money::new(self.owed_minor, payment.currency);
+        self.legs.extend(ledger::transfer(LedgerAccount::Chargebacks, LedgerAccount::RefundClearing, owed));
     }
 
     /// Returns the amount by which the completed refunds of the payment grow.
     pub fn refunded_minor(&self) -> i64 {
         let first_successes = self.settled.iter().filter(|(_, payout)| !payout.bounced);
-        self.to_order_minor + first_successes.map(|(_, payout)| payout.amount.minor).sum::<i64>()
+        self.to_order_minor - self.undone_minor + first_successes.map(|(_, payout)| payout.amount.minor).sum::<i64>()
     }
 
     /// Returns one posting from its own legs and those of the refunds. A lost dispute is an expense
     /// and leaves the sale in the books, with its tax if goods were shipped.
     pub fn posting(&self, of_refunds: &[Leg], was_shipped: bool) -> Vec<Leg> {
         let mut sums = BTreeMap::new();
-        for leg in self.legs.iter().chain(of_refunds) {
+        let of_refunds = of_refunds.iter().map(|leg| {
             let is_sale = matches!(leg.account, LedgerAccount::SalesRevenue | LedgerAccount::ShippingIncome)
                 || (leg.account == LedgerAccount::TaxPayable && was_shipped);
             let is_lost = is_sale && self.reversal.status == ReversalStatus::Lost;
-            let account = if is_lost { LedgerAccount::Chargebacks } else { leg.account };
-            *sums.entry((account, leg.amount.currency)).or_insert(0) += leg.amount.minor;
+            (if is_lost { LedgerAccount::Chargebacks } else { leg.account }, leg.amount)
+        });
+        for (account, amount) in self.legs.iter().map(|leg| (leg.account, leg.amount)).chain(of_refunds) {
+            *sums.entry((account, amount.currency)).or_insert(0) += amount.minor;
         }
         let sums = sums.into_iter().filter(|(_, minor)| *minor != 0);
         sums.map(|((account, currency), minor)| Leg { account, amount: Money::new(minor, currency) }).collect()

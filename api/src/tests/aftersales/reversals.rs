@@ -4,12 +4,17 @@ use super::*;
 
 /// Returns a shipped order that was paid through the mock, and the path of its payment's reversals.
 pub(super) async fn paid_online(bench: &Bench) -> (Bought<'_>, String) {
+    let (bought, reversals) = unshipped_online(bench).await;
+    bought.ship().await;
+    (bought, reversals)
+}
+
+pub(super) async fn unshipped_online(bench: &Bench) -> (Bought<'_>, String) {
     bench.offer_all_methods().await;
     let bought = Bought::unpaid(bench, 1_000, json!({})).await;
     let payment = post("/api/v2/payments", json!({"order_no": bought.order_no, "provider": "mock"}));
     let pay_no = text(&bench.write(payment).await.expect(201)["pay_no"]);
     bench.until(&bought.path(), |order| order["status"] == "PAID").await;
-    bought.ship().await;
     (bought, format!("/api/v2/payments/{pay_no}/reversals"))
 }
 
@@ -120,6 +125,36 @@ async fn cancelled_orders_hide_no_pattern_of_their_buyer() {
             bench.place_and_cancel_hundred(&first.buyer, &first.sku).await;
         }
         assert_eq!(flags_of_next_claim().await, flags);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn goods_are_returned_for_money_after_a_lost_dispute_is_won() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = paid_online(&bench).await;
+    for status in ["LOST", "WON"] {
+        bench.write(dispute(&reversals, status)).await.expect(200);
+    }
+    assert_eq!(bought.return_one().await, money(1_000));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_pays_for_the_units_that_its_loss_has_cancelled() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = unshipped_online(&bench).await;
+    bought.ship_one().await;
+    for status in ["LOST", "WON"] {
+        bench.write(dispute(&reversals, status)).await.expect(200);
+    }
+    let refunds = bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), is_paid).await;
+    check_fields(&refunds["data"][0], json!({"cause": "SURPLUS", "amount": money(1_000)}));
+    assert_eq!(bench.books().await["provider_clearing:mock"], 1_000);
+}
+
+impl Bought<'_> {
+    async fn ship_one(&self) {
+        let parcel = json!({"order_no": self.order_no, "carrier": "sf", "tracking_no": "SF1234", "lines": units(1)});
+        self.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
     }
 }
 

@@ -45,6 +45,7 @@ async fn a_lost_dispute_is_a_chargeback_in_every_order_of_its_events() {
 
         sale.deliver(&shop.fake.dispute(&sale.pay_no, "won")).await;
         sale.deliver(&events[2]).await;
+        assert_eq!(sale.state().await, if is_shipped { "SHIPPED 0" } else { "CANCELLED 5000" });
         let mut books = json!({"sales_revenue": -5_000});
         if !is_shipped {
             // The buyer has neither goods nor money, so the shop owes the refund.

@@ -8,6 +8,7 @@ mod rounding;
 mod set_off;
 mod upgrading;
 mod uploads;
+mod won_after_lost;
 
 use agora_api_base::{request::cursor::now_ms, response::time::Time};
 use agora_fake_providers::{Brand, Callback};

@@ -109,6 +109,12 @@ impl<'a> Books<'a> {
                         matches!(request, Some(Op::Books(BooksOp::Reverse { status: ReversalStatus::Lost, .. })));
                     sale.refund(&refund.shares, is_lost, matches!(request, Some(Op::Books(BooksOp::Remove { .. }))));
                 }
+                if refund.status == RefundStatus::Rejected {
+                    let is_won =
+                        matches!(request, Some(Op::Books(BooksOp::Reverse { status: ReversalStatus::Won, .. })));
+                    sale.undo_chargeback(refund.amount);
+                    return require(is_won && data["cause"] == "CHARGEBACK", || format!("{id} was undone"));
+                }
                 // Without a request, it is the provider's answer to a call of the shop.
                 if request.is_none() && refund.status == RefundStatus::Succeeded && before != Some(refund.status) {
                     let set_off = data["payouts"][0]["set_off_minor"].as_i64().unwrap_or(0);

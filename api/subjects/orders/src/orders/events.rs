@@ -26,7 +26,7 @@ const LATE_PAID: &str = "order.order.late_paid";
 /// An attempt to pay began or ended, and the order is still unpaid.
 const ATTEMPTS_CHANGED: &str = "order.order.attempts_changed";
 const PARTIALLY_REFUNDED: &str = "order.order.partially_refunded";
-/// A refund was requested, rejected or paid out, and the order keeps its status.
+/// A refund was undone, or it was requested, rejected or paid out and the order keeps its status.
 const REFUNDS_CHANGED: &str = "order.order.refunds_changed";
 const PARCEL_DELIVERED: &str = "order.order.parcel_delivered";
 const AFTERSALES_CHANGED: &str = "order.order.aftersales_changed";
@@ -90,6 +90,8 @@ fn type_of_status(status: OrderStatus) -> &'static str {
 fn event_type(event: &OrderEvent) -> &'static str {
     match event {
         OrderEvent::Edited { .. } => EDITED,
+        // Consumers must not see a second `shipped` for the same order.
+        _ if matches!(event.parts(), [Part::RefundUndone(_)]) => REFUNDS_CHANGED,
         OrderEvent::Stepped { from, to, parts, .. } if from == to || *to == OrderStatus::Created => match parts.first()
         {
             Some(Part::Receipt(_) | Part::PartialReceipt(_)) => PAYMENT_RECEIVED,
@@ -205,6 +207,7 @@ fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
         Part::RefundRequested(refund) => ("requested_refund_id", refund_id(*refund)),
         Part::RefundRejected(refund) => ("rejected_refund_id", refund_id(*refund)),
         Part::Refund(refund) => ("refund", describe_refund(refund)),
+        Part::RefundUndone(refund) => ("undone_refund_id", refund_id(refund.id)),
         Part::PaidOut(paid) => ("paid_out_refund_id", refund_id(paid.refund)),
         Part::Allocation(reserved) => ("allocation", json!(reserved)),
         Part::Parcel(parcel) => ("parcel", describe_parcel(parcel)),

@@ -106,7 +106,7 @@ impl From<&Order> for OrderProgressView {
         let money = |minor| MoneyView::from(Money::new(minor, order.total.currency));
         let open_payouts = order.open_payouts();
         let refunds = order.parts_with_steps().filter_map(|(step, part)| {
-            part.as_refund().map(|refund| OrderRefundView {
+            part.as_refund().filter(|refund| !order.is_undone(refund.id)).map(|refund| OrderRefundView {
                 id: refund.id.into(),
                 amount: money(refund.amount_minor()),
                 paid_out: open_payouts.iter().all(|((id, _), _)| *id != refund.id),

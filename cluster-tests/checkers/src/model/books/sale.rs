@@ -123,6 +123,11 @@ impl<'a> Sale<'a> {
         }
     }
 
+    pub(super) fn undo_chargeback(&mut self, amount: i64) {
+        self.refunded -= amount;
+        self.charged_back -= amount;
+    }
+
     pub(super) fn move_stock(&mut self, sku: &str, moved: StockMove) {
         for line in self.lines.iter_mut().filter(|line| line.sku == sku) {
             line.reserved += moved.reserved_post as i64 - moved.reserved_pre as i64;
