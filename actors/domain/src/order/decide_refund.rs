@@ -189,8 +189,11 @@ fn with_units(
     policies: &SkuPolicies,
 ) -> Result<PlannedRefund, CodedRefusal> {
     let (progress, mut unshipped, mut shipped) = (order.line_progress(), Vec::new(), Vec::new());
+    // The end of an order has released its unshipped units, so only shipped ones can be restocked.
+    let only_restocks = request.restock && request.hold.is_none() && order.status().is_cancelled();
     for line in refund.lines() {
         let quantity = match &request.hold {
+            None if only_restocks => line.quantity.saturating_sub(progress[line.line_id as usize - 1].free(true)),
             Some(hold) if hold.is_shipped => 0,
             None if order.was_shipped() => line.quantity.min(progress[line.line_id as usize - 1].free(false)),
             _ => line.quantity,
@@ -198,6 +201,11 @@ fn with_units(
         for (lines, quantity) in [(&mut unshipped, quantity), (&mut shipped, line.quantity - quantity)] {
             lines.extend((quantity > 0).then_some(LineUnits { quantity, ..line }));
         }
+    }
+    if only_restocks && shipped.is_empty() {
+        let detail = "the order has ended, and these units were not shipped: they are back in the stock already";
+        let details = json!({"left": money_object::value(Money::new(0, order.total.currency))});
+        return Err(CodedRefusal::new(RefusalCode::RefundExceedsCaptured, detail, &details));
     }
     order.check_free(&unshipped, false, None)?;
     order.check_free(&shipped, true, None)?;

@@ -151,6 +151,27 @@ async fn a_won_dispute_pays_for_the_units_that_its_loss_has_cancelled() {
     assert_eq!(bench.books().await["provider_clearing:mock"], 1_000);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ended_order_restocks_its_shipped_units_and_rejects_others() {
+    for shipped in 0..=2 {
+        let bench = Bench::start().await;
+        let bought = Bought::unpaid(&bench, 1_000, json!({})).await;
+        bought.pay().await;
+        match shipped {
+            0 => {}
+            1 => bought.ship_one().await,
+            _ => bought.ship().await,
+        }
+        bought.refund(json!({"amount": money(2_000)})).await.expect(201);
+        let restock = json!({"lines": units(1), "restock": true});
+        for left in (0..shipped).rev() {
+            bought.refund(restock.clone()).await.expect(201);
+            assert_eq!(bench.stock(&bought.sku).await.0, 10 - left);
+        }
+        bought.refund(restock).await.problem(409, "REFUND_EXCEEDS_CAPTURED");
+    }
+}
+
 impl Bought<'_> {
     async fn ship_one(&self) {
         let parcel = json!({"order_no": self.order_no, "carrier": "sf", "tracking_no": "SF1234", "lines": units(1)});
