@@ -25,7 +25,7 @@ pub const LOSS_ORDERS_MAX: usize = 10_000;
 const SKU_CHANGES_MAX: usize = 1_000;
 
 impl ReadView {
-    /// Returns the losses among the purchases of some shipped orders, if they were last changed in a
+    /// Returns the losses among the purchases of some orders, if they were last changed in a
     /// period of log time. The flag is false if the last orders were beyond [`LOSS_ORDERS_MAX`].
     ///
     /// # Errors
@@ -54,11 +54,13 @@ impl ReadView {
                 cases.push(self.ended_case(case, read)?);
             }
         }
+        let mut payments = BTreeSet::new();
         for mark in order.reversals() {
             reversals.extend(self.content::<Reversal>(mark.reversal)?);
+            payments.insert(mark.payment);
         }
-        for source in order.receipt_sources().filter(|_| !reversals.is_empty()) {
-            excess_minor += self.content::<Payment>(source.payment)?.map_or(0, |payment| payment.excess_minor);
+        for payment in payments {
+            excess_minor += self.content::<Payment>(payment)?.map_or(0, |payment| payment.excess_minor);
         }
         let coupons_returned = match order.refunds().last() {
             Some(last) => self.content::<Refund>(last.id)?.map(|refund| refund.coupons_returned).unwrap_or_default(),

@@ -54,6 +54,7 @@ pub struct OrderEntry {
     /// Paid with test keys or the mock, so that it is no sale.
     pub is_test: bool,
     pub has_bundle: bool,
+    pub has_reversal: bool,
     /// See [`Order::changed_ms`].
     pub changed_ms: i64,
     pub lines: Box<[OrderedUnits]>,
@@ -81,6 +82,7 @@ impl OrderEntry {
             is_replacement: false,
             is_test: false,
             has_bundle: false,
+            has_reversal: false,
             was_shipped: false,
             changed_ms: 0,
             lines: lines.collect(),
@@ -100,6 +102,7 @@ impl OrderEntry {
             return Self {
                 tags: self.tags.clone(),
                 changed_ms: self.changed_ms,
+                has_reversal: self.has_reversal,
                 ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts)).with_savings(parts)
             };
         }
@@ -113,10 +116,11 @@ impl OrderEntry {
         if changes_sale((self.status, after.status), event.parts(), after.was_paid, self.changed_ms > 0) {
             after.changed_ms = at_ms;
         }
-        event.parts().iter().fold(after, Self::less_part)
+        event.parts().iter().fold(after, Self::with_part)
     }
 
-    fn less_part(self, part: &Part) -> Self {
+    fn with_part(mut self, part: &Part) -> Self {
+        self.has_reversal |= matches!(part, Part::Reversal(_));
         if let Part::RefundUndone(refund) = part {
             return self.less(&refund.shares, -1);
         }
@@ -163,7 +167,7 @@ impl From<&Order> for OrderEntry {
             has_bundle: !order.bundles().is_empty(),
             changed_ms: order.changed_ms(),
             tags: order.tags().into(),
-            ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::less_part)
+            ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::with_part)
         }
     }
 }
@@ -397,9 +401,11 @@ impl OrderTable {
         self.orders.range(from..to.max(from))
     }
 
-    /// Returns up to `limit` shipped orders whose last change was in a period, the latest change first.
+    /// Returns up to `limit` orders with a shipment or a reversal whose last change was in a period, the
+    /// latest change first.
     pub fn changed_in(&self, period_ms: &Range<i64>, limit: usize) -> Vec<OrderId> {
-        let changed = self.orders.iter().filter(|order| order.was_shipped && order.changed_ms > 0);
+        let changed =
+            self.orders.iter().filter(|order| (order.was_shipped || order.has_reversal) && order.changed_ms > 0);
         let mut found: Vec<_> =
             changed.map(|order| (order.changed_ms, order.id)).filter(|(at_ms, _)| period_ms.contains(at_ms)).collect();
         found.sort_unstable();
@@ -449,6 +455,7 @@ mod tests {
             net_minor: total_minor,
             saved_minor: 0,
             has_bundle: false,
+            has_reversal: false,
             currency: Currency::CNY,
             status: OrderStatus::Created,
             was_paid: false,

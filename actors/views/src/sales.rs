@@ -148,6 +148,7 @@ mod tests {
                 net_minor: total_minor,
                 saved_minor: 0,
                 has_bundle: false,
+                has_reversal: false,
                 currency: Currency::CNY,
                 status,
                 was_paid,

@@ -304,7 +304,10 @@ fn metadata_number(refund: &TradeRefund) -> Option<&str> {
 
 fn dispute_json(records: &Records, dispute: &TradeDispute) -> Value {
     let trade = &records.trades[&dispute.pay_no];
-    let moved = dispute.moved.iter().map(|(at_s, minor)| json!({"amount": minor, "created": at_s}));
+    let moved = dispute.moved.iter().map(|&(at_s, amount_minor)| {
+        let fee = Movement { trade, refund: None, dispute: Some(dispute), at_s, amount_minor }.fee_minor();
+        json!({"amount": amount_minor, "fee": fee, "currency": trade.currency.to_lowercase(), "created": at_s})
+    });
     json!({
         "id": dispute.id,
         "object": "dispute",

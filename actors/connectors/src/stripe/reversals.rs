@@ -52,7 +52,10 @@ impl StripeReversal {
             // An unknown status moves no money, and a person checks it.
             _ => ReversalStatus::Inquiry,
         };
+        // Fees are in the currency of the account, which can be another one.
+        let in_currency = self.balance_transactions.iter().filter(|moved| moved["currency"] == self.currency.as_str());
         ReversalReport {
+            fee_minor: in_currency.filter_map(|moved| moved["fee"].as_i64()).reduce(i64::saturating_add),
             withdrawn_ms: moved_ms(-1).or(Some(i64::from(self.created) * 1000)),
             returned_ms: moved_ms(1),
             won_minor: won_part(amount.minor, &self.balance_transactions).unwrap_or(0),

@@ -16,14 +16,14 @@ use crate::{
     shop::Rounding,
 };
 
-/// A shipped order, with the documents that its outcome depends on.
+/// An order that is shipped or has a reversal, with the documents that its outcome depends on.
 #[derive(Debug)]
 pub struct ShippedOrder {
     pub order: Order,
     /// Open cases are left out, because their goods come back before their money leaves.
     pub cases: Vec<EndedCase>,
     pub reversals: Vec<Reversal>,
-    /// The sum of [`crate::payments::Payment::excess_minor`] of the payments that the order has taken.
+    /// The sum of [`crate::payments::Payment::excess_minor`] of its payments.
     pub excess_minor: i64,
     /// The codes of the coupons that the buyer has got back.
     pub coupons_returned: Vec<String>,
@@ -44,7 +44,7 @@ pub struct LossAmounts {
     pub goods_minor: i64,
     /// The part of it that the bill has waived, and that no refund has withheld since.
     pub discount_minor: i64,
-    /// Negative if a provider has returned money that the shop had refunded already.
+    /// Negative if a provider has taken more than was left, or has charged a fee for a dispute.
     pub paid_minor: i64,
 }
 
@@ -204,7 +204,9 @@ impl PurchaseSums {
             let (goods_minor, discount_minor) = (units.goods_minor, units.goods_minor - units.due_minor);
             self.amounts.add(&LossAmounts { goods_minor, discount_minor, paid_minor: 0 });
         }
-        self.amounts.add(&LossAmounts { paid_minor: paid_minor - shipped.excess_minor, ..LossAmounts::default() });
+        let decided = shipped.reversals.iter().filter(|reversal| !reversal.status.is_undecided());
+        let taken_minor = decided.map(|reversal| reversal.fee_minor).fold(shipped.excess_minor, i64::saturating_add);
+        self.amounts.add(&LossAmounts { paid_minor: paid_minor.saturating_sub(taken_minor), ..LossAmounts::default() });
         self.changed_ms = self.changed_ms.max(order.changed_ms());
     }
 
@@ -235,6 +237,9 @@ impl ShippedOrder {
     /// Returns the money for the lines that the shop has, or that a carrier is still collecting.
     fn kept_minor(&self) -> i64 {
         let order = &self.order;
+        if !order.was_shipped() {
+            return 0;
+        }
         let of_lines = |shares: &RefundShares| shares.amount_minor() - shares.shipping.amount_minor;
         let shipping_minor = order.bill().and_then(|bill| bill.shipping.as_ref()).map_or(0, |fee| fee.payable_minor);
         let reduced_minor: i64 = order.reductions().map(|reduction| of_lines(&reduction.shares)).sum();

@@ -127,6 +127,8 @@ pub struct ReversalReport {
     pub respond_by_ms: Option<i64>,
     /// The part of a lost dispute that the provider has returned to the shop.
     pub won_minor: i64,
+    /// `None` if the report does not name it. See [`Reversal::fee_minor`].
+    pub fee_minor: Option<i64>,
 }
 
 impl ReversalReport {
@@ -141,6 +143,7 @@ impl ReversalReport {
             returned_ms: None,
             respond_by_ms: None,
             won_minor: 0,
+            fee_minor: None,
         }
     }
 }
@@ -206,6 +209,9 @@ pub struct Reversal {
     /// The part of a lost dispute that the provider has returned, usually because it was refunded before.
     #[serde(default, skip_serializing_if = "is_default")]
     pub won_minor: i64,
+    /// The provider's fee for a dispute. The day's reconciliation posts it.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub fee_minor: i64,
     /// Every new status removes it, so that the reversal is a task again.
     pub review: Option<SignOff>,
 }

@@ -192,6 +192,7 @@ impl PaymentBooks<'_> {
             refund_nos: before.map(|known| known.refund_nos.clone()).unwrap_or_default(),
             excess_minor: 0,
             won_minor,
+            fee_minor: report.fee_minor.or(before.map(|known| known.fee_minor)).unwrap_or(0),
             review: None,
         }
     }

@@ -176,6 +176,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Reversal>(&[
             r#"{"kind":"DISPUTE","status":"WON","order_id":"ord_01m7vzb9ad0000000100000006","payment_id":"pay_01m7vzb9ad0000000100000007","provider":"stripe","provider_ref":"du_1","amount":{"amount":400,"currency":"CNY"},"reason":"fraudulent","respond_by":null,"withdrawn_at":"2026-11-10T16:00:00.000Z","returned_at":"2026-11-12T16:00:00.000Z","refund_id":"ref_01m7vzb9ad0000000100000008","refund_nos":["01m7vzb9ad0000000100000008P0R0"],"excess_minor":0,"won_minor":1,"review":{"by":"shop","note":""}}"#,
+            r#"{"kind":"DISPUTE","status":"WON","order_id":"ord_01m7vzb9ad0000000100000006","payment_id":"pay_01m7vzb9ad0000000100000007","provider":"stripe","provider_ref":"du_1","amount":{"amount":400,"currency":"CNY"},"reason":"fraudulent","respond_by":null,"withdrawn_at":"2026-11-10T16:00:00.000Z","returned_at":"2026-11-12T16:00:00.000Z","refund_id":"ref_01m7vzb9ad0000000100000008","refund_nos":["01m7vzb9ad0000000100000008P0R0"],"excess_minor":0,"won_minor":1,"fee_minor":15,"review":{"by":"shop","note":""}}"#,
         ]),
         check::<CarrierAccount>(&[
             r#"{"provider":"kuaidi100","name":"Main","status":"ACTIVE","public_url":"https://shop.example","ids":{"customer":"C1"},"encrypted_keys":"AAAA"}"#,

@@ -273,6 +273,20 @@ async fn a_dispute_is_a_loss_while_it_is_lost_also_after_an_exchange() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_chargeback_without_a_shipment_loses_what_was_refunded_before() {
+    let bench = Bench::start().await;
+    for (is_refunded, expected) in [(false, None), (true, Some([0, 0, -2_000, 2_000]))] {
+        let (bought, path) = super::reversals::unshipped_online(&bench).await;
+        if is_refunded {
+            bought.step("cancel", json!({})).await.expect(200);
+            bench.until(&bought.path(), |order| order["status"] == "CANCELLED").await;
+        }
+        bench.write(super::reversals::dispute(&path, "LOST")).await.expect(200);
+        assert_eq!(listed(&bought).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn tax_counts_once_and_shipping_not_at_all() {
     for (prices_include_tax, unit) in [(true, 1_000), (false, 1_130)] {
         let bench = Bench::start().await;

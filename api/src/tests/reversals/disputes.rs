@@ -162,6 +162,21 @@ async fn a_chargeback_reverses_the_tax_only_of_goods_that_never_left() {
 }
 
 #[tokio::test]
+async fn the_fee_of_a_dispute_is_a_loss_also_without_a_shipment() {
+    for (is_shipped, result, loss) in [(false, "lost", 1_500), (true, "lost", 6_500), (false, "won", 1_500)] {
+        let shop = ProviderBench::start(Brand::Stripe).await;
+        let sale = Sale::paid(&shop, Brand::Stripe).await;
+        if is_shipped {
+            sale.ship().await.expect(201);
+        }
+        for status in ["needs_response", result] {
+            sale.deliver(&shop.fake.dispute(&sale.pay_no, status)).await;
+        }
+        shop.until("/api/v2/reports/losses", |report| report["data"][0]["loss"] == money(loss)).await;
+    }
+}
+
+#[tokio::test]
 async fn a_disputed_deposit_holds_the_order_that_its_balance_completes() {
     let shop = ProviderBench::start(Brand::Stripe).await;
     start_presale(&shop).await;

@@ -79,6 +79,7 @@ pub fn schemas() -> Value {
             ("refund_nos", json!({"type": "array", "items": string()})),
             ("excess_minor", integer()),
             ("won_minor?", integer()),
+            ("fee_minor?", integer()),
             ("review", or_null(of("SignOff"))),
             ("blocks_refunds", boolean()),
         ])),
