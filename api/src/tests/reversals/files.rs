@@ -166,6 +166,20 @@ async fn a_window_is_provisional_if_its_queries_cannot_show_every_refund() {
 }
 
 #[tokio::test]
+async fn a_provisional_day_is_not_final_and_hides_no_refund_of_its_file() {
+    for brand in [Brand::Wechat, Brand::Alipay] {
+        let shop = office(brand).await;
+        let sale = Sale::paid(&shop, brand).await;
+        let (path, _) = compare(&shop, brand.name(), "date", "today").await;
+        let day = upload(&shop, &path).await;
+        assert!(day["status"] == "MATCHED" && day["provisional"] == true, "{day}");
+        assert!(day["next_at"].is_string() && day["can_close"] == false, "{day}");
+        shop.fake.refund_in_dashboard(&sale.pay_no, 2_000);
+        assert_eq!(upload(&shop, &path).await["status"], "DIFFERENCES");
+    }
+}
+
+#[tokio::test]
 async fn the_statement_of_the_mock_lists_its_reversals() {
     let shop = office(Brand::Stripe).await;
     let sale = Sale::begin(&shop, "mock").await;
