@@ -144,7 +144,7 @@ pub fn to_stripe_amount(amount: Money) -> Option<i64> {
     rescale(amount.minor, amount.currency.exponent(), stripe_exponent(amount.currency))
 }
 
-fn from_stripe_amount(amount: i64, currency: &str) -> Option<Money> {
+pub fn from_stripe_amount(amount: i64, currency: &str) -> Option<Money> {
     let currency: Currency = currency.to_uppercase().parse().ok()?;
     Some(Money::new(rescale(amount, stripe_exponent(currency), currency.exponent())?, currency))
 }

@@ -7,6 +7,8 @@ use agora_domain::{
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::messages::from_stripe_amount;
+
 /// The fields that refunds and disputes share, and those of a dispute.
 #[derive(Deserialize)]
 pub struct StripeReversal {
@@ -54,8 +56,9 @@ impl StripeReversal {
         };
         // Fees are in the currency of the account, which can be another one.
         let in_currency = self.balance_transactions.iter().filter(|moved| moved["currency"] == self.currency.as_str());
+        let fee = in_currency.filter_map(|moved| moved["fee"].as_i64()).reduce(i64::saturating_add);
         ReversalReport {
-            fee_minor: in_currency.filter_map(|moved| moved["fee"].as_i64()).reduce(i64::saturating_add),
+            fee_minor: fee.and_then(|fee| from_stripe_amount(fee, &self.currency)).map(|fee| fee.minor),
             withdrawn_ms: moved_ms(-1).or(Some(i64::from(self.created) * 1000)),
             returned_ms: moved_ms(1),
             won_minor: won_part(amount.minor, &self.balance_transactions).unwrap_or(0),
