@@ -86,7 +86,7 @@ impl Sale {
             order: self.order.id,
             scope,
             to: RefundDestination::Original,
-            restock: true,
+            restock: self.order.was_shipped(),
             reason: String::new(),
             expected_amount: None,
             by: String::new(),
