@@ -51,7 +51,7 @@ impl ReadView {
         let (mut cases, mut reversals, mut excess_minor) = (Vec::new(), Vec::new(), 0);
         for hold in order.cases().into_iter().filter(|hold| !hold.is_open) {
             if let Some(case) = self.content::<Aftersale>(hold.case)?.filter(|_| *read <= LOSS_ORDERS_MAX) {
-                cases.push(self.ended_case(case, read)?);
+                cases.push(self.ended_case(case, order.opening_index(hold.case), read)?);
             }
         }
         let mut payments = BTreeSet::new();
@@ -70,16 +70,29 @@ impl ReadView {
         Ok(ShippedOrder { order, cases, reversals, excess_minor, coupons_returned })
     }
 
-    fn ended_case(&self, case: Aftersale, read: &mut usize) -> Result<EndedCase> {
-        let mut prices = BTreeMap::new();
+    fn ended_case(&self, case: Aftersale, opening_index: Option<u64>, read: &mut usize) -> Result<EndedCase> {
+        let (mut prices, mut contents_minor) = (BTreeMap::new(), BTreeMap::new());
         let replacement = case.replacement_order_id.map_or(Ok(None), |id| self.order(id))?;
         let Some(order) = replacement.filter(Order::was_shipped) else {
-            return Ok(EndedCase { case, replacement: None, prices });
+            return Ok(EndedCase { case, replacement: None, prices, contents_minor });
         };
+        // The buyer has paid the price of the request, so a fall before the approval must not hide a later loss.
+        let price = |sku: SkuId| -> Result<Option<Money>> {
+            let requested = opening_index.map_or(Ok(None), |index| self.price_as_of(sku, index))?;
+            let both = [requested, self.price_as_of(sku, order.steps[0].index)?].into_iter().flatten();
+            Ok(both.filter(|price| price.currency == order.total.currency).max_by_key(|price| price.minor))
+        };
+        let bundles = order.bundles();
         for (new, _) in order.lines.iter().zip(&case.lines).filter(|(new, old)| new.sku != old.sku_id) {
-            prices.extend(self.price_as_of(new.sku, order.steps[0].index)?.map(|price| (new.sku, price)));
+            prices.extend(price(new.sku)?.map(|price| (new.sku, price)));
+            let mut minor = 0_i64;
+            for component in bundles.get(&new.sku).into_iter().flat_map(|policy| &policy.bundle) {
+                let unit_minor = price(component.sku_id)?.map_or(0, |price| price.minor);
+                minor = minor.saturating_add(unit_minor.saturating_mul(component.quantity.into()));
+            }
+            contents_minor.insert(new.sku, minor);
         }
-        Ok(EndedCase { case, replacement: Some(self.shipped_order(order, read)?), prices })
+        Ok(EndedCase { case, replacement: Some(self.shipped_order(order, read)?), prices, contents_minor })
     }
 
     /// Returns the price that a SKU had after the entry `index`, or the present one if the audit trail

@@ -34,8 +34,11 @@ pub struct EndedCase {
     pub case: Aftersale,
     /// `None` unless it was shipped.
     pub replacement: Option<ShippedOrder>,
-    /// The own prices of the SKUs that replace other ones, at the time of the approval.
+    /// The own prices of the SKUs that replace other ones, at the request or at the approval,
+    /// whichever is higher. Prices in other currencies than the order's are left out.
     pub prices: BTreeMap<SkuId, Money>,
+    /// The prices of the components in one unit of each bundle among them.
+    pub contents_minor: BTreeMap<SkuId, i64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -105,6 +108,8 @@ struct UnitsWorth {
     due_minor: i64,
     /// The SKU's own price of one unit, which an exchange compares.
     price_minor: i64,
+    /// The amount by which the components of one unit exceed that price, if an exchange has chosen a bundle.
+    surplus_minor: i64,
     /// 0 if prices include tax.
     added_tax_ppm: u32,
 }
@@ -113,27 +118,41 @@ impl UnitsWorth {
     /// Returns the lines of the first order of a purchase.
     fn of_lines(order: &Order) -> Vec<Self> {
         let lines = order.lines.iter().zip(1_u32..).map(|(line, line_id)| {
-            let (quantity, due_minor, price_minor) = (line.quantity, line.total.minor, line.unit_price.minor);
-            let Some(bill) = order.bill() else {
-                return Self { line_id, quantity, goods_minor: due_minor, due_minor, price_minor, added_tax_ppm: 0 };
+            let (quantity, total, price_minor) = (line.quantity, line.total.minor, order.list_price_minor(line_id));
+            let plain = Self {
+                line_id,
+                quantity,
+                goods_minor: total,
+                due_minor: total,
+                price_minor,
+                surplus_minor: 0,
+                added_tax_ppm: 0,
             };
+            let Some(bill) = order.bill() else { return plain };
             let billed = &bill.lines[line_id as usize - 1];
             let of_units = |minor: i64| minor.saturating_mul(quantity.into()).min(AMOUNT_MINOR_MAX);
             let discount_minor = if billed.gift {
                 of_units(order.gift_value_minor(line_id))
             } else {
-                billed.discount_minor() + of_units((billed.list_price_minor - billed.unit_price_minor).max(0))
+                billed.discount_minor() + of_units((price_minor - billed.unit_price_minor).max(0))
             };
             Self {
-                line_id,
-                quantity,
                 goods_minor: billed.payable_minor + discount_minor,
                 due_minor: billed.payable_minor,
-                price_minor: billed.list_price_minor,
                 added_tax_ppm: if bill.settings.prices_include_tax { 0 } else { billed.tax_rate_ppm },
+                ..plain
             }
         });
         lines.collect()
+    }
+
+    fn with_tax(self, minor: i64) -> i64 {
+        minor.saturating_add(round(minor, self.added_tax_ppm.into(), WHOLE_PPM.into(), Rounding::HalfEven))
+    }
+
+    /// Returns `goods_minor` with the surplus of a bundle.
+    fn worth_minor(self) -> i64 {
+        self.goods_minor.saturating_add(self.with_tax(self.surplus_minor).saturating_mul(self.quantity.into()))
     }
 
     /// Returns the share of some of the units, as a refund would divide them.
@@ -160,8 +179,7 @@ impl UnitsWorth {
             if difference < 0 {
                 return minor - round(minor, -difference, self.price_minor, Rounding::HalfEven);
             }
-            let tax = round(difference, self.added_tax_ppm.into(), WHOLE_PPM.into(), Rounding::HalfEven);
-            minor.saturating_add(difference.saturating_add(tax).saturating_mul(self.quantity.into()))
+            minor.saturating_add(self.with_tax(difference).saturating_mul(self.quantity.into()))
         };
         Self { goods_minor: moved(self.goods_minor), due_minor: moved(self.due_minor), price_minor, ..self }
     }
@@ -201,7 +219,7 @@ impl PurchaseSums {
             self.has_other_goods |= units.take(cancelled + restocked).quantity > 0;
             *self.kept.entry(units.line_id).or_default() += units.quantity;
             paid_minor = paid_minor.saturating_sub(units.take(waiting).due_minor).max(0);
-            let (goods_minor, discount_minor) = (units.goods_minor, units.goods_minor - units.due_minor);
+            let (goods_minor, discount_minor) = (units.worth_minor(), units.worth_minor() - units.due_minor);
             self.amounts.add(&LossAmounts { goods_minor, discount_minor, paid_minor: 0 });
         }
         let decided = shipped.reversals.iter().filter(|reversal| !reversal.status.is_undecided());
@@ -216,15 +234,17 @@ impl PurchaseSums {
         let mut replacing = Vec::new();
         for (line, good) in ended.case.lines.iter().zip(good_units(&ended.case)) {
             let old = lines[line.line_id as usize - 1].take(line.quantity);
-            let goods_minor = old.part(line.quantity - good).goods_minor;
+            let goods_minor = old.part(line.quantity - good).worth_minor();
             self.amounts.add(&LossAmounts { goods_minor, ..LossAmounts::default() });
             let other = line.exchange.as_ref().map(|exchange| exchange.sku_id).filter(|sku| *sku != line.sku_id);
             let price = other.and_then(|sku| ended.prices.get(&sku));
-            let price = price.filter(|price| price.currency == line.value.currency);
             // After a fall of both prices, the exchange is free and the units keep their worth.
             let is_free = line.exchange.as_ref().is_some_and(|exchange| exchange.difference.minor == 0);
             let price = price.filter(|price| !is_free || price.minor > old.price_minor);
-            let new = price.map_or(old, |price| old.at_price(price.minor));
+            let mut new = price.map_or(old, |price| old.at_price(price.minor));
+            if let Some(sku) = other {
+                new.surplus_minor = ended.contents_minor.get(&sku).map_or(0, |minor| (minor - new.price_minor).max(0));
+            }
             self.has_other_goods |= other.is_some();
             self.rounding_minor += i64::from(line.quantity);
             replacing.push(new);

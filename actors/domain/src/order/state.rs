@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     address::Address,
-    id::{AccountId, OrderId},
+    id::{AccountId, OrderId, Uid},
     media::PictureHash,
     money::Money,
     pricing::Bill,
@@ -143,6 +143,17 @@ impl Order {
 
     pub fn bill(&self) -> Option<&Bill> {
         self.latest(|part| if let Part::Bill(bill) = part { Some(bill.as_ref()) } else { None })
+    }
+
+    /// Returns the log index of the step that has added the [`Self::bill`].
+    pub fn billing_index(&self) -> Option<u64> {
+        self.parts_with_steps().filter(|(_, part)| matches!(part, Part::Bill(_))).map(|(step, _)| step.index).max()
+    }
+
+    /// Returns the log index of the step that has opened a case.
+    pub fn opening_index(&self, case: Uid) -> Option<u64> {
+        let opening = self.parts_with_steps().find(|(_, part)| matches!(part, Part::Case(hold) if hold.case == case));
+        opening.map(|(step, _)| step.index)
     }
 
     pub fn address(&self) -> Option<&Address> {

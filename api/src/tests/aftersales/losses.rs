@@ -69,7 +69,7 @@ async fn replace<'a>(bought: &Bought<'a>, line_id: u32, sku: &str, disposition: 
     replacement
 }
 
-async fn set_price(bench: &Bench, sku: &str, minor: i64) {
+pub(super) async fn set_price(bench: &Bench, sku: &str, minor: i64) {
     let change = ask(Method::PATCH, &format!("/api/v2/skus/{sku}")).json(&json!({"price": money(minor)}));
     bench.write(change.header("if-match", "*")).await.expect(200);
 }
@@ -451,4 +451,30 @@ async fn a_free_exchange_after_a_fall_of_prices_keeps_the_price_that_was_paid() 
     assert_eq!((bench.books().await, listed(&bought).await), (json!({"sales_revenue": -2_000}), None));
     last.open("CLAIM", json!({"amount": money(400)})).await.walk("approve").await;
     assert_eq!(listed(&bought).await, Some([2_000, 0, 1_600, 400]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_price_fall_before_the_approval_of_an_exchange_hides_no_claim() {
+    let bench = Bench::start().await;
+    let (bought, cap) = (Bought::shipped(&bench).await, bench.sku("CAP", 900, 9).await);
+    let case = bought.open("EXCHANGE", json!({"lines": [{"line_id": 1, "quantity": 1, "exchange_sku_id": cap}]})).await;
+    set_price(&bench, &cap, 400).await;
+    let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
+    assert_eq!(listed(&bought).await, None);
+    replacement.open("CLAIM", json!({"amount": money(400)})).await.walk("approve").await;
+    assert_eq!(listed(&bought).await, Some([1_900, 0, 1_500, 400]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bundle_that_replaces_another_sku_is_worth_its_components() {
+    let bench = Bench::start().await;
+    let (gold, set) = (bench.sku("GOLD", 3_000, 10).await, bench.sku("SET", 1_000, 0).await);
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{set}/policy")).json(&json!({"bundle": items(&[(&gold, 3)])}));
+    bench.write(policy.header("if-match", "*")).await.expect(200);
+    let bought = Bought::shipped(&bench).await;
+    let bundle = replace(&bought, 1, &set, "GOOD").await;
+    set_price(&bench, &gold, 1).await;
+    assert_eq!(listed(&bought).await, Some([10_000, 8_000, 2_000, 0]));
+    replace(&bundle, 1, &bought.sku, "LOST").await;
+    assert_eq!(listed(&bought).await, Some([11_000, 0, 2_000, 9_000]));
 }
