@@ -26,6 +26,7 @@ use serde::de::DeserializeOwned;
 use crate::ids::claim_id;
 
 mod aftersales;
+mod at_sale;
 mod audit;
 mod case_review;
 mod documents;

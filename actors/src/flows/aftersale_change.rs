@@ -157,6 +157,7 @@ impl<'a> CaseChange<'a> {
     /// Makes the refunds that have waited for the approval of `requested`. Returns the hold that its
     /// own order has afterwards.
     pub(super) async fn pay_others(&mut self, requested: &Refund, decided: &mut Decided) -> FlowResult<CaseHold> {
+        self.review_level()?;
         let mut paybacks = self.paybacks()?;
         let is_requested =
             |payback: &Payback| payback.order.id == requested.order_id && payback.scope == requested.scope;
@@ -164,6 +165,12 @@ impl<'a> CaseChange<'a> {
         let own = paybacks.remove(at);
         self.add_refunds(paybacks, false, decided).await?;
         Ok(own.hold)
+    }
+
+    /// The buyer keeps a level while the refund waits, and may have used it since the last step.
+    fn review_level(&mut self) -> FlowResult<()> {
+        let (view, rules) = (ReadView::of(self.checkout.rows.as_ref())?, self.checkout.applied_rules()?);
+        Ok(view.review_level(&mut self.case, &self.orders, rules.pricing.set())?)
     }
 
     pub(super) async fn retry_refunds(&mut self, decided: &mut Decided) -> FlowResult<()> {

@@ -102,7 +102,12 @@ fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> 
     // Staff may have accepted the present address at the price of another place.
     let present = order.address().map(|old| (old.country.as_str(), old.region.as_deref()));
     let new = (address.country.as_str(), address.region.as_deref());
-    Ok([priced].into_iter().chain(present).any(|old| goods.cost_the_same(old, new)))
+    // A threshold that was raised since must not hide that the first order was shipped for free.
+    let at_sale = originals.last().map(|first| view.rules_at_sale(first, rules)).transpose()?;
+    Ok([priced].into_iter().chain(present).any(|old| {
+        goods.cost_the_same(old, new)
+            && at_sale.as_ref().is_none_or(|rules| PlacedGoods { rules, ..goods }.cost_the_same(old, new))
+    }))
 }
 
 /// Returns the command for a deadline that has passed. The buyer may still wait for a parcel.

@@ -6,7 +6,7 @@ use agora_domain::{
     Order, OrderId, Sku, SkuId, Uid,
     aftersales::{
         Aftersale, AftersaleSettings, BUYER, CaseContext, CaseFlag, CaseLine, CaseStatus, CaseType, NewCase,
-        RefundTerms, ReturnWindow, exchange_line, line_history, own_price_minor,
+        RefundTerms, ReturnWindow, exchange_line, line_history,
     },
     catalogue::Product,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, RefusalCode},
@@ -154,7 +154,8 @@ impl ReadView {
                 );
             }
             let (old, new) = (self.named_sku(line.sku_id)?, self.named_sku(new)?);
-            line.exchange = Some(exchange_line(orders, line, (&old, self.price_then_minor(orders, line)?), &new)?);
+            let then_minor = self.price_then_minor(orders, line.line_id)?;
+            line.exchange = Some(exchange_line(orders, line, (&old, then_minor), &new)?);
         }
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
@@ -175,22 +176,36 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn price_then_minor(&self, orders: &[Arc<Order>], line: &CaseLine) -> StorageResult<i64> {
+    pub fn price_then_minor(&self, orders: &[Arc<Order>], line_id: u32) -> StorageResult<i64> {
         let mut minor = 0;
-        for (order, line_id) in Vec::from_iter(line_history(orders, line.line_id)).into_iter().rev() {
-            let at = line_id as usize - 1;
-            let case = order.replaces().map_or(Ok(None), |exchange| self.content::<Aftersale>(exchange.case))?;
-            minor = match case.and_then(|case| case.lines.get(at)?.lower_prices_minor(minor)) {
-                // The price may have changed between the request and its approval.
-                Some(prices) => {
-                    let approved = self.price_as_of(order.lines[at].sku, order.steps[0].index)?;
-                    approved.map_or(0, |price| price.minor).clamp(*prices.start(), *prices.end())
-                }
-                // The prices in a replacement are only surcharges.
-                None => minor + own_price_minor(order, line_id, orders),
+        for (depth, (order, line_id)) in Vec::from_iter(line_history(orders, line_id).enumerate()).into_iter().rev() {
+            let Some(exchange) = order.replaces() else {
+                minor = order.list_price_minor(line_id);
+                continue;
             };
+            let case = self.content::<Aftersale>(exchange.case)?;
+            if let Some(line) = case.as_ref().and_then(|case| case.lines.get(line_id as usize - 1)) {
+                minor = self.new_price_minor(&orders[depth + 1..], exchange.case, line, minor)?;
+            }
         }
         Ok(minor)
+    }
+
+    /// Returns the [`CaseLine::new_price_minor`] of a line of the case `id`, whose order is `orders[0]`.
+    pub(super) fn new_price_minor(
+        &self,
+        orders: &[Arc<Order>],
+        id: Uid,
+        line: &CaseLine,
+        old_minor: i64,
+    ) -> StorageResult<i64> {
+        let mut requested = None;
+        if let Some(exchange) = line.exchange.as_ref().filter(|exchange| exchange.difference.minor < 0) {
+            // The hold of a new case has no step of its own yet.
+            let opened = self.content::<Aftersale>(id)?.and(orders[0].opening_index(id));
+            requested = self.price_as_of(exchange.sku_id, opened.unwrap_or_else(|| self.index()))?;
+        }
+        Ok(line.new_price_minor(orders, old_minor, requested.map_or(0, |price| price.minor)))
     }
 
     pub(super) fn refunds_of_exchanges(&self, orders: &[Arc<Order>]) -> StorageResult<Vec<Uid>> {

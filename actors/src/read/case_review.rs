@@ -9,8 +9,10 @@ use std::{
 use agora_domain::{
     AccountId, Order, SkuId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
-    document::AUDIT_LEVEL,
+    buyers::CustomerLevels,
+    document::{AUDIT_LEVEL, DocumentBody},
     id::PrefixedId,
+    payments::RefundStatus,
     pricing::{Article, Bill, RuleSet},
 };
 use agora_storage::Result;
@@ -26,13 +28,16 @@ const RECENT_ORDERS_MAX: usize = 1_000;
 const PURCHASE_ORDERS_MAX: usize = 50;
 
 impl ReadView {
-    /// Adds the flags that an unsettled case will get with its next step, so that staff see them before it.
+    /// Adds the flags that a case will get with its next step or with the approval of its refund, so that
+    /// staff see them before it.
     ///
     /// # Errors
     /// Storage errors.
     pub fn add_present_flags(&self, id: Uid, case: &mut Aftersale, rules: &RuleSet) -> Result<()> {
         if case.is_unsettled() {
             self.review_case(id, case, &self.order_with_originals(case.order_id)?, rules)
+        } else if case.refunds.iter().any(|refund| refund.status == RefundStatus::Requested) {
+            self.review_level(case, &self.order_with_originals(case.order_id)?, rules)
         } else {
             Ok(())
         }
@@ -52,20 +57,26 @@ impl ReadView {
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }
-        if self.may_lose_used_level(case, orders, rules)? {
-            case.flag(CaseFlag::LevelLost);
-        }
+        self.review_level(case, orders, rules)?;
         let Some(bill) = first.bill() else { return Ok(()) };
         if !case.shipped && first.deposit_to_keep().is_some() {
             case.flag(CaseFlag::DepositReturned);
         }
         let units = self.kept_units(id, case, orders)?;
         let articles = self.exchanged_articles(case, bill, &units)?;
-        if case.loses_threshold(orders, &units, &articles, rules) || case.moves_discount(orders, &articles, rules) {
+        let rules = &self.rules_at_sale(first, rules)?;
+        if case.loses_threshold(orders, &units, rules) || case.moves_discount(orders, &articles, rules) {
             case.flag(CaseFlag::ThresholdLost);
         }
         if case.avoids_shipping_fee(orders, &units, &articles, rules) {
             case.flag(CaseFlag::HigherShipping);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn review_level(&self, case: &mut Aftersale, orders: &[Arc<Order>], rules: &RuleSet) -> Result<()> {
+        if self.state().feature_level >= AUDIT_LEVEL && self.may_lose_used_level(case, orders, rules)? {
+            case.flag(CaseFlag::LevelLost);
         }
         Ok(())
     }
@@ -76,20 +87,22 @@ impl ReadView {
         let lowers_growth =
             case.amount.minor > 0 && orders.iter().any(|order| order.status().is_shipped() && order.growth() > 0);
         let Some(first) = orders.last().filter(|_| lowers_growth) else { return Ok(false) };
-        let lists = rules.price_lists.values().filter(|list| !list.customer_levels.is_empty());
-        let lists: BTreeSet<&String> = lists.map(|list| &list.code).collect();
-        let promotions = rules.promotions.iter().filter(|(_, rule)| !rule.customer_levels.is_empty());
-        let promotions: BTreeSet<Uid> = promotions.map(|(id, _)| *id).collect();
-        if lists.is_empty() && promotions.is_empty() {
+        let is_for_levels = |rules: &RuleSet| {
+            rules.price_lists.values().any(|list| !list.customer_levels.is_empty())
+                || rules.promotions.values().any(|rule| !rule.customer_levels.is_empty())
+        };
+        let levels = self.content::<CustomerLevels>(CustomerLevels::KIND.only_id())?;
+        if !is_for_levels(rules) && levels.is_none_or(|stored| stored.levels.is_empty()) {
             return Ok(false);
         }
-        let uses_level = |bill: &Bill| {
-            bill.lines.iter().filter_map(|line| line.price_list.as_ref()).any(|code| lists.contains(code))
-                || bill.promotions.iter().any(|applied| promotions.contains(&applied.id))
-        };
         let recent = self.recent_orders(first.account)?.items;
-        let later = recent.iter().position(|order| order.id == first.id);
-        Ok(later.is_none_or(|count| recent[..count].iter().any(|order| order.bill().is_some_and(uses_level))))
+        let Some(count) = recent.iter().position(|order| order.id == first.id) else { return Ok(is_for_levels(rules)) };
+        for later in &recent[..count] {
+            if is_for_levels(&self.rules_at_sale(later, rules)?) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the SKUs of a purchase and their replacements, or nothing if no SKU was exchanged for another.
@@ -119,7 +132,9 @@ impl ReadView {
         let (mut waiting, mut units) = (vec![orders[orders.len() - 1..].to_vec()], Vec::new());
         for _ in 0..PURCHASE_ORDERS_MAX {
             let Some(chain) = waiting.pop() else { break };
-            let mut cases = Vec::new();
+            let (mut cases, mut new_prices) = (Vec::new(), BTreeMap::new());
+            let prices = chain[0].lines.iter().zip(1..).map(|(_, line_id)| self.price_then_minor(&chain, line_id));
+            let prices = prices.collect::<Result<Vec<_>>>()?;
             for hold in chain[0].cases() {
                 let case = if hold.case == id { Some(own.clone()) } else { self.content::<Aftersale>(hold.case)? };
                 let Some(case) = case else { continue };
@@ -129,9 +144,13 @@ impl ReadView {
                     let shipped = next.filter(|order| order.was_shipped());
                     waiting.extend(shipped.map(|order| [&[order], chain.as_slice()].concat()));
                 }
+                for line in case.lines.iter().filter(|_| hold.is_open) {
+                    let minor = self.new_price_minor(&chain, hold.case, line, prices[line.line_id as usize - 1])?;
+                    new_prices.insert((hold.case, line.line_id), minor);
+                }
                 cases.push((hold.case, case));
             }
-            units.extend(KeptUnits::of(&chain, &cases, id));
+            units.extend(KeptUnits::of(&chain, &cases, id, &prices, &new_prices));
         }
         Ok(units)
     }

@@ -1,11 +1,12 @@
 //! The price of an exchange. It compares the SKUs' own prices, so the buyer keeps any discount.
 
-use std::{ops::RangeInclusive, sync::Arc};
+use std::sync::Arc;
 
 use serde_json::json;
 
 use super::{
     case::{CaseLine, ExchangeLine, short_name},
+    payback::first_line,
     request::CASE_LINES_MAX,
 };
 use crate::{
@@ -21,7 +22,8 @@ use crate::{
 /// the own price at which the buyer has got `old`.
 ///
 /// # Errors
-/// The new SKU is not sold, or not in the order's currency.
+/// The new SKU is not sold, or not in the order's currency, or it is cheaper than units whose discount
+/// is withheld.
 pub fn exchange_line(
     orders: &[Arc<Order>],
     line: &CaseLine,
@@ -38,6 +40,11 @@ pub fn exchange_line(
     } else if terms.price == old.terms.price {
         0
     } else if terms.price.currency == currency && old.terms.price.currency == currency {
+        // An order pays out withheld money only for returned units, so the buyer would lose the difference.
+        let is_withheld = orders[orders.len() - 1].withholds_discount_of(first_line(orders, line.line_id));
+        if is_withheld && terms.price.minor < then_minor {
+            return Err(refusal("costs less, and only a return pays out the money that is withheld for these units"));
+        }
         difference_minor(orders, line, then_minor, terms.price.minor)
     } else {
         return Err(refusal(&format!("has no comparable price in {currency}")));
@@ -63,24 +70,24 @@ fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, old_minor: i64, new_
     (net + tax).saturating_mul(line.quantity.into())
 }
 
-/// Returns the price of one unit of a line as SKUs state it. That of a replacement is its surcharge, which
-/// includes tax also if the purchase adds it.
-pub fn own_price_minor(order: &Order, line_id: u32, orders: &[Arc<Order>]) -> i64 {
-    let minor = order.list_price_minor(line_id);
-    order.bill().filter(|_| order.replaces().is_some() && adds_tax(orders)).map_or(minor, |bill| {
-        let gross_ppm = i64::from(WHOLE_PPM) + i64::from(bill.lines[line_id as usize - 1].tax_rate_ppm);
-        round(minor, WHOLE_PPM.into(), gross_ppm, Rounding::HalfEven)
-    })
-}
-
 impl CaseLine {
-    /// Returns the new prices that, after rounding, lead from the old one to this line's refund. `None` without one.
-    pub fn lower_prices_minor(&self, old_minor: i64) -> Option<RangeInclusive<i64>> {
-        let difference = self.exchange.as_ref().map(|exchange| exchange.difference.minor).filter(|minor| *minor < 0)?;
-        let value = self.value.minor.max(1);
-        let price =
-            |error: i64| round(old_minor, (value + difference + error).clamp(0, value), value, Rounding::HalfEven);
-        Some(price(-1)..=price(1))
+    /// Returns the own price at which the buyer gets the new SKU, given that of the old one. A free exchange
+    /// keeps the old price.
+    ///
+    /// `requested_minor` is the new SKU's price at the request. It only undoes the rounding of a refund,
+    /// because the audit trail lacks the changes before feature level 8.
+    pub fn new_price_minor(&self, orders: &[Arc<Order>], old_minor: i64, requested_minor: i64) -> i64 {
+        let difference = self.exchange.as_ref().map_or(0, |exchange| exchange.difference.minor);
+        if difference < 0 {
+            let value = self.value.minor.max(1);
+            let price =
+                |error: i64| round(old_minor, (value + difference + error).clamp(0, value), value, Rounding::HalfEven);
+            return requested_minor.clamp(price(-1), price(1));
+        }
+        let bill = orders[0].bill().filter(|_| adds_tax(orders));
+        let tax_ppm = bill.map_or(0, |bill| bill.lines[self.line_id as usize - 1].tax_rate_ppm);
+        let gross_ppm = i64::from(WHOLE_PPM) + i64::from(tax_ppm);
+        old_minor + round(difference / i64::from(self.quantity), WHOLE_PPM.into(), gross_ppm, Rounding::HalfEven)
     }
 }
 

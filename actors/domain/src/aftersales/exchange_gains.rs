@@ -1,6 +1,6 @@
 //! Whether an exchange may give the buyer a SKU on better terms than an order for it would have had.
 //!
-//! Like those of `thresholds`, the results come from the present rules and change no amount.
+//! Like those of `thresholds`, the results come from the rules of the sale and change no amount.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -3,7 +3,7 @@
 //! The result is the same however the buyer divides a request into cases, and in whatever order they
 //! are settled.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     case::{Aftersale, CaseType},
@@ -31,12 +31,23 @@ pub struct KeptUnits {
     pub line_id: u32,
     pub quantity: u32,
     pub fate: UnitsFate,
+    /// The own price at which the buyer has got their SKU; the lower one if there are two.
+    pub price_minor: i64,
 }
 
 impl KeptUnits {
     /// Returns the units in `orders[0]`, without those that a shipped replacement has taken over and
     /// those that the case `own` refunds. `cases` has the case of each hold of that order.
-    pub fn of(orders: &[Arc<Order>], cases: &[(Uid, Aftersale)], own: Uid) -> Vec<Self> {
+    ///
+    /// `prices` has the own price at which the buyer has got each line, and `new_prices` those of the open
+    /// exchanges, by case and line.
+    pub fn of(
+        orders: &[Arc<Order>],
+        cases: &[(Uid, Aftersale)],
+        own: Uid,
+        prices: &[i64],
+        new_prices: &BTreeMap<(Uid, u32), i64>,
+    ) -> Vec<Self> {
         let order = &orders[0];
         let unchanged = |line_id: u32| UnitsFate::Kept([order.lines[line_id as usize - 1].sku; 2]);
         let mut free: Vec<u32> = order.line_progress().iter().map(|line| line.free(true) + line.free(false)).collect();
@@ -61,12 +72,17 @@ impl KeptUnits {
                     }
                     _ => continue,
                 };
-                kept.push((line.line_id, quantity, fate));
+                let old = prices[line.line_id as usize - 1];
+                let new = new_prices.get(&(*id, line.line_id)).copied().unwrap_or(old);
+                let price_minor = if *id == own { new } else { new.min(old) };
+                kept.push(Self { line_id: line.line_id, quantity, fate, price_minor });
             }
         }
-        kept.extend((1..).zip(free).map(|(line_id, quantity)| (line_id, quantity, unchanged(line_id))));
-        let kept = kept.into_iter().filter(|(_, quantity, _)| *quantity > 0);
-        kept.map(|(line_id, quantity, fate)| Self { line_id: first_line(orders, line_id), quantity, fate }).collect()
+        for ((line_id, quantity), &price_minor) in (1..).zip(free).zip(prices) {
+            kept.push(Self { line_id, quantity, fate: unchanged(line_id), price_minor });
+        }
+        let kept = kept.into_iter().filter(|units| units.quantity > 0);
+        kept.map(|units| Self { line_id: first_line(orders, units.line_id), ..units }).collect()
     }
 }
 

@@ -28,7 +28,7 @@ pub use self::{
         Aftersale, CaseEntry, CaseFlag, CaseLine, CaseRefund, CaseType, ExchangeLine, InspectedUnits, RestockedUnits,
         ReturnParcel,
     },
-    exchange::{exchange_line, own_price_minor},
+    exchange::exchange_line,
     grants::StepObstacle,
     kept_units::{KeptUnits, UnitsFate},
     loss::{EndedCase, LossAmounts, PurchaseLoss, ShippedOrder},

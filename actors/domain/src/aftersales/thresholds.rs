@@ -1,9 +1,9 @@
 //! Whether the units that a buyer keeps would have earned the order's discounts by themselves.
 //!
-//! A bill does not record thresholds, so they come from the present rules. The result only sends a
-//! case to a person and changes no amount.
+//! Thresholds are those of the sale, and prices those at which the buyer has got the units. The result
+//! only sends a case to a person and changes no amount.
 
-use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
+use std::{ops::RangeInclusive, sync::Arc};
 
 use super::{
     case::Aftersale,
@@ -11,11 +11,11 @@ use super::{
     payback::first_line,
 };
 use crate::{
-    id::{PrefixedId, SkuId},
+    id::PrefixedId,
     order::Order,
     pricing::{
-        AppliedPromotion, Article, Bill, BillLine, Promotion, PromotionType, RuleSet, ShippingCoverage, ThresholdMode,
-        round, share_of_units,
+        AppliedPromotion, Bill, BillLine, Promotion, PromotionType, RuleSet, ShippingCoverage, ThresholdMode, round,
+        share_of_units,
     },
     shop::Rounding,
 };
@@ -32,27 +32,21 @@ struct KeptGoods<'a> {
     order: &'a Order,
     bill: &'a Bill,
     units: &'a [KeptUnits],
-    articles: &'a BTreeMap<SkuId, Article>,
 }
 
 impl Aftersale {
     /// Whether this case, together with the others of its purchase, takes that below the threshold of a
     /// discount, a quantity price or its free shipping. `units` are those of the first order and of all
-    /// shipped replacements. `articles` has at least the exchanged SKUs and their replacements.
-    pub fn loses_threshold(
-        &self,
-        orders: &[Arc<Order>],
-        units: &[KeptUnits],
-        articles: &BTreeMap<SkuId, Article>,
-        rules: &RuleSet,
-    ) -> bool {
+    /// shipped replacements. `rules` are those of the sale.
+    pub fn loses_threshold(&self, orders: &[Arc<Order>], units: &[KeptUnits], rules: &RuleSet) -> bool {
         // A replacement has no promotions of its own.
         let Some((order, bill)) = orders.last().and_then(|order| Some((order, order.bill()?))) else { return false };
-        let goods = KeptGoods { order, bill, units, articles };
+        let goods = KeptGoods { order, bill, units };
         let is_cheaper = self.lines.iter().any(|line| {
             let line_id = first_line(orders, line.line_id);
             line.exchange.as_ref().is_some_and(|new| {
-                new.sku_id != line.sku_id && goods.lower_price_minor(line_id, [new.sku_id; 2]).is_some()
+                let mut replacing = goods.of_line(line_id).filter(|kept| kept.fate == UnitsFate::Kept([new.sku_id; 2]));
+                new.sku_id != line.sku_id && replacing.any(|kept| goods.is_cheaper(kept))
             })
         });
         // A refund of units withholds the price of gifts and free units, but knows only refunded units.
@@ -66,7 +60,7 @@ impl Aftersale {
         (is_cheaper || self.is_large_compensation() || self.refunds_units())
             && (bill.promotions.iter().enumerate().any(loses)
                 || bill.lines.iter().zip(1..).any(|(line, id)| goods.lose_quantity_price(line, id, rules))
-                || goods.lose_free_shipping(rules)
+                || goods.lose_free_shipping(orders, rules)
                 || (misses_gifts && order.earns_fewer_units(|id| goods.unrefunded(id), |id| goods.unchanged(id))))
     }
 }
@@ -81,16 +75,12 @@ impl KeptGoods<'_> {
         line_ids.iter().flat_map(|id| self.of_line(*id)).any(|units| units.fate != UnitsFate::Compensated)
     }
 
-    /// Returns the lowest price of the SKUs that may replace units of a line, if it is lower than theirs.
-    fn lower_price_minor(&self, line_id: u32, skus: [SkuId; 2]) -> Option<i64> {
-        let line = &self.bill.lines[line_id as usize - 1];
-        let price = |sku: SkuId| self.articles.get(&sku).map(|article| article.own_price);
-        let others = skus.into_iter().filter_map(price).filter(|new| Some(*new) != price(line.sku));
-        others.map(|new| new.minor).min().filter(|minor| *minor < line.list_price_minor)
+    fn is_cheaper(&self, units: &KeptUnits) -> bool {
+        matches!(units.fate, UnitsFate::Kept(_)) && units.price_minor < self.order.list_price_minor(units.line_id)
     }
 
     fn is_unchanged(&self, units: &KeptUnits) -> bool {
-        matches!(units.fate, UnitsFate::Kept(skus) if self.lower_price_minor(units.line_id, skus).is_none())
+        matches!(units.fate, UnitsFate::Kept(_)) && !self.is_cheaper(units)
     }
 
     fn unrefunded(&self, line_id: u32) -> u32 {
@@ -145,10 +135,13 @@ impl KeptGoods<'_> {
             let reached = prices.filter(|price| price.sku_id == line.sku && price.min_quantity <= quantity);
             reached.map(|price| price.price_minor).min().unwrap_or(i64::MAX)
         };
-        self.may_keep(&[line_id]) && price_minor(self.unchanged(line_id).max(1)) > price_minor(line.quantity)
+        let kept = self.unchanged(line_id).max(1);
+        // A list that no longer exists may have had a quantity price.
+        let is_unknown = line.price_list.is_some() && list.is_none() && kept < line.quantity;
+        self.may_keep(&[line_id]) && (is_unknown || price_minor(kept) > price_minor(line.quantity))
     }
 
-    fn lose_free_shipping(&self, rules: &RuleSet) -> bool {
+    fn lose_free_shipping(&self, orders: &[Arc<Order>], rules: &RuleSet) -> bool {
         let bill = self.bill;
         let needed = |(country, region): (&String, &Option<String>)| {
             let shipping = bill.shipping.as_ref().filter(|shipping| shipping.fee_minor == 0)?;
@@ -156,8 +149,9 @@ impl KeptGoods<'_> {
                 rules.shipping_templates.get(&rules.shipping_methods.get(&shipping.method)?.template_id.uid())?;
             template.zone(country, region.as_deref())?.free_over_minor
         };
-        // The address may have moved to a zone with another threshold.
-        let present = self.order.address().map(|address| (&address.country, &address.region));
+        // The order or a replacement may have moved to a zone with another threshold.
+        let present =
+            orders.iter().filter_map(|order| order.address()).map(|address| (&address.country, &address.region));
         let mut thresholds = [(&bill.country, &bill.region)].into_iter().chain(present).filter_map(needed);
         // The fee is calculated before the round of the coupons.
         let is_after_fee = |applied: &AppliedPromotion| {
@@ -184,9 +178,9 @@ impl KeptGoods<'_> {
             sold.minor += minor;
             kept.units += i64::from(self.unchanged(line_id));
             kept.minor += share_of_units(minor, self.unchanged(line_id), line.quantity);
-            for &KeptUnits { quantity, fate, .. } in self.of_line(line_id) {
-                let UnitsFate::Kept(skus) = fate else { continue };
-                let Some(new) = self.lower_price_minor(line_id, skus) else { continue };
+            for &KeptUnits { quantity, price_minor: new, .. } in
+                self.of_line(line_id).filter(|one| self.is_cheaper(one))
+            {
                 let old_minor = share_of_units(minor, quantity, line.quantity);
                 kept.units += if new < unit_min_minor { 0 } else { i64::from(quantity) };
                 kept.minor += round(old_minor, new, line.list_price_minor, Rounding::HalfEven);

@@ -102,6 +102,18 @@ impl Order {
         lines.filter(|(line, _)| !line.gift && line.payable_minor == 0 && !line.discounts.is_empty()).map(|(_, id)| id)
     }
 
+    /// Whether a refund has withheld the discount that an offer of free units gave on a line.
+    pub(crate) fn withholds_discount_of(&self, line_id: u32) -> bool {
+        let Some((bill, terms)) = self.bill().zip(self.promotion_terms()) else { return false };
+        let kept = |id: u32| bill.lines[id as usize - 1].quantity.saturating_sub(self.unsold_quantity(id));
+        let discounts = &bill.lines[line_id as usize - 1].discounts;
+        self.withheld().is_some()
+            && terms.unit_offers.iter().any(|(position, offer)| {
+                discounts.iter().any(|discount| discount.promotion == *position)
+                    && owed_for_units(bill, *position, offer, kept) > 0
+            })
+    }
+
     /// Whether the `kept` units earn less of an offer of free units than the `sold` ones.
     pub(crate) fn earns_fewer_units(&self, sold: impl Fn(u32) -> u32, kept: impl Fn(u32) -> u32) -> bool {
         let Some((bill, terms)) = self.bill().zip(self.promotion_terms()) else { return false };

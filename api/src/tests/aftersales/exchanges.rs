@@ -274,5 +274,29 @@ async fn a_price_rise_before_the_approval_of_an_exchange_earns_the_buyer_nothing
     bench.write(rise.header("if-match", "*")).await.expect(200);
     let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
     let next = exchange(&replacement, &bench.sku("DEAR", 1_900, 1).await).await.read().await;
-    assert!((1_499..=1_500).contains(&next["surcharge"]["amount"].as_i64().unwrap()), "{next}");
+    assert_eq!(next["surcharge"], money(1_500));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_free_unit_whose_price_is_withheld_is_returned_instead_of_exchanged_for_a_cheaper_one() {
+    let bench = Bench::start().await;
+    let (pot, cup) = (bench.sku("POT", 10_000, 9).await, bench.sku("CUP", 4_000, 9).await);
+    let offer = json!({
+        "code": "CUP", "type": "BUY_X_GET_Y", "buy_quantity": 1, "get_quantity": 1, "allocation": "GET_LINES",
+        "scope": {"sku_ids": [pot]}, "get_scope": {"sku_ids": [cup]},
+    });
+    bench.write(post("/api/v2/promotions", offer)).await.expect(201);
+    let buyer = bench.account(100_000).await;
+    let order_no = text(&bench.place(&buyer, &[(&pot, 1), (&cup, 1)]).await.expect(201)["order_no"]);
+    let bought = Bought { bench: &bench, sku: pot, buyer, order_no };
+    bought.pay().await;
+    bought.ship().await;
+    let (pin, mug) = (bench.sku("PIN", 1_000, 9).await, bench.sku("MUG", 4_000, 9).await);
+    let cup_for = |sku: &str| json!({"lines": [{"line_id": 2, "quantity": 1, "exchange_sku_id": sku}]});
+    bought.open("EXCHANGE", cup_for(&pin)).await.walk("cancel").await;
+    assert_eq!(bought.return_one().await, money(6_000));
+    bought.try_open("EXCHANGE", cup_for(&pin)).await.problem(409, "SKU_NOT_SELLABLE");
+    bought.open("EXCHANGE", cup_for(&mug)).await.walk("cancel").await;
+    let returned = bought.open("RETURN_REFUND", json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
+    assert_eq!(returned.walk("approve receive inspect refund").await["amount"], money(4_000));
 }

@@ -172,6 +172,13 @@ async fn configure(bench: &Bench, page: &str, settings: Value) {
     bench.write(change.header("if-match", "*")).await.expect(200);
 }
 
+/// Changes the only document in a list, such as `promotions`.
+async fn change_only_rule(bench: &Bench, list: &str, changes: Value) {
+    let id = text(&bench.send(get(&format!("/api/v2/{list}"))).await.expect(200)["data"][0]["id"]);
+    let change = ask(Method::PATCH, &format!("/api/v2/{list}/{id}")).json(&changes);
+    bench.write(change.header("if-match", "*")).await.expect(200);
+}
+
 async fn key_with(bench: &Bench, permissions: &[&str]) -> String {
     let body = json!({"name": "colleague", "permissions": permissions});
     text(&bench.write(post("/api/v2/api-keys", body)).await.expect(201)["secret"])

@@ -221,3 +221,19 @@ async fn a_surcharge_that_earns_a_higher_level_hides_no_lost_one() {
     exchange.walk("ship-replacement").await;
     assert_eq!(replacement.open("RETURN_REFUND", json!({})).await.read().await["flags"], json!(["LEVEL_LOST"]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_level_that_is_used_while_the_refund_waits_for_approval_is_flagged() {
+    let bench = Bench::start().await;
+    let finance = key_with(&bench, &["refunds:approve"]).await;
+    configure(&bench, "refunds", json!({"approval_above_minor": 0})).await;
+    let first = earn_gold(&bench, 1_000).await;
+    let case = first.open("RETURN_REFUND", json!({})).await;
+    let waiting = case.walk("approve receive inspect refund").await;
+    check_fields(&waiting, json!({"status": "REFUNDING", "flags": []}));
+    order_again(&first).await;
+    change_only_rule(&bench, "promotions", json!({"customer_levels": []})).await;
+    assert_eq!(case.read().await["flags"], json!(["LEVEL_LOST"]));
+    bench.write(with(refund_step(&waiting, "approve"), &finance)).await.expect(200);
+    assert_eq!(case.reaches("REFUNDED").await["flags"], json!(["LEVEL_LOST"]));
+}

@@ -283,3 +283,60 @@ async fn exchanges_that_would_have_raised_the_shipping_fee_are_flagged() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn prices_that_change_after_an_exchange_hide_no_lost_threshold() {
+    for is_fall in [true, false] {
+        let bench = Bench::start().await;
+        let (hat, pin) = (discounted_sku(&bench).await, bench.sku("PIN", 100, 99).await);
+        let bought = four_of(&bench, &hat).await;
+        bought.open("EXCHANGE", exchange_for(&pin)).await.walk("approve receive inspect ship-replacement").await;
+        let (sku, minor) = if is_fall { (&hat, 100) } else { (&pin, 1_000) };
+        losses::set_price(&bench, sku, minor).await;
+        assert!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await, "{is_fall}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_discount_is_judged_by_its_threshold_at_the_sale() {
+    for min_minor in [1, 3_500, 9_000] {
+        let bench = Bench::start().await;
+        let bought = four_of(&bench, &discounted_sku(&bench).await).await;
+        change_only_rule(&bench, "promotions", json!({"min_minor": min_minor})).await;
+        for expected in [false, true] {
+            assert_eq!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await, expected, "{min_minor}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn free_shipping_is_judged_by_its_threshold_at_the_sale() {
+    let bench = Bench::start().await;
+    let hat = bench.sku("HAT", 1_000, 9).await;
+    let zones = |minor: i64| json!([{"regions": ["*"], "first": 9, "first_fee_minor": 500, "free_over_minor": minor}]);
+    let template = json!({"code": "FLAT", "by": "QUANTITY", "zones": zones(2_000)});
+    let bought = by_post(&bench, template, &[(hat.as_str(), 3)]).await;
+    change_only_rule(&bench, "shipping-templates", json!({"zones": zones(9_000)})).await;
+    for expected in [false, true] {
+        assert_eq!(is_flagged(&bought.open("REFUND_ONLY", json!({})).await).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_quantity_price_is_judged_by_its_list_at_the_sale() {
+    let bench = Bench::start().await;
+    let hat = bench.sku("HAT", 1_000, 99).await;
+    let list = json!({"code": "BULK", "name": "Bulk", "currency": "CNY"});
+    let list = text(&bench.write(post("/api/v2/price-lists", list)).await.expect(201)["id"]);
+    let set_quantity = async |quantity: u32| {
+        let prices = json!({"prices": [{"sku_id": hat, "min_quantity": quantity, "price_minor": 500}]});
+        let request = ask(Method::PUT, &format!("/api/v2/price-lists/{list}/prices")).json(&prices);
+        bench.write(request.header("if-match", "*")).await.expect(200);
+    };
+    set_quantity(3).await;
+    let bought = four_of(&bench, &hat).await;
+    set_quantity(9).await;
+    for expected in [false, true] {
+        assert_eq!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await, expected);
+    }
+}

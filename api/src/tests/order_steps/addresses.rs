@@ -106,15 +106,11 @@ async fn cancelled_units_earn_no_free_shipping_to_a_dearer_zone() {
     assert_eq!(open(&moved_first, "REFUND_ONLY").await["flags"], json!(["THRESHOLD_LOST"]));
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn only_staff_move_a_replacement_to_a_dearer_zone() {
-    let sale = Sale::start().await;
+/// Returns the replacement for a customer's order to CN-SH, and the customer's token.
+async fn replacement_of_customer(sale: &Sale, zones: Value) -> (Value, String) {
     let customer = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
-    let as_buyer = with_bearer(text(&sale.create("auth/register", customer).await["access_token"]));
+    let token = text(&sale.create("auth/register", customer).await["access_token"]);
     let mut request = order(&text(&sale.read("customers?q=ada@example.com").await["data"][0]["id"]), &[(&sale.sku, 1)]);
-    let zone = |region, fee| json!({"regions": [region], "first_fee_minor": fee});
-    let mut zones = json!([zone("CN", 500), zone("CN-JS", 300), zone("CN-XZ", 2_500), zone("CN-GS", 2_500)]);
-    zones[3]["free_over_minor"] = json!(1);
     request["shipping_method_id"] = json!(sale.shipping_method(zones).await);
     request["address"] = to(Some("CN-SH"))["address"].take();
     let order = sale.create("orders", request).await;
@@ -124,7 +120,17 @@ async fn only_staff_move_a_replacement_to_a_dearer_zone() {
     let case = json!({"order_no": order["order_no"], "type": "EXCHANGE", "lines": lines, "reason": "No"});
     let approve = format!("/api/v2/aftersales/{}/approve", text(&sale.create("aftersales", case).await["id"]));
     let case = sale.bench.write(post(&approve, json!({}))).await.expect(200);
-    let replacement = json!({"order_no": case["replacement_order_no"]});
+    (json!({"order_no": case["replacement_order_no"]}), token)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_staff_move_a_replacement_to_a_dearer_zone() {
+    let sale = Sale::start().await;
+    let zone = |region, fee| json!({"regions": [region], "first_fee_minor": fee});
+    let mut zones = json!([zone("CN", 500), zone("CN-JS", 300), zone("CN-XZ", 2_500), zone("CN-GS", 2_500)]);
+    zones[3]["free_over_minor"] = json!(1);
+    let (replacement, token) = replacement_of_customer(&sale, zones).await;
+    let as_buyer = with_bearer(token);
     let move_to = async |region| sale.bench.write(as_buyer(step(&replacement, "address", to(Some(region))))).await;
     for region in ["CN-XZ", "CN-GS"] {
         move_to(region).await.problem(409, "PRICE_CHANGED");
@@ -133,6 +139,21 @@ async fn only_staff_move_a_replacement_to_a_dearer_zone() {
         move_to(region).await.expect(200);
     }
     sale.step(&replacement, "address", to(Some("CN-XZ"))).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_move_a_replacement_to_a_zone_that_had_a_higher_threshold_at_the_sale() {
+    let sale = Sale::start().await;
+    let zone = |region: &str, free: i64| json!({"regions": [region], "first_fee_minor": 500, "free_over_minor": free});
+    let zones = json!([zone("CN", 1), zone("CN-JS", 1), zone("CN-XZ", 2)]);
+    let (replacement, token) = replacement_of_customer(&sale, zones).await;
+    let as_buyer = with_bearer(token);
+    let move_to = async |region| sale.bench.write(as_buyer(step(&replacement, "address", to(Some(region))))).await;
+    move_to("CN-XZ").await.problem(409, "PRICE_CHANGED");
+    let template = format!("shipping-templates/{}", text(&sale.read("shipping-templates").await["data"][0]["id"]));
+    sale.change(Method::PATCH, &template, json!({"zones": [zone("CN", 2)]})).await.expect(200);
+    move_to("CN-XZ").await.problem(409, "PRICE_CHANGED");
+    move_to("CN-JS").await.expect(200);
 }
 
 #[tokio::test(start_paused = true)]

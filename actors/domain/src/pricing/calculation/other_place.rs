@@ -1,6 +1,6 @@
 //! Whether an order costs the same at another address, or with other goods.
 //!
-//! Both places are judged by the present rules, so a fee or a rate that has changed since the order
+//! Both places are judged by the same rules, so a fee or a rate that has changed since the order
 //! was placed does not count as a difference between them.
 
 use super::shipping::{fee, size};
@@ -50,7 +50,15 @@ impl PlacedGoods<'_> {
             template.is_some_and(|template| {
                 let fees = |(country, region)| Some(self.fees(bill, template, template.zone(country, region)?));
                 let is_covered = |(new, old): (i64, i64)| new == old || (self.is_replacement && new < old);
+                // Returns may have left no more than the threshold at which the order was shipped for free.
+                let needed = template.zone(old.0, old.1).and_then(|zone| zone.free_over_minor);
+                let needed = needed.filter(|_| self.is_replacement && shipping.fee_minor == 0);
+                let stays_free = needed.zip(template.zone(new.0, new.1)).is_none_or(|(kept_minor, zone)| {
+                    let [.., fee_minor] = PlacedGoods { kept_minor, ..*self }.fees(bill, template, zone);
+                    fee_minor == 0
+                });
                 fees(new).zip(fees(old)).is_some_and(|(new, old)| new.into_iter().zip(old).all(is_covered))
+                    && stays_free
                     && (self.is_replacement
                         || shipping.payable_minor == 0
                         || template.tax_like_goods == Some(true)

@@ -138,6 +138,6 @@ fn choices(
         let in_stock = view.orderable_units(rules, exchange.sku_id, None)? > 0;
         Ok(ExchangeChoice { exchange, in_stock })
     };
-    let then_minor = view.price_then_minor(orders, unit)?;
+    let then_minor = view.price_then_minor(orders, unit.line_id)?;
     skus.iter().filter_map(|new| exchange_line(orders, unit, (&skus[0], then_minor), new).ok()).map(choice).collect()
 }
