@@ -38,6 +38,7 @@ mod order_movements;
 mod other_account;
 mod protections;
 mod reservations;
+mod worth;
 
 pub use aftersales::CaseError;
 pub use agora_apply::audit::AuditSubject;
@@ -47,6 +48,7 @@ pub use ledger::PlacedPosting;
 pub use losses::LOSS_ORDERS_MAX;
 pub(crate) use other_account::OtherAccount;
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
+pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};
 
 /// Maximum page size.
 pub const PAGE_MAX: usize = 200;

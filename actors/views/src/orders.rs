@@ -53,8 +53,9 @@ pub struct OrderEntry {
     pub is_replacement: bool,
     /// Paid with test keys or the mock, so that it is no sale.
     pub is_test: bool,
-    pub has_bundle: bool,
     pub has_reversal: bool,
+    /// Whether it has a bundle, or [`Bill::may_lack_prices`].
+    pub needs_valuation: bool,
     /// See [`Order::changed_ms`].
     pub changed_ms: i64,
     pub lines: Box<[OrderedUnits]>,
@@ -81,8 +82,8 @@ impl OrderEntry {
             was_paid: false,
             is_replacement: false,
             is_test: false,
-            has_bundle: false,
             has_reversal: false,
+            needs_valuation: false,
             was_shipped: false,
             changed_ms: 0,
             lines: lines.collect(),
@@ -92,8 +93,9 @@ impl OrderEntry {
 
     /// `parts` are those of the placement or of an edit.
     pub(crate) fn with_savings(self, parts: &[Part]) -> Self {
-        let has_bundle = parts.iter().any(|part| matches!(part, Part::Bundles(_)));
-        Self { saved_minor: Savings::in_parts(parts).saved_minor, has_bundle, ..self }
+        let needs_valuation = parts.iter().any(|part| matches!(part, Part::Bundles(_)))
+            || Part::bill_in(parts).is_some_and(Bill::may_lack_prices);
+        Self { saved_minor: Savings::in_parts(parts).saved_minor, needs_valuation, ..self }
     }
 
     /// Returns the order after an event that follows its placement.
@@ -164,7 +166,7 @@ impl From<&Order> for OrderEntry {
             is_replacement: order.replaces().is_some(),
             is_test: order.is_test(),
             saved_minor: order.savings(&BTreeMap::new()).saved_minor,
-            has_bundle: !order.bundles().is_empty(),
+            needs_valuation: !order.bundles().is_empty() || order.bill().is_some_and(Bill::may_lack_prices),
             changed_ms: order.changed_ms(),
             tags: order.tags().into(),
             ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::with_part)
@@ -454,8 +456,8 @@ mod tests {
             total_minor,
             net_minor: total_minor,
             saved_minor: 0,
-            has_bundle: false,
             has_reversal: false,
+            needs_valuation: false,
             currency: Currency::CNY,
             status: OrderStatus::Created,
             was_paid: false,

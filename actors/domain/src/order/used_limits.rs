@@ -100,6 +100,24 @@ impl Order {
         (uses, promotion.amount_minor.unsigned_abs().saturating_sub(lost_minor))
     }
 
+    /// Returns the discount that a promotion has given to this order. Only the discounts in the
+    /// promotion's own currency have a quota.
+    pub fn spent_by_promotion_minor(&self, promotion: Uid) -> u64 {
+        let Some(bill) = self.bill() else { return 0 };
+        let Some((applied, position)) = bill.promotions.iter().zip(0_u32..).find(|(one, _)| one.id == promotion) else {
+            return 0;
+        };
+        if self.is_reduced_to_nothing() || (self.status().is_cancelled() && !self.has_used_limits()) {
+            return 0;
+        }
+        let is_released = self.promotion_terms().is_some_and(|terms| terms.released_on_cancel.contains(&position));
+        if is_released && !self.was_shipped() {
+            return self.promotion_usage(bill, position).1;
+        }
+        let (_, removed_minor) = share_of_lost(bill, position, |id| self.removed_quantity(id));
+        applied.amount_minor.unsigned_abs().saturating_sub(removed_minor)
+    }
+
     /// Returns id and amount of a quota, if it is among [`Self::used_quotas`].
     pub fn use_of(&self, quota: QuotaKey) -> Option<(Uid, u64)> {
         let wanted = quota.id();

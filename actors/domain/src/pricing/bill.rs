@@ -179,6 +179,13 @@ impl Bill {
             && self.lines.iter().all(|line| line.price_list.is_none() && line.tax_rate_ppm == 0)
     }
 
+    /// Whether its prices may understate some units: a gift has the price 0, or a price list has priced a
+    /// SKU of another currency. In the SKU's currency, a list applies only below the SKU's own price.
+    pub fn may_lack_prices(&self) -> bool {
+        let is_foreign = |line: &BillLine| line.price_list.is_some() && line.unit_price_minor == line.list_price_minor;
+        self.lines.iter().any(|line| is_foreign(line) || (line.gift && line.list_price_minor == 0))
+    }
+
     /// Checks that all amounts are in range and add up. Apply calls it, so it must keep accepting
     /// exactly the same bills.
     ///
