@@ -73,8 +73,8 @@ export function differences({ aggregate, before, after }) {
   const lastRank = (/** @type {string} */ field) =>
     telling.length + Number(!Object.hasOwn(others, field) || /_ids?$/.test(field));
   const { currency, amount } = /** @type {any} */ (after ?? before ?? {});
-  /** @param {any} value @param {string[]} path */
-  const typed = (value, path) => {
+  /** @param {any} value @param {string[]} path @param {any} side The currency of a price list can change. */
+  const typed = (value, path, side) => {
     // Users choose the names of a product's attributes.
     if (path[0] === 'attributes') return value;
     const field = path.at(-1) ?? '';
@@ -84,19 +84,20 @@ export function differences({ aggregate, before, after }) {
     if (value && ['provider', 'payment_provider'].includes(field)) return methodName(value);
     if (value && path.join() === 'role') return roleName(value);
     const isAmount = Number.isInteger(value) && path.at(-1)?.endsWith('_minor');
-    return isAmount ? { amount: value, currency: currency ?? amount?.currency ?? home.value } : value;
+    return isAmount ? { amount: value, currency: side?.currency ?? currency ?? amount?.currency ?? home.value } : value;
   };
   // The schedule of calls to a provider is nobody's decision, and a history repeats the audit trail,
   // except for its notes.
   const rows = compare(before, after, [])
     .filter(({ path }) => !path.includes('calls') && (path[0] !== 'history' || path.at(-1) === 'note'))
-    .map(({ path, before, after }) => {
+    .map(({ path, ...row }) => {
       const at =
         path.length === 1 ||
         path.join('.').match(/^(receipts\.\d+\.amount|history\.\d+\.note|totals\.grand_total|tracking\.(events\.\d+\.)?status)$/)
           ? telling.indexOf(path.at(-1) ?? '')
           : -1;
-      return { path, before: typed(before, path), after: typed(after, path), rank: at < 0 ? lastRank(path[0]) : at };
+      const rank = at < 0 ? lastRank(path[0]) : at;
+      return { path, before: typed(row.before, path, before), after: typed(row.after, path, after), rank };
     });
   return rows.sort((a, b) => a.rank - b.rank);
 }
