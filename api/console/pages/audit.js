@@ -69,6 +69,7 @@ const amountNames = () => ({
   NOT_DELIVERED: t('Goods no longer expected'),
   REPLACED: t('Goods sent in exchange'),
   RESTOCKED: t('Goods booked back into stock'),
+  FOREIGN_GOODS: t('Goods priced in another currency'),
   FEES: t('Provider fees'),
 });
 
@@ -96,9 +97,12 @@ const couponFigures = coupons => [
 const offerFigures = changes =>
   changes
     .flatMap(change => change.offers ?? [])
-    .map(({ name, worth, uses_max, given, promotion }) => {
+    .map(({ name, worth, uses_max, given, promotion, foreign_prices = [] }) => {
       const { budget_minor: amount, currency } = /** @type {any} */ (promotion ?? {});
       const figures = [
+        ...foreign_prices.map(({ price, usual }) =>
+          t('other currency: {worth} for {price}', { worth: money(usual), price: money(price) }),
+        ),
         promotion && offerText(promotion),
         worth && t('saves up to {amount} each time', { amount: money(worth) }),
         uses_max && t('limited to {n}', { n: uses_max }),

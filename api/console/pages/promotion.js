@@ -158,6 +158,9 @@ const Stacking = ({ values, field, set }) => html`
 /** @param {{ of: { id: string, currency: string, uses_max: number | null, budget_minor: number | null } }} props */
 function Usage({ of: { id, currency, uses_max, budget_minor } }) {
   const { data } = useResource(`/promotions/${id}/usage`);
+  /** @type {import('../types').PromotionReport | undefined} */
+  const report = useResource(data?.uses > 0 && `/reports/promotions/${id}`).data;
+  const elsewhere = report?.spent_in_other_currencies.map(one => `+ ${money(one)}`).join(' ');
   return html`
     <div class="figures">
       <${Figure}
@@ -169,6 +172,7 @@ function Usage({ of: { id, currency, uses_max, budget_minor } }) {
       <${Figure}
         name=${t('Discounts given')}
         value=${data ? money(data.spent) : '…'}
+        note=${elsewhere && (report?.complete ? elsewhere : `${elsewhere} + …`)}
         spark=${data && gauge(data.spent.amount, budget_minor)}
       />
       <${Figure}

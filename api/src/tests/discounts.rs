@@ -152,3 +152,87 @@ async fn discounts_need_the_permission_for_payments_and_names_that_for_customers
     assert_eq!((&row["saved"], row.get("customer_name")), (&money(500), None));
     bench.send(get(DISCOUNTS).without("authorization")).await.expect(401);
 }
+
+fn yen(minor: i64) -> Value {
+    json!({"amount": minor, "currency": "JPY"})
+}
+
+/// Returns the path of a new price list.
+async fn price_list(bench: &Bench, currency: &str, prices: &[(&str, i64)]) -> String {
+    let list = post("/api/v2/price-lists", json!({"code": "ALL", "name": "Friends", "currency": currency}));
+    let path = format!("/api/v2/price-lists/{}", text(&bench.write(list).await.expect(201)["id"]));
+    let prices: Vec<_> = prices.iter().map(|(sku, minor)| json!({"sku_id": sku, "price_minor": minor})).collect();
+    let prices = ask(Method::PUT, &format!("{path}/prices")).json(&json!({"prices": prices}));
+    bench.write(prices.header("if-match", "*")).await.expect(200);
+    path
+}
+
+async fn buy_in_yen(bench: &Bench, sku: &str, quantity: u64) -> String {
+    let body = json!({"user_id": bench.account(0).await, "items": items(&[(sku, quantity)]), "currency": "JPY"});
+    text(&bench.write(post("/api/v2/orders", body)).await.expect(201)["order_no"])
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sale_in_another_currency_shows_the_own_price_beside_the_charge() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("GOLD", 50_000, 9).await;
+    price_list(&bench, "JPY", &[(&sku, 1)]).await;
+    let order_no = buy_in_yen(&bench, &sku, 2).await;
+    let (shown, foreign) = (report(&bench, "").await, json!({"worth": [money(100_000)], "charged": yen(2)}));
+    check_fields(&shown["data"][0], json!({"saved": yen(0), "foreign_goods": foreign}));
+    check_fields(&shown["totals"][0], json!({"orders": 1, "foreign_goods": foreign}));
+    let trail = bench.send(get(&format!("/api/v2/audit?object={order_no}"))).await.expect(200);
+    let changes = trail["data"][0]["changes"].as_array().unwrap();
+    let placed = changes.iter().find(|change| change["aggregate"] == "order").unwrap();
+    assert_eq!(placed["amounts"], json!([{"kind": "FOREIGN_GOODS", "amount": money(100_000)}]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_that_is_switched_to_another_currency_shows_its_lowest_rate_in_the_audit_trail() {
+    let bench = Bench::start().await;
+    let (gold, pin) = (bench.sku("GOLD", 50_000, 9).await, bench.sku("PIN", 10, 9).await);
+    let path = price_list(&bench, "CNY", &[(&gold, 1), (&pin, 0)]).await;
+    let switch = ask(Method::PATCH, &path).json(&json!({"currency": "JPY"}));
+    bench.write(switch.header("if-match", "*")).await.expect(200);
+    let trail = bench.send(get("/api/v2/audit?topic_in=prices")).await.expect(200);
+    let expected = json!([{"name": "Friends", "foreign_prices": [{"price": yen(1), "usual": money(50_000)}]}]);
+    assert_eq!(trail["data"][0]["changes"][0]["offers"], expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bundle_shows_its_components_in_another_currency() {
+    let bench = Bench::start().await;
+    let gold = bench.sku("GOLD", 50_000, 9).await;
+    let set = post("/api/v2/skus", json!({"sku_code": "SET", "name": "Set", "price": yen(1)}));
+    let set = text(&bench.write(set).await.expect(201)["id"]);
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{set}/policy")).json(&json!({"bundle": items(&[(&gold, 2)])}));
+    bench.write(policy.header("if-match", "*")).await.expect(200);
+    buy_in_yen(&bench, &set, 1).await;
+    let foreign = json!({"worth": [money(100_000)], "charged": yen(1)});
+    assert_eq!(report(&bench, "").await["data"][0]["foreign_goods"], foreign);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gift_without_a_price_shows_its_units() {
+    let bench = Bench::start().await;
+    let (sku, cup) = (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 0, 9).await);
+    promote(&bench, json!({"type": "GIFT", "gifts": [{"sku_id": cup, "quantity": 3}]})).await;
+    buy(&bench, &sku, 1).await;
+    let shown = report(&bench, "").await;
+    for row in [&shown["data"][0], &shown["totals"][0]] {
+        check_fields(row, json!({"saved": money(0), "unpriced_gifts": 3}));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_promotion_shows_what_it_has_spent_in_other_currencies() {
+    let bench = Bench::start().await;
+    let (sku, offer) = (bench.sku("TEA", 1_000, 9).await, promote(&bench, json!({})).await);
+    price_list(&bench, "JPY", &[(&sku, 200)]).await;
+    buy(&bench, &sku, 1).await;
+    let cancelled = buy_in_yen(&bench, &sku, 1).await;
+    bench.write(post(&format!("/api/v2/orders/{cancelled}/cancel"), json!({}))).await.expect(200);
+    buy_in_yen(&bench, &sku, 3).await;
+    let expected = json!({"spent_in_other_currencies": [yen(300)], "complete": true});
+    bench.until(&format!("/api/v2/reports/promotions/{}", text(&offer["id"])), |shown| *shown == expected).await;
+}

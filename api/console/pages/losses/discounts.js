@@ -9,7 +9,7 @@ import { Money, Time } from '../../components/basic.js';
 import { Figure } from '../../components/page.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
-import { LossesFrame, chosenPeriod, orderColumns } from './frame.js';
+import { LossesFrame, chosenPeriod, orderColumns, unvaluedGoods } from './frame.js';
 
 /** @typedef {import('../../types').DiscountedOrder} DiscountedOrder */
 
@@ -61,8 +61,8 @@ export default function Discounts() {
       note=${t('Savings by price lists, promotions, coupons, gifts and bundles.')}>
       ${report?.totals.map(total => html`
         <div class="figures long-amounts" key=${total.currency}>
-          <${Figure} name=${t('Savings')} value=${money(total.saved)} />
-          <${Figure} name=${t('Orders with savings')} value=${number(total.orders)} />
+          <${Figure} name=${t('Savings')} value=${money(total.saved)} note=${unvaluedGoods(total)} />
+          <${Figure} name=${t('Orders')} value=${number(total.orders)} />
         </div>
       `)}
       <${DataTable}

@@ -1,6 +1,6 @@
 // The frame of the reports of losses and discounts: their period and their tabs.
 
-import { today } from '../../lib/format.js';
+import { money, today } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { route, setQuery } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
@@ -35,9 +35,26 @@ export const orderColumns = time => [
       <div class="only-phone">
         <${Time} at=${row[time]} exact />
       </div>
+      ${unvaluedGoods(row) && html`<small class="unvalued-goods">${unvaluedGoods(row)}</small>`}
     `,
   },
 ];
+
+/**
+ * Describes the goods that the amounts of a row or a total understate.
+ * @param {Pick<import('../../types').DiscountTotal, 'foreign_goods' | 'unpriced_gifts'>} row
+ */
+export const unvaluedGoods = ({ foreign_goods: foreign, unpriced_gifts: n }) =>
+  [
+    foreign &&
+      t('other currency: {worth} for {price}', {
+        worth: foreign.worth.map(one => money(one)).join(' + '),
+        price: money(foreign.charged),
+      }),
+    n && t('gifts without a price: {n}', { n }),
+  ]
+    .filter(Boolean)
+    .join(' · ');
 
 /** @param {{ label: string, name: string, day: string }} props */
 const DayField = ({ label, name, day }) => html`

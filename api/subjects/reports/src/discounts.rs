@@ -1,7 +1,7 @@
 //! `GET /reports/discounts`: the orders that have saved the most at the sale.
 //!
 //! The table of orders has the savings. Only the listed orders are read from the rows, and those
-//! with bundles, whose worth depends on present prices.
+//! whose worth depends on present prices.
 
 use std::{
     cmp::Reverse,
@@ -9,7 +9,10 @@ use std::{
     ops::Range,
 };
 
-use agora_actors::ReadView;
+use agora_actors::{
+    ReadView,
+    read::{SaleWorth, UnvaluedGoods},
+};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -27,17 +30,18 @@ use agora_api_base::{
         time::Time,
     },
 };
-use agora_domain::{
-    AccountId, Currency, Money, Order, OrderId, Uid, catalogue::PriceList, order::Savings, people::Permission,
-};
+use agora_domain::{AccountId, Currency, Money, Order, OrderId, Uid, catalogue::PriceList, people::Permission};
 use agora_views::{ShopTables, orders::first_id_at};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::period::{self, CALCULATIONS};
+use crate::{
+    period::{self, CALCULATIONS},
+    unvalued::{self, UnvaluedGoodsView},
+};
 
-/// Maximum number of orders whose bundles are compared with their components.
-const BUNDLE_ORDERS_MAX: usize = 10_000;
+/// Maximum number of orders whose goods are valued at present prices.
+const VALUED_ORDERS_MAX: usize = 10_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -62,20 +66,22 @@ pub fn schemas() -> Value {
             required.push(name.into());
         }
     }
+    let order = [
+        ("order_no", string()),
+        ("created_at", time()),
+        ("customer_id", id("acc_")),
+        ("customer_name?", string()),
+        ("goods", of("Money")),
+        ("saved", of("Money")),
+        ("price_lists", names()),
+        ("promotions", names()),
+        ("coupons", names()),
+        ("has_bundle", boolean()),
+    ];
+    let total = [("currency", currency()), ("orders", count()), ("saved", of("Money"))];
     json!({
-        "DiscountedOrder": object([
-            ("order_no", string()),
-            ("created_at", time()),
-            ("customer_id", id("acc_")),
-            ("customer_name?", string()),
-            ("goods", of("Money")),
-            ("saved", of("Money")),
-            ("price_lists", names()),
-            ("promotions", names()),
-            ("coupons", names()),
-            ("has_bundle", boolean()),
-        ]),
-        "DiscountTotal": object([("currency", currency()), ("orders", count()), ("saved", of("Money"))]),
+        "DiscountedOrder": object(order.into_iter().chain(unvalued::fields())),
+        "DiscountTotal": object(total.into_iter().chain(unvalued::fields())),
         "DiscountReport": report,
     })
 }
@@ -95,6 +101,8 @@ struct DiscountTotalView {
     currency: Text<Currency>,
     orders: usize,
     saved: MoneyView,
+    #[serde(flatten)]
+    unvalued: UnvaluedGoodsView,
 }
 
 #[derive(Serialize)]
@@ -110,57 +118,48 @@ struct DiscountedOrderView {
     promotions: Vec<String>,
     coupons: Vec<String>,
     has_bundle: bool,
+    #[serde(flatten)]
+    unvalued: UnvaluedGoodsView,
 }
 
 struct Candidate {
     id: OrderId,
     currency: Currency,
     saved_minor: i64,
-    has_bundle: bool,
+    needs_valuation: bool,
+    has_unvalued_goods: bool,
 }
 
-/// Returns the sales that have savings or bundles, newest first.
+/// Returns the sales that have savings or need a valuation, newest first.
 fn candidates(tables: &ShopTables, ids: Range<u128>) -> Vec<Candidate> {
     let orders = tables.orders.with_ids(ids).rev();
     let sales = orders.filter(|order| !order.is_replacement && (order.was_shipped || !order.is_cancelled()));
-    let found = sales.filter(|order| order.saved_minor > 0 || order.has_bundle).map(|order| Candidate {
+    let found = sales.filter(|order| order.saved_minor > 0 || order.needs_valuation).map(|order| Candidate {
         id: order.id,
         currency: order.currency,
         saved_minor: order.saved_minor,
-        has_bundle: order.has_bundle,
+        needs_valuation: order.needs_valuation,
+        has_unvalued_goods: false,
     });
     found.collect()
 }
 
-/// Values each bundle at the present prices of its components, if they are higher than its own.
-fn savings(rows: &ReadView, order: &Order) -> ApiResult<Savings> {
-    let mut contents_minor = BTreeMap::new();
-    for (bundle, policy) in order.bundles() {
-        let mut minor = 0_i64;
-        for component in &policy.bundle {
-            let price = rows.sku(component.sku_id)?.map(|sku| sku.terms.price);
-            let unit_minor =
-                price.filter(|price| price.currency == order.total.currency).map_or(0, |price| price.minor);
-            minor = minor.saturating_add(unit_minor.saturating_mul(component.quantity.into()));
-        }
-        contents_minor.insert(bundle, minor);
-    }
-    Ok(order.savings(&contents_minor))
-}
-
-/// Keeps the orders with savings, by currency and the largest first. Returns false if some orders were
-/// beyond [`BUNDLE_ORDERS_MAX`].
-fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<bool> {
-    let mut with_bundles = found.iter_mut().filter(|one| one.has_bundle);
-    for one in with_bundles.by_ref().take(BUNDLE_ORDERS_MAX) {
+/// Keeps the orders with savings or unvalued goods, by currency and the largest savings first. Returns the
+/// sums of those goods, and false if some orders were beyond [`VALUED_ORDERS_MAX`].
+fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<(BTreeMap<Currency, UnvaluedGoods>, bool)> {
+    let mut sums = BTreeMap::<Currency, UnvaluedGoods>::new();
+    let mut to_value = found.iter_mut().filter(|one| one.needs_valuation);
+    for one in to_value.by_ref().take(VALUED_ORDERS_MAX) {
         if let Some(order) = rows.order(one.id)? {
-            one.saved_minor = savings(rows, &order)?.saved_minor;
+            let SaleWorth { savings, unvalued } = rows.sale_worth(&order)?;
+            (one.saved_minor, one.has_unvalued_goods) = (savings.saved_minor, !unvalued.is_empty());
+            sums.entry(one.currency).or_default().add(&unvalued);
         }
     }
-    let has_read_all = with_bundles.next().is_none();
-    found.retain(|one| one.saved_minor > 0);
+    let has_read_all = to_value.next().is_none();
+    found.retain(|one| one.saved_minor > 0 || one.has_unvalued_goods);
     found.sort_unstable_by_key(|one| (one.currency, Reverse((one.saved_minor, one.id))));
-    Ok(has_read_all)
+    Ok((sums, has_read_all))
 }
 
 /// Returns the position in the ranking that follows an order, which may have been cancelled since it was listed.
@@ -169,7 +168,7 @@ fn position_after(rows: &ReadView, ranked: &[Candidate], id: OrderId) -> ApiResu
         return Ok(position + 1);
     }
     let Some(order) = rows.order(id)? else { return Ok(0) };
-    let last = (order.total.currency, Reverse((savings(rows, &order)?.saved_minor, id)));
+    let last = (order.total.currency, Reverse((rows.sale_worth(&order)?.savings.saved_minor, id)));
     Ok(ranked.partition_point(|one| (one.currency, Reverse((one.saved_minor, one.id))) <= last))
 }
 
@@ -185,18 +184,19 @@ fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<Discounted
         let applied = order.bill().into_iter().flat_map(|bill| &bill.promotions);
         applied.filter(|one| one.coupon_code.is_some() == by_coupon).map(|one| one.name.clone()).collect()
     };
-    let Savings { goods_minor, saved_minor } = savings(rows, order)?;
+    let SaleWorth { savings, unvalued } = rows.sale_worth(order)?;
     Ok(DiscountedOrderView {
         order_no: order.id.number(),
         created_at: Time(order.created_ms()),
         customer_id: Text(order.account),
         customer_name: account.map(|account| account.name),
-        goods: Money::new(goods_minor, order.total.currency).into(),
-        saved: Money::new(saved_minor, order.total.currency).into(),
+        goods: Money::new(savings.goods_minor, order.total.currency).into(),
+        saved: Money::new(savings.saved_minor, order.total.currency).into(),
         price_lists,
         promotions: names(false),
         coupons: names(true),
         has_bundle: !order.bundles().is_empty(),
+        unvalued: UnvaluedGoodsView::new(&unvalued, order.total.currency),
     })
 }
 
@@ -215,12 +215,18 @@ async fn report(call: Call) -> ApiResult<Reply> {
     let ((mut found, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
     let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
-        let complete = rank(&rows, &mut found)? && has_all_orders;
+        let (mut unvalued, has_read_all) = rank(&rows, &mut found)?;
+        let complete = has_read_all && has_all_orders;
         let (mut totals, mut data) = (Vec::new(), Vec::new());
         for group in found.chunk_by(|one, next| one.currency == next.currency) {
             let minor = group.iter().map(|one| one.saved_minor).fold(0, i64::saturating_add);
             let saved = Money::new(minor, group[0].currency);
-            totals.push(DiscountTotalView { currency: Text(saved.currency), orders: group.len(), saved: saved.into() });
+            totals.push(DiscountTotalView {
+                currency: Text(saved.currency),
+                orders: group.len(),
+                saved: saved.into(),
+                unvalued: UnvaluedGoodsView::new(&unvalued.remove(&saved.currency).unwrap_or_default(), saved.currency),
+            });
         }
         let start = cursor.map_or(Ok(0), |cursor| position_after(&rows, &found, OrderId(Uid(cursor.after))))?;
         let rest = &found[start..];

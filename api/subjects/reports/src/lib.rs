@@ -5,6 +5,8 @@ mod losses;
 mod period;
 mod reports;
 mod search;
+mod spending;
+mod unvalued;
 mod warning_list;
 
 use agora_api_base::{
@@ -26,8 +28,15 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [reports::endpoints(), losses::endpoints(), discounts::endpoints(), warning_list::endpoints(), search::endpoints()]
-        .concat()
+    [
+        reports::endpoints(),
+        losses::endpoints(),
+        discounts::endpoints(),
+        spending::endpoints(),
+        warning_list::endpoints(),
+        search::endpoints(),
+    ]
+    .concat()
 }
 
 fn schemas() -> Value {
@@ -35,6 +44,8 @@ fn schemas() -> Value {
         reports::schemas(),
         losses::schemas(),
         discounts::schemas(),
+        spending::schemas(),
+        unvalued::schemas(),
         warning_list::schemas(),
         search::schemas(),
     ]);

@@ -32,7 +32,10 @@ use agora_views::{ShopTables, orders::first_id_at};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::period::{self, CALCULATIONS};
+use crate::{
+    period::{self, CALCULATIONS},
+    unvalued::{self, UnvaluedGoodsView},
+};
 
 /// Age up to which orders are expected to change, in milliseconds.
 const CHANGING_MS: i64 = 365 * 24 * 60 * 60 * 1_000;
@@ -64,7 +67,7 @@ pub fn schemas() -> Value {
         }
     }
     json!({
-        "PurchaseLoss": object(purchase.into_iter().chain(amounts())),
+        "PurchaseLoss": object(purchase.into_iter().chain(amounts()).chain(unvalued::fields())),
         "LossTotal": object(total.into_iter().chain(amounts())),
         "LossReport": report,
     })
@@ -89,6 +92,8 @@ struct PurchaseLossView {
     changed_at: Time,
     #[serde(flatten)]
     amounts: LossAmountsView,
+    #[serde(flatten)]
+    unvalued: UnvaluedGoodsView,
 }
 
 #[derive(Serialize)]
@@ -122,12 +127,14 @@ impl LossAmountsView {
 
 fn describe(call: &Call, rows: &ReadView, loss: &PurchaseLoss) -> ApiResult<PurchaseLossView> {
     let account = if call.may(Permission::CustomersRead) { rows.account(loss.account)? } else { None };
+    let worth = rows.order(loss.order)?.map(|order| rows.sale_worth(&order)).transpose()?;
     Ok(PurchaseLossView {
         order_no: loss.order.number(),
         customer_id: Text(loss.account),
         customer_name: account.map(|account| account.name),
         changed_at: Time(loss.changed_ms),
         amounts: LossAmountsView::new(&loss.amounts, loss.currency),
+        unvalued: UnvaluedGoodsView::new(&worth.map(|worth| worth.unvalued).unwrap_or_default(), loss.currency),
     })
 }
 

@@ -11,7 +11,7 @@ use agora_api_base::response::{
     schema::{object, of},
 };
 use agora_domain::{
-    AccountId, Change, DocumentEvent, Money, Order, OrderEvent, OrderId, OrderStatus, SkuEvent, SkuId, Uid,
+    AccountId, Change, Currency, DocumentEvent, Money, Order, OrderEvent, OrderId, OrderStatus, SkuEvent, SkuId, Uid,
     aftersales::{Aftersale, InspectedUnits},
     buyers::Customer,
     catalogue::Product,
@@ -26,8 +26,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use AmountKind::{
-    BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, Gifts, InWallet, Lost,
-    LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
+    BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, ForeignGoods, Gifts, InWallet,
+    Lost, LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
     Restocked, Reviewed, SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
 };
 
@@ -59,6 +59,7 @@ enum AmountKind {
     NotRefunded,
     Replaced,
     Restocked,
+    ForeignGoods,
     Dispatched,
     NotDelivered,
     Fees,
@@ -99,6 +100,7 @@ pub fn schema() -> Value {
         NotRefunded,
         Replaced,
         Restocked,
+        ForeignGoods,
         Dispatched,
         NotDelivered,
         Fees,
@@ -185,13 +187,18 @@ fn of_order(rows: &ReadView, order: Order, version: u64, step: &OrderEvent) -> R
     let is_out = matches!(order.status(), OrderStatus::PartiallyShipped | OrderStatus::Shipped | OrderStatus::Closed);
     let unpaid = order.amount_due().filter(|due| is_out && due.minor > 0);
     let mut amounts: KindsAndAmounts = waived.chain(unpaid.map(|due| (Unpaid, due))).collect();
-    if (step.is_placement() || step.is_revival()) && order.replaces().is_none() {
+    let is_sale = (step.is_placement() || step.is_revival()) && order.replaces().is_none();
+    if is_sale {
         let saved_minor = order.savings(&BTreeMap::new()).saved_minor;
         amounts.extend((saved_minor > 0).then(|| (Discounted, Money::new(saved_minor, order.total.currency))));
     }
     let is_redirected = step.sets_address() && order.clone().at_version(version - 1).address() != order.address();
     if is_redirected {
         amounts.push((Redirected, worth_of(rows, &order)?));
+    }
+    if is_sale || !amounts.is_empty() {
+        let foreign = rows.sale_worth(&order)?.unvalued.foreign;
+        amounts.extend(foreign.amounts().into_iter().map(|worth| (ForeignGoods, worth)));
     }
     if order.status() == OrderStatus::Cancelled {
         let before = order.at_version(version - 1);
@@ -335,6 +342,10 @@ fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmou
             let minor = case.surcharge.minor.max(bundles_excess_minor(rows, &case)?);
             amounts.push((kind, Money::new(minor, case.surcharge.currency)));
         }
+        for line in &case.lines {
+            let sent = line.exchange.as_ref().filter(|_| kind == Replaced).map(|exchange| exchange.sku_id);
+            amounts.extend(foreign_goods(rows, sent.unwrap_or(line.sku_id), line.quantity, line.value.currency)?);
+        }
         return Ok(Some(amounts));
     }
     let Some(case) = Aftersale::inspected_by(event) else { return Ok(None) };
@@ -343,8 +354,19 @@ fn of_case(rows: &ReadView, event: &DocumentEvent) -> Result<Option<KindsAndAmou
         let InspectedUnits { lost, damaged, .. } = line.inspection.unwrap_or_default();
         let found = [(Lost, lost), (Damaged, damaged)].into_iter().filter(|(_, units)| *units > 0);
         amounts.extend(found.map(|(kind, units)| (kind, line.worth(&orders, units))));
+        amounts.extend(foreign_goods(rows, line.sku_id, lost + damaged, line.value.currency)?);
     }
     Ok(Some(amounts))
+}
+
+/// Returns the worth of some units in other currencies than that of their order.
+fn foreign_goods(rows: &ReadView, sku: SkuId, units: u32, currency: Currency) -> Result<KindsAndAmounts> {
+    if units == 0 {
+        return Ok(Vec::new());
+    }
+    let contents = rows.content::<SkuPolicy>(sku.0)?.map(|policy| rows.bundle_contents(&policy)).transpose()?;
+    let worth = rows.foreign_worth(sku, contents.unwrap_or_default(), currency)?.into_iter();
+    Ok(worth.map(|one| (ForeignGoods, Money::new(one.minor.saturating_mul(units.into()), one.currency))).collect())
 }
 
 /// Returns how much more the components of the bundles in a replacement cost now than the units that they replace.
@@ -354,9 +376,7 @@ fn bundles_excess_minor(rows: &ReadView, case: &Aftersale) -> Result<i64> {
         let Some(exchange) = &line.exchange else { continue };
         let Some(policy) = rows.content::<SkuPolicy>(exchange.sku_id.0)? else { continue };
         let worth = line.worth(&orders, line.quantity);
-        let prices = of_bundle(rows, exchange.sku_id, &policy)?.into_iter();
-        let contents = prices.filter(|(kind, price)| *kind == BundleContents && price.currency == worth.currency);
-        let unit_minor = contents.map(|(_, price)| price.minor).fold(0, i64::saturating_add);
+        let unit_minor = rows.bundle_contents(&policy)?.minor_in(worth.currency);
         let more = unit_minor.saturating_mul(i64::from(line.quantity)).saturating_sub(worth.minor);
         excess = excess.saturating_add(more.max(0));
     }
@@ -377,9 +397,9 @@ fn of_refund(rows: &ReadView, old: Option<&Refund>, new: &Refund) -> Result<Kind
 }
 
 fn of_bundle(rows: &ReadView, sku: SkuId, policy: &SkuPolicy) -> Result<KindsAndAmounts> {
-    let contents = policy.bundle.iter().map(|component| (BundleContents, component.sku_id, component.quantity));
-    let own = (!policy.bundle.is_empty()).then_some((BundlePrice, sku, 1));
-    at_present_prices(rows, contents.chain(own).map(|(kind, sku, quantity)| (kind, sku, quantity.into())))
+    let mut amounts = at_present_prices(rows, (!policy.bundle.is_empty()).then_some((BundlePrice, sku, 1)))?;
+    amounts.extend(rows.bundle_contents(policy)?.amounts().into_iter().map(|worth| (BundleContents, worth)));
+    Ok(amounts)
 }
 
 fn at_present_prices(

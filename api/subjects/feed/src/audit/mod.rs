@@ -89,6 +89,7 @@ pub fn schemas() -> Value {
             ("offers?", list("AuditOffer")),
         ]),
         "AuditOffer": offers::schema(),
+        "ForeignPrice": offers::foreign_price_schema(),
         "AuditRecord": with_actor(object([
             ("id", string()),
             ("log_index", count()),

@@ -1,7 +1,7 @@
 //! The size of the offers that a change concerns. The fields that differ do not tell it: a batch only
 //! names its promotion, and a resumed sale only has another status.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use agora_actors::{
     ReadView,
@@ -12,7 +12,7 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         problem::{ApiResult, Problem},
-        schema::{count, object, of, open_object, string},
+        schema::{count, list, object, of, open_object, string},
     },
 };
 use agora_domain::{
@@ -24,6 +24,7 @@ use agora_domain::{
     people::Permission,
     pricing::{CouponBatch, FlashSale, Promotion},
     quota::QuotaKey,
+    stock::SkuPolicy,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -44,6 +45,18 @@ pub struct AuditOfferView {
     given: Option<MoneyView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     promotion: Option<Promotion>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    foreign_prices: Vec<ForeignPriceView>,
+}
+
+#[derive(Serialize)]
+struct ForeignPriceView {
+    price: MoneyView,
+    usual: MoneyView,
+}
+
+pub fn foreign_price_schema() -> Value {
+    object([("price", of("Money")), ("usual", of("Money"))])
 }
 
 pub fn schema() -> Value {
@@ -53,6 +66,7 @@ pub fn schema() -> Value {
         ("uses_max?", count()),
         ("given?", of("Money")),
         ("promotion?", open_object([])),
+        ("foreign_prices?", list("ForeignPrice")),
     ])
 }
 
@@ -73,8 +87,8 @@ pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> 
         }
     } else if *kind == FlashSale::KIND.number {
         let sale: FlashSale = parse(body)?;
-        let worth = largest_saving(rows, sale.currency, [(sale.sku_id, sale.price_minor)])?;
-        offers.push(AuditOfferView { name: sale.name, worth, uses_max: Some(sale.quota), ..AuditOfferView::default() });
+        let offer = of_prices(rows, sale.currency, [(sale.sku_id, sale.price_minor)])?;
+        offers.push(AuditOfferView { name: sale.name, uses_max: Some(sale.quota), ..offer });
     } else if *kind == PriceList::KIND.number {
         offers.push(of_price_list(rows, &parse(body)?)?);
     } else if *kind == Customer::KIND.number
@@ -144,30 +158,56 @@ fn of_promotion(rows: &ReadView, id: Uid, promotion: Promotion) -> ApiResult<Aud
     let money = |minor| MoneyView::from(Money::new(minor, currency));
     let given_minor = i64::try_from(rows.quota_used(QuotaKey::Budget(id))?).unwrap_or(i64::MAX);
     let prices = promotion.prices.iter().map(|price| (price.sku_id, price.price_minor));
+    let gifts = of_prices(rows, currency, promotion.gifts.iter().map(|gift| (gift.sku_id, 0)))?;
+    let offer = of_prices(rows, currency, prices)?;
     Ok(AuditOfferView {
         name: promotion.name.clone(),
-        worth: worth_minor(rows, &promotion)?.map(money).or(largest_saving(rows, currency, prices)?),
+        worth: worth_minor(rows, &promotion)?.map(money).or(offer.worth),
         uses_max: promotion.uses_max,
         given: Some(money(given_minor)),
         promotion: Some(promotion),
+        foreign_prices: offer.foreign_prices.into_iter().chain(gifts.foreign_prices).collect(),
     })
 }
 
 fn of_price_list(rows: &ReadView, list: &PriceList) -> ApiResult<AuditOfferView> {
-    let worth = largest_saving(rows, list.currency, list.prices.iter().map(|price| (price.sku_id, price.price_minor)))?;
-    Ok(AuditOfferView { name: list.name.clone(), worth, ..AuditOfferView::default() })
+    let offer = of_prices(rows, list.currency, list.prices.iter().map(|price| (price.sku_id, price.price_minor)))?;
+    Ok(AuditOfferView { name: list.name.clone(), ..offer })
 }
 
-/// Returns the most that one of some prices lies below the present price of its SKU.
-fn largest_saving(
+/// Compares some prices with the present prices of their SKUs.
+fn of_prices(
     rows: &ReadView,
     currency: Currency,
     prices: impl IntoIterator<Item = (SkuId, i64)>,
-) -> ApiResult<Option<MoneyView>> {
-    let mut largest_minor = None;
+) -> ApiResult<AuditOfferView> {
+    let (mut largest_minor, mut lowest) = (None, BTreeMap::new());
     for (sku, price_minor) in prices {
-        let usual = rows.sku(sku)?.map(|sku| sku.terms.price).filter(|usual| usual.currency == currency);
-        largest_minor = largest_minor.max(usual.map(|usual| usual.minor.saturating_sub(price_minor).max(0)));
+        let Some(usual) = rows.sku(sku)?.map(|sku| sku.terms.price) else { continue };
+        if usual.currency == currency {
+            largest_minor = largest_minor.max(Some(usual.minor.saturating_sub(price_minor).max(0)));
+        }
+        let contents = rows.content::<SkuPolicy>(sku.0)?.map(|policy| rows.bundle_contents(&policy)).transpose()?;
+        for worth in rows.foreign_worth(sku, contents.unwrap_or_default(), currency)? {
+            let known = lowest.entry(worth.currency).or_insert((worth, price_minor));
+            if is_cheaper((worth, price_minor), *known) {
+                *known = (worth, price_minor);
+            }
+        }
     }
-    Ok(largest_minor.map(|minor| Money::new(minor, currency).into()))
+    let money = |minor| MoneyView::from(Money::new(minor, currency));
+    let foreign =
+        lowest.into_values().map(|(usual, minor)| ForeignPriceView { price: money(minor), usual: usual.into() });
+    Ok(AuditOfferView {
+        worth: largest_minor.map(money),
+        foreign_prices: foreign.collect(),
+        ..AuditOfferView::default()
+    })
+}
+
+/// Whether the first pair of a worth and a price has the lower rate. Each price counts one minor unit
+/// more, so that a free trifle does not hide a dear item for almost nothing.
+fn is_cheaper((worth, price_minor): (Money, i64), (other, other_price_minor): (Money, i64)) -> bool {
+    i128::from(worth.minor) * (i128::from(other_price_minor) + 1)
+        > i128::from(other.minor) * (i128::from(price_minor) + 1)
 }

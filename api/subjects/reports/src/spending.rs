@@ -1,0 +1,68 @@
+//! `GET /reports/promotions/{id}`: the discounts that a promotion has given in other currencies than
+//! its own. No counter has them, so they are added up from the orders.
+
+use agora_actors::read::CurrencySums;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, path_id},
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{boolean, list, object},
+    },
+};
+use agora_domain::{Money, OrderId, people::Permission, pricing::Promotion};
+use agora_views::ShopTables;
+use serde_json::{Value, json};
+
+use crate::period::CALCULATIONS;
+
+/// Maximum number of orders with savings in other currencies that one request reads.
+const READ_ORDERS_MAX: usize = 10_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/reports/promotions/{promotion_id}", Access::Shop, "getPromotionReport", report)
+            .needs(Permission::PromotionsRead)
+            .about("Returns the discounts that a promotion has given to orders in other currencies than its own.")
+            .gives("PromotionReport"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({"PromotionReport": object([("spent_in_other_currencies", list("Money")), ("complete", boolean())])})
+}
+
+async fn report(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Promotion>(&call)?;
+    let rows = call.view(Reading::Many).await?;
+    let document = documents::find(&rows, id)?;
+    let (promotion, currency) = (document.id, document.read::<Promotion>()?.currency);
+    let find = move |tables: &ShopTables| {
+        let orders = tables.orders.with_ids(0..u128::MAX).rev();
+        let foreign = orders.filter(|order| order.currency != currency && order.saved_minor > 0);
+        let ids: Vec<OrderId> = foreign.map(|order| order.id).take(READ_ORDERS_MAX + 1).collect();
+        (ids, tables.orders.complete_from() == 0)
+    };
+    let ((ids, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
+    let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
+    let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+        let _permit = permit;
+        let mut sums = CurrencySums::default();
+        for id in ids.iter().take(READ_ORDERS_MAX) {
+            let Some(order) = rows.order(*id)? else { continue };
+            let minor = i64::try_from(order.spent_by_promotion_minor(promotion)).unwrap_or(i64::MAX);
+            if minor > 0 {
+                sums.add(Money::new(minor, order.total.currency), 1);
+            }
+        }
+        let spent: Vec<_> = sums.amounts().into_iter().map(MoneyView::from).collect();
+        let complete = has_all_orders && ids.len() <= READ_ORDERS_MAX;
+        let body = json!({"spent_in_other_currencies": spent, "complete": complete});
+        Ok(Reply::json(Success::Ok, &body).read(tables_index.min(rows.index()), rows.staleness()))
+    });
+    calculation.await.map_err(Problem::storage)?
+}
