@@ -96,18 +96,18 @@ impl<'a> CaseChange<'a> {
         self.case.paybacks(self.id, &self.orders).map_err(|why| refuse(self.checkout, why))
     }
 
+    /// Returns the discount of the coupons that the case gives back, as far as it counts towards limits.
+    pub(super) fn coupons_minor(&self) -> FlowResult<i64> {
+        let (view, rules) = (ReadView::of(self.checkout.rows.as_ref())?, approvals::rules(self.checkout)?);
+        Ok(view.coupons_of_case_minor(&rules, self.id, &self.case, &self.orders)?)
+    }
+
     /// Refunds the case. If that needs a second person, only the largest refund is requested, and its
     /// approval makes the others. So a rejection never leaves a case half paid.
     pub(super) async fn pay(&mut self, decided: &mut Decided) -> FlowResult<()> {
         let mut paybacks = self.paybacks()?;
         let sum: i64 = paybacks.iter().map(|payback| payback.order.refunded_minor() + payback.amount_minor).sum();
-        let rules = approvals::rules(self.checkout)?;
-        let coupons_minor = ReadView::of(self.checkout.rows.as_ref())?.coupons_of_case_minor(
-            &rules,
-            self.id,
-            &self.case,
-            &self.orders,
-        )?;
+        let coupons_minor = self.coupons_minor()?;
         let is_above = refund_creation::approval_limit(self.checkout, self.case.order_id, RefundDestination::Original)?
             .is_some_and(|limit| sum.saturating_add(coupons_minor) > limit);
         let needs_approval = is_above && (self.case.amount.minor > 0 || coupons_minor > 0);

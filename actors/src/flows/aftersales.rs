@@ -85,8 +85,7 @@ async fn check_grant(
         return Ok(());
     }
     let settings = change.context.settings.clone().in_currency(case.amount.currency, &rules);
-    let coupons_minor =
-        ReadView::of(checkout.rows.as_ref())?.coupons_of_case_minor(&rules, change.id, case, &change.orders)?;
+    let coupons_minor = change.coupons_minor()?;
     case.check_limit(step, &settings, &change.orders, coupons_minor).map_err(|why| refuse(checkout, why))?;
     let given = case.given_by(step, &change.orders, coupons_minor);
     let (Some(limit), Some(amount)) = (settings.support_daily_limit_minor, given) else { return Ok(()) };
@@ -126,10 +125,10 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     };
     let approval = approvals::rules(checkout)?;
     let settings = context.settings.clone().in_currency(case.amount.currency, &approval);
-    let coupons_minor = ReadView::of(checkout.rows.as_ref())?.coupons_of_case_minor(&approval, id, &case, &orders)?;
-    let is_approved =
-        may_approve && !approval.needs_second_person() && case.is_approved_by(&settings, &orders, coupons_minor);
     let mut change = CaseChange { checkout, id, case, version: None, orders, context };
+    let is_approved = may_approve
+        && !approval.needs_second_person()
+        && change.case.is_approved_by(&settings, &change.orders, change.coupons_minor()?);
     change.set_hold(change.case.hold(id), &mut decided).await?;
     if is_approved {
         change.context.by = SYSTEM.to_owned();

@@ -17,7 +17,6 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
-    flows::order_steps::add_step,
     flows::{
         aftersale_change::CaseChange,
         approvals,
@@ -25,6 +24,7 @@ use crate::{
         documents::{perform_on, read},
         order_effects::count_refund,
         order_payments,
+        order_steps::add_step,
         refund_creation::{self, approval_limit},
         rule_checks::refuse,
     },
@@ -57,29 +57,28 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RefundRequest) ->
 async fn create(checkout: &Checkout<'_>, request: &NewRefund) -> FlowResult<Decided> {
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
-    let coupons_minor = coupons_minor(checkout, id, request, &mut decided).await?;
-    let limit = approval_limit(checkout, request.order, request.to)?.map(|limit| limit - coupons_minor);
+    let limit = limit_of(checkout, id, request, &mut decided).await?;
     refund_creation::add(checkout, id, request, None, limit, &mut decided).await?;
     Ok(decided)
 }
 
-/// Returns the discount of the coupons that a new refund would give back.
-async fn coupons_minor(
+/// Returns the sum of the order's refunds above which the new one needs approval.
+async fn limit_of(
     checkout: &Checkout<'_>,
     id: Uid,
     request: &NewRefund,
     decided: &mut Decided,
-) -> FlowResult<i64> {
+) -> FlowResult<Option<i64>> {
     let stored = ReadView::of(checkout.rows.as_ref())?.order(request.order)?;
-    if stored.is_none_or(|order| order.holdings().coupons.is_empty()) {
-        return Ok(0);
+    if stored.is_some_and(|order| !order.holdings().coupons.is_empty()) {
+        // Without the grant, two refunds at once would each leave the last units to the other.
+        let order = Box::pin(add_step(checkout, request.order, OrderCommand::Use, decided)).await?.before;
+        if let Ok(planned) = order.plan_refund(&request.for_order(id), &checkout.applied_rules()?.policies) {
+            let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, approvals::rules(checkout)?);
+            return Ok(view.limit_after_coupons(&rules, &order, &planned, request.to)?);
+        }
     }
-    // Without the grant, two refunds at once would each leave the last units to the other.
-    let order = Box::pin(add_step(checkout, request.order, OrderCommand::Use, decided)).await?.before;
-    let Ok(planned) = order.plan_refund(&request.for_order(id), &checkout.applied_rules()?.policies) else {
-        return Ok(0);
-    };
-    Ok(ReadView::of(checkout.rows.as_ref())?.coupons_of_refund_minor(&approvals::rules(checkout)?, &order, &planned)?)
+    approval_limit(checkout, request.order, request.to)
 }
 
 async fn step(checkout: &Checkout<'_>, id: Uid, mut action: RefundAction) -> FlowResult<Decided> {

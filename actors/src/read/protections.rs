@@ -50,6 +50,21 @@ impl ReadView {
         Ok(rules.refund_limit(order.total.currency, to))
     }
 
+    /// Returns the [`Self::refund_limit`] less the discount of the coupons that a refund gives back.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn limit_after_coupons(
+        &self,
+        rules: &ApprovalRules,
+        order: &Order,
+        refund: &OrderRefund,
+        to: RefundDestination,
+    ) -> Result<Option<i64>> {
+        let coupons_minor = self.coupons_of_refund_minor(rules, order, refund)?;
+        Ok(self.refund_limit(rules, order, to)?.map(|limit| limit - coupons_minor))
+    }
+
     /// Returns the discount of the coupons that a refund gives back, as far as it counts towards limits.
     ///
     /// # Errors

@@ -106,9 +106,11 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
     call.check_order(order).await?;
     // The author is not part of the fingerprint, because a name can change before a retry.
     let key = call.key(&command)?;
-    match &mut command {
-        Command::PayOrder { .. } => call.check_payment(PaymentMethod::Balance)?,
-        Command::OrderAction { action, .. } => match action {
+    if matches!(command, Command::PayOrder { .. }) {
+        call.check_payment(PaymentMethod::Balance)?;
+    }
+    if let Command::OrderAction { action, .. } = &mut command {
+        match action {
             OrderAction::Pay(payment) => call.check_payment(payment.method)?,
             OrderAction::PayOnDelivery { .. } => call.check_guest_enabled().await?,
             OrderAction::ChangeAddress(address) if call.caller.is_buyer() => call.check_address(address).await?,
@@ -122,8 +124,7 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
                 check_destination(call, order, &Destination::Address(to.clone()), None).await?;
             }
             OrderAction::ProcessDue | OrderAction::Staff(_) | OrderAction::Correct(_) => {}
-        },
-        _ => {}
+        }
     }
     show_written(call, Success::Ok, &call.write_under(key, command).await?)
 }

@@ -47,8 +47,7 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
     if order.returns_coupons(&planned) {
         refund.coupons_returned = view.returnable_coupons(&order, order.drops_free_units(&planned))?;
     }
-    let coupons_minor = view.coupons_of_refund_minor(&approval, &order, &planned)?;
-    let limit = view.refund_limit(&approval, &order, request.to)?.map(|limit| limit - coupons_minor);
+    let limit = view.limit_after_coupons(&approval, &order, &planned, request.to)?;
     if !order.needs_approval(&planned, limit) {
         refund.grant(refund.coupons_returned.clone(), call.api.shop.wall_ms());
     }
