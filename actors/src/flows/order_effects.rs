@@ -5,9 +5,9 @@ use std::{cmp::Ordering, collections::BTreeMap};
 
 use agora_domain::{
     Change, Kind, Money, Order, OrderEvent, OrderStatus, QuotaCommand, Rejection, Uid,
-    order::{Part, Settlement},
+    order::{OrderRefund, Part, Settlement},
     payments::{Payment, PaymentAction},
-    pricing::{Coupon, CouponAction},
+    pricing::{Coupon, CouponAction, CouponStatus},
     quota::QuotaKey,
 };
 
@@ -121,8 +121,8 @@ impl StepEffects<'_> {
         if matches!(event.parts().first(), Some(Part::Reduction(_))) {
             Box::pin(self.release_removed(after)).await?;
         }
-        let refund = Part::refund_in(event.parts());
-        let coupons_returned = if refund.map_or(ends_sale, |refund| before.returns_coupons(refund)) {
+        let (refund, level) = (Part::refund_in(event.parts()), self.checkout.journal.feature_level());
+        let coupons_returned = if refund.map_or(ends_sale, |refund| before.returns_coupons(refund, level)) {
             Box::pin(self.release_coupons(refund.is_some_and(|refund| before.drops_free_units(refund)))).await?
         } else {
             Vec::new()
@@ -164,7 +164,8 @@ impl StepEffects<'_> {
         if order.holdings().coupons.is_empty() {
             return Ok(Vec::new());
         }
-        let (is_used, is_sale) = (has_used_coupons(order), order.was_shipped() && !order.is_reduced_to_nothing());
+        let is_used = has_used_coupons(order);
+        let is_sale = order.was_shipped() && !order.is_reduced_to_nothing() && !drops_free_units;
         let action = match (is_used, is_sale) {
             (false, _) => CouponAction::Unlock,
             (true, true) => CouponAction::Return,
@@ -175,7 +176,8 @@ impl StepEffects<'_> {
         let (codes, mut uses) = {
             let view = ReadView::of(self.checkout.rows.as_ref())?;
             let codes = if is_used { view.returnable_coupons(order, drops_free_units)? } else { Vec::new() };
-            (codes, if is_sale { Vec::new() } else { deferred_uses(&view, order)? })
+            // The refund of the last goods has released these uses already.
+            (codes, if is_sale || !order.has_goods_left() { Vec::new() } else { deferred_uses(&view, order)? })
         };
         // Otherwise the limit of its promotion would reject the returned coupon.
         uses.extend(codes.iter().filter_map(|code| order.customer_use_of(code)));
@@ -187,7 +189,8 @@ impl StepEffects<'_> {
     }
 
     async fn take_back_coupons(&mut self, action: CouponAction) -> FlowResult<()> {
-        for coupon in self.order.holdings().coupons {
+        let held = ReadView::of(self.checkout.rows.as_ref())?.held_coupons(self.order)?;
+        for (coupon, _) in held {
             Box::pin(take_back_coupon(self.checkout, coupon, &action, self.order.id, self.decided)).await?;
         }
         Ok(())
@@ -264,17 +267,31 @@ impl StepEffects<'_> {
 }
 
 impl ReadView {
-    /// Returns the codes of the coupons that a full refund of an order makes available again: with
-    /// `restores_all`, also those without `return_on_refund`.
+    /// Returns the codes of the coupons that an order's next refund makes available again.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn returnable_coupons(&self, order: &Order, restores_all: bool) -> agora_storage::Result<Vec<String>> {
-        let mut codes = Vec::new();
-        for id in order.holdings().coupons {
-            let coupon = self.content::<Coupon>(id)?.filter(|coupon| coupon.return_on_refund || restores_all);
-            codes.extend(coupon.map(|coupon| coupon.code));
+    pub fn coupons_returned_by(&self, order: &Order, refund: &OrderRefund) -> agora_storage::Result<Vec<String>> {
+        if !order.returns_coupons(refund, self.state().feature_level) {
+            return Ok(Vec::new());
         }
-        Ok(codes)
+        self.returnable_coupons(order, order.drops_free_units(refund))
+    }
+
+    /// Returns the codes of an order's coupons with `return_on_refund` or, with `restores_all`, of all.
+    fn returnable_coupons(&self, order: &Order, restores_all: bool) -> agora_storage::Result<Vec<String>> {
+        let held = self.held_coupons(order)?.into_iter().map(|(_, coupon)| coupon);
+        Ok(held.filter(|coupon| coupon.return_on_refund || restores_all).map(|coupon| coupon.code).collect())
+    }
+
+    /// Returns the coupons that an order has not given back yet. Another order may have the others by now.
+    fn held_coupons(&self, order: &Order) -> agora_storage::Result<Vec<(Uid, Coupon)>> {
+        let mut held = Vec::new();
+        for id in order.holdings().coupons {
+            let is_held =
+                |coupon: &Coupon| coupon.status != CouponStatus::Released && coupon.order_no == Some(order.id.number());
+            held.extend(self.content::<Coupon>(id)?.filter(is_held).map(|coupon| (id, coupon)));
+        }
+        Ok(held)
     }
 }

@@ -67,7 +67,7 @@ pub(super) async fn add(
         let view = ReadView::of(checkout.rows.as_ref())?;
         if view.coupons_of_refund_minor(&approvals::rules(checkout)?, &step.after, &planned)? > 0 {
             // The approver must see why the refund waits.
-            refund.coupons_returned = view.returnable_coupons(&step.after, false)?;
+            refund.coupons_returned = view.coupons_returned_by(&step.after, &planned)?;
         }
     }
     documents::create(checkout, id, &refund, decided).await?;

@@ -62,12 +62,22 @@ impl ReadView {
         for payment in payments {
             excess_minor += self.content::<Payment>(payment)?.map_or(0, |payment| payment.excess_minor);
         }
-        let coupons_returned = match order.refunds().last() {
-            Some(last) => self.content::<Refund>(last.id)?.map(|refund| refund.coupons_returned).unwrap_or_default(),
-            None if order.is_reduced_to_nothing() => self.returnable_coupons(&order, true)?,
-            None => Vec::new(),
-        };
+        let coupons_returned = self.returned_coupons(&order)?;
         Ok(ShippedOrder { order, cases, reversals, excess_minor, coupons_returned })
+    }
+
+    /// Returns the codes of the coupons that an order has given back.
+    fn returned_coupons(&self, order: &Order) -> Result<Vec<String>> {
+        let applied = order.bill().into_iter().flat_map(|bill| &bill.promotions);
+        let used: Vec<String> = applied.filter_map(|applied| applied.coupon_code.clone()).collect();
+        if used.is_empty() || (order.is_reduced_to_nothing() && order.refunds().next().is_none()) {
+            return Ok(used);
+        }
+        let mut returned = Vec::new();
+        for refund in order.refunds() {
+            returned.extend(self.content::<Refund>(refund.id)?.into_iter().flat_map(|refund| refund.coupons_returned));
+        }
+        Ok(returned)
     }
 
     fn ended_case(&self, case: Aftersale, opening_index: Option<u64>, read: &mut usize) -> Result<EndedCase> {

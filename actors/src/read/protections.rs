@@ -70,7 +70,10 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn coupons_of_refund_minor(&self, rules: &ApprovalRules, order: &Order, refund: &OrderRefund) -> Result<i64> {
-        if order.returns_coupons(refund) { self.limited_coupons_minor(rules, order) } else { Ok(0) }
+        if !limits_coupons(rules, order) {
+            return Ok(0);
+        }
+        Ok(order.coupon_discount(&self.coupons_returned_by(order, refund)?).minor)
     }
 
     /// Returns the same for the case `id`.
@@ -84,16 +87,8 @@ impl ReadView {
         case: &Aftersale,
         orders: &[Arc<Order>],
     ) -> Result<i64> {
-        let first = orders.last().filter(|_| case.undoes_sale(id, orders));
-        first.map_or(Ok(0), |order| self.limited_coupons_minor(rules, order))
-    }
-
-    /// After a shipment, the buyer may keep the goods, so a coupon that comes back counts like money.
-    fn limited_coupons_minor(&self, rules: &ApprovalRules, order: &Order) -> Result<i64> {
-        if !rules.settings.four_eyes || !order.was_shipped() {
-            return Ok(0);
-        }
-        Ok(order.coupon_discount(&self.returnable_coupons(order, false)?).minor)
+        let Some(first) = orders.last().filter(|first| limits_coupons(rules, first)) else { return Ok(0) };
+        case.first_refund(id, orders).map_or(Ok(0), |refund| self.coupons_of_refund_minor(rules, first, &refund))
     }
 
     /// Whether the requester has recorded the money that the refund `id` returns, so that another
@@ -130,4 +125,9 @@ impl ReadView {
         let content = stored.map_or_else(|| Ok((settings.initial)()), |stored| serde_json::from_str(&stored.body));
         content.map_err(|error| Error::corrupt(error.to_string()))
     }
+}
+
+/// After a shipment, the buyer may keep the goods, so a coupon that comes back counts like money.
+fn limits_coupons(rules: &ApprovalRules, order: &Order) -> bool {
+    rules.settings.four_eyes && order.was_shipped() && !order.holdings().coupons.is_empty()
 }

@@ -20,7 +20,7 @@ use crate::{
     id::{OrderId, Uid},
     json_text::money_object,
     money::Money,
-    order::{CaseHold, CaseUnits, Order, RefundScope},
+    order::{CaseHold, CaseUnits, Order, OrderRefund, RefundScope},
     pricing::{allocate, round, share_of_units},
     shop::Rounding,
 };
@@ -221,15 +221,11 @@ impl Aftersale {
         self.lines.iter().filter(move |line| self.shipped && !self.kind.needs_goods() && line.is_gift(orders))
     }
 
-    /// Whether the case `id` refunds the last units and the last money of the first order of its purchase.
-    pub fn undoes_sale(&self, id: Uid, orders: &[Arc<Order>]) -> bool {
-        self.paybacks(id, orders).into_iter().flatten().any(|Payback { order, scope, amount_minor, .. }| {
-            let Some(RefundScope::Lines { lines, .. }) = scope.filter(|_| order.replaces().is_none()) else {
-                return false;
-            };
-            lines.iter().map(|(_, quantity, _)| u64::from(*quantity)).sum::<u64>() == order.units_left()
-                && amount_minor == order.refundable_minor()
-        })
+    /// Returns the refund of the first order of the purchase with which the case `id` is settled, without payouts.
+    pub fn first_refund(&self, id: Uid, orders: &[Arc<Order>]) -> Option<OrderRefund> {
+        let first = self.paybacks(id, orders).ok()?.into_iter().find(|payback| payback.order.replaces().is_none())?;
+        let shares = first.order.refund_shares(first.scope.as_ref()?).ok()?;
+        Some(OrderRefund { id, shares, payouts: Vec::new(), units: Vec::new() })
     }
 
     /// Returns the money for each line. An exchange pays only for a lower price.

@@ -6,11 +6,12 @@
 use super::{
     parts::Part,
     payment::{OpenAttempt, OrderPayout, OrderRefund, PaidOut, PaymentMethod, PaymentReceipt, ReceiptSource},
+    refund_calculation::Refundable,
     refund_shares::RefundShares,
     state::Order,
     status::OrderStatus,
 };
-use crate::{entity::Impossible, id::Uid, money::Money};
+use crate::{document::AUDIT_LEVEL, entity::Impossible, id::Uid, money::Money};
 
 impl Order {
     /// Returns the payments whose money the order waits for, oldest first.
@@ -107,10 +108,31 @@ impl Order {
             && (self.payable().minor > 0 || self.has_last_units(refund))
     }
 
-    /// Whether a refund that follows the recorded ones gives the coupons back. A buyer who keeps
-    /// shipped units has used them, even if these units cost nothing.
-    pub fn returns_coupons(&self, refund: &OrderRefund) -> bool {
-        self.is_ended_by(refund) && (!self.was_shipped() || self.has_last_units(refund))
+    /// Whether the buyer has nothing for the coupons after a refund that follows the recorded ones. A buyer
+    /// who keeps shipped units has used them, even if these units cost nothing.
+    pub fn returns_coupons(&self, refund: &OrderRefund, feature_level: u32) -> bool {
+        if self.is_ended_by(refund) {
+            return !self.keeps_shipped_units(refund);
+        }
+        // An older leader would give them back once more, with the shipping fee.
+        feature_level >= AUDIT_LEVEL
+            && self.is_paid()
+            && !self.status().is_cancelled()
+            && !Refundable::after(self, self.refunds().chain([refund]).map(|one| &one.shares)).has_goods()
+    }
+
+    /// Whether units, or money for them, are neither refunded nor removed.
+    pub fn has_goods_left(&self) -> bool {
+        self.refundable().has_goods()
+    }
+
+    /// A refund of a part of a line may be one of its unshipped units, so the shipped ones count as kept.
+    fn keeps_shipped_units(&self, refund: &OrderRefund) -> bool {
+        let named = refund.lines();
+        self.line_progress().iter().zip(1_u32..).any(|(line, id)| {
+            let refunded = named.iter().find(|units| units.line_id == id).map_or(0, |units| units.quantity);
+            line.kept > 0 && refunded < line.kept + line.unshipped
+        })
     }
 
     fn has_last_units(&self, refund: &OrderRefund) -> bool {

@@ -71,10 +71,10 @@ impl Order {
         Money::new(of_codes.map(with_gifts).fold(0, i64::saturating_add), self.total.currency)
     }
 
-    /// Whether a refund that ends the order before any shipment also cancels units which it does not name,
-    /// and which a coupon has made free.
+    /// Whether a refund that [returns coupons](Self::returns_coupons) also cancels unshipped units which it does
+    /// not name, and which a coupon has made free.
     pub fn drops_free_units(&self, refund: &OrderRefund) -> bool {
-        let Some(bill) = self.bill().filter(|_| !self.was_shipped()) else { return false };
+        let Some(bill) = self.bill() else { return false };
         let named = refund.lines();
         self.free_lines().any(|id| {
             let line = &bill.lines[id as usize - 1];

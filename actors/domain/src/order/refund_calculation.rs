@@ -113,6 +113,11 @@ impl<'a> Refundable<'a> {
         Money::new(self.rest.gross_minor(), self.order.total.currency)
     }
 
+    /// Whether any line has units or money left.
+    pub(super) fn has_goods(&self) -> bool {
+        self.rest.lines.iter().any(|line| line.quantity > 0 || line.share.amount_minor > 0)
+    }
+
     fn left_free(&self) -> Money {
         Money::new(self.without_settled(false).gross_minor(), self.order.total.currency)
     }

@@ -157,3 +157,33 @@ async fn an_item_that_a_coupon_has_paid_for_is_exchanged_after_all_money_was_ref
     let replacement = bought.replacement(&exchange.walk("approve receive inspect ship-replacement").await);
     assert_eq!((replacement.status().await, bench.books().await), (json!("SHIPPED"), json!({})));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_coupon_comes_back_if_its_free_line_is_dropped_after_a_first_parcel_but_not_if_it_was_in_that_parcel() {
+    for (shipped_line, coupons, status) in [(1, 1, "AVAILABLE"), (2, 0, "REDEEMED")] {
+        let bench = Bench::start().await;
+        let (tea, cup, buyer) =
+            (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 300, 9).await, bench.account(9_000).await);
+        voucher(&bench, json!({"scope": {"sku_ids": [cup]}}), json!({"return_on_refund": false})).await;
+        let request = merge([order(&buyer, &[(&tea, 1), (&cup, 1)]), json!({"coupon_codes": ["VOUCHER"]})]);
+        let order_no = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+        let parcel =
+            json!({"order_no": order_no, "carrier": "manual", "lines": [{"line_id": shipped_line, "quantity": 1}]});
+        let bought = Bought { bench: &bench, sku: tea, buyer, order_no };
+        bought.pay().await;
+        bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+        let refund = bought.refund(json!({"lines": units(1)})).await.expect(201);
+        assert_eq!(refund["coupons_returned"].as_array().unwrap().len(), coupons);
+        assert_eq!(words(&bench.send(get("/api/v2/coupons")).await.expect(200)["data"], "status"), status);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_return_with_a_deduction_keeps_its_coupon() {
+    let bench = Bench::start().await;
+    voucher(&bench, json!({}), json!({})).await;
+    let case = shipped_with_voucher(&bench).await.open("RETURN_REFUND", json!({"lines": units(2)})).await;
+    case.walk("approve receive inspect").await;
+    case.step("refund", json!({"amount": money(10)})).await.expect(200);
+    assert_eq!(words(&bench.send(get("/api/v2/coupons")).await.expect(200)["data"], "status"), "REDEEMED");
+}

@@ -112,3 +112,23 @@ async fn a_returned_coupon_can_be_used_again_despite_the_limit_per_customer() {
     assert_eq!(of_lines(&shop.buy(&[(&tea, 1)], with_code()).await, "payable"), [900]);
     assert_eq!(shop.quote(&[(&tea, 1)], with_code()).await["rejected"][0]["reason"], "CUSTOMER_LIMIT");
 }
+
+#[tokio::test]
+async fn a_coupon_comes_back_with_the_last_goods_and_not_again_with_the_shipping_fee() {
+    for is_shipped in [false, true] {
+        let shop = Merchant::start().await;
+        let by_post = shop.shipping(json!({"zones": [{"regions": ["*"], "first_fee_minor": 600}]})).await;
+        let (tea, fields) = (shop.product("TEA", 1_000, 1, "standard").await, merge([by_post, with_code()]));
+        shop.coupon(json!({"type": "FIXED", "off_minor": 100, "uses_per_customer_max": 1})).await;
+        let first = shop.buy(&[(&tea, 1)], fields.clone()).await;
+        if is_shipped {
+            shop.step(&first, "ship", json!({})).await;
+        }
+        assert_eq!(shop.refund(&first, 1, 1).await, (900, 0));
+        assert_eq!(of_lines(&shop.buy(&[(&tea, 1)], fields.clone()).await, "payable"), [900]);
+        let rest = post("/api/v2/refunds", json!({"order_no": first["order_no"], "all": true}));
+        let rest = shop.bench.write(rest).await.expect(201);
+        assert_eq!((minor(&rest["amount"]), &rest["coupons_returned"]), (600, &json!([])));
+        assert_eq!(shop.quote(&[(&tea, 1)], fields).await["rejected"][0]["reason"], "CUSTOMER_LIMIT");
+    }
+}

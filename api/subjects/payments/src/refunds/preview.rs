@@ -44,9 +44,7 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
         payment.as_ref().map_or(Ok(()), Payment::check_no_excess).map_err(refused)?;
     }
     let mut refund = Refund::requested(request, &order, &planned, buyer.as_ref()).map_err(refused)?;
-    if order.returns_coupons(&planned) {
-        refund.coupons_returned = view.returnable_coupons(&order, order.drops_free_units(&planned))?;
-    }
+    refund.coupons_returned = view.coupons_returned_by(&order, &planned)?;
     let limit = view.limit_after_coupons(&approval, &order, &planned, request.to)?;
     if !order.needs_approval(&planned, limit) {
         refund.grant(refund.coupons_returned.clone(), call.api.shop.wall_ms());
