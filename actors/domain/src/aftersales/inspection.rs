@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{
     case::{Aftersale, CaseFlag, CaseLine, InspectedUnits, RestockedUnits},
-    request::{BUYER, Disposition, Findings},
+    request::{BUYER, Disposition, Findings, SYSTEM},
     status::CaseStatus,
 };
 use crate::{
@@ -88,11 +88,14 @@ impl Aftersale {
     }
 
     /// Returns the case that an event writes, if that event ends it without a refund although the
-    /// buyer has sent the goods.
+    /// buyer has sent the goods, or may have: a parcel can arrive without having been entered.
     pub fn abandoned_by(event: &DocumentEvent) -> Option<Self> {
-        let case = Self::written_by(event, &[".closed", ".rejected"])?;
-        let before = case.history.iter().nth_back(1)?.status;
-        (matches!(before, CaseStatus::InTransit | CaseStatus::Inspected) && case.waived.is_none()).then_some(case)
+        let case = Self::written_by(event, &[".closed", ".rejected", ".cancelled"])?;
+        let [.., before, last] = case.history.as_slice() else { return None };
+        let is_by_shop = last.by != BUYER && last.by != SYSTEM;
+        let may_be_sent = matches!(before.status, CaseStatus::InTransit | CaseStatus::Inspected)
+            || (before.status == CaseStatus::AwaitingReturn && is_by_shop);
+        (may_be_sent && case.waived.is_none()).then_some(case)
     }
 
     /// Returns the case that an event writes, if that event is the shipment of its replacement.

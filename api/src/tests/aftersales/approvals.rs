@@ -166,6 +166,19 @@ async fn a_refund_does_not_offer_its_confirmation_to_the_person_who_recorded_the
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_return_that_staff_end_before_its_parcel_is_entered_shows_its_value() {
+    for end in ["close", "cancel"] {
+        let bench = Bench::start().await;
+        let support = bench.signed_in_as("SUPPORT").await;
+        bench.set_up().await;
+        let case = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
+        case.walk("approve").await;
+        bench.write(with(case.request(end), &support)).await.expect(200);
+        assert_eq!(bench.latest_amounts("money").await, [amount("NOT_REFUNDED", 1_000)], "{end}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_return_that_ends_without_a_refund_shows_its_value_and_keeps_its_appeal() {
     let bench = Bench::start().await;
     let support = bench.signed_in_as("SUPPORT").await;
