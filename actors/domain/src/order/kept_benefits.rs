@@ -4,7 +4,7 @@
 use super::{parts::Part, payment::OrderRefund, state::Order};
 use crate::{
     money::{AMOUNT_MINOR_MAX, Money},
-    pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, share_of_units},
+    pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, WHOLE_PPM, round, share_of_units},
 };
 
 impl Order {
@@ -21,13 +21,13 @@ impl Order {
     pub(crate) fn owed_for_benefits(&self, kept: impl Fn(u32) -> u32 + Copy) -> i64 {
         let Some(bill) = self.bill() else { return 0 };
         let offers = self.promotion_terms().into_iter().flat_map(|terms| &terms.unit_offers);
-        let gifts = bill.promotions.iter().map(|promotion| self.owed_for_gifts(promotion, kept));
+        let gifts = bill.promotions.iter().map(|promotion| self.owed_for_gifts(bill, promotion, kept));
         let units = offers.map(|(position, offer)| owed_for_units(bill, *position, offer, kept));
         gifts.chain(units).fold(0, i64::saturating_add).min(AMOUNT_MINOR_MAX)
     }
 
     /// Returns the value of a promotion's kept gifts, or 0 if the kept lines still meet its condition.
-    fn owed_for_gifts(&self, promotion: &AppliedPromotion, kept: impl Fn(u32) -> u32) -> i64 {
+    fn owed_for_gifts(&self, bill: &Bill, promotion: &AppliedPromotion, kept: impl Fn(u32) -> u32) -> i64 {
         let Some(keep) = &promotion.keep else { return 0 };
         let (mut units, mut minor) = (0, 0);
         for (&line_id, counted) in promotion.line_ids.iter().zip(&keep.amounts) {
@@ -37,8 +37,10 @@ impl Order {
         if units >= keep.min_quantity.max(1).into() && minor >= keep.min_minor.unwrap_or(0) {
             return 0;
         }
-        let values =
-            promotion.gift_line_ids.iter().map(|&id| self.gift_value_minor(id).saturating_mul(kept(id).into()));
+        let values = promotion
+            .gift_line_ids
+            .iter()
+            .map(|&id| with_added_tax(bill, id, self.gift_value_minor(id).saturating_mul(kept(id).into())));
         values.fold(0, i64::saturating_add)
     }
 
@@ -126,20 +128,33 @@ impl Order {
     }
 }
 
-/// Returns the discount on the kept units of an offer, less the part that they still earn.
+/// Returns the discount on the kept units of an offer, less the part that they still earn, with added tax.
 fn owed_for_units(bill: &Bill, position: u32, offer: &UnitOffer, kept: impl Fn(u32) -> u32) -> i64 {
     let promotion = &bill.promotions[position as usize];
     let earned = offer.earned_minor(promotion.amount_minor, promotion.line_ids.iter().map(|id| kept(*id)));
-    (discount_on(bill, position, kept) - earned).max(0)
+    let discount = discount_on(bill, position, &kept);
+    let taxed = discounts_on(bill, position, kept).map(|(line_id, minor)| with_added_tax(bill, line_id, minor)).sum();
+    round(taxed, (discount - earned).max(0), discount.max(1), bill.settings.rounding)
+}
+
+/// Returns what the buyer would have paid for an amount of a line's prices.
+fn with_added_tax(bill: &Bill, line_id: u32, minor: i64) -> i64 {
+    let rate_ppm = if bill.settings.prices_include_tax { 0 } else { bill.lines[line_id as usize - 1].tax_rate_ppm };
+    let minor = minor.min(AMOUNT_MINOR_MAX);
+    minor + round(minor, rate_ppm.into(), WHOLE_PPM.into(), bill.settings.rounding)
 }
 
 /// Returns the discount that a promotion has given on the `kept` units of all lines.
 pub(super) fn discount_on(bill: &Bill, position: u32, kept: impl Fn(u32) -> u32) -> i64 {
-    let of_lines = bill.lines.iter().zip(1..).filter_map(|(line, line_id)| {
+    discounts_on(bill, position, kept).map(|(_, minor)| minor).sum()
+}
+
+/// Returns the ids of the lines that a promotion has discounted, each with the discount on its `kept` units.
+fn discounts_on(bill: &Bill, position: u32, kept: impl Fn(u32) -> u32) -> impl Iterator<Item = (u32, i64)> {
+    bill.lines.iter().zip(1..).filter_map(move |(line, line_id)| {
         let discount = line.discounts.iter().find(|discount| discount.promotion == position)?;
-        Some(kept_share(discount.amount_minor, kept(line_id), line.quantity))
-    });
-    of_lines.sum()
+        Some((line_id, kept_share(discount.amount_minor, kept(line_id), line.quantity)))
+    })
 }
 
 /// Returns an amount of a line less the share of its returned units.

@@ -65,3 +65,21 @@ async fn tax_can_be_rounded_once_for_each_rate() {
     let quote = shop.quote(&lines[..1], shop.shipping(flat_fee(54)).await).await;
     assert_eq!(minor(&quote["totals"]["tax"]), 16);
 }
+
+#[tokio::test]
+async fn a_kept_gift_or_free_item_is_withheld_with_the_tax_that_is_added_to_its_price() {
+    for is_gift in [true, false] {
+        let shop = shop_with_rates(190_000, 70_000, json!({"prices_include_tax": false})).await;
+        let beans = shop.product("BEANS", 10_000, 1, "standard").await;
+        let book = shop.product("BOOK", 2_000, 1, "reduced").await;
+        let order = if is_gift {
+            shop.promotion(json!({"type": "GIFT", "gifts": [{"sku_id": book, "quantity": 1}]})).await;
+            shop.buy(&[(&beans, 1)], json!({})).await
+        } else {
+            shop.promotion(one_free(json!({"scope": only(&beans), "get_scope": only(&book)}))).await;
+            shop.buy(&[(&beans, 1), (&book, 1)], json!({})).await
+        };
+        assert_eq!(shop.refund(&order, 1, 1).await, (11_900 - 2_140, 2_140));
+        assert_eq!(shop.refund(&order, 2, 1).await, (2_140, -2_140));
+    }
+}
