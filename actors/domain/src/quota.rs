@@ -59,8 +59,8 @@ pub enum QuotaKey {
     /// Shares of a SKU's stock or of a promotion's limits that the visitors in a network have ordered
     /// and not paid, in basis points. The first id stands for the network and a period.
     Abandoned(Uid, Uid),
-    /// Orders that have used the limits which a guest shares with this registered customer.
-    SharedOrders(AccountId),
+    /// Orders that have used the limits which the accounts of this mailbox share.
+    SharedOrders(Uid),
 }
 
 impl QuotaKey {
@@ -83,7 +83,7 @@ impl QuotaKey {
             Self::UnpaidOrders(counter) => (20, counter, none),
             Self::UnpaidUnits(sku) => (21, sku.0, none),
             Self::Abandoned(counter, subject) => (22, counter, subject),
-            Self::SharedOrders(account) => (23, account.0, none),
+            Self::SharedOrders(mailbox) => (23, mailbox, none),
             Self::NetworkUnits(network, sku) => (24, network, sku.0),
             Self::Unpaid(supply) => (25, supply, none),
         };

@@ -1,8 +1,9 @@
-//! The limits per customer that the guest and the registered customer with one e-mail address share.
+//! The limits per customer that the guest and the registered customer with one e-mail address share. In a
+//! shop that is set up, so do the accounts whose addresses differ only in a tag.
 //!
-//! Each account has its own quotas, and the orders of the other one are added when a purchase is
-//! priced. An unpaid order counts until it ends, that of a guest for an hour at most. Orders of the two accounts take
-//! turns, so that none is priced without one that is in flight.
+//! Each account has its own quotas, and the orders of the others are added when a purchase is priced. An
+//! unpaid order counts until it ends, that of an unproven account for an hour at most. Orders of these
+//! accounts take turns, so that none is priced without one that is in flight.
 
 use agora_domain::{
     AccountId, Order, OrderId, OrderStatus, Uid,
@@ -16,19 +17,21 @@ use agora_storage::Result;
 use super::{buyer::coupons_in_batch, supply::Supply};
 use crate::read::{OrderFilter, OtherAccount};
 
-/// Maximum number of orders of the other account that are added up. If it has more, its whole quota
-/// counts, except a guest's unpaid orders that are closed, or unshipped and older than [`SHORT_HOLD_MS`].
+/// Maximum number of orders of another account that are added up. If it has more, its whole quota counts,
+/// except an unproven one's unpaid orders that are closed, or unshipped and older than [`SHORT_HOLD_MS`].
 const SHARED_ORDERS_MAX: usize = 100;
+/// The use of a buyer whose mailbox has too many accounts to add them up. It leaves room only without a limit.
+const USED_UP: u64 = 1 << 32;
 
 impl Supply<'_> {
-    /// Returns the used amount of a quota. That of a customer includes the other account's.
+    /// Returns the used amount of a quota. That of a customer includes those of the other accounts.
     pub(crate) fn used_with_shared(&self, quota: QuotaKey) -> Result<u64> {
         let shared = match quota {
             // The claims of a batch are not shared, only their uses: see `coupons_shared`.
             QuotaKey::CustomerUses(rule, buyer) if !self.rules.pricing.set().batches.contains_key(&rule) => {
-                self.used_by_other(buyer, |other| QuotaKey::CustomerUses(rule, other))?
+                self.used_by_others(buyer, |other| QuotaKey::CustomerUses(rule, other))?
             }
-            QuotaKey::Purchased(sku, buyer) => self.used_by_other(buyer, |other| QuotaKey::Purchased(sku, other))?,
+            QuotaKey::Purchased(sku, buyer) => self.used_by_others(buyer, |other| QuotaKey::Purchased(sku, other))?,
             _ => 0,
         };
         Ok(self.used(quota)?.saturating_add(shared))
@@ -36,13 +39,15 @@ impl Supply<'_> {
 
     /// See [`agora_domain::pricing::Availability::coupons_shared`].
     pub(crate) fn coupons_shared(&self, buyer: AccountId, batch: Uid) -> Result<u64> {
-        let Some(other) = self.view.other_account(buyer)? else { return Ok(0) };
+        let Some(others) = self.view.sharing_accounts(buyer)? else { return Ok(USED_UP) };
         let mut used = 0_u64;
-        for id in coupons_in_batch(self.view, other.id, batch)? {
-            let number = self.coupon(id)?.and_then(|coupon| coupon.order_no);
-            let Some(order) = number.and_then(|number| OrderId::parse_number_or_id(&number).ok()) else { continue };
-            // An earlier order of the same transaction has no row yet.
-            used += u64::from(self.view.order(order)?.is_none_or(|order| self.counts_for_both(&other, &order)));
+        for other in &others {
+            for id in coupons_in_batch(self.view, other.id, batch)? {
+                let number = self.coupon(id)?.and_then(|coupon| coupon.order_no);
+                let Some(order) = number.and_then(|number| OrderId::parse_number_or_id(&number).ok()) else { continue };
+                // An earlier order of the same transaction has no row yet.
+                used += u64::from(self.view.order(order)?.is_none_or(|order| self.counts_for_both(other, &order)));
+            }
         }
         if used > 0 {
             for id in coupons_in_batch(self.view, buyer, batch)? {
@@ -53,21 +58,26 @@ impl Supply<'_> {
         Ok(used)
     }
 
-    /// Returns the use of a counter that is refused once either account has placed another order with a
-    /// turn. A registered customer always needs one, because a guest's account begins with its checkout.
+    /// Returns the use of a counter that is refused once an account of the mailbox has placed another order
+    /// with a turn. A buyer also needs one without other accounts, if one can begin with its checkout.
     pub(crate) fn shared_turn(&self, buyer: AccountId) -> Result<Option<QuotaUse>> {
-        let registered = match self.view.content::<Customer>(buyer.0)?.and_then(|customer| customer.registration) {
-            Some(Registration::Registered) => Some(buyer),
-            Some(Registration::Guest) => self.view.other_account(buyer)?.map(|other| other.id),
-            None => None,
+        let customer = self.view.content::<Customer>(buyer.0)?;
+        let Some((own, email)) = customer.and_then(|customer| customer.registration.zip(customer.email)) else {
+            return Ok(None);
         };
-        let Some(quota) = registered.map(QuotaKey::SharedOrders) else { return Ok(None) };
+        if own == Registration::Guest && !self.view.is_set_up()? && self.view.other_account(buyer)?.is_none() {
+            return Ok(None);
+        }
+        let quota = QuotaKey::SharedOrders(Customer::mailbox_id(&email));
         Ok(Some(QuotaUse { quota, amount: 1, limit: self.used(quota)? + 1 }))
     }
 
-    fn used_by_other(&self, buyer: AccountId, quota_of: impl Fn(AccountId) -> QuotaKey) -> Result<u64> {
-        let Some(other) = self.view.other_account(buyer)? else { return Ok(0) };
-        let quota = quota_of(other.id);
+    fn used_by_others(&self, buyer: AccountId, quota_of: impl Fn(AccountId) -> QuotaKey) -> Result<u64> {
+        let Some(others) = self.view.sharing_accounts(buyer)? else { return Ok(USED_UP) };
+        others.iter().map(|other| self.used_by_other(other, quota_of(other.id))).sum()
+    }
+
+    fn used_by_other(&self, other: &OtherAccount, quota: QuotaKey) -> Result<u64> {
         let used = self.view.quota_used(quota)?;
         if used == 0 {
             return Ok(0);
@@ -76,24 +86,24 @@ impl Supply<'_> {
         let (orders, _) = self.view.orders(filter, None, true, SHARED_ORDERS_MAX)?;
         let amount_of = |order: &Order| order.use_of(quota).map_or(0, |(_, amount)| amount);
         if !orders.more {
-            return Ok(orders.items.iter().filter(|order| self.counts_for_both(&other, order)).map(amount_of).sum());
+            return Ok(orders.items.iter().filter(|order| self.counts_for_both(other, order)).map(amount_of).sum());
         }
-        if other.registration != Registration::Guest {
+        if !other.is_unproven {
             return Ok(used);
         }
         // An order that was cancelled unpaid has released its use already.
         let is_given_up = |order: &Order| {
-            !order.status().is_cancelled() && amount_of(order) > 0 && !self.counts_for_both(&other, order)
+            !order.status().is_cancelled() && amount_of(order) > 0 && !self.counts_for_both(other, order)
         };
         let (given_up, _) = self.view.orders_where(filter, None, true, SHARED_ORDERS_MAX, &is_given_up)?;
         Ok(used.saturating_sub(given_up.items.iter().map(amount_of).sum()))
     }
 
-    /// Whether an order of the other account counts against the buyer.
+    /// Whether an order of another account counts against the buyer.
     fn counts_for_both(&self, other: &OtherAccount, order: &Order) -> bool {
-        // Anybody can enter an address as a guest, so a guest's unpaid order must not count for long.
+        // Anybody can enter an address as a guest or with a tag, so such an unpaid order must not count for long.
         let oldest_ms = self.view.state().log_time_ms.saturating_sub_unsigned(SHORT_HOLD_MS);
-        let is_given_up = other.registration == Registration::Guest
+        let is_given_up = other.is_unproven
             && order.received_minor().is_none()
             && (order.status() == OrderStatus::Closed || (!order.was_shipped() && order.created_ms() < oldest_ms));
         // After a chargeback, the buyer has the goods still.

@@ -10,14 +10,16 @@ use serde_json::json;
 
 use crate::{
     address::Address,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, RefusalCode, SELLING_LEVEL},
-    id::{AccountId, as_text},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL},
+    id::{AccountId, Uid, as_text},
     people::{AuditTopic, Permission, email_key},
     time::Timestamp,
 };
 
 /// Maximum number of addresses in an address book.
 pub const ADDRESSES_MAX: usize = 20;
+
+const BY_MAILBOX: u8 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -155,6 +157,24 @@ impl Customer {
         }
     }
 
+    /// Returns an e-mail address without its tag: `eve@example.com` for `eve+1@example.com`.
+    pub fn mailbox(email: &str) -> String {
+        let parts = email.rsplit_once('@').and_then(|(local, domain)| Some((local.split_once('+')?.0, domain)));
+        parts
+            .filter(|(name, _)| !name.is_empty())
+            .map_or_else(|| email.to_owned(), |(name, domain)| format!("{name}@{domain}"))
+    }
+
+    /// Returns the id that all addresses with one [`Self::mailbox`] have in common.
+    pub fn mailbox_id(email: &str) -> Uid {
+        Uid::hash_of(Self::mailbox(email).as_bytes())
+    }
+
+    /// Returns the list of the guests and registered customers that have this mailbox and a tag.
+    pub fn tagged_like(email: &str) -> ListKey {
+        ListKey { list: BY_MAILBOX, value: Self::mailbox_id(email).0 }
+    }
+
     pub fn is_guest(&self) -> bool {
         self.registration == Some(Registration::Guest)
     }
@@ -245,6 +265,11 @@ impl DocumentBody for Customer {
         Ok((self, "changed"))
     }
 
+    fn list_keys(&self) -> Vec<ListKey> {
+        let tagged = self.email.as_deref().filter(|email| Self::mailbox(email) != *email);
+        [ListKey::ALL].into_iter().chain(tagged.map(Self::tagged_like)).collect()
+    }
+
     fn code(&self) -> Option<&str> {
         self.code.as_deref()
     }
@@ -253,7 +278,6 @@ impl DocumentBody for Customer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::Uid;
 
     #[test]
     fn a_reset_by_staff_lasts_until_the_next_reset() {

@@ -76,6 +76,32 @@ async fn a_guest_and_a_customer_with_one_address_share_one_use_in_either_order()
     }
 }
 
+#[tokio::test]
+async fn addresses_that_differ_in_a_tag_share_one_use_once_the_shop_is_set_up() {
+    for (promotion, batch) in limits_of_one() {
+        let (bench, sku) = open_shop().await;
+        public_code(&bench, promotion, batch).await;
+        for email in ["eve+1@example.com", "eve+2@example.com", EMAIL] {
+            pay(&bench, &order_as_guest(&bench, &sku, &["TEN"], email).await.expect(201)).await;
+        }
+        let mut requests = Vec::new();
+        for email in ["Eve+3@example.com", "eve@example.com", "ada+1@example.com", "eve+1@example.org"] {
+            let (_, id) = Shopper::customer(&bench, email).await;
+            let credit = json!({"amount": money(1_000), "reason": "top up"});
+            bench.write(post(&format!("/api/v2/wallets/{id}/adjust"), credit)).await.expect(200);
+            requests.push(post(
+                "/api/v2/orders",
+                json!({"user_id": id, "items": items(&[(&sku, 1)]), "coupon_codes": ["TEN"]}),
+            ));
+        }
+        bench.set_up().await;
+        bench.write(requests.pop().unwrap()).await.expect(201);
+        for request in requests {
+            check_refused(&bench.write(request).await, "CUSTOMER_LIMIT");
+        }
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn cancelled_orders_do_not_hide_the_use_of_a_shared_limit() {
     for (promotion, batch) in limits_of_one() {
