@@ -79,6 +79,7 @@ impl Driver {
 
     fn install(&mut self, machine: &Arc<Machine>) {
         let node = machine.node;
+        self.cluster.wires().set_ended(Place::Node(node), false);
         machine.began();
         if !self.hosts.insert(node) {
             // Replaces a removed host, because turmoil keeps all hosts.
@@ -152,6 +153,7 @@ impl Driver {
             self.cluster.found(format!("node {node} has lost rows that it had recorded as durable: {reason}"));
         }
         self.cluster.wires().set_dark(Place::Node(node), false);
+        self.cluster.wires().set_ended(Place::Node(node), false);
         machine.began();
         self.sim.bounce(Place::Node(node).name());
     }
@@ -184,6 +186,7 @@ impl Driver {
                     self.sim.repair(place.name(), other.name());
                 }
             }
+            self.cluster.wires().set_ended(place, true);
             if power_loss {
                 self.cluster.wires().set_dark(place, true);
                 machine.disk().crash(self.chance.next_u64());

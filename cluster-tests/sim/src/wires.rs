@@ -74,6 +74,8 @@ struct Table {
     silent: BTreeSet<Place>,
     /// Machines that disappeared without closing their connections.
     dark: BTreeSet<Place>,
+    /// Machines whose process has ended.
+    ended: BTreeSet<Place>,
     streams: Vec<(Place, Place, Weak<Fate>)>,
     chance: Rng,
 }
@@ -88,6 +90,7 @@ impl Wires {
                     blocked: BTreeSet::new(),
                     silent: BTreeSet::new(),
                     dark: BTreeSet::new(),
+                    ended: BTreeSet::new(),
                     streams: Vec::new(),
                     chance: Rng::new(seed).fork("wires"),
                 }),
@@ -133,6 +136,13 @@ impl Wires {
         self.change(|table| if dark { table.dark.insert(place) } else { table.dark.remove(&place) });
     }
 
+    /// Sets whether a machine's process has ended. Its kernel then refuses the clients' connections.
+    /// Turmoil would let them wait, until no client is left to request anything from the other nodes.
+    /// Peers do wait, which is the harder case for them.
+    pub fn set_ended(&self, place: Place, ended: bool) {
+        self.change(|table| if ended { table.ended.insert(place) } else { table.ended.remove(&place) });
+    }
+
     /// Refuses connections from one place to another and resets open ones. Those opened by the
     /// other side continue.
     pub fn block(&self, from: Place, to: Place) {
@@ -148,7 +158,8 @@ impl Wires {
 
     /// Returns whether connections from one place to another are refused.
     pub fn is_blocked(&self, from: Place, to: Place) -> bool {
-        self.shared.table.lock().blocked.contains(&(from, to))
+        let table = self.shared.table.lock();
+        table.blocked.contains(&(from, to)) || (from == Place::Clients && table.ended.contains(&to))
     }
 
     /// Resets the open streams between these places.
