@@ -202,11 +202,6 @@ fn with_units(
             lines.extend((quantity > 0).then_some(LineUnits { quantity, ..line }));
         }
     }
-    if only_restocks && shipped.is_empty() && !unshipped.is_empty() {
-        let detail = "the order has ended, and these units were not shipped: they are back in the stock already";
-        let details = json!({"left": money_object::value(Money::new(0, order.total.currency))});
-        return Err(CodedRefusal::new(RefusalCode::RefundExceedsCaptured, detail, &details));
-    }
     order.check_free(&unshipped, false, None)?;
     order.check_free(&shipped, true, None)?;
     let releases = !unshipped.is_empty() && order.status().holds_stock() && !order.is_ended_by(&refund);

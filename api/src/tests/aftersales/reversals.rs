@@ -152,7 +152,7 @@ async fn a_won_dispute_pays_for_the_units_that_its_loss_has_cancelled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_ended_order_restocks_its_shipped_units_and_rejects_others() {
+async fn an_ended_order_restocks_its_shipped_units_first_and_the_others_not_again() {
     for shipped in 0..=2 {
         let bench = Bench::start().await;
         let bought = Bought::unpaid(&bench, 1_000, json!({})).await;
@@ -168,7 +168,8 @@ async fn an_ended_order_restocks_its_shipped_units_and_rejects_others() {
             bought.refund(restock.clone()).await.expect(201);
             assert_eq!(bench.stock(&bought.sku).await.0, 10 - left);
         }
-        bought.refund(restock).await.problem(409, "REFUND_EXCEEDS_CAPTURED");
+        bought.refund(json!({"all": true, "restock": true})).await.expect(if shipped < 2 { 201 } else { 409 });
+        assert_eq!(bench.stock(&bought.sku).await, (10, 0, 10));
     }
 }
 

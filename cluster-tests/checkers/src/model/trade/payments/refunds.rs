@@ -20,18 +20,12 @@ fn sum(shares: &[Share]) -> i64 {
 }
 
 /// Returns what a refund at `place` takes from each line, or the code of its refusal.
-pub(super) fn shares(
-    order: &Order<'_>,
-    scope: RefundScope,
-    restock: bool,
-    place: Place,
-) -> Result<Vec<Share>, &'static str> {
+pub(super) fn shares(order: &Order<'_>, scope: RefundScope, place: Place) -> Result<Vec<Share>, &'static str> {
     let left = order.left(place);
     match order.status_at(place) {
         status if status.is_unpaid() => return Err("INVALID_TRANSITION"),
         // It was never paid, or its cancellation has returned everything.
         status if status.is_undone() && sum(&left) > 0 => return Err(EXCEEDS),
-        status if status.is_undone() && restock && order.reached(Status::Shipped).is_none() => return Err(EXCEEDS),
         _ => {}
     }
     let mut shares = match scope {
@@ -86,7 +80,7 @@ impl<'a> Trade<'a> {
         happened: &[Fact<'a>],
     ) -> Expected<'a> {
         let (order, known) = self.order(order)?;
-        let (shares, left) = (shares(known, scope, restock, Place::MAX)?, known.left(Place::MAX));
+        let (shares, left) = (shares(known, scope, Place::MAX)?, known.left(Place::MAX));
         let amount = sum(&shares);
         let payment = known.payment.as_deref().filter(|_| amount > 0);
         let is_last = amount > 0 && amount == sum(&left);

@@ -86,8 +86,8 @@ impl Trade<'_> {
         let next = self.times_ms.get(self.times_ms.partition_point(|(place, _)| *place <= window.to));
         let latest_ms = next.map_or(i64::MAX, |(_, time_ms)| *time_ms);
         window.any(|place| match (request, self.payments.named_by(request, place)) {
-            (Op::Refund { order, scope, restock }, _) => {
-                self.order(order).is_ok_and(|(_, known)| shares(known, *scope, *restock, place) == Err(code))
+            (Op::Refund { order, scope, .. }, _) => {
+                self.order(order).is_ok_and(|(_, known)| shares(known, *scope, place) == Err(code))
             }
             _ if code != "INVALID_TRANSITION" => false,
             (Op::StartPayment { order, .. }, _) => self
