@@ -20,8 +20,6 @@ use crate::read::{OrderFilter, OtherAccount};
 /// Maximum number of orders of another account that are added up. If it has more, its whole quota counts,
 /// except an unproven one's unpaid orders that are closed, or unshipped and older than [`SHORT_HOLD_MS`].
 const SHARED_ORDERS_MAX: usize = 100;
-/// The use of a buyer whose mailbox has too many accounts to add them up. It leaves room only without a limit.
-const USED_UP: u64 = 1 << 32;
 
 impl Supply<'_> {
     /// Returns the used amount of a quota. That of a customer includes those of the other accounts.
@@ -39,7 +37,8 @@ impl Supply<'_> {
 
     /// See [`agora_domain::pricing::Availability::coupons_shared`].
     pub(crate) fn coupons_shared(&self, buyer: AccountId, batch: Uid) -> Result<u64> {
-        let Some(others) = self.view.sharing_accounts(buyer)? else { return Ok(USED_UP) };
+        let has_claimed = |other| coupons_in_batch(self.view, other, batch).map(|coupons| !coupons.is_empty());
+        let others = self.view.sharing_accounts(buyer, has_claimed)?;
         let mut used = 0_u64;
         for other in &others {
             for id in coupons_in_batch(self.view, other.id, batch)? {
@@ -73,7 +72,7 @@ impl Supply<'_> {
     }
 
     fn used_by_others(&self, buyer: AccountId, quota_of: impl Fn(AccountId) -> QuotaKey) -> Result<u64> {
-        let Some(others) = self.view.sharing_accounts(buyer)? else { return Ok(USED_UP) };
+        let others = self.view.sharing_accounts(buyer, |other| Ok(self.view.quota_used(quota_of(other))? > 0))?;
         others.iter().map(|other| self.used_by_other(other, quota_of(other.id))).sum()
     }
 

@@ -9,8 +9,11 @@ use agora_storage::Result;
 
 use super::ReadView;
 
-/// Maximum number of accounts with a tag, such as `eve+1@…`, that share the limits of one mailbox.
-const TAGGED_ACCOUNTS_MAX: usize = 20;
+/// Maximum number of accounts with a tag, such as `eve+1@…`, whose uses of a limit are added up.
+const TAGGED_USERS_MAX: usize = 20;
+/// Maximum number of a mailbox's newest accounts with a tag that are checked for a use. Anybody can
+/// create more, so their number must not count against the buyer.
+const TAGGED_ACCOUNTS_MAX: usize = 200;
 
 /// Another account with a buyer's e-mail address or mailbox.
 pub(crate) struct OtherAccount {
@@ -32,32 +35,37 @@ impl ReadView {
         self.account_with(registration, &email)
     }
 
-    /// Returns the accounts whose orders count towards a buyer's limits; `None` if the buyer's mailbox has
-    /// too many older accounts with a tag.
-    pub(crate) fn sharing_accounts(&self, buyer: AccountId) -> Result<Option<Vec<OtherAccount>>> {
+    /// Returns the accounts whose orders count towards a buyer's limit. Those with a tag are left out
+    /// unless they have used it.
+    pub(crate) fn sharing_accounts(
+        &self,
+        buyer: AccountId,
+        has_used: impl Fn(AccountId) -> Result<bool>,
+    ) -> Result<Vec<OtherAccount>> {
         let mut accounts: Vec<OtherAccount> = self.other_account(buyer)?.into_iter().collect();
         let customer = self.content::<Customer>(buyer.0)?;
         if let Some((_, email)) = customer.and_then(|customer| customer.registration.zip(customer.email))
             && self.is_set_up()?
         {
-            let (mailbox, mut tagged) = (Customer::mailbox(&email), Vec::new());
-            for id in
-                self.document_ids::<Customer>(Customer::tagged_like(&email), None, false).take(TAGGED_ACCOUNTS_MAX)
-            {
-                tagged.push(AccountId(PrefixedId::uid(id?)));
-            }
+            let mailbox = Customer::mailbox(&email);
             if mailbox != email {
-                if tagged.len() == TAGGED_ACCOUNTS_MAX && !tagged.contains(&buyer) {
-                    return Ok(None);
-                }
                 for registration in [Registration::Registered, Registration::Guest] {
                     accounts.extend(self.account_with(registration, &mailbox)?);
                 }
             }
-            tagged.retain(|id| *id != buyer && accounts.iter().all(|other| other.id != *id));
-            accounts.extend(tagged.into_iter().map(|id| OtherAccount { id, is_unproven: true }));
+            let accounts_max = accounts.len() + TAGGED_USERS_MAX;
+            for id in self.document_ids::<Customer>(Customer::tagged_like(&email), None, true).take(TAGGED_ACCOUNTS_MAX)
+            {
+                let id = AccountId(PrefixedId::uid(id?));
+                if id != buyer && accounts.iter().all(|other| other.id != id) && has_used(id)? {
+                    accounts.push(OtherAccount { id, is_unproven: true });
+                }
+                if accounts.len() == accounts_max {
+                    break;
+                }
+            }
         }
-        Ok(Some(accounts))
+        Ok(accounts)
     }
 
     fn account_with(&self, registration: Registration, email: &str) -> Result<Option<OtherAccount>> {

@@ -102,6 +102,29 @@ async fn addresses_that_differ_in_a_tag_share_one_use_once_the_shop_is_set_up() 
     }
 }
 
+#[tokio::test]
+async fn tagged_accounts_that_have_used_nothing_neither_use_up_a_limit_nor_hide_its_use() {
+    for (promotion, batch) in limits_of_one() {
+        let (bench, _) = open_shop().await;
+        let sku = bench.sku("CUP", 1_000, 30).await;
+        public_code(&bench, promotion, batch).await;
+        for tag in 1..=21 {
+            order_as_guest(&bench, &sku, &[], &format!("eve+{tag}@example.com")).await.expect(201);
+        }
+        let mut requests = Vec::new();
+        for email in ["eve+shop@example.com", "eve+again@example.com"] {
+            let (_, id) = Shopper::customer(&bench, email).await;
+            let credit = json!({"amount": money(1_000), "reason": "top up"});
+            bench.write(post(&format!("/api/v2/wallets/{id}/adjust"), credit)).await.expect(200);
+            let order = json!({"user_id": id, "items": items(&[(&sku, 1)]), "coupon_codes": ["TEN"]});
+            requests.push(post("/api/v2/orders", order));
+        }
+        bench.set_up().await;
+        bench.write(requests.remove(0)).await.expect(201);
+        check_refused(&bench.write(requests.remove(0)).await, "CUSTOMER_LIMIT");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn cancelled_orders_do_not_hide_the_use_of_a_shared_limit() {
     for (promotion, batch) in limits_of_one() {
