@@ -177,7 +177,7 @@ impl StepEffects<'_> {
             let view = ReadView::of(self.checkout.rows.as_ref())?;
             let codes = if is_used { view.returnable_coupons(order, drops_free_units)? } else { Vec::new() };
             // The refund of the last goods has released these uses already.
-            (codes, if is_sale || !order.has_goods_left() { Vec::new() } else { deferred_uses(&view, order)? })
+            (codes, if is_sale || order.has_returned_all_goods() { Vec::new() } else { deferred_uses(&view, order)? })
         };
         // Otherwise the limit of its promotion would reject the returned coupon.
         uses.extend(codes.iter().filter_map(|code| order.customer_use_of(code)));

@@ -121,9 +121,12 @@ impl Order {
             && !Refundable::after(self, self.refunds().chain([refund]).map(|one| &one.shares)).has_goods()
     }
 
-    /// Whether units, or money for them, are neither refunded nor removed.
-    pub fn has_goods_left(&self) -> bool {
-        self.refundable().has_goods()
+    /// Whether all units and their money have been refunded or removed, even if a won dispute has
+    /// restored some of that money since.
+    pub fn has_returned_all_goods(&self) -> bool {
+        let undoings = self.parts.iter().filter(|(_, part)| matches!(part, Part::RefundUndone(_)));
+        let mut earlier = undoings.map(|(step, _)| self.clone().at_version(u64::from(*step) - 1));
+        !self.refundable().has_goods() || earlier.any(|order| !order.refundable().has_goods())
     }
 
     /// A refund of a part of a line may be one of its unshipped units, so the shipped ones count as kept.

@@ -332,6 +332,39 @@ async fn a_program_and_a_shop_without_the_setting_keep_the_coupon_of_an_unpaid_o
 }
 
 #[tokio::test]
+async fn a_won_dispute_does_not_release_the_use_of_a_claimed_coupon_again() {
+    let (bench, sku) = open_shop().await;
+    release_claimed_coupons(&bench).await;
+    let usage = public_code(&bench, json!({}), json!({"total_max": 2, "return_on_refund": true})).await;
+    let claimed = async || bench.send(get(&usage)).await.expect(200)["claimed"].clone();
+    pay(&bench, &order_as_guest(&bench, &sku, &["TEN"], "bob@example.com").await.expect(201)).await;
+    let (ada, id) = Shopper::customer(&bench, EMAIL).await;
+    let own = text(&ada.send(post("/api/v2/coupons/claim", json!({"code": "TEN"}))).await.expect(201)["code"]);
+    let template = json!({"code": "POST", "by": "WEIGHT", "zones": [{"regions": ["*"], "first_fee_minor": 600}]});
+    let (_, template) = create(&bench, "/api/v2/shipping-templates", template).await;
+    let (_, method) =
+        create(&bench, "/api/v2/shipping-methods", json!({"code": "POST", "template_id": template})).await;
+    let credit = json!({"amount": money(2_500), "reason": "top up"});
+    bench.write(post(&format!("/api/v2/wallets/{id}/adjust"), credit)).await.expect(200);
+    let order =
+        json!({"user_id": id, "items": items(&[(&sku, 2)]), "coupon_codes": [own], "shipping_method_id": method});
+    let order = bench.write(post("/api/v2/orders", order)).await.expect(201);
+    let payment = post("/api/v2/payments", json!({"order_no": order["order_no"], "provider": "mock"}));
+    let reversals = format!("/api/v2/payments/{}/reversals", text(&bench.write(payment).await.expect(201)["pay_no"]));
+    bench.until(&format!("/api/v2/orders/{}", text(&order["order_no"])), |order| order["status"] == "PAID").await;
+    let dispute =
+        |status: &str| post(&reversals, json!({"provider_ref": "dispute", "status": status, "amount": money(500)}));
+    bench.write(dispute("LOST")).await.expect(200);
+    assert_eq!(claimed().await, 2);
+    let all_units = json!({"order_no": order["order_no"], "lines": [{"line_id": 1, "quantity": 2}]});
+    bench.write(post("/api/v2/refunds", all_units)).await.expect(201);
+    assert_eq!(claimed().await, 1);
+    bench.write(dispute("WON")).await.expect(200);
+    step(&bench, &order, "cancel", json!({})).await;
+    assert_eq!(claimed().await, 1);
+}
+
+#[tokio::test]
 async fn an_edit_keeps_the_claim_of_an_order_or_releases_it_with_the_coupon() {
     let (bench, sku) = open_shop().await;
     release_claimed_coupons(&bench).await;
