@@ -85,7 +85,11 @@ pub(super) async fn add_report(
     };
     perform_on::<Payment>(checkout, id, version, &action, decided).await?;
     if let Some((refund, _, version)) = refunds.iter().find(|(refund, ..)| Some(*refund) == booking.undone) {
-        Box::pin(add_step(checkout, order_id, OrderCommand::UndoRefund { refund: *refund }, decided)).await?;
+        let owed_id = checkout.ids.next(checkout.now_ms, checkout.reign);
+        let undo = OrderCommand::UndoRefund { refund: *refund, lost_minor: booking.lost_minor, owed_id };
+        Box::pin(add_step(checkout, order_id, undo, decided)).await?;
+        // A refund that this step owes reverses its sale, even if the dispute is still lost in part.
+        booking.legs.append(&mut decided.legs);
         perform_on::<Refund>(checkout, *refund, *version, &RefundAction::Undo, decided).await?;
     }
     Box::pin(refund_order(checkout, &mut booking, decided)).await?;

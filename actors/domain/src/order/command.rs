@@ -186,6 +186,10 @@ pub enum OrderCommand {
     /// Takes back the refund of a lost dispute whose money has returned.
     UndoRefund {
         refund: Uid,
+        /// The part of it that has not returned.
+        lost_minor: i64,
+        /// Id for the refund of its share of the units that were refunded since.
+        owed_id: Uid,
     },
     MarkReversal {
         mark: ReversalMark,

@@ -23,6 +23,7 @@ use super::{
     refund_shares::RefundScope,
     state::Order,
     status::{Cause, OrderStatus},
+    won_dispute::undo,
 };
 use crate::{
     address::Address,
@@ -75,7 +76,7 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
             refund(order, request, policies, *approval_above_minor)
         }
         OrderCommand::Reverse { refund, payment, amount_minor } => reverse(order, *refund, *payment, *amount_minor),
-        OrderCommand::UndoRefund { refund } => Ok(order.undoing(*refund).into_iter().collect()),
+        OrderCommand::UndoRefund { refund, lost_minor, owed_id } => undo(order, *refund, *lost_minor, *owed_id),
         OrderCommand::MarkReversal { mark: marked, holds } => mark(order, *marked, *holds),
         OrderCommand::AwaitTransit { payment } => await_transit(order, *payment),
         OrderCommand::AwaitTransfer { grace_ms } => Ok(amend(order, "", vec![Part::TransferGrace(*grace_ms)])),

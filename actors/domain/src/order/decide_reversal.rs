@@ -11,7 +11,7 @@ use super::{
     event::OrderEvent,
     parts::Part,
     payment::{OrderPayout, OrderRefund, ReversalMark},
-    refund_shares::{LineShare, RefundScope},
+    refund_shares::RefundScope,
     state::Order,
     status::{Cause, OrderStatus},
 };
@@ -19,7 +19,6 @@ use crate::{
     document::{CodedRefusal, RefusalCode},
     id::Uid,
     money::Money,
-    pricing::share_of_units,
 };
 
 impl Order {
@@ -69,7 +68,7 @@ impl Order {
 
     /// Returns the step that takes back a refund without units. An order that has ended continues
     /// where it was, unless it has released stock.
-    pub(crate) fn undoing(&self, refund: Uid) -> Option<OrderEvent> {
+    pub(super) fn undoing(&self, refund: Uid) -> Option<OrderEvent> {
         let refund = self.refunds().find(|known| known.id == refund && known.lines().is_empty())?;
         let (from, to) = (self.status(), self.steps.iter().rfind(|step| !step.status.is_cancelled())?.status);
         let parts = vec![Part::RefundUndone(Arc::new(refund.clone()))];
@@ -80,17 +79,6 @@ impl Order {
     pub(crate) fn was_shipped_before(&self, refund: Uid) -> bool {
         let recorded = self.parts.iter().find(|(_, part)| part.as_refund().is_some_and(|known| known.id == refund));
         recorded.is_some_and(|(step, _)| self.was_shipped_by(*step))
-    }
-
-    /// Returns the part of a refund without units that falls on units which were not shipped.
-    pub(crate) fn unshipped_part_minor(&self, refund: &OrderRefund) -> i64 {
-        let progress = self.line_progress();
-        let part = |line: &LineShare| {
-            let units = progress[line.line_id as usize - 1];
-            (units.unshipped > 0)
-                .then(|| share_of_units(line.share.amount_minor, units.unshipped, units.unshipped + units.kept))
-        };
-        refund.shares.lines.iter().filter_map(part).sum()
     }
 
     fn plan_reversal(&self, id: Uid, payment: Uid, amount_minor: i64) -> Option<OrderRefund> {

@@ -53,6 +53,7 @@ mod state;
 mod status;
 mod unpaid;
 mod used_limits;
+mod won_dispute;
 
 pub use command::{OrderAction, OrderCommand, OrderCorrection, OrderRefusal, ParcelRequest, Removal, StaffOrderAction};
 pub use decide::{REVISIONS_MAX, STAFF_STEPS_MAX};

@@ -118,6 +118,20 @@ impl<'a> Refundable<'a> {
         self.rest.lines.iter().any(|line| line.quantity > 0 || line.share.amount_minor > 0)
     }
 
+    pub(super) fn has_shipping(&self) -> bool {
+        self.rest.shipping.amount_minor > 0
+    }
+
+    /// Returns money without units: an amount of each line and one of shipping, as far as they are left.
+    pub(super) fn money_of(&self, line_minor: impl Fn(u32) -> i64, shipping_minor: i64) -> RefundShares {
+        let free = self.without_settled(true);
+        let part = |left: Share, minor: i64| self.part_of(left, minor.min(left.amount_minor));
+        let of_line =
+            |line: &LineShare| LineShare { quantity: 0, share: part(line.share, line_minor(line.line_id)), ..*line };
+        let lines = free.lines.iter().map(of_line).filter(|line| line.share.amount_minor > 0).collect();
+        RefundShares { lines, shipping: part(free.shipping, shipping_minor), withheld_minor: 0 }
+    }
+
     fn left_free(&self) -> Money {
         Money::new(self.without_settled(false).gross_minor(), self.order.total.currency)
     }

@@ -18,7 +18,6 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
-    entity::At,
     id::{PrefixedId, Uid},
     ledger::{self, LedgerAccount, Leg},
     lengths::TEXT_CHARS_MAX,
@@ -46,6 +45,8 @@ pub struct ReversalBooking {
     /// The refund that the order loses, before it gets a new one.
     pub undone: Option<Uid>,
     undone_minor: i64,
+    /// The part of that refund whose money has not returned.
+    pub lost_minor: i64,
     /// The amount of the refund that the order gets.
     pub to_order_minor: i64,
     /// The part of that refund which the provider has not moved.
@@ -60,8 +61,8 @@ pub struct ReversalBooking {
     pub excess_minor: i64,
     /// Money that the shop owes without a refund of the order, such as a set-off of an excess that is undone.
     pub owed_minor: i64,
-    /// The postings besides those of the refunds.
-    legs: Vec<Leg>,
+    /// The postings besides those of the refunds that the reversal pays.
+    pub legs: Vec<Leg>,
 }
 
 impl PaymentBooks<'_> {
@@ -124,6 +125,7 @@ impl PaymentBooks<'_> {
             holds_order: !status.is_returned() && status != ReversalStatus::Dismissed,
             undone: None,
             undone_minor: 0,
+            lost_minor: 0,
             to_order_minor: 0,
             rounding_minor: 0,
             settled: Vec::new(),
@@ -286,9 +288,9 @@ impl PaymentBooks<'_> {
     }
 
     /// Takes a refund back from order and payment. Returns the order afterwards, or `None` if it cannot.
-    fn undo_refund(&self, booking: &mut ReversalBooking, refund: &OrderRefund) -> Option<Order> {
-        let (step, mut order) = (self.order.undoing(refund.id)?, self.order.clone());
-        order.advance(&step, At::default()).ok()?;
+    fn undo_refund(&self, booking: &mut ReversalBooking, refund: &OrderRefund, lost_minor: i64) -> Option<Order> {
+        let order = self.order.after_undoing(refund.id, lost_minor)?;
+        booking.lost_minor = lost_minor;
         (booking.undone, booking.undone_minor) = (Some(refund.id), refund.amount_minor());
         if !self.order.was_shipped_before(refund.id) {
             let tax = Money::new(refund.shares.tax_minor(), self.payment.currency);
@@ -297,26 +299,36 @@ impl PaymentBooks<'_> {
         Some(order)
     }
 
-    /// Books that the money of a reversal is back. The shop owes every refund that it has paid again,
-    /// except that of a dispute about goods which the buyer has or will get.
-    fn undo(&self, booking: &mut ReversalBooking, before: &Reversal, amount_minor: i64) {
-        let unowed = self.unowed_refund(before);
+    /// Returns the part of a chargeback for which the buyer has no goods, as far as the provider can move it.
+    fn unkept_minor(&self, refund: &OrderRefund) -> i64 {
+        let unkept = Money::new(self.order.unkept_part_minor(refund), self.payment.currency);
+        unkept.minor - self.payment.provider.remainder_minor(unkept)
+    }
+
+    /// Returns the payouts that a reversal has paid, except that of its [`Self::unowed_refund`].
+    fn paid_by(&self, reversal: &Reversal) -> Vec<(Uid, Payout)> {
+        let unowed = self.unowed_refund(reversal);
         let is_owed = |(refund, payout): &&(Uid, Payout)| {
-            before.refund_nos.contains(&payout.refund_no)
+            reversal.refund_nos.contains(&payout.refund_no)
                 && payout.by_hand
                 && unowed.is_none_or(|unowed| unowed.id != *refund)
         };
-        booking.bounced = self.payouts.iter().filter(is_owed).cloned().collect();
+        self.payouts.iter().filter(is_owed).cloned().collect()
+    }
+
+    /// Books that the money of a reversal is back. The shop owes every refund that it has paid again,
+    /// except that of a dispute about goods which the buyer has or will get.
+    fn undo(&self, booking: &mut ReversalBooking, before: &Reversal, amount_minor: i64) {
+        booking.bounced = self.paid_by(before);
         booking.reversal.refund_nos.retain(|number| booking.bounced.iter().all(|(_, owed)| owed.refund_no != *number));
         let owed_minor: i64 = booking.bounced.iter().map(|(_, payout)| payout.sent().minor).sum();
         booking.post(LedgerAccount::Chargebacks, owed_minor - amount_minor, self.payment);
         let mut due_minor = before.excess_minor;
         // The order has ended between two parcels, so the buyer never gets the other units.
-        if let Some(refund) = unowed
-            && self.undo_refund(booking, refund).is_none()
+        if let Some(refund) = self.unowed_refund(before)
+            && self.undo_refund(booking, refund, 0).is_none()
         {
-            let unshipped = Money::new(self.order.unshipped_part_minor(refund), self.payment.currency);
-            due_minor += unshipped.minor - self.payment.provider.remainder_minor(unshipped);
+            due_minor += self.unkept_minor(refund);
         }
         booking.owe(due_minor, self.payment);
     }
@@ -329,11 +341,15 @@ impl PaymentBooks<'_> {
         if let Some(refund) = self.unowed_refund(lost).filter(|_| beyond_minor > 0) {
             let payout = self.payouts.iter().find(|(id, _)| *id == refund.id);
             let taken_minor = payout.map_or(0, |(_, payout)| payout.sent().minor);
-            if let Some(order) = self.undo_refund(booking, refund) {
-                booking.to_order_minor = order.reversible_minor(self.id, taken_minor - beyond_minor);
+            let lost_minor = (taken_minor - beyond_minor).max(0);
+            if let Some(order) = self.undo_refund(booking, refund, lost_minor) {
+                booking.to_order_minor = order.reversible_minor(self.id, lost_minor);
                 due_minor -= taken_minor - booking.to_order_minor;
             } else {
-                due_minor -= beyond_minor.min(taken_minor);
+                // The order has ended between two parcels. What earlier parts have owed is a negative excess.
+                let paid_minor: i64 = self.paid_by(lost).iter().map(|(_, payout)| payout.sent().minor).sum();
+                let held_minor = lost.amount.map_or(0, |all| all.minor) - booking.reversal.won_minor - paid_minor;
+                due_minor = (lost.excess_minor + (self.unkept_minor(refund) - held_minor).max(0)).clamp(0, won_minor);
             }
         }
         booking.reversal.excess_minor = lost.excess_minor - due_minor;

@@ -22,6 +22,10 @@ pub(super) fn dispute(path: &str, status: &str) -> Ask {
     post(path, json!({"provider_ref": "dispute", "status": status}))
 }
 
+fn dispute_of(path: &str, status: &str, minor: i64) -> Ask {
+    post(path, json!({"provider_ref": "dispute", "status": status, "amount": money(minor)}))
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn no_replacement_is_shipped_for_goods_whose_payment_is_disputed_or_lost() {
     let bench = Bench::start().await;
@@ -152,6 +156,41 @@ async fn a_won_dispute_pays_for_the_units_that_its_loss_has_cancelled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn each_part_of_a_won_dispute_pays_its_share_of_the_units_that_were_returned_since() {
+    for wins in [&[(800, 400)][..], &[(200, 100), (600, 200), (800, 100)]] {
+        let bench = Bench::start().await;
+        let (bought, reversals) = paid_online(&bench).await;
+        let refunds = format!("/api/v2/refunds?order_no={}", bought.order_no);
+        bench.write(dispute_of(&reversals, "LOST", 800)).await.expect(200);
+        assert_eq!(bought.return_one().await, money(600));
+        let mut paid_minor = 600;
+        for &(won_minor, owed_minor) in wins {
+            bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
+            bench.until(&refunds, are_settled).await;
+            paid_minor += owed_minor;
+            let books = bench.books().await;
+            assert_eq!(books["sales_revenue"], paid_minor - 2_000);
+            assert_eq!(books["provider_clearing:mock"], 1_200 + won_minor - paid_minor);
+        }
+        assert_eq!(bench.books().await, json!({"provider_clearing:mock": 1_000, "sales_revenue": -1_000}));
+        assert_eq!(bought.return_one().await, money(1_000));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_part_of_a_dispute_that_is_won_between_two_parcels_leaves_the_price_of_the_shipped_units() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = unshipped_online(&bench).await;
+    bought.ship_one().await;
+    bench.write(dispute(&reversals, "LOST")).await.expect(200);
+    for (won_minor, kept_minor) in [(400, 400), (1_600, 1_000), (1_800, 1_000), (2_000, 1_000)] {
+        bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
+        bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), are_settled).await;
+        assert_eq!(bench.books().await["provider_clearing:mock"], kept_minor, "{won_minor}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_ended_order_restocks_its_shipped_units_first_and_the_others_not_again() {
     for shipped in 0..=2 {
         let bench = Bench::start().await;
@@ -182,4 +221,8 @@ impl Bought<'_> {
 
 fn is_paid(refunds: &Value) -> bool {
     refunds["data"][0]["status"] == "SUCCEEDED"
+}
+
+fn are_settled(refunds: &Value) -> bool {
+    refunds["data"].as_array().unwrap().iter().all(|one| one["status"] == "SUCCEEDED" || one["status"] == "REJECTED")
 }

@@ -360,6 +360,8 @@ async fn a_won_dispute_does_not_release_the_use_of_a_claimed_coupon_again() {
     bench.write(post("/api/v2/refunds", all_units)).await.expect(201);
     assert_eq!(claimed().await, 1);
     bench.write(dispute("WON")).await.expect(200);
+    let refunds = bench.send(get(&format!("/api/v2/refunds?order_no={}", text(&order["order_no"])))).await.expect(200);
+    assert_eq!(refunds["data"][0]["amount"], money(380));
     step(&bench, &order, "cancel", json!({})).await;
     assert_eq!(claimed().await, 1);
 }
