@@ -10,6 +10,7 @@ use agora_apply::schema;
 use agora_domain::{
     AccountCommand, Change, Entity, FULFILMENT_LEVEL, Kind, Money, Order, OrderCommand, OrderEvent, OrderId,
     OrderStatus, PlaceOrder, Rejection, SELLING_LEVEL, Sku, SkuId,
+    document::AUDIT_LEVEL,
     order::{Holdings, Line, Part, PaymentMethod},
     pricing::PromotionTerms,
     purchase::{Destination, OrderEdit, Purchase, PurchaseRequest},
@@ -216,7 +217,8 @@ async fn place_after(
         }
     } else {
         let lines = std::mem::take(&mut quote.lines).into();
-        let parts = parts(quote, holdings).chain(other_method.map(Part::PaymentMethod)).chain(stock_parts).collect();
+        let parts =
+            parts(checkout, quote, holdings).chain(other_method.map(Part::PaymentMethod)).chain(stock_parts).collect();
         OrderEvent::PlacedWithParts { id, account, lines, total, held, ttl_ms, note, parts }
     };
     let events = [placed].into_iter().chain(OrderEvent::after_placing(total, method, may_be_free));
@@ -236,10 +238,13 @@ fn is_plain(quote: &Quote, holdings: &Holdings) -> bool {
     quote.priced.bill.is_plain() && quote.address.is_none() && *holdings == of_lines()
 }
 
-fn parts(quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> {
+fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> + use<> {
+    // Even empty terms show that the order posts the tax of the gifts that its refunds withhold.
+    let can_withhold = quote.priced.bill.promotions.iter().any(|promotion| promotion.keep.is_some())
+        && checkout.journal.feature_level() >= AUDIT_LEVEL;
     let always =
         [Part::Bill(Arc::new(quote.priced.bill)), Part::Holdings(holdings), Part::Pictures(quote.pictures.into())];
-    let terms = Some(quote.priced.terms).filter(|terms| *terms != PromotionTerms::default());
+    let terms = Some(quote.priced.terms).filter(|terms| can_withhold || *terms != PromotionTerms::default());
     always
         .into_iter()
         .chain(terms.map(Arc::new).map(Part::PromotionTerms))
@@ -299,7 +304,7 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
         expected_version: order.version(),
         lines,
         total,
-        parts: parts(quote, holdings).chain(stock_parts).collect(),
+        parts: parts(checkout, quote, holdings).chain(stock_parts).collect(),
     };
     let asked = checkout.hosts.orders.ask(checkout.reign, id.0.0, command, Vec::new(), false);
     let grant = match granted(id.0.0, asked, |refusal| refusals::order(id, refusal)).await {

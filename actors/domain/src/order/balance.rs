@@ -95,6 +95,11 @@ impl Order {
         lines.filter(|line| line.line_id == line_id).map(|line| line.quantity).sum()
     }
 
+    /// Returns the units of a line, which must exist, that have been neither refunded nor removed.
+    pub(super) fn units_left_of(&self, line_id: u32) -> u32 {
+        self.lines[line_id as usize - 1].quantity - self.unsold_quantity(line_id)
+    }
+
     /// Returns the units of all lines that have been neither refunded nor removed.
     pub(crate) fn units_left(&self) -> u64 {
         self.lines.iter().zip(1..).map(|(line, id)| u64::from(line.quantity - self.unsold_quantity(id))).sum()

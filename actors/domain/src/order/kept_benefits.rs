@@ -7,6 +7,9 @@ use crate::{
     pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, WHOLE_PPM, round, share_of_units},
 };
 
+/// Converts an amount of a line's prices. The arguments are the bill, the id of the line and the amount.
+type Valuation = fn(&Bill, u32, i64) -> i64;
+
 impl Order {
     pub(super) fn promotion_terms(&self) -> Option<&PromotionTerms> {
         self.latest(|part| match part {
@@ -19,15 +22,37 @@ impl Order {
 
     /// Returns the amount that the buyer owes for the gifts and free units among the `kept` units of each line.
     pub(crate) fn owed_for_benefits(&self, kept: impl Fn(u32) -> u32 + Copy) -> i64 {
+        self.value_of_benefits(kept, with_added_tax)
+    }
+
+    /// Returns the tax in the money that is withheld from a sale in the ledger. It is 0 for an order from
+    /// before feature level 8, which has no terms: its refunds may have posted that money as revenue.
+    pub(super) fn withheld_tax_minor(&self) -> i64 {
+        if self.promotion_terms().is_none() || !self.is_paid() || self.status().is_cancelled() {
+            return 0;
+        }
+        let Some((bill, withheld)) = self.bill().zip(self.withheld()) else { return 0 };
+        let kept = |line_id| self.units_left_of(line_id);
+        let (owed_minor, tax_minor) = (self.owed_for_benefits(kept), self.value_of_benefits(kept, tax_of));
+        round(tax_minor, withheld.minor.min(owed_minor), owed_minor.max(1), bill.settings.rounding)
+    }
+
+    fn value_of_benefits(&self, kept: impl Fn(u32) -> u32 + Copy, value: Valuation) -> i64 {
         let Some(bill) = self.bill() else { return 0 };
         let offers = self.promotion_terms().into_iter().flat_map(|terms| &terms.unit_offers);
-        let gifts = bill.promotions.iter().map(|promotion| self.owed_for_gifts(bill, promotion, kept));
-        let units = offers.map(|(position, offer)| owed_for_units(bill, *position, offer, kept));
+        let gifts = bill.promotions.iter().map(|promotion| self.owed_for_gifts(bill, promotion, kept, value));
+        let units = offers.map(|(position, offer)| owed_for_units(bill, *position, offer, kept, value));
         gifts.chain(units).fold(0, i64::saturating_add).min(AMOUNT_MINOR_MAX)
     }
 
     /// Returns the value of a promotion's kept gifts, or 0 if the kept lines still meet its condition.
-    fn owed_for_gifts(&self, bill: &Bill, promotion: &AppliedPromotion, kept: impl Fn(u32) -> u32) -> i64 {
+    fn owed_for_gifts(
+        &self,
+        bill: &Bill,
+        promotion: &AppliedPromotion,
+        kept: impl Fn(u32) -> u32,
+        value: Valuation,
+    ) -> i64 {
         let Some(keep) = &promotion.keep else { return 0 };
         let (mut units, mut minor) = (0, 0);
         for (&line_id, counted) in promotion.line_ids.iter().zip(&keep.amounts) {
@@ -40,7 +65,7 @@ impl Order {
         let values = promotion
             .gift_line_ids
             .iter()
-            .map(|&id| with_added_tax(bill, id, self.gift_value_minor(id).saturating_mul(kept(id).into())));
+            .map(|&id| value(bill, id, self.gift_value_minor(id).saturating_mul(kept(id).into())));
         values.fold(0, i64::saturating_add)
     }
 
@@ -112,7 +137,7 @@ impl Order {
         self.withheld().is_some()
             && terms.unit_offers.iter().any(|(position, offer)| {
                 discounts.iter().any(|discount| discount.promotion == *position)
-                    && owed_for_units(bill, *position, offer, kept) > 0
+                    && owed_for_units(bill, *position, offer, kept, with_added_tax) > 0
             })
     }
 
@@ -128,20 +153,29 @@ impl Order {
     }
 }
 
-/// Returns the discount on the kept units of an offer, less the part that they still earn, with added tax.
-fn owed_for_units(bill: &Bill, position: u32, offer: &UnitOffer, kept: impl Fn(u32) -> u32) -> i64 {
+/// Returns the value of the discount on the kept units of an offer, less the part that they still earn.
+fn owed_for_units(bill: &Bill, position: u32, offer: &UnitOffer, kept: impl Fn(u32) -> u32, value: Valuation) -> i64 {
     let promotion = &bill.promotions[position as usize];
     let earned = offer.earned_minor(promotion.amount_minor, promotion.line_ids.iter().map(|id| kept(*id)));
     let discount = discount_on(bill, position, &kept);
-    let taxed = discounts_on(bill, position, kept).map(|(line_id, minor)| with_added_tax(bill, line_id, minor)).sum();
-    round(taxed, (discount - earned).max(0), discount.max(1), bill.settings.rounding)
+    let whole = discounts_on(bill, position, kept).map(|(line_id, minor)| value(bill, line_id, minor)).sum();
+    round(whole, (discount - earned).max(0), discount.max(1), bill.settings.rounding)
 }
 
 /// Returns what the buyer would have paid for an amount of a line's prices.
 fn with_added_tax(bill: &Bill, line_id: u32, minor: i64) -> i64 {
-    let rate_ppm = if bill.settings.prices_include_tax { 0 } else { bill.lines[line_id as usize - 1].tax_rate_ppm };
-    let minor = minor.min(AMOUNT_MINOR_MAX);
-    minor + round(minor, rate_ppm.into(), WHOLE_PPM.into(), bill.settings.rounding)
+    minor.min(AMOUNT_MINOR_MAX) + if bill.settings.prices_include_tax { 0 } else { tax_of(bill, line_id, minor) }
+}
+
+/// Returns the tax that an amount of a line's prices includes, or that is added to it.
+fn tax_of(bill: &Bill, line_id: u32, minor: i64) -> i64 {
+    let (whole, rate) = (i64::from(WHOLE_PPM), i64::from(bill.lines[line_id as usize - 1].tax_rate_ppm));
+    let (minor, rounding) = (minor.min(AMOUNT_MINOR_MAX), bill.settings.rounding);
+    if bill.settings.prices_include_tax {
+        minor - round(minor, whole, whole + rate, rounding)
+    } else {
+        round(minor, rate, whole, rounding)
+    }
 }
 
 /// Returns the discount that a promotion has given on the `kept` units of all lines.

@@ -74,6 +74,11 @@ impl Settlement {
                 settlement.legs.extend(ledger::transfer(LedgerAccount::RefundsPayable, source, paid.amount));
             }
         }
+        // The legs above leave all withheld money in the revenue.
+        let tax = Money::new(after.withheld_tax_minor() - before.withheld_tax_minor(), after.total.currency);
+        if tax.minor != 0 {
+            settlement.legs.extend(ledger::transfer(LedgerAccount::SalesRevenue, LedgerAccount::TaxPayable, tax));
+        }
         settlement
     }
 

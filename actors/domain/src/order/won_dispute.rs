@@ -85,10 +85,6 @@ impl Order {
     fn at_part(&self, at: usize) -> Self {
         self.clone().at_version(self.parts[at].0.into())
     }
-
-    fn units_left_of(&self, line_id: u32) -> u32 {
-        self.lines[line_id as usize - 1].quantity - self.unsold_quantity(line_id)
-    }
 }
 
 /// Takes a chargeback back, and makes the refund `owed_id` if the order owes money because of that.

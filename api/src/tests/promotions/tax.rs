@@ -83,3 +83,18 @@ async fn a_kept_gift_or_free_item_is_withheld_with_the_tax_that_is_added_to_its_
         assert_eq!(shop.refund(&order, 2, 1).await, (2_140, -2_140));
     }
 }
+
+#[tokio::test]
+async fn the_tax_in_withheld_money_is_payable_until_the_gift_returns() {
+    for (prices_include_tax, beans_minor, book_minor) in [(false, 10_000, 2_000), (true, 11_900, 2_140)] {
+        let shop = shop_with_rates(190_000, 70_000, json!({"prices_include_tax": prices_include_tax})).await;
+        let beans = shop.product("BEANS", beans_minor, 1, "standard").await;
+        let book = shop.product("BOOK", book_minor, 1, "reduced").await;
+        shop.promotion(json!({"type": "GIFT", "gifts": [{"sku_id": book, "quantity": 1}]})).await;
+        let order = shop.buy(&[(&beans, 1)], json!({})).await;
+        shop.refund(&order, 1, 1).await;
+        assert_eq!(shop.bench.books().await, json!({"sales_revenue": -2_000, "tax_payable": -140}));
+        shop.refund(&order, 2, 1).await;
+        assert_eq!(shop.bench.books().await, json!({}));
+    }
+}
