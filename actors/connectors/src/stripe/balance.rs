@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
 
-use super::{messages::stripe_exponent, reversals::won_part};
+use super::{amounts::stripe_exponent, reversals::won_part};
 
 pub const BALANCE_HEADER: &str = "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,\
     source_id,payment_intent_id,payment_metadata[pay_no],refund_metadata[refund_no],\

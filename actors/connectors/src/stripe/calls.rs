@@ -16,9 +16,10 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
 use super::{
+    amounts::to_stripe_amount,
     balance::{BALANCE_HEADER, balance_line},
     keys::StripeKeys,
-    messages::{StripeEvent, StripeIntent, StripePage, StripeRefund, StripeSession, read_reversal, to_stripe_amount},
+    messages::{StripeEvent, StripeIntent, StripePage, StripeRefund, StripeSession, read_reversal},
 };
 use crate::{
     callback::{CallbackRefusal, ProviderNotice},

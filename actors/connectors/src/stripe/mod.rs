@@ -1,5 +1,6 @@
 //! Stripe, with PaymentIntents for the shop's own card form and Checkout for a hosted page.
 
+mod amounts;
 mod balance;
 mod calls;
 mod keys;

@@ -7,7 +7,7 @@ use agora_domain::{
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::messages::from_stripe_amount;
+use super::amounts::from_stripe_amount;
 
 /// The fields that refunds and disputes share, and those of a dispute.
 #[derive(Deserialize)]
