@@ -75,6 +75,11 @@ impl KeptGoods<'_> {
         line_ids.iter().flat_map(|id| self.of_line(*id)).any(|units| units.fate != UnitsFate::Compensated)
     }
 
+    /// Whether the buyer may keep anything for which a shipping fee is due, if only a gift.
+    fn may_keep_any(&self) -> bool {
+        self.units.iter().any(|units| units.fate != UnitsFate::Compensated)
+    }
+
     fn is_cheaper(&self, units: &KeptUnits) -> bool {
         matches!(units.fate, UnitsFate::Kept(_)) && units.price_minor < self.order.list_price_minor(units.line_id)
     }
@@ -97,7 +102,7 @@ impl KeptGoods<'_> {
         if !self.may_keep(&applied.line_ids) {
             let frees_parcel = applied.kind == PromotionType::FreeShipping
                 && rule.is_none_or(|rule| rule.covers != Some(ShippingCoverage::ItsLines));
-            return applied.kind == PromotionType::Gift || (frees_parcel && self.may_keep(&self.purchased()));
+            return applied.kind == PromotionType::Gift || (frees_parcel && self.may_keep_any());
         }
         // The free units are the cheapest ones, so a cheaper unit cannot stand in for any of them.
         let unit_min_minor = match applied.kind {
@@ -163,7 +168,7 @@ impl KeptGoods<'_> {
             let mut counted = self.positions(position).map(|position| self.counted(&purchased, position, 0));
             counted.any(|[sold, kept]| kept.minor < needed && needed <= sold.minor)
         };
-        self.may_keep(&purchased) && thresholds.any(is_lost)
+        self.may_keep_any() && thresholds.any(is_lost)
     }
 
     /// Returns how some lines have counted for the promotion at a position of the bill, and how they

@@ -154,6 +154,35 @@ async fn free_shipping_and_gifts_are_lost_behind_a_sale_or_with_the_only_item_th
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_gift_that_is_kept_alone_earns_no_free_shipping() {
+    for is_promotion in [false, true] {
+        for (kind, is_shipped) in [("REFUND_ONLY", false), ("RETURN_REFUND", true)] {
+            let bench = Bench::start().await;
+            let (tea, cup) = (bench.sku("TEA", 2_000, 9).await, bench.sku("CUP", 1_500, 9).await);
+            let gift = json!({"code": "CUP", "type": "GIFT", "min_minor": 8_000, "gifts": items(&[(&cup, 1)])});
+            bench.write(post("/api/v2/promotions", gift)).await.expect(201);
+            let mut zone = json!({"regions": ["*"], "first": 9, "first_fee_minor": 590});
+            if is_promotion {
+                let free = json!({"code": "FREE", "type": "FREE_SHIPPING", "min_minor": 5_000});
+                bench.write(post("/api/v2/promotions", free)).await.expect(201);
+            } else {
+                zone["free_over_minor"] = json!(5_000);
+            }
+            let template = json!({"code": "FLAT", "by": "QUANTITY", "zones": [zone]});
+            let bought = by_post(&bench, template, &[(tea.as_str(), 4)]).await;
+            if is_shipped {
+                bought.ship().await;
+            }
+            let teas = bought.open(kind, json!({"lines": units(4)})).await;
+            assert!(is_flagged(&teas).await, "{kind} {is_promotion}");
+            teas.walk("cancel").await;
+            let all = json!({"lines": [{"line_id": 1, "quantity": 4}, {"line_id": 2, "quantity": 1}]});
+            assert!(!is_flagged(&bought.open(kind, all).await).await, "{kind} {is_promotion}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_free_unit_that_an_exchange_and_a_return_lose_together_is_flagged() {
     let bench = Bench::start().await;
     let (hat, pin) = (bench.sku("HAT", 1_000, 99).await, bench.sku("PIN", 100, 99).await);
