@@ -61,6 +61,7 @@ pub struct ShopRules {
     pub stock: StockSettings,
     /// All but the default location.
     pub locations: BTreeMap<LocationId, Arc<Location>>,
+    pub is_set_up: bool,
 }
 
 impl ShopRules {
@@ -185,6 +186,7 @@ impl RuleLoader<'_> {
             levels: self.only()?,
             stock: self.only()?,
             locations: self.many(|rules| &rules.locations)?,
+            is_set_up: general.set_up_at.is_some(),
         })
     }
 

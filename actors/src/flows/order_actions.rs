@@ -95,8 +95,16 @@ fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> 
     let items = purchased.map(|(_, line)| (line.sku, line.quantity));
     let lines = Supply::of_view(&view, &shop_rules, |supply| supply.sold_articles(items))?;
     let rules = shop_rules.pricing.set();
-    let is_replacement = exchange.is_some();
-    let goods = PlacedGoods { rules, lines: &lines, bill, kept_minor, is_replacement, now_ms: checkout.now_ms };
+    let (is_replacement, is_discount_fixed) = (exchange.is_some(), shop_rules.is_set_up);
+    let goods = PlacedGoods {
+        rules,
+        lines: &lines,
+        bill,
+        kept_minor,
+        is_replacement,
+        is_discount_fixed,
+        now_ms: checkout.now_ms,
+    };
     let priced =
         bill.map_or((rules.trade.country.as_str(), None), |bill| (bill.country.as_str(), bill.region.as_deref()));
     // Staff may have accepted the present address at the price of another place.

@@ -57,8 +57,15 @@ impl Aftersale {
             exchanged.extend(goods_of(line.sku, rest));
             sold.extend(goods_of(line.sku, line.quantity));
         }
-        let goods =
-            PlacedGoods { rules, lines: &sold, bill: Some(bill), kept_minor: 0, is_replacement: true, now_ms: 0 };
+        let goods = PlacedGoods {
+            rules,
+            lines: &sold,
+            bill: Some(bill),
+            kept_minor: 0,
+            is_replacement: true,
+            is_discount_fixed: false,
+            now_ms: 0,
+        };
         let present = orders[0].address().map(|address| (address.country.as_str(), address.region.as_deref()));
         goods.ship_for_less_than(&exchanged, present.unwrap_or((bill.country.as_str(), bill.region.as_deref())))
     }

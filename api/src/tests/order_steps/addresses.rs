@@ -50,6 +50,24 @@ async fn free_shipping_keeps_the_price_wherever_it_applies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn free_shipping_covers_a_dearer_place_only_by_the_decision_of_staff_once_the_shop_is_set_up() {
+    let sale = Sale::start().await;
+    sale.bench.set_up().await;
+    sale.create("promotions", json!({"code": "FREE", "type": "FREE_SHIPPING"})).await;
+    let zone = |region, fee| json!({"regions": [region], "first_fee_minor": fee});
+    let method = sale.shipping_method(json!([zone("CN", 590), zone("CN-JS", 300), zone("CN-GS", 1_990)])).await;
+    let order = sale.place(json!({"address": to(None)["address"], "shipping_method_id": method})).await;
+    sale.pay(&order, "balance").await.expect(200);
+    for region in ["CN-JS", "CN-SH"] {
+        sale.step(&order, "address", to(Some(region))).await.expect(200);
+    }
+    let mut far = to(Some("CN-GS"));
+    sale.step(&order, "address", far.clone()).await.problem(409, "PRICE_CHANGED");
+    far["keep_price"] = json!(true);
+    sale.step(&order, "address", far).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_buyer_cannot_move_an_order_on_hold_or_decide_about_its_price() {
     let sale = Sale::start().await;
     let customer = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});

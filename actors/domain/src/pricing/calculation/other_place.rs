@@ -31,6 +31,8 @@ pub struct PlacedGoods<'a> {
     pub kept_minor: i64,
     /// A replacement pays no fee, so a place with a lower one changes no price.
     pub is_replacement: bool,
+    /// Whether promotions take no more off the fee than the bill records.
+    pub is_discount_fixed: bool,
     pub now_ms: i64,
 }
 
@@ -103,7 +105,9 @@ impl PlacedGoods<'_> {
         let applied = bill.promotions.iter().filter(|applied| applied.kind == PromotionType::FreeShipping);
         let limits = applied.map(|applied| match self.rules.promotions.get(&applied.id) {
             // A budget has paid only for the present fee.
-            Some(promotion) if bill.shipping_minor() == 0 && promotion.budget_minor.is_none() => {
+            Some(promotion)
+                if !self.is_discount_fixed && bill.shipping_minor() == 0 && promotion.budget_minor.is_none() =>
+            {
                 promotion.off_max_minor.unwrap_or(i64::MAX)
             }
             _ => applied.amount_minor,
