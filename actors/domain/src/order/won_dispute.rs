@@ -34,7 +34,8 @@ impl Order {
         let (then, progress) = (self.at_part(at), self.line_progress());
         let part = |line: &LineShare| {
             let units = then.units_left_of(line.line_id);
-            share_of_units(line.share.amount_minor, units - progress[line.line_id as usize - 1].kept, units)
+            let kept = progress[line.line_id as usize - 1].kept.saturating_sub(self.unpaid_returns(line.line_id, at));
+            share_of_units(line.share.amount_minor, units - kept, units)
         };
         refund.shares.lines.iter().map(part).sum()
     }
@@ -53,12 +54,21 @@ impl Order {
         let of_line = |line_id: u32| {
             let (units, line) =
                 (then.units_left_of(line_id), first.shares.lines.iter().find(|line| line.line_id == line_id));
-            let refunded = units - self.units_left_of(line_id);
+            let refunded = units - self.units_left_of(line_id).saturating_sub(self.unpaid_returns(line_id, first_at));
             returned(line.map_or(0, |line| share_of_units(line.share.amount_minor, refunded, units)))
         };
         let is_fee_refunded = (first_at + 1..self.parts.len()).any(|at| self.refunds_fee(at));
         let fee_minor = if is_fee_refunded { returned(first.shares.shipping.amount_minor) } else { 0 };
         Some(undone.refundable().money_of(of_line, fee_minor)).filter(|shares| shares.amount_minor() > 0)
+    }
+
+    /// Returns the shipped units of a line whose cases have ended after the part at `at`, while the order
+    /// had no money left. No refund names them, so they stay in the holds of these cases.
+    fn unpaid_returns(&self, line_id: u32, at: usize) -> u32 {
+        let ended = self.parts_with_steps().skip(at).filter(|(step, _)| step.status.is_cancelled());
+        let holds = ended.filter_map(|(_, part)| if let Part::Case(hold) = part { Some(hold) } else { None });
+        let settled = holds.filter(|hold| !hold.is_open && hold.is_shipped).flat_map(|hold| &hold.lines);
+        settled.filter(|units| units.line_id == line_id).map(|units| units.quantity).sum()
     }
 
     /// Whether a part refunds the rest of the shipping fee, other than as a share of an amount.

@@ -12,10 +12,8 @@ pub(super) async fn paid_online(bench: &Bench) -> (Bought<'_>, String) {
 pub(super) async fn unshipped_online(bench: &Bench) -> (Bought<'_>, String) {
     bench.offer_all_methods().await;
     let bought = Bought::unpaid(bench, 1_000, json!({})).await;
-    let payment = post("/api/v2/payments", json!({"order_no": bought.order_no, "provider": "mock"}));
-    let pay_no = text(&bench.write(payment).await.expect(201)["pay_no"]);
-    bench.until(&bought.path(), |order| order["status"] == "PAID").await;
-    (bought, format!("/api/v2/payments/{pay_no}/reversals"))
+    let reversals = bought.pay_online().await;
+    (bought, reversals)
 }
 
 pub(super) fn dispute(path: &str, status: &str) -> Ask {
@@ -178,6 +176,49 @@ async fn each_part_of_a_won_dispute_pays_its_share_of_the_units_that_were_return
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_pays_for_a_return_that_has_ended_without_money() {
+    for (returned, last_step, wins) in
+        [(2, "refund", &[2_000][..]), (1, "refund", &[800, 2_000][..]), (1, "close", &[2_000][..])]
+    {
+        let bench = Bench::start().await;
+        let (bought, reversals) = paid_online(&bench).await;
+        let case = bought.open("RETURN_REFUND", json!({"lines": units(returned)})).await;
+        case.walk("approve receive inspect").await;
+        bench.write(dispute(&reversals, "LOST")).await.expect(200);
+        assert_eq!(case.walk(last_step).await["amount"], money(0));
+        for &won_minor in wins {
+            bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
+            bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), are_settled).await;
+        }
+        if returned == 1 {
+            assert_eq!(bench.books().await, json!({"provider_clearing:mock": 1_000, "sales_revenue": -1_000}));
+            assert_eq!(bought.return_one().await, money(1_000));
+        } else {
+            assert_eq!(bench.books().await, json!({}));
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_who_returns_one_line_before_a_dispute_is_won_and_one_after_gets_all_the_money() {
+    let bench = Bench::start().await;
+    bench.offer_all_methods().await;
+    let (pot, tea) = (bench.sku("POT", 10_000, 9).await, bench.sku("TEA", 2_000, 9).await);
+    let buyer = bench.account(100_000).await;
+    let order_no = text(&bench.place(&buyer, &[(&pot, 1), (&tea, 1)]).await.expect(201)["order_no"]);
+    let bought = Bought { bench: &bench, sku: pot, buyer, order_no };
+    let reversals = bought.pay_online().await;
+    bought.ship().await;
+    bench.write(dispute_of(&reversals, "LOST", 6_000)).await.expect(200);
+    assert_eq!(bought.return_one().await, money(5_000));
+    bench.write(dispute_of(&reversals, "WON", 6_000)).await.expect(200);
+    let case = bought.open("RETURN_REFUND", json!({"lines": [{"line_id": 2, "quantity": 1}]})).await;
+    assert_eq!(case.walk("approve receive inspect refund").await["amount"], money(2_000));
+    bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), are_settled).await;
+    assert_eq!(bench.books().await, json!({}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_part_of_a_dispute_that_is_won_between_two_parcels_leaves_the_price_of_the_shipped_units() {
     let bench = Bench::start().await;
     let (bought, reversals) = unshipped_online(&bench).await;
@@ -213,6 +254,14 @@ async fn an_ended_order_restocks_its_shipped_units_first_and_the_others_not_agai
 }
 
 impl Bought<'_> {
+    /// Returns the path of the payment's reversals.
+    async fn pay_online(&self) -> String {
+        let payment = post("/api/v2/payments", json!({"order_no": self.order_no, "provider": "mock"}));
+        let pay_no = text(&self.bench.write(payment).await.expect(201)["pay_no"]);
+        self.bench.until(&self.path(), |order| order["status"] == "PAID").await;
+        format!("/api/v2/payments/{pay_no}/reversals")
+    }
+
     async fn ship_one(&self) {
         let parcel = json!({"order_no": self.order_no, "carrier": "sf", "tracking_no": "SF1234", "lines": units(1)});
         self.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
