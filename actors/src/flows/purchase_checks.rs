@@ -67,7 +67,7 @@ fn check(rules: &ShopRules, purchase: &Purchase, quote: &Quote) -> Result<(), Re
     }
     let bill = &quote.priced.bill;
     if let Some(method) = purchase.payment_method {
-        rules.checkout.check_method(method, &quote.payment_case(rules.pricing.set().currency))?;
+        rules.checkout.check_method(method, &quote.payment_case(rules))?;
     }
     match purchase.expected_total {
         Some(expected) if expected != bill.grand_total() => {

@@ -235,6 +235,7 @@ pub(super) fn payment_case<'a>(rules: &ShopRules, order: &'a Order, is_visitor: 
         due: order.amount_due(),
         bill: order.bill(),
         shop_currency,
+        is_shop_set_up: rules.is_set_up,
         is_visitor,
         exceeds_unpaid_share: false,
         carrier_collects: false,

@@ -32,6 +32,7 @@ pub(crate) use self::{
     stock::StockNeeds,
     supply::{OwnChanges, QuoteError, Supply},
 };
+use crate::rules::ShopRules;
 
 pub struct QuoteOptions {
     /// Milliseconds since the Unix epoch.
@@ -62,14 +63,15 @@ pub struct Quote {
 }
 
 impl Quote {
-    pub fn payment_case(&self, shop_currency: Currency) -> PaymentCase<'_> {
+    pub fn payment_case(&self, rules: &ShopRules) -> PaymentCase<'_> {
         let (bill, exceeds_unpaid_share) = (&self.priced.bill, self.exceeds_unpaid_share);
         let (total, is_visitor) = (bill.grand_total(), self.for_visitor);
         PaymentCase {
             total,
             due: None,
             bill: Some(bill),
-            shop_currency,
+            shop_currency: rules.pricing.set().currency,
+            is_shop_set_up: rules.is_set_up,
             is_visitor,
             exceeds_unpaid_share,
             carrier_collects: false,

@@ -22,6 +22,7 @@ pub struct PaymentCase<'a> {
     pub due: Option<Money>,
     pub bill: Option<&'a Bill>,
     pub shop_currency: Currency,
+    pub is_shop_set_up: bool,
     /// Whether a customer or a guest chooses, and not the shop's staff or programs.
     pub is_visitor: bool,
     /// Whether unpaid orders would hold too much of a SKU, if this one had long to pay.
@@ -130,6 +131,12 @@ impl CheckoutSettings {
             PaymentMethod::CashOnDelivery => {
                 self.cash_max_minor(case).map_or(Some(MethodObstacle::Currency), above).or(unpaid_stock)
             }
+            // A transfer arrives after such an order has expired, when its units may be sold.
+            PaymentMethod::BankTransfer
+                if case.is_visitor && case.is_shop_set_up && has_flash_sale() && self.accepts_online(case) =>
+            {
+                Some(MethodObstacle::FlashSale)
+            }
             PaymentMethod::BankTransfer if case.is_visitor => {
                 let max = self.bank_transfer_max_minor.filter(|_| total.currency == case.shop_currency);
                 let is_long = self.bank_transfer_overtime.ms > SHORT_HOLD_MS && !has_flash_sale();
@@ -137,6 +144,10 @@ impl CheckoutSettings {
             }
             _ => case.payments().into_iter().find_map(|amount| method.cannot_collect(amount)),
         }
+    }
+
+    fn accepts_online(&self, case: &PaymentCase<'_>) -> bool {
+        self.payment_methods.iter().any(|method| method.lane().is_some() && self.obstacle(*method, case).is_none())
     }
 
     fn cash_max_minor(&self, case: &PaymentCase<'_>) -> Option<i64> {

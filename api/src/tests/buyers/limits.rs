@@ -524,6 +524,32 @@ async fn the_last_unit_of_a_flash_sale_counts_for_little_while_others_have_not_p
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_shop_that_is_set_up_takes_no_transfer_for_a_flash_sale_that_can_be_paid_online() {
+    let bench = shop_with(json!({"bank_details": "Example Bank"})).await;
+    let tea = bench.sku("TEA", 2_000, 100).await;
+    flash_sale(&bench, &tea, 50).await;
+    buy(&bench, &tea, 1, TRANSFER).await.expect(201);
+    bench.set_up().await;
+    let (_, method) = shipping_method(&bench).await;
+    let order_by = async |provider: &str| {
+        let guest = Shopper::guest(&bench).await;
+        guest.put(&tea, 1).await;
+        let body = json!({
+            "email": "bob@example.com", "payment_provider": provider, "address": address(),
+            "shipping_method_id": method,
+        });
+        guest.check_out(body).await
+    };
+    // The setup has removed the only online method.
+    order_by(TRANSFER).await.expect(201);
+    configure(&bench, json!({"payment_methods": ["mock", TRANSFER]})).await.expect(200);
+    assert_eq!(reason(&order_by(TRANSFER).await, UNAVAILABLE), "FLASH_SALE");
+    let order = order_by("mock").await.expect(201);
+    let transfer = post("/api/v2/payments", json!({"order_no": order["order_no"], "provider": TRANSFER}));
+    assert_eq!(reason(&bench.write(with(transfer, &text(&order["order_token"]))).await, UNAVAILABLE), "FLASH_SALE");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_feed_has_no_id_that_follows_from_a_network_address() {
     let bench = shop_with(json!({"unpaid_orders_per_network_max": 10, "abandoned_holds_max": 3})).await;
     let tea = bench.sku("TEA", 100, 1).await;

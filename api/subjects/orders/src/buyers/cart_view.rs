@@ -130,7 +130,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let is_guest = cart.account().is_none();
     let order = cart.order_no.as_deref().and_then(|number| OrderId::parse_number_or_id(number).ok());
     let order = order.filter(|_| call.principal() == Principal::GuestCart(id));
-    let case = priced.quote.as_ref().map(|quote| quote.payment_case(rules.pricing.set().currency));
+    let case = priced.quote.as_ref().map(|quote| quote.payment_case(&rules));
     let (mut payment_methods, mut unavailable_payment_methods) = (Vec::new(), Vec::new());
     for &method in &rules.checkout.payment_methods {
         if (is_guest && method == PaymentMethod::Balance) || !is_connected(view, method)? {
