@@ -16,11 +16,12 @@
 use std::sync::Arc;
 
 use agora_domain::{
-    AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
+    AccountEvent, Change, DocumentEvent, OrderEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
     aftersales::Aftersale,
     buyers::{Cart, Customer},
     catalogue::{Category, ImportPart, Product},
     document::DocumentBody,
+    order::{Part, unpriced_units},
     people::Actor,
     pricing::{Coupon, CouponStatus},
     shop::QueuePlace,
@@ -135,6 +136,9 @@ impl AuditRows {
                 self.rows.push((first_sub, AuditList::Object(id), before));
             }
         }
+        if actor.works_for_shop() && transaction.changes.iter().any(sells_unpriced_units) {
+            subjects.push(AuditSubject::Losses);
+        }
         if !subjects.is_empty() {
             self.rows.push((first_sub, AuditList::Actor(actor), Before::Nothing));
         }
@@ -189,6 +193,25 @@ fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
     actor.is_program()
         && matches!(transaction.outcome, Outcome::Order(_) | Outcome::Orders(_))
         && if changes().any(spends) { actor == Actor::Shop } else { changes().any(places) }
+}
+
+/// Whether a change places or edits an order with [`unpriced_units`]. The prices in a replacement are
+/// only surcharges.
+fn sells_unpriced_units(change: &Change) -> bool {
+    let Change::Order(_, event) = change else { return false };
+    match event {
+        OrderEvent::Placed { lines, .. }
+        | OrderEvent::PlacedWithPictures { lines, .. }
+        | OrderEvent::PlacedWithParts { lines, .. }
+        | OrderEvent::Edited { lines, .. } => {
+            !places_replacement(event) && unpriced_units(lines, Part::bill_in(event.parts())) > 0
+        }
+        OrderEvent::Moved { .. } | OrderEvent::Shipped(_) | OrderEvent::Stepped { .. } => false,
+    }
+}
+
+fn places_replacement(event: &OrderEvent) -> bool {
+    event.parts().iter().any(|part| matches!(part, Part::Replaces(_)))
 }
 
 /// Whether a customer's change is more than a step of signing in or out, or one that no list has.

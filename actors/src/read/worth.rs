@@ -1,9 +1,13 @@
 //! The worth of sold goods where their bill does not show it: bundles, SKUs of another currency, and
-//! gifts without a price. It uses the present prices of the SKUs, and never converts an amount.
+//! units without a price. It uses the present prices of the SKUs, and never converts an amount.
 
 use std::collections::BTreeMap;
 
-use agora_domain::{Currency, Money, Order, SkuId, order::Savings, stock::SkuPolicy};
+use agora_domain::{
+    Currency, Money, Order, SkuId,
+    order::{Savings, unpriced_units},
+    stock::SkuPolicy,
+};
 use agora_storage::Result;
 
 use super::ReadView;
@@ -40,11 +44,13 @@ pub struct UnvaluedGoods {
     pub charged_minor: i64,
     /// Units of gifts with neither a price nor a stated value.
     pub unpriced_gifts: u64,
+    /// See [`unpriced_units`].
+    pub unpriced_units: u64,
 }
 
 impl UnvaluedGoods {
     pub fn is_empty(&self) -> bool {
-        self.foreign.is_empty() && self.unpriced_gifts == 0
+        self.foreign.is_empty() && self.unpriced_gifts == 0 && self.unpriced_units == 0
     }
 
     /// Adds those of another order in the same currency.
@@ -54,6 +60,7 @@ impl UnvaluedGoods {
         }
         self.charged_minor = self.charged_minor.saturating_add(more.charged_minor);
         self.unpriced_gifts = self.unpriced_gifts.saturating_add(more.unpriced_gifts);
+        self.unpriced_units = self.unpriced_units.saturating_add(more.unpriced_units);
     }
 }
 
@@ -119,6 +126,7 @@ impl ReadView {
                 unvalued.foreign.add(amount, line.quantity);
             }
         }
+        unvalued.unpriced_units = unpriced_units(&order.lines, order.bill());
         Ok(SaleWorth { savings: order.savings(&contents_minor), unvalued })
     }
 }

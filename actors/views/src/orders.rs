@@ -11,7 +11,7 @@ use std::{
 
 use agora_domain::{
     AccountId, Currency, Money, Order, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
-    order::{Line, Part, RefundShares, Savings, changes_sale},
+    order::{Line, Part, RefundShares, Savings, changes_sale, unpriced_units},
     pricing::Bill,
 };
 
@@ -54,7 +54,7 @@ pub struct OrderEntry {
     /// Paid with test keys or the mock, so that it is no sale.
     pub is_test: bool,
     pub has_reversal: bool,
-    /// Whether it has a bundle, or [`Bill::may_lack_prices`].
+    /// Whether it has a bundle, [`unpriced_units`], or [`Bill::may_lack_prices`].
     pub needs_valuation: bool,
     /// See [`Order::changed_ms`].
     pub changed_ms: i64,
@@ -64,6 +64,7 @@ pub struct OrderEntry {
 
 impl OrderEntry {
     pub(crate) fn placed(id: OrderId, account: AccountId, total: Money, lines: &[Line], bill: Option<&Bill>) -> Self {
+        let needs_valuation = unpriced_units(lines, bill) > 0 || bill.is_some_and(Bill::may_lack_prices);
         let lines = lines.iter().enumerate().map(|(at, line)| OrderedUnits {
             sku: line.sku,
             quantity: line.quantity,
@@ -83,7 +84,7 @@ impl OrderEntry {
             is_replacement: false,
             is_test: false,
             has_reversal: false,
-            needs_valuation: false,
+            needs_valuation,
             was_shipped: false,
             changed_ms: 0,
             lines: lines.collect(),
@@ -93,8 +94,7 @@ impl OrderEntry {
 
     /// `parts` are those of the placement or of an edit.
     pub(crate) fn with_savings(self, parts: &[Part]) -> Self {
-        let needs_valuation = parts.iter().any(|part| matches!(part, Part::Bundles(_)))
-            || Part::bill_in(parts).is_some_and(Bill::may_lack_prices);
+        let needs_valuation = self.needs_valuation || parts.iter().any(|part| matches!(part, Part::Bundles(_)));
         Self { saved_minor: Savings::in_parts(parts).saved_minor, needs_valuation, ..self }
     }
 
@@ -166,7 +166,7 @@ impl From<&Order> for OrderEntry {
             is_replacement: order.replaces().is_some(),
             is_test: order.is_test(),
             saved_minor: order.savings(&BTreeMap::new()).saved_minor,
-            needs_valuation: !order.bundles().is_empty() || order.bill().is_some_and(Bill::may_lack_prices),
+            needs_valuation: placed.needs_valuation || !order.bundles().is_empty(),
             changed_ms: order.changed_ms(),
             tags: order.tags().into(),
             ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::with_part)

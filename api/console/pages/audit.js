@@ -84,7 +84,12 @@ function amountsOf(changes) {
     const total = kind === 'USUAL_PRICE' ? Math.max(earlier, amount.amount) : earlier + amount.amount;
     sums.set(key, { kind, amount: { ...amount, amount: total } });
   }
-  return [...sums.values()].map(({ kind, amount }) => [amountNames()[kind], money(amount)]);
+  const n = changes.reduce((sum, change) => sum + (change.unpriced_units ?? 0), 0);
+  const valued = [...sums.values()].filter(({ amount }) => amount.amount || !n);
+  return [
+    ...(n ? [[t('Goods priced 0'), t('{n} unit|{n} units', { n })]] : []),
+    ...valued.map(({ kind, amount }) => [amountNames()[kind], money(amount)]),
+  ];
 }
 
 /** Returns the number and the value of new coupons, as pairs of a label and a value. @param {AuditRecord['coupons']} coupons */
@@ -307,7 +312,7 @@ function ChangeDetails({ change, onLeave }) {
   const { aggregate_id: object, readable, secrets = [] } = change;
   const { reason, note, quantity } = /** @type {{ reason?: string, note?: string, quantity?: number }} */ (change.data ?? {});
   const secret = secrets.filter(name => TELLING_SECRETS.includes(name));
-  const [rows, page] = [differences(change), pageOf(change)];
+  const [rows, page, amounts] = [differences(change), pageOf(change), amountsOf([change])];
   const name = objectName(change) ?? object;
   return html`
     <section class="audit-change">
@@ -326,7 +331,7 @@ function ChangeDetails({ change, onLeave }) {
         </p>
       `}
       ${!readable && html`<p class="faint small">${t('You may not read these values.')}</p>`}
-      ${change.amounts && html`<${Pairs} of=${[quantity !== undefined && [t('Quantity'), number(quantity)], ...amountsOf([change])]} />`}
+      ${amounts.length > 0 && html`<${Pairs} of=${[quantity !== undefined && [t('Quantity'), number(quantity)], ...amounts]} />`}
       ${change.offers && html`<${Pairs} of=${offerFigures([change])} />`}
       ${rows.length + secret.length > 0 && html`
         <table class="table">

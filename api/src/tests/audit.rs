@@ -727,3 +727,21 @@ async fn goods_that_enter_or_leave_a_category_show_its_promotions() {
         assert_eq!(records(&bench, "topic_in=prices").await[0]["changes"][0]["offers"][0]["name"], offer);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn goods_priced_zero_show_their_units() {
+    let bench = Bench::start().await;
+    let (tea, cup) = (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 0, 99).await);
+    let (customer, manager) = (bench.account(0).await, Worker::staff(&bench, "MANAGER").await);
+    let bought = bench.place(&customer, &[(&tea, 1)]).await.expect(201);
+    for (request, topic, units) in [
+        (post("/api/v2/orders", order(&customer, &[(&cup, 20)])), "money", 20),
+        (step(&bought, "lines:edit", json!({"items": items(&[(&tea, 1), (&cup, 10)])})), "money", 10),
+        (post("/api/v2/stock/adjust", json!({"sku_id": cup, "delta": -5, "reason": "Dropped"})), "stock", 5),
+    ] {
+        manager.send(request).await;
+        let record = records(&bench, &format!("topic_in={topic}&actor={}", manager.id)).await.remove(0);
+        let shown = record["changes"].as_array().unwrap().iter().filter_map(|one| one["unpriced_units"].as_u64());
+        assert_eq!(shown.collect::<Vec<_>>(), [units]);
+    }
+}

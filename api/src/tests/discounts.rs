@@ -200,6 +200,17 @@ async fn a_list_that_is_switched_to_another_currency_shows_its_lowest_rate_in_th
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_sale_in_another_currency_is_listed_before_all_savings() {
+    let bench = Bench::start().await;
+    let (gold, tea) = (bench.sku("GOLD", 50_000, 9).await, bench.sku("TEA", 1_000, 9).await);
+    price_list(&bench, "JPY", &[(&gold, 1)]).await;
+    buy_in_yen(&bench, &gold, 1).await;
+    promote(&bench, json!({})).await;
+    buy(&bench, &tea, 1).await;
+    assert_eq!(listed(&bench).await, [[1, 0], [1_000, 500]]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_bundle_shows_its_components_in_another_currency() {
     let bench = Bench::start().await;
     let gold = bench.sku("GOLD", 50_000, 9).await;
@@ -235,4 +246,20 @@ async fn a_promotion_shows_what_it_has_spent_in_other_currencies() {
     buy_in_yen(&bench, &sku, 3).await;
     let expected = json!({"spent_in_other_currencies": [yen(300)], "complete": true});
     bench.until(&format!("/api/v2/reports/promotions/{}", text(&offer["id"])), |shown| *shown == expected).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn units_priced_zero_are_listed_before_all_savings() {
+    let bench = Bench::start().await;
+    let (sku, cup) = (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 0, 99).await);
+    let plain = buy(&bench, &cup, 20).await;
+    let edited = buy(&bench, &sku, 1).await;
+    let edit = json!({"items": items(&[(&sku, 1), (&cup, 10)])});
+    bench.write(post(&format!("/api/v2/orders/{edited}/lines:edit"), edit)).await.expect(200);
+    promote(&bench, json!({})).await;
+    buy(&bench, &sku, 1).await;
+    let shown = report(&bench, "").await;
+    check_fields(&shown["data"][0], json!({"order_no": edited, "unpriced_units": 10}));
+    check_fields(&shown["data"][1], json!({"order_no": plain, "unpriced_units": 20}));
+    check_fields(&shown["totals"][0], json!({"orders": 3, "saved": money(500), "unpriced_units": 30}));
 }

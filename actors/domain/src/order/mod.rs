@@ -76,7 +76,7 @@ pub use payment::{
 pub use reduction::Reduction;
 pub use refund_calculation::Refundable;
 pub use refund_shares::{LineShare, RefundScope, RefundShares, Share};
-pub use savings::Savings;
+pub use savings::{Savings, unpriced_units};
 pub use settlement::Settlement;
 pub use state::{Order, Step};
 pub use status::{Cause, OrderStatus};

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{parts::Part, state::Order};
+use super::{
+    parts::{Line, Part},
+    state::Order,
+};
 use crate::{
     id::SkuId,
     pricing::{Bill, PromotionTerms},
@@ -39,6 +42,15 @@ impl Savings {
         }
         Self { goods_minor, saved_minor }
     }
+}
+
+/// Returns the units whose price is 0 before any discount, and that are no gifts of a promotion.
+pub fn unpriced_units(lines: &[Line], bill: Option<&Bill>) -> u64 {
+    let unpriced = lines.iter().enumerate().filter(|(at, line)| {
+        let billed = bill.and_then(|bill| bill.lines.get(*at));
+        billed.map_or(line.unit_price.minor == 0, |billed| billed.list_price_minor == 0 && !billed.gift)
+    });
+    unpriced.map(|(_, line)| u64::from(line.quantity)).sum()
 }
 
 impl Order {

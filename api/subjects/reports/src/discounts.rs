@@ -128,6 +128,21 @@ struct Candidate {
     saved_minor: i64,
     needs_valuation: bool,
     has_unvalued_goods: bool,
+    may_be_giveaway: bool,
+}
+
+/// The position of an order in the report.
+type DiscountRank = (Reverse<bool>, Currency, Reverse<(i64, OrderId)>);
+
+impl Candidate {
+    fn rank(&self) -> DiscountRank {
+        (Reverse(self.may_be_giveaway), self.currency, Reverse((self.saved_minor, self.id)))
+    }
+}
+
+/// Whether an order may have saved any amount, although no promotion shows it.
+fn may_be_giveaway(goods: &UnvaluedGoods) -> bool {
+    !goods.foreign.is_empty() || goods.unpriced_units > 0
 }
 
 /// Returns the sales that have savings or need a valuation, newest first.
@@ -140,12 +155,13 @@ fn candidates(tables: &ShopTables, ids: Range<u128>) -> Vec<Candidate> {
         saved_minor: order.saved_minor,
         needs_valuation: order.needs_valuation,
         has_unvalued_goods: false,
+        may_be_giveaway: false,
     });
     found.collect()
 }
 
-/// Keeps the orders with savings or unvalued goods, by currency and the largest savings first. Returns the
-/// sums of those goods, and false if some orders were beyond [`VALUED_ORDERS_MAX`].
+/// Keeps the orders with savings or unvalued goods, and sorts them. Returns the sums of those goods,
+/// and false if some orders were beyond [`VALUED_ORDERS_MAX`].
 fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<(BTreeMap<Currency, UnvaluedGoods>, bool)> {
     let mut sums = BTreeMap::<Currency, UnvaluedGoods>::new();
     let mut to_value = found.iter_mut().filter(|one| one.needs_valuation);
@@ -153,12 +169,13 @@ fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<(BTreeMap<Curr
         if let Some(order) = rows.order(one.id)? {
             let SaleWorth { savings, unvalued } = rows.sale_worth(&order)?;
             (one.saved_minor, one.has_unvalued_goods) = (savings.saved_minor, !unvalued.is_empty());
+            one.may_be_giveaway = may_be_giveaway(&unvalued);
             sums.entry(one.currency).or_default().add(&unvalued);
         }
     }
     let has_read_all = to_value.next().is_none();
     found.retain(|one| one.saved_minor > 0 || one.has_unvalued_goods);
-    found.sort_unstable_by_key(|one| (one.currency, Reverse((one.saved_minor, one.id))));
+    found.sort_unstable_by_key(Candidate::rank);
     Ok((sums, has_read_all))
 }
 
@@ -168,8 +185,9 @@ fn position_after(rows: &ReadView, ranked: &[Candidate], id: OrderId) -> ApiResu
         return Ok(position + 1);
     }
     let Some(order) = rows.order(id)? else { return Ok(0) };
-    let last = (order.total.currency, Reverse((rows.sale_worth(&order)?.savings.saved_minor, id)));
-    Ok(ranked.partition_point(|one| (one.currency, Reverse((one.saved_minor, one.id))) <= last))
+    let SaleWorth { savings, unvalued } = rows.sale_worth(&order)?;
+    let last = (Reverse(may_be_giveaway(&unvalued)), order.total.currency, Reverse((savings.saved_minor, id)));
+    Ok(ranked.partition_point(|one| one.rank() <= last))
 }
 
 fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<DiscountedOrderView> {
@@ -218,12 +236,16 @@ async fn report(call: Call) -> ApiResult<Reply> {
         let (mut unvalued, has_read_all) = rank(&rows, &mut found)?;
         let complete = has_read_all && has_all_orders;
         let (mut totals, mut data) = (Vec::new(), Vec::new());
-        for group in found.chunk_by(|one, next| one.currency == next.currency) {
-            let minor = group.iter().map(|one| one.saved_minor).fold(0, i64::saturating_add);
-            let saved = Money::new(minor, group[0].currency);
+        let mut sums = BTreeMap::<Currency, (usize, i64)>::new();
+        for one in &found {
+            let sum = sums.entry(one.currency).or_default();
+            *sum = (sum.0 + 1, sum.1.saturating_add(one.saved_minor));
+        }
+        for (currency, (orders, minor)) in sums {
+            let saved = Money::new(minor, currency);
             totals.push(DiscountTotalView {
                 currency: Text(saved.currency),
-                orders: group.len(),
+                orders,
                 saved: saved.into(),
                 unvalued: UnvaluedGoodsView::new(&unvalued.remove(&saved.currency).unwrap_or_default(), saved.currency),
             });

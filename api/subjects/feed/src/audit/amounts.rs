@@ -16,6 +16,7 @@ use agora_domain::{
     buyers::Customer,
     catalogue::Product,
     document::{DocumentBody, state::parse_body},
+    order::unpriced_units,
     payments::{Difference, Reconciliation, Refund, RefundStatus, Reversal, WalletCredit},
     pricing::{Coupon, FlashSale, Promotion},
     sku::{MoveKind, StockHolder, StockMovement},
@@ -148,12 +149,7 @@ pub fn amounts_of(
             _ => Vec::new(),
         },
         Change::Sku(id, change) => {
-            let moved = change.movement().and_then(|movement| match movement.kind {
-                // Nobody but the author of the refund says that the units are back.
-                MoveKind::Received if is_of_order(record) => Some((Restocked, movement.quantity)),
-                _ => vanished(&movement),
-            });
-            at_present_prices(rows, moved.map(|(kind, units)| (kind, *id, units)))?
+            at_present_prices(rows, moved_units(record, change).map(|(kind, units)| (kind, *id, units)))?
         }
         Change::Account(..) | Change::Claim(..) | Change::Quota(..) => Vec::new(),
     };
@@ -165,6 +161,66 @@ pub fn amounts_of(
     sums.retain(|(kind, _), minor| *kind != Fees || *minor != 0);
     let view = |((kind, currency), minor)| AuditAmountView { kind, amount: Money::new(minor, currency).into() };
     Ok(sums.into_iter().map(view).collect())
+}
+
+/// Returns the units of one event whose price is 0, so that no amount shows its size.
+///
+/// # Errors
+/// Storage errors.
+pub fn unpriced_units_of(
+    rows: &ReadView,
+    record: &AuditRecord,
+    AuditEvent { event, before }: &AuditEvent,
+) -> Result<u64> {
+    let moved = match (&event.change, before) {
+        (Change::Order(id, step), _) if sets_lines(step) => {
+            let sale = rows.order(*id)?.filter(|order| order.replaces().is_none());
+            let sale = sale.map(|order| order.at_version(event.version));
+            return Ok(sale.map_or(0, |order| unpriced_units(&order.lines, order.bill())));
+        }
+        (Change::Sku(id, change), _) => {
+            moved_units(record, change).map(|(kind, units)| (kind, *id, units)).into_iter().collect()
+        }
+        (Change::Document(id, change), EarlierState::Content(earlier)) => match change.as_ref() {
+            DocumentEvent::Written { kind, body, .. } if *kind == Transfer::KIND.number => {
+                undelivered_units(&parse(*id, earlier)?, &parse(*id, body)?)
+            }
+            DocumentEvent::Written { .. } | DocumentEvent::Removed { .. } => Vec::new(),
+        },
+        (Change::Order(..) | Change::Document(..) | Change::Account(..) | Change::Claim(..) | Change::Quota(..), _) => {
+            Vec::new()
+        }
+    };
+    let mut unpriced = 0;
+    for (_, sku, units) in moved {
+        if rows.sku(sku)?.is_some_and(|sku| sku.terms.price.minor == 0) {
+            unpriced += units.unsigned_abs();
+        }
+    }
+    Ok(unpriced)
+}
+
+fn sets_lines(step: &OrderEvent) -> bool {
+    step.is_placement() || matches!(step, OrderEvent::Edited { .. })
+}
+
+fn moved_units(record: &AuditRecord, change: &SkuEvent) -> Option<(AmountKind, i64)> {
+    change.movement().and_then(|movement| match movement.kind {
+        // Nobody but the author of the refund says that the units are back.
+        MoveKind::Received if is_of_order(record) => Some((Restocked, movement.quantity)),
+        _ => vanished(&movement),
+    })
+}
+
+/// Returns the units of a supplier that a step leaves undelivered. They were never stock, so no
+/// movement tells them.
+fn undelivered_units(old: &Transfer, new: &Transfer) -> Vec<(AmountKind, SkuId, i64)> {
+    let lines = old.lines.iter().zip(&new.lines).filter(|_| new.from_location_id.is_none());
+    let undelivered = lines.flat_map(|(was, is)| {
+        [(LostInTransit, is.lost - was.lost), (NotDelivered, is.cancelled - was.cancelled)]
+            .map(|(kind, units)| (kind, is.sku_id, i64::from(units)))
+    });
+    undelivered.filter(|(.., units)| *units > 0).collect()
 }
 
 fn is_of_order(record: &AuditRecord) -> bool {
@@ -303,14 +359,7 @@ fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &Earlier
         return Ok(amounts);
     }
     if kind == Transfer::KIND.number {
-        let (old, new): (Transfer, Transfer) = (parse(id, earlier)?, parse(id, body)?);
-        // The lost and cancelled units of a supplier were never stock, so no movement tells them.
-        let lines = old.lines.iter().zip(&new.lines).filter(|_| new.from_location_id.is_none());
-        let ended = lines.flat_map(|(was, is)| {
-            [(LostInTransit, is.lost - was.lost), (NotDelivered, is.cancelled - was.cancelled)]
-                .map(|(kind, units)| (kind, is.sku_id, i64::from(units)))
-        });
-        return at_present_prices(rows, ended.filter(|(.., units)| *units > 0));
+        return at_present_prices(rows, undelivered_units(&parse(id, earlier)?, &parse(id, body)?));
     }
     Ok(Vec::new())
 }

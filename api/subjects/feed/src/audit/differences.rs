@@ -26,7 +26,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{
-    amounts::{AuditAmountView, amounts_of},
+    amounts::{AuditAmountView, amounts_of, unpriced_units_of},
     offers::{AuditOfferView, offers_of},
 };
 use crate::changes::{describe, terms};
@@ -66,6 +66,8 @@ struct ChangedValues {
     data: Value,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     amounts: Vec<AuditAmountView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unpriced_units: Option<u64>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     offers: Vec<AuditOfferView>,
 }
@@ -90,6 +92,7 @@ pub fn changes_of(call: &Call, rows: &ReadView, record: &AuditRecord) -> ApiResu
             }
             keep_differences(&mut values.before, &mut values.after);
             values.amounts = amounts_of(rows, record, one)?;
+            values.unpriced_units = Some(unpriced_units_of(rows, record, one)?).filter(|units| *units > 0);
             values.offers = offers_of(call, rows, record.index, one)?;
         }
         let (kind, aggregate, aggregate_id) = (event.kind, event.aggregate, event.aggregate_id);

@@ -86,6 +86,7 @@ pub fn schemas() -> Value {
             ("secrets?", json!({"type": "array", "items": string()})),
             ("data?", open_object([])),
             ("amounts?", list("AuditAmount")),
+            ("unpriced_units?", count()),
             ("offers?", list("AuditOffer")),
         ]),
         "AuditOffer": offers::schema(),
