@@ -13,17 +13,17 @@
 //!
 //! These rows are part of the digest: a change of what is listed needs a new feature level.
 
-use std::sync::Arc;
+use std::{ops::Bound, sync::Arc};
 
 use agora_domain::{
     AccountEvent, Change, DocumentEvent, OrderEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
     aftersales::Aftersale,
     buyers::{Cart, Customer},
     catalogue::{Category, ImportPart, Product},
-    document::DocumentBody,
+    document::{DocumentBody, ListKey},
     order::{Part, unpriced_units},
     people::Actor,
-    pricing::{Coupon, CouponStatus},
+    pricing::{Bill, Coupon, CouponStatus, ShippingMethod},
     shop::QueuePlace,
     sku::StockHolder,
     transaction::Outcome,
@@ -136,7 +136,9 @@ impl AuditRows {
                 self.rows.push((first_sub, AuditList::Object(id), before));
             }
         }
-        if actor.works_for_shop() && transaction.changes.iter().any(sells_unpriced_units) {
+        if (actor.works_for_shop() && transaction.changes.iter().any(sells_unpriced_units))
+            || (matches!(actor, Actor::Staff(_)) && waives_shipping(rows, tables, transaction)?)
+        {
             subjects.push(AuditSubject::Losses);
         }
         if !subjects.is_empty() {
@@ -208,6 +210,32 @@ fn sells_unpriced_units(change: &Change) -> bool {
         }
         OrderEvent::Moved { .. } | OrderEvent::Shipped(_) | OrderEvent::Stepped { .. } => false,
     }
+}
+
+/// Whether a transaction places or edits an order without a shipping method, or gives it an address,
+/// although the shop had a method before this entry.
+fn waives_shipping(rows: &dyn Rows, tables: &mut Tables, transaction: &Transaction) -> Result<bool> {
+    let has_no_fee = |bill: Option<&Bill>| bill.is_none_or(|bill| bill.shipping.is_none());
+    for change in &transaction.changes {
+        let Change::Order(id, event) = change else { continue };
+        let is_free = if event.is_placement() || matches!(event, OrderEvent::Edited { .. }) {
+            !places_replacement(event) && has_no_fee(Part::bill_in(event.parts()))
+        } else {
+            event.sets_address()
+                && tables
+                    .orders
+                    .get(rows, id.0.0)?
+                    .is_some_and(|order| order.replaces().is_none() && has_no_fee(order.bill()))
+        };
+        if is_free {
+            let [from, to] =
+                [0, u128::MAX].map(|id| schema::document_list(ShippingMethod::KIND.number, ListKey::ALL, Uid(id)));
+            let view = rows.view()?;
+            let first = view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).next();
+            return Ok(first.transpose()?.is_some());
+        }
+    }
+    Ok(false)
 }
 
 fn places_replacement(event: &OrderEvent) -> bool {

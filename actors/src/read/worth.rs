@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use agora_domain::{
     Currency, Money, Order, SkuId,
     order::{Savings, unpriced_units},
+    pricing::RuleSet,
     stock::SkuPolicy,
 };
 use agora_storage::Result;
@@ -98,6 +99,31 @@ impl ReadView {
         }
         contents.0.remove(&except);
         Ok(contents.amounts())
+    }
+
+    /// Returns the cheapest fee that an order without a shipping method would pay; 0 if no method
+    /// delivers it. `None` for a replacement, and in a shop without methods.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn waived_shipping(&self, order: &Order, rules: &RuleSet) -> Result<Option<Money>> {
+        let bill = order.bill();
+        if rules.shipping_methods.is_empty()
+            || order.replaces().is_some()
+            || bill.is_some_and(|bill| bill.shipping.is_some())
+        {
+            return Ok(None);
+        }
+        let mut lines = Vec::new();
+        for (at, line) in order.lines.iter().enumerate() {
+            if !bill.is_some_and(|bill| bill.lines[at].gift) {
+                lines.extend(self.stored_article(line.sku)?.map(|article| (article, line.quantity)));
+            }
+        }
+        let home = (rules.trade.country.as_str(), None);
+        let (country, region) = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
+        let minor = rules.cheapest_fee_minor(&lines, order.total, country, region).unwrap_or(0);
+        Ok(Some(Money::new(minor, order.total.currency)))
     }
 
     /// Values all units of an order as it was sold.

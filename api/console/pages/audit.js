@@ -70,6 +70,7 @@ const amountNames = () => ({
   REPLACED: t('Goods sent in exchange'),
   RESTOCKED: t('Goods booked back into stock'),
   FOREIGN_GOODS: t('Goods priced in another currency'),
+  SHIPPING_WAIVED: t('Shipping not charged'),
   FEES: t('Provider fees'),
 });
 
@@ -85,10 +86,11 @@ function amountsOf(changes) {
     sums.set(key, { kind, amount: { ...amount, amount: total } });
   }
   const n = changes.reduce((sum, change) => sum + (change.unpriced_units ?? 0), 0);
-  const valued = [...sums.values()].filter(({ amount }) => amount.amount || !n);
+  const valued = [...sums.values()].filter(({ kind, amount }) => amount.amount || !n || kind === 'SHIPPING_WAIVED');
   return [
     ...(n ? [[t('Goods priced 0'), t('{n} unit|{n} units', { n })]] : []),
-    ...valued.map(({ kind, amount }) => [amountNames()[kind], money(amount)]),
+    // A fee of 0 can be an unknown one.
+    ...valued.map(({ kind, amount }) => [amountNames()[kind], amount.amount || kind !== 'SHIPPING_WAIVED' ? money(amount) : '–']),
   ];
 }
 

@@ -745,3 +745,36 @@ async fn goods_priced_zero_show_their_units() {
         assert_eq!(shown.collect::<Vec<_>>(), [units]);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_of_staff_without_a_shipping_method_shows_the_cheapest_fee() {
+    let bench = Bench::start().await;
+    let (sku, customer) = (bench.sku("TEA", 1_000, 99).await, bench.account(0).await);
+    let manager = Worker::staff(&bench, "MANAGER").await;
+    let to = |country: &str| json!({"country": country, "name": "Bo", "phone": "1", "city": "Town", "line1": "Road"});
+    let place = |country: &str, method: &Value| {
+        let mut new = order(&customer, &[(&sku, 3)]);
+        (new["address"], new["shipping_method_id"]) = (to(country), method.clone());
+        post("/api/v2/orders", new)
+    };
+    manager.send(place("CN", &Value::Null)).await;
+    let mut method = Value::Null;
+    for (code, minor) in [("SLOW", 100), ("FAST", 900)] {
+        let zone = json!({"regions": ["CN"], "first": 1, "first_fee_minor": minor, "step": 1, "step_fee_minor": 10});
+        let template = json!({"code": code, "by": "QUANTITY", "zones": [zone]});
+        let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
+        let new = json!({"code": code, "template_id": template["id"]});
+        method = bench.write(post("/api/v2/shipping-methods", new)).await.expect(201)["id"].take();
+    }
+    manager.send(place("CN", &method)).await;
+    let of_program = bench.place(&customer, &[(&sku, 1)]).await.expect(201);
+    let listed = records(&bench, "topic_in=money").await;
+    assert!(listed.iter().all(|record| record["actor"] != manager.id.as_str()), "{listed:?}");
+
+    for (country, minor) in [("CN", 120), ("FR", 0)] {
+        manager.send(place(country, &Value::Null)).await;
+        assert_eq!(bench.latest_amounts("money").await, [amount("SHIPPING_WAIVED", minor)]);
+    }
+    manager.send(step(&of_program, "address", json!({"address": to("CN")}))).await;
+    assert!(bench.latest_amounts("money").await.contains(&amount("SHIPPING_WAIVED", 100)));
+}

@@ -6,10 +6,12 @@ use super::worksheet::{Worksheet, check_total, line_id};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentId, RefusalCode},
     id::PrefixedId,
+    money::Money,
     pricing::{
         basket::Article,
         bill::BillShipping,
         reason::RejectionReason,
+        rule_set::RuleSet,
         rules::{
             promotion::{Promotion, ShippingCoverage},
             shipping::{ShippingMeasure, ShippingMethod, ShippingZone},
@@ -84,6 +86,27 @@ impl Worksheet<'_> {
                 && rule.off_max_minor != Some(applied.amount_minor)
                 && applied.line_ids.contains(&line_id(line))
         })
+    }
+}
+
+impl RuleSet {
+    /// Returns the lowest fee among the active methods that deliver to a place. `goods` counts towards
+    /// free shipping.
+    pub fn cheapest_fee_minor(
+        &self,
+        lines: &[(Article, u32)],
+        goods: Money,
+        country: &str,
+        region: Option<&str>,
+    ) -> Option<i64> {
+        let active = self.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
+        let templates = active.filter_map(|method| self.shipping_templates.get(&method.template_id.uid()));
+        let fees = templates.filter(|template| template.currency == goods.currency).filter_map(|template| {
+            let zone = template.zone(country, region)?;
+            let is_free = zone.free_over_minor.is_some_and(|needed| goods.minor >= needed);
+            Some(if is_free { 0 } else { fee(zone, size(lines.iter(), template.by)) })
+        });
+        fees.min()
     }
 }
 

@@ -18,7 +18,8 @@ use agora_domain::{
     document::{DocumentBody, state::parse_body},
     order::unpriced_units,
     payments::{Difference, Reconciliation, Refund, RefundStatus, Reversal, WalletCredit},
-    pricing::{Coupon, FlashSale, Promotion},
+    people::Actor,
+    pricing::{Coupon, FlashSale, Promotion, RuleSet},
     sku::{MoveKind, StockHolder, StockMovement},
     stock::{SkuPolicy, Transfer},
 };
@@ -29,7 +30,7 @@ use serde_json::{Value, json};
 use AmountKind::{
     BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, ForeignGoods, Gifts, InWallet,
     Lost, LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
-    Restocked, Reviewed, SalePrice, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
+    Restocked, Reviewed, SalePrice, ShippingWaived, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -63,6 +64,7 @@ enum AmountKind {
     ForeignGoods,
     Dispatched,
     NotDelivered,
+    ShippingWaived,
     Fees,
 }
 
@@ -104,6 +106,7 @@ pub fn schema() -> Value {
         ForeignGoods,
         Dispatched,
         NotDelivered,
+        ShippingWaived,
         Fees,
     ];
     object([("kind", json!({"type": "string", "enum": kinds})), ("amount", of("Money"))])
@@ -115,12 +118,21 @@ pub fn schema() -> Value {
 /// Storage errors.
 pub fn amounts_of(
     rows: &ReadView,
+    rules: &RuleSet,
     record: &AuditRecord,
     AuditEvent { event, before }: &AuditEvent,
 ) -> Result<Vec<AuditAmountView>> {
     let amounts = match &event.change {
         Change::Order(id, step) => match rows.order(*id)? {
-            Some(order) => of_order(rows, order.at_version(event.version), event.version, step)?,
+            Some(order) => {
+                let order = order.at_version(event.version);
+                let is_of_staff = record.origin.is_some_and(|origin| matches!(origin.actor, Actor::Staff(_)));
+                let may_waive = is_of_staff && (sets_lines(step) || step.sets_address());
+                let waived = if may_waive { rows.waived_shipping(&order, rules)? } else { None };
+                let mut amounts = of_order(rows, order, event.version, step)?;
+                amounts.extend(waived.map(|fee| (ShippingWaived, fee)));
+                amounts
+            }
             None => Vec::new(),
         },
         Change::Document(id, change) => match change.as_ref() {

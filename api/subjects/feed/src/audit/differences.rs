@@ -78,7 +78,7 @@ struct ChangedValues {
 /// # Errors
 /// 500 when a row cannot be read.
 pub fn changes_of(call: &Call, rows: &ReadView, record: &AuditRecord) -> ApiResult<Vec<AuditChangeView>> {
-    let mut changes = Vec::new();
+    let (rules, mut changes) = (call.api.shop.rules()?, Vec::new());
     for one in record.events.iter().filter(|one| !matches!(one.event.change, Change::Claim(..) | Change::Quota(..))) {
         let readable = may_read(call.caller, &one.event.change);
         let event = describe(&one.event.change, call.caller, readable);
@@ -91,7 +91,7 @@ pub fn changes_of(call: &Call, rows: &ReadView, record: &AuditRecord) -> ApiResu
                 (values.before["listed"], values.after["listed"]) = (json!(!is_listed), json!(is_listed));
             }
             keep_differences(&mut values.before, &mut values.after);
-            values.amounts = amounts_of(rows, record, one)?;
+            values.amounts = amounts_of(rows, rules.pricing.set(), record, one)?;
             values.unpriced_units = Some(unpriced_units_of(rows, record, one)?).filter(|units| *units > 0);
             values.offers = offers_of(call, rows, record.index, one)?;
         }
