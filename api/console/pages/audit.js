@@ -71,6 +71,7 @@ const amountNames = () => ({
   RESTOCKED: t('Goods booked back into stock'),
   FOREIGN_GOODS: t('Goods priced in another currency'),
   SHIPPING_WAIVED: t('Shipping not charged'),
+  STILL_EXPECTED: t('Goods still expected'),
   FEES: t('Provider fees'),
 });
 

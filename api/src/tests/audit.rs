@@ -497,9 +497,11 @@ async fn units_that_vanish_show_their_value() {
             send(&format!("{path}/ship"), json!({})).await;
             assert_eq!(bench.latest_amounts("stock").await, [amount("DISPATCHED", 8_000)]);
         }
-        for lost in [3, 2] {
+        for (lost, outstanding) in [(3, 4), (2, 1)] {
             send(&format!("{path}/receive"), json!({"lines": [{"sku_id": sku, "quantity": 1, "lost": lost}]})).await;
-            assert_eq!(bench.latest_amounts("stock").await, [amount("LOST_IN_TRANSIT", lost * 1_000)]);
+            let mut expected = vec![amount("LOST_IN_TRANSIT", lost * 1_000)];
+            expected.extend(from.is_none().then(|| amount("STILL_EXPECTED", outstanding * 1_000)));
+            assert_eq!(bench.latest_amounts("stock").await, expected);
         }
         if from.is_none() {
             send(&format!("{path}/cancel"), json!({})).await;

@@ -175,3 +175,13 @@ async fn a_transfer_is_overdue_after_its_date_or_two_weeks_in_transit() {
     let slow: Transfer = shop.bench.state.shop.read_local().unwrap().content(id).unwrap().unwrap();
     assert_eq!([13, 15].map(|days| slow.is_overdue(slow.history[1].at.ms() + days * 86_400_000)), [false, true]);
 }
+
+#[tokio::test]
+async fn a_delivery_without_a_date_is_overdue_two_weeks_after_its_first_receipt() {
+    let shop = TwoLocations::start().await;
+    let id = shop.create(None, 10).await;
+    shop.receive(&id, [5, 0, 0]).await.expect(200);
+    let id = id.strip_prefix("trf_").unwrap().parse().unwrap();
+    let open: Transfer = shop.bench.state.shop.read_local().unwrap().content(id).unwrap().unwrap();
+    assert_eq!([13, 15].map(|days| open.is_overdue(open.history[1].at.ms() + days * 86_400_000)), [false, true]);
+}

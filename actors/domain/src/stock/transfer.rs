@@ -26,7 +26,7 @@ use crate::{
 /// refused because of the document's size.
 const HISTORY_MAX: usize = 200;
 /// Time in transit after which the shop's own units are overdue whatever `expected_at` says, in
-/// milliseconds.
+/// milliseconds. For a supplier's delivery without that date, it runs from the first receipt.
 const TRANSIT_MS_MAX: i64 = 14 * 24 * 60 * 60 * 1_000;
 
 const STILL_OPEN: u8 = 1;
@@ -154,8 +154,9 @@ impl Transfer {
     /// Whether outstanding units should have arrived.
     pub fn is_overdue(&self, now_ms: i64) -> bool {
         // A history that has lost its beginning starts after the shipment.
-        let shipped = self.history.iter().find(|record| record.step != "created");
-        let latest_ms = shipped.filter(|_| self.from_location_id.is_some()).map(|one| one.at.ms() + TRANSIT_MS_MAX);
+        let first_step = self.history.iter().find(|record| record.step != "created");
+        let is_limited = self.from_location_id.is_some() || self.expected_at.is_none();
+        let latest_ms = first_step.filter(|_| is_limited).map(|one| one.at.ms() + TRANSIT_MS_MAX);
         matches!(self.status, TransferStatus::InTransit | TransferStatus::PartiallyReceived)
             && self.expected_at.map(Timestamp::ms).into_iter().chain(latest_ms).any(|due_ms| due_ms < now_ms)
     }

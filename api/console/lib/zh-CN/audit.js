@@ -21,6 +21,7 @@ export default {
   'Returned goods that are not refunded': '已退回但未退款的商品',
   'Goods sent to another location': '调往其他仓库的商品',
   'Shipping not charged': '未收取的运费',
+  'Goods still expected': '尚未到货的商品',
   'Goods no longer expected': '不再到货的商品',
   'Password reset by staff': '密码曾由员工重置',
   'Goods sent in exchange': '换货发出的商品',

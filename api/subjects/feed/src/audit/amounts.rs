@@ -30,7 +30,8 @@ use serde_json::{Value, json};
 use AmountKind::{
     BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, ForeignGoods, Gifts, InWallet,
     Lost, LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
-    Restocked, Reviewed, SalePrice, ShippingWaived, SpentSince, TakenOut, Unpaid, UsualPrice, Waived, WrittenOff,
+    Restocked, Reviewed, SalePrice, ShippingWaived, SpentSince, StillExpected, TakenOut, Unpaid, UsualPrice, Waived,
+    WrittenOff,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -65,6 +66,7 @@ enum AmountKind {
     Dispatched,
     NotDelivered,
     ShippingWaived,
+    StillExpected,
     Fees,
 }
 
@@ -107,6 +109,7 @@ pub fn schema() -> Value {
         Dispatched,
         NotDelivered,
         ShippingWaived,
+        StillExpected,
         Fees,
     ];
     object([("kind", json!({"type": "string", "enum": kinds})), ("amount", of("Money"))])
@@ -229,8 +232,12 @@ fn moved_units(record: &AuditRecord, change: &SkuEvent) -> Option<(AmountKind, i
 fn undelivered_units(old: &Transfer, new: &Transfer) -> Vec<(AmountKind, SkuId, i64)> {
     let lines = old.lines.iter().zip(&new.lines).filter(|_| new.from_location_id.is_none());
     let undelivered = lines.flat_map(|(was, is)| {
-        [(LostInTransit, is.lost - was.lost), (NotDelivered, is.cancelled - was.cancelled)]
-            .map(|(kind, units)| (kind, is.sku_id, i64::from(units)))
+        [
+            (LostInTransit, is.lost - was.lost),
+            (NotDelivered, is.cancelled - was.cancelled),
+            (StillExpected, is.outstanding()),
+        ]
+        .map(|(kind, units)| (kind, is.sku_id, i64::from(units)))
     });
     undelivered.filter(|(.., units)| *units > 0).collect()
 }

@@ -73,7 +73,10 @@ pub fn endpoints() -> Vec<Endpoint> {
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "status_in" => parameters::statuses(&TransferStatus::ALL.map(TransferStatus::as_str)),
-        "overdue" => parameters::switch("1 selects those in transit after `expected_at`, or for more than 14 days."),
+        "overdue" => parameters::switch(
+            "1 selects those in transit after `expected_at`, or for more than 14 days. For a supplier's delivery, \
+             these count from the first receipt, and only without `expected_at`.",
+        ),
         _ => return None,
     })
 }
