@@ -132,7 +132,7 @@ impl UnitsWorth {
             let billed = &bill.lines[line_id as usize - 1];
             let of_units = |minor: i64| minor.saturating_mul(quantity.into()).min(AMOUNT_MINOR_MAX);
             let discount_minor = if billed.gift {
-                of_units(order.gift_value_minor(line_id))
+                of_units(order.unit_worth_minor(line_id))
             } else {
                 billed.discount_minor() + of_units((price_minor - billed.unit_price_minor).max(0))
             };

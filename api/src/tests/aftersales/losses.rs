@@ -127,10 +127,15 @@ async fn goods_that_a_rejection_has_sent_back_are_gone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_gift_that_stays_after_its_goods_is_listed_unless_it_was_charged() {
-    for (gift_is_kept, expected) in [(true, Some([250, 250, 0, 0])), (false, None)] {
+async fn a_gift_that_stays_after_its_goods_is_listed_unless_its_price_was_charged() {
+    for (gift_is_kept, value_minor, expected) in [
+        (true, 1, Some([300, 300, 0, 0])),
+        (true, 400, Some([400, 400, 0, 0])),
+        (false, 250, Some([300, 50, 250, 0])),
+        (false, 300, None),
+    ] {
         let bench = Bench::start().await;
-        let gifts = json!([{"sku_id": bench.sku("CUP", 300, 5).await, "quantity": 1, "value_minor": 250}]);
+        let gifts = json!([{"sku_id": bench.sku("CUP", 300, 5).await, "quantity": 1, "value_minor": value_minor}]);
         promote(&bench, json!({"type": "GIFT", "min_minor": 2_000, "gifts": gifts, "gift_is_kept": gift_is_kept}))
             .await;
         let bought = Bought::shipped(&bench).await;
