@@ -72,6 +72,7 @@ const amountNames = () => ({
   FOREIGN_GOODS: t('Goods priced in another currency'),
   SHIPPING_WAIVED: t('Shipping not charged'),
   STILL_EXPECTED: t('Goods still expected'),
+  TO_REFUND: t('To refund'),
   FEES: t('Provider fees'),
 });
 
@@ -147,8 +148,15 @@ function SkuName({ id }) {
   return sku ? `${sku.sku_code} ${sku.name}` : id;
 }
 
-/** Shows a value, and SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
+/** @param {{ id: string }} props */
+const ActorName = ({ id }) => usePeople().find(([known]) => known === id)?.[1] ?? actorName({ actor: id });
+
+/** @param {unknown} value @param {string[]} path */
+const isActor = (value, path) => /(^|_)by$/.test(path.at(-1) ?? '') && /^(stf|key)_/.test(String(value));
+
+/** Shows a value, and actors, SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
 function Value({ value, path }) {
+  if (isActor(value, path)) return html`<${ActorName} id=${value} />`;
   const kind = path.at(-1)?.match(/(sku|category)_ids$|^(sku|parent)_id$/);
   const ids = [value ?? []].flat();
   if (!kind || !ids.length) return valueText(value, path);
@@ -161,17 +169,22 @@ function Value({ value, path }) {
 
 /** @param {unknown} value @param {string[]} path */
 const shortValue = (value, path) =>
-  ['category_ids', 'parent_id'].includes(path.at(-1) ?? '') ? html`<${Value} value=${value} path=${path} />` : shortText(value, path);
+  isActor(value, path) || ['category_ids', 'parent_id'].includes(path.at(-1) ?? '')
+    ? html`<${Value} value=${value} path=${path} />`
+    : shortText(value, path);
 
 /** The most telling values of a record. @param {AuditRecord} record */
 function summary({ changes, coupons }) {
-  const rows = changes.flatMap(change => differences(change).map(row => ({ ...row, isNew: !change.before })));
+  // The steps of a replacement only follow from those of its case.
+  const isOfCase = changes.some(change => change.aggregate === 'aftersale');
+  const telling = changes.filter(change => !isOfCase || change.aggregate !== 'order');
+  const rows = telling.flatMap(change => differences(change).map(row => ({ ...row, isNew: !change.before })));
   const amounts = [...couponFigures(coupons), ...amountsOf(changes), ...offerFigures(changes).slice(0, 1)].slice(0, VALUES_SHOWN);
   // An offer is the state after a change, so it must not displace the change.
   const isOfferChanged = changes.some(change => change.offers && change.before);
-  // The name of the event tells the first status.
+  // The name of the event tells the first status, and counters begin at 0.
   const shown = rows
-    .filter(row => !row.isNew || row.path[0] !== 'status')
+    .filter(row => !row.isNew || (row.path[0] !== 'status' && row.after !== 0))
     .sort((a, b) => a.rank - b.rank)
     .slice(0, isOfferChanged ? VALUES_SHOWN : VALUES_SHOWN - amounts.length);
   if (!changes.some(change => change.readable)) return html`<span class="faint">${t('You may not read these values.')}</span>`;

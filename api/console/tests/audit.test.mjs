@@ -92,3 +92,17 @@ test('only a product is called active, which other languages translate as on sal
   await open(`/audit?object=${id}`);
   await page.getByText('Enabled → Disabled').waitFor();
 });
+
+test('a row has words for a person and a status, and no empty counters', async () => {
+  const { id } = await api('POST', '/promotions', { code: `PAUSE-${run}`, type: 'PERCENT', off_bps: 100, needs_coupon: true });
+  await api('PATCH', `/promotions/${id}`, { status: 'PAUSED' }, { 'if-match': '*' });
+  const check = await api('POST', '/stock/checks', {});
+  const { staff } = await api('GET', '/me');
+  await visit();
+  await signIn();
+  await open(`/audit?object=${id}`);
+  await page.getByText('Enabled → Paused').waitFor();
+  await open(`/audit?object=${check.id}`);
+  const row = page.getByRole('row').filter({ hasText: `Started by ${staff.name}` });
+  assert.doesNotMatch(await row.innerText(), /movements/);
+});

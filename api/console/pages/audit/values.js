@@ -40,6 +40,7 @@ function compare(before, after, path) {
 function statusName(status, aggregate) {
   // In other languages, the word for an active product means that it is on sale.
   if (status === 'ACTIVE' && !['product', 'reservation'].includes(aggregate)) return t('Enabled');
+  if (status === 'PAUSED') return t('Paused');
   const own = {
     refund: refundStatuses,
     wallet_credit: refundStatuses,

@@ -30,8 +30,8 @@ use serde_json::{Value, json};
 use AmountKind::{
     BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, ForeignGoods, Gifts, InWallet,
     Lost, LostInTransit, MarkedDamaged, Missing, NotDelivered, NotRefunded, PaidBack, Redirected, Regrouped, Replaced,
-    Restocked, Reviewed, SalePrice, ShippingWaived, SpentSince, StillExpected, TakenOut, Unpaid, UsualPrice, Waived,
-    WrittenOff,
+    Restocked, Reviewed, SalePrice, ShippingWaived, SpentSince, StillExpected, TakenOut, ToRefund, Unpaid, UsualPrice,
+    Waived, WrittenOff,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -67,6 +67,7 @@ enum AmountKind {
     NotDelivered,
     ShippingWaived,
     StillExpected,
+    ToRefund,
     Fees,
 }
 
@@ -110,6 +111,7 @@ pub fn schema() -> Value {
         NotDelivered,
         ShippingWaived,
         StillExpected,
+        ToRefund,
         Fees,
     ];
     object([("kind", json!({"type": "string", "enum": kinds})), ("amount", of("Money"))])
@@ -368,6 +370,11 @@ fn of_document(rows: &ReadView, id: Uid, kind: u16, body: &str, before: &Earlier
     let EarlierState::Content(earlier) = before else { return Ok(Vec::new()) };
     if let Some(amount) = reviewed(id, kind, body)? {
         return Ok(vec![(Reviewed, amount)]);
+    }
+    if kind == Aftersale::KIND.number {
+        let (old, new): (Aftersale, Aftersale) = (parse(id, earlier)?, parse(id, body)?);
+        let is_approved = old.replacement_order_id.is_none() && new.replacement_order_id.is_some();
+        return Ok(if is_approved && new.amount.minor > 0 { vec![(ToRefund, new.amount)] } else { Vec::new() });
     }
     if kind == Reconciliation::KIND.number {
         let mut amounts = Vec::new();
