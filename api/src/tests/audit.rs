@@ -756,7 +756,10 @@ async fn an_order_of_staff_without_a_shipping_method_shows_the_cheapest_fee() {
     let to = |country: &str| json!({"country": country, "name": "Bo", "phone": "1", "city": "Town", "line1": "Road"});
     let place = |country: &str, method: &Value| {
         let mut new = order(&customer, &[(&sku, 3)]);
-        (new["address"], new["shipping_method_id"]) = (to(country), method.clone());
+        new["address"] = to(country);
+        if !method.is_null() {
+            new["shipping_method_id"] = method.clone();
+        }
         post("/api/v2/orders", new)
     };
     manager.send(place("CN", &Value::Null)).await;

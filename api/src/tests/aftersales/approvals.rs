@@ -198,6 +198,15 @@ async fn a_return_that_ends_without_a_refund_shows_its_value_and_keeps_its_appea
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_approval_of_an_exchange_for_cheaper_goods_shows_its_refund() {
+    let bench = Bench::start().await;
+    let cheap = bench.sku("CHEAP", 600, 9).await;
+    let lines = json!({"lines": [{"line_id": 1, "quantity": 1, "exchange_sku_id": cheap}]});
+    Bought::shipped(&bench).await.open("EXCHANGE", lines).await.walk("approve").await;
+    assert!(bench.latest_amounts("orders").await.contains(&amount("TO_REFUND", 400)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_exchange_for_a_bundle_shows_the_price_of_its_components() {
     let bench = Bench::start().await;
     let (camera, set) = (bench.sku("CAMERA", 5_000, 9).await, bench.sku("SET", 1_000, 0).await);
