@@ -735,14 +735,20 @@ async fn goods_priced_zero_show_their_units() {
     let bench = Bench::start().await;
     let (tea, cup) = (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 0, 99).await);
     let (customer, manager) = (bench.account(0).await, Worker::staff(&bench, "MANAGER").await);
+    let warehouse = Worker::staff(&bench, "WAREHOUSE").await;
     let bought = bench.place(&customer, &[(&tea, 1)]).await.expect(201);
-    for (request, topic, units) in [
-        (post("/api/v2/orders", order(&customer, &[(&cup, 20)])), "money", 20),
-        (step(&bought, "lines:edit", json!({"items": items(&[(&tea, 1), (&cup, 10)])})), "money", 10),
-        (post("/api/v2/stock/adjust", json!({"sku_id": cup, "delta": -5, "reason": "Dropped"})), "stock", 5),
+    for (worker, request, topic, units) in [
+        (&manager, post("/api/v2/orders", order(&customer, &[(&cup, 20)])), "money", 20),
+        (&manager, step(&bought, "lines:edit", json!({"items": items(&[(&tea, 1), (&cup, 10)])})), "money", 10),
+        (
+            &warehouse,
+            post("/api/v2/stock/adjust", json!({"sku_id": cup, "delta": -5, "reason": "Dropped"})),
+            "stock",
+            5,
+        ),
     ] {
-        manager.send(request).await;
-        let record = records(&bench, &format!("topic_in={topic}&actor={}", manager.id)).await.remove(0);
+        worker.send(request).await;
+        let record = records(&bench, &format!("topic_in={topic}&actor={}", worker.id)).await.remove(0);
         let shown = record["changes"].as_array().unwrap().iter().filter_map(|one| one["unpriced_units"].as_u64());
         assert_eq!(shown.collect::<Vec<_>>(), [units]);
     }
