@@ -169,9 +169,11 @@ function Value({ value, path }) {
 
 /** @param {unknown} value @param {string[]} path */
 const shortValue = (value, path) =>
-  isActor(value, path) || ['category_ids', 'parent_id'].includes(path.at(-1) ?? '')
-    ? html`<${Value} value=${value} path=${path} />`
-    : shortText(value, path);
+  isActor(value, path) || ['category_ids', 'parent_id'].includes(path.at(-1) ?? '') ? html`
+    <${Value} value=${value} path=${path} />
+  ` : (
+    shortText(value, path)
+  );
 
 /** The most telling values of a record. @param {AuditRecord} record */
 function summary({ changes, coupons }) {
