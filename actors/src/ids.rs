@@ -1,9 +1,9 @@
-//! Ids of new entities and of claims. The id of a claim is the hash of the claimed name, so that
-//! each name belongs to exactly one entity.
+//! Ids of new entities and of claims.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use agora_domain::{ClaimId, Uid};
+use agora_domain::Uid;
+pub use agora_domain::claim::claim_id;
 
 /// Creates unique ids from log time, reign and a sequence number.
 #[derive(Debug, Default)]
@@ -16,9 +16,4 @@ impl IdMaker {
     pub fn next(&self, log_time_ms: i64, reign: u64) -> Uid {
         Uid::new(log_time_ms, reign, self.sequence.fetch_add(1, Ordering::Relaxed) & 0xff_ffff_ffff)
     }
-}
-
-/// Returns the id of a name in a realm: the hash of `realm:name`.
-pub fn claim_id(realm: &str, name: &str) -> ClaimId {
-    ClaimId(Uid::hash_of(format!("{realm}:{name}").as_bytes()))
 }

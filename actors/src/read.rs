@@ -38,6 +38,7 @@ mod order_movements;
 mod other_account;
 mod protections;
 mod reservations;
+mod waived_shipping;
 mod worth;
 
 pub use aftersales::CaseError;

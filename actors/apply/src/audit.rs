@@ -13,17 +13,16 @@
 //!
 //! These rows are part of the digest: a change of what is listed needs a new feature level.
 
-use std::{ops::Bound, sync::Arc};
+use std::sync::Arc;
 
 use agora_domain::{
-    AccountEvent, Change, DocumentEvent, OrderEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
+    AccountEvent, Change, DocumentEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
     aftersales::Aftersale,
     buyers::{Cart, Customer},
     catalogue::{Category, ImportPart, Product},
-    document::{DocumentBody, ListKey},
-    order::{Part, unpriced_units},
+    document::DocumentBody,
     people::Actor,
-    pricing::{Bill, Coupon, CouponStatus, ShippingMethod},
+    pricing::{Coupon, CouponStatus},
     shop::QueuePlace,
     sku::StockHolder,
     transaction::Outcome,
@@ -31,7 +30,11 @@ use agora_domain::{
 use agora_storage::{Batch, Keyspace, Result, rows::Rows};
 use serde::{Deserialize, Serialize};
 
-use crate::{schema, tables::Tables};
+use crate::{
+    schema,
+    tables::Tables,
+    uncharged::{sells_unpriced_units, waives_shipping},
+};
 
 const UNLISTED_KINDS: [u16; 3] = [Cart::KIND.number, QueuePlace::KIND.number, ImportPart::KIND.number];
 
@@ -136,10 +139,13 @@ impl AuditRows {
                 self.rows.push((first_sub, AuditList::Object(id), before));
             }
         }
-        if (actor.works_for_shop() && transaction.changes.iter().any(sells_unpriced_units))
-            || (matches!(actor, Actor::Staff(_)) && waives_shipping(rows, tables, transaction)?)
-        {
-            subjects.push(AuditSubject::Losses);
+        for change in transaction.changes.iter().filter(|_| actor.works_for_shop()) {
+            if let Change::Order(id, event) = change
+                && (sells_unpriced_units(rows, tables, event)?
+                    || (matches!(actor, Actor::Staff(_)) && waives_shipping(rows, tables, *id, event)?))
+            {
+                subjects.push(AuditSubject::Losses);
+            }
         }
         if !subjects.is_empty() {
             self.rows.push((first_sub, AuditList::Actor(actor), Before::Nothing));
@@ -195,51 +201,6 @@ fn is_passed_on(actor: Actor, transaction: &Transaction) -> bool {
     actor.is_program()
         && matches!(transaction.outcome, Outcome::Order(_) | Outcome::Orders(_))
         && if changes().any(spends) { actor == Actor::Shop } else { changes().any(places) }
-}
-
-/// Whether a change places or edits an order with [`unpriced_units`]. The prices in a replacement are
-/// only surcharges.
-fn sells_unpriced_units(change: &Change) -> bool {
-    let Change::Order(_, event) = change else { return false };
-    match event {
-        OrderEvent::Placed { lines, .. }
-        | OrderEvent::PlacedWithPictures { lines, .. }
-        | OrderEvent::PlacedWithParts { lines, .. }
-        | OrderEvent::Edited { lines, .. } => {
-            !places_replacement(event) && unpriced_units(lines, Part::bill_in(event.parts())) > 0
-        }
-        OrderEvent::Moved { .. } | OrderEvent::Shipped(_) | OrderEvent::Stepped { .. } => false,
-    }
-}
-
-/// Whether a transaction places or edits an order without a shipping method, or gives it an address,
-/// although the shop had a method before this entry.
-fn waives_shipping(rows: &dyn Rows, tables: &mut Tables, transaction: &Transaction) -> Result<bool> {
-    let has_no_fee = |bill: Option<&Bill>| bill.is_none_or(|bill| bill.shipping.is_none());
-    for change in &transaction.changes {
-        let Change::Order(id, event) = change else { continue };
-        let is_free = if event.is_placement() || matches!(event, OrderEvent::Edited { .. }) {
-            !places_replacement(event) && has_no_fee(Part::bill_in(event.parts()))
-        } else {
-            event.sets_address()
-                && tables
-                    .orders
-                    .get(rows, id.0.0)?
-                    .is_some_and(|order| order.replaces().is_none() && has_no_fee(order.bill()))
-        };
-        if is_free {
-            let [from, to] =
-                [0, u128::MAX].map(|id| schema::document_list(ShippingMethod::KIND.number, ListKey::ALL, Uid(id)));
-            let view = rows.view()?;
-            let first = view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).next();
-            return Ok(first.transpose()?.is_some());
-        }
-    }
-    Ok(false)
-}
-
-fn places_replacement(event: &OrderEvent) -> bool {
-    event.parts().iter().any(|part| matches!(part, Part::Replaces(_)))
 }
 
 /// Whether a customer's change is more than a step of signing in or out, or one that no list has.

@@ -19,6 +19,7 @@ mod money;
 pub mod schema;
 pub mod table;
 mod tables;
+mod uncharged;
 
 pub use ledger_history::{Posting, decode_postings, summary_account};
 pub use machine::{ApplyFailure, EntryResult, FEATURE_LEVEL, Machine, TransactionResult};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     entity::{At, Entity, Impossible, Kind},
-    id::Uid,
+    id::{ClaimId, Uid},
 };
 
 /// The realm of the codes of SKUs.
@@ -21,6 +21,12 @@ pub struct Claim {
     pub owner: Uid,
     /// Log index of the entry in which the name was taken.
     pub index: u64,
+}
+
+/// Returns the id of a name in a realm: the hash of `realm:name`, so that each name belongs to
+/// exactly one entity.
+pub fn claim_id(realm: &str, name: &str) -> ClaimId {
+    ClaimId(Uid::hash_of(format!("{realm}:{name}").as_bytes()))
 }
 
 /// Returns the realm and the name that a [`Claim`] combines.

@@ -3,12 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::{
-    Currency, Money, Order, SkuId,
-    order::{Savings, unpriced_units},
-    pricing::RuleSet,
-    stock::SkuPolicy,
-};
+use agora_domain::{Currency, Money, Order, SkuId, order::Savings, stock::SkuPolicy};
 use agora_storage::Result;
 
 use super::ReadView;
@@ -43,15 +38,13 @@ pub struct UnvaluedGoods {
     pub foreign: CurrencySums,
     /// The amount that the order charges for their lines.
     pub charged_minor: i64,
-    /// Units of gifts with neither a price nor a stated value.
-    pub unpriced_gifts: u64,
-    /// See [`unpriced_units`].
+    /// The units priced 0, whether they are bought, given as gifts or contained in bundles.
     pub unpriced_units: u64,
 }
 
 impl UnvaluedGoods {
     pub fn is_empty(&self) -> bool {
-        self.foreign.is_empty() && self.unpriced_gifts == 0 && self.unpriced_units == 0
+        self.foreign.is_empty() && self.unpriced_units == 0
     }
 
     /// Adds those of another order in the same currency.
@@ -60,7 +53,6 @@ impl UnvaluedGoods {
             self.foreign.add(amount, 1);
         }
         self.charged_minor = self.charged_minor.saturating_add(more.charged_minor);
-        self.unpriced_gifts = self.unpriced_gifts.saturating_add(more.unpriced_gifts);
         self.unpriced_units = self.unpriced_units.saturating_add(more.unpriced_units);
     }
 }
@@ -101,29 +93,26 @@ impl ReadView {
         Ok(contents.amounts())
     }
 
-    /// Returns the cheapest fee that an order without a shipping method would pay; 0 if no method
-    /// delivers it. `None` for a replacement, and in a shop without methods.
+    /// Returns the units priced 0 among the components of one bundle.
     ///
     /// # Errors
     /// Storage errors.
-    pub fn waived_shipping(&self, order: &Order, rules: &RuleSet) -> Result<Option<Money>> {
-        let bill = order.bill();
-        if rules.shipping_methods.is_empty()
-            || order.replaces().is_some()
-            || bill.is_some_and(|bill| bill.shipping.is_some())
-        {
-            return Ok(None);
-        }
-        let mut lines = Vec::new();
-        for (at, line) in order.lines.iter().enumerate() {
-            if !bill.is_some_and(|bill| bill.lines[at].gift) {
-                lines.extend(self.stored_article(line.sku)?.map(|article| (article, line.quantity)));
+    pub fn unpriced_components(&self, policy: &SkuPolicy) -> Result<u64> {
+        let mut units = 0;
+        for component in &policy.bundle {
+            if self.is_unpriced(component.sku_id)? {
+                units += u64::from(component.quantity);
             }
         }
-        let home = (rules.trade.country.as_str(), None);
-        let (country, region) = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
-        let minor = rules.cheapest_fee_minor(&lines, order.total, country, region).unwrap_or(0);
-        Ok(Some(Money::new(minor, order.total.currency)))
+        Ok(units)
+    }
+
+    /// Returns whether the present price of a SKU is 0.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn is_unpriced(&self, sku: SkuId) -> Result<bool> {
+        Ok(self.sku(sku)?.is_some_and(|sku| sku.terms.price.minor == 0))
     }
 
     /// Values all units of an order as it was sold.
@@ -144,15 +133,20 @@ impl ReadView {
                 let charged_minor = billed.map_or(line.total.minor, |billed| billed.payable_minor);
                 unvalued.charged_minor = unvalued.charged_minor.saturating_add(charged_minor);
             }
-            let has_worth = minor > 0 || order.unit_worth_minor(id) > 0 || foreign.iter().any(|one| one.minor > 0);
-            if !has_worth && billed.is_some_and(|billed| billed.gift) {
-                unvalued.unpriced_gifts += u64::from(line.quantity);
-            }
+            // The prices in a replacement are only surcharges, and a gift of another currency has none.
+            let is_unpriced = if order.replaces().is_some() {
+                self.is_unpriced(line.sku)?
+            } else {
+                let is_foreign_gift = billed.is_some_and(|one| one.gift) && foreign.iter().any(|one| one.minor > 0);
+                !is_foreign_gift && billed.map_or(line.unit_price.minor, |billed| billed.list_price_minor) == 0
+            };
+            let components = bundles.get(&line.sku).map_or(Ok(0), |policy| self.unpriced_components(policy))?;
+            let units = components.max(is_unpriced.into()).saturating_mul(line.quantity.into());
+            unvalued.unpriced_units = unvalued.unpriced_units.saturating_add(units);
             for amount in foreign {
                 unvalued.foreign.add(amount, line.quantity);
             }
         }
-        unvalued.unpriced_units = unpriced_units(&order.lines, order.bill());
         Ok(SaleWorth { savings: order.savings(&contents_minor), unvalued })
     }
 }

@@ -231,8 +231,19 @@ async fn a_gift_without_a_price_shows_its_units() {
     buy(&bench, &sku, 1).await;
     let shown = report(&bench, "").await;
     for row in [&shown["data"][0], &shown["totals"][0]] {
-        check_fields(row, json!({"saved": money(0), "unpriced_gifts": 3}));
+        check_fields(row, json!({"saved": money(0), "unpriced_units": 3}));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gift_priced_zero_is_listed_first_whatever_its_stated_value() {
+    let bench = Bench::start().await;
+    let (sku, cup) = (bench.sku("TEA", 1_000, 9).await, bench.sku("CUP", 0, 99).await);
+    price_list(&bench, "CNY", &[(&sku, 900)]).await;
+    buy(&bench, &sku, 5).await;
+    promote(&bench, json!({"type": "GIFT", "gifts": [{"sku_id": cup, "quantity": 15, "value_minor": 1}]})).await;
+    buy(&bench, &sku, 1).await;
+    check_fields(&report(&bench, "").await["data"][0], json!({"saved": money(115), "unpriced_units": 15}));
 }
 
 #[tokio::test(flavor = "multi_thread")]

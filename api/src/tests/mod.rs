@@ -58,6 +58,7 @@ mod stock_locations;
 mod storefront;
 mod tracking;
 mod transfers;
+mod uncharged;
 mod variants;
 mod wallet_credits;
 mod warnings;

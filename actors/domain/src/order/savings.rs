@@ -44,11 +44,11 @@ impl Savings {
     }
 }
 
-/// Returns the units whose price is 0 before any discount, and that are no gifts of a promotion.
+/// Returns the units of the lines whose price is 0 before any discount, including gifts.
 pub fn unpriced_units(lines: &[Line], bill: Option<&Bill>) -> u64 {
     let unpriced = lines.iter().enumerate().filter(|(at, line)| {
         let billed = bill.and_then(|bill| bill.lines.get(*at));
-        billed.map_or(line.unit_price.minor == 0, |billed| billed.list_price_minor == 0 && !billed.gift)
+        billed.map_or(line.unit_price.minor == 0, |billed| billed.list_price_minor == 0)
     });
     unpriced.map(|(_, line)| u64::from(line.quantity)).sum()
 }

@@ -21,7 +21,6 @@ export default {
   'Before discounts': '优惠前金额',
   Savings: '优惠金额',
   'units priced 0: {n}': '标价为 0 的商品：{n} 件',
-  'gifts without a price: {n}': '未标价的赠品：{n}',
   'No discounts in this period': '这段时间没有优惠',
   'Savings by price lists, promotions, coupons, gifts and bundles.': '通过价目表、促销、优惠券、赠品和组合商品获得的优惠。',
   Dispute: '争议',

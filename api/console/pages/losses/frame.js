@@ -42,16 +42,15 @@ export const orderColumns = time => [
 
 /**
  * Describes the goods that the amounts of a row or a total understate.
- * @param {Pick<import('../../types').DiscountTotal, 'foreign_goods' | 'unpriced_gifts' | 'unpriced_units'>} row
+ * @param {Pick<import('../../types').DiscountTotal, 'foreign_goods' | 'unpriced_units'>} row
  */
-export const unvaluedGoods = ({ foreign_goods: foreign, unpriced_gifts: n, unpriced_units: units }) =>
+export const unvaluedGoods = ({ foreign_goods: foreign, unpriced_units: units }) =>
   [
     foreign &&
       t('other currency: {worth} for {price}', {
         worth: foreign.worth.map(one => money(one)).join(' + '),
         price: money(foreign.charged),
       }),
-    n && t('gifts without a price: {n}', { n }),
     units && t('units priced 0: {n}', { n: units }),
   ]
     .filter(Boolean)

@@ -128,7 +128,6 @@ struct Candidate {
     saved_minor: i64,
     needs_valuation: bool,
     has_unvalued_goods: bool,
-    may_be_giveaway: bool,
 }
 
 /// The position of an order in the report.
@@ -136,13 +135,8 @@ type DiscountRank = (Reverse<bool>, Currency, Reverse<(i64, OrderId)>);
 
 impl Candidate {
     fn rank(&self) -> DiscountRank {
-        (Reverse(self.may_be_giveaway), self.currency, Reverse((self.saved_minor, self.id)))
+        (Reverse(self.has_unvalued_goods), self.currency, Reverse((self.saved_minor, self.id)))
     }
-}
-
-/// Whether an order may have saved any amount, although no promotion shows it.
-fn may_be_giveaway(goods: &UnvaluedGoods) -> bool {
-    !goods.foreign.is_empty() || goods.unpriced_units > 0
 }
 
 /// Returns the sales that have savings or need a valuation, newest first.
@@ -155,7 +149,6 @@ fn candidates(tables: &ShopTables, ids: Range<u128>) -> Vec<Candidate> {
         saved_minor: order.saved_minor,
         needs_valuation: order.needs_valuation,
         has_unvalued_goods: false,
-        may_be_giveaway: false,
     });
     found.collect()
 }
@@ -169,7 +162,6 @@ fn rank(rows: &ReadView, found: &mut Vec<Candidate>) -> ApiResult<(BTreeMap<Curr
         if let Some(order) = rows.order(one.id)? {
             let SaleWorth { savings, unvalued } = rows.sale_worth(&order)?;
             (one.saved_minor, one.has_unvalued_goods) = (savings.saved_minor, !unvalued.is_empty());
-            one.may_be_giveaway = may_be_giveaway(&unvalued);
             sums.entry(one.currency).or_default().add(&unvalued);
         }
     }
@@ -186,7 +178,7 @@ fn position_after(rows: &ReadView, ranked: &[Candidate], id: OrderId) -> ApiResu
     }
     let Some(order) = rows.order(id)? else { return Ok(0) };
     let SaleWorth { savings, unvalued } = rows.sale_worth(&order)?;
-    let last = (Reverse(may_be_giveaway(&unvalued)), order.total.currency, Reverse((savings.saved_minor, id)));
+    let last = (Reverse(!unvalued.is_empty()), order.total.currency, Reverse((savings.saved_minor, id)));
     Ok(ranked.partition_point(|one| one.rank() <= last))
 }
 

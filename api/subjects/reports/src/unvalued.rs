@@ -14,16 +14,14 @@ pub fn schemas() -> Value {
 }
 
 /// Returns the fields of an [`UnvaluedGoodsView`].
-pub fn fields() -> [(&'static str, Value); 3] {
-    [("foreign_goods?", of("ForeignGoods")), ("unpriced_gifts?", count()), ("unpriced_units?", count())]
+pub fn fields() -> [(&'static str, Value); 2] {
+    [("foreign_goods?", of("ForeignGoods")), ("unpriced_units?", count())]
 }
 
 #[derive(Serialize)]
 pub struct UnvaluedGoodsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     foreign_goods: Option<ForeignGoodsView>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    unpriced_gifts: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     unpriced_units: Option<u64>,
 }
@@ -40,8 +38,6 @@ impl UnvaluedGoodsView {
             worth: goods.foreign.amounts().into_iter().map(MoneyView::from).collect(),
             charged: Money::new(goods.charged_minor, currency).into(),
         });
-        let [unpriced_gifts, unpriced_units] =
-            [goods.unpriced_gifts, goods.unpriced_units].map(|units| (units > 0).then_some(units));
-        Self { foreign_goods, unpriced_gifts, unpriced_units }
+        Self { foreign_goods, unpriced_units: Some(goods.unpriced_units).filter(|units| *units > 0) }
     }
 }

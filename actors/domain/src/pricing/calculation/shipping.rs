@@ -2,10 +2,13 @@
 
 use serde_json::json;
 
-use super::worksheet::{Worksheet, check_total, line_id};
+use super::{
+    other_place::PricedPlace,
+    worksheet::{Worksheet, check_total, line_id},
+};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentId, RefusalCode},
-    id::PrefixedId,
+    id::{PrefixedId, Uid},
     money::Money,
     pricing::{
         basket::Article,
@@ -14,7 +17,7 @@ use crate::{
         rule_set::RuleSet,
         rules::{
             promotion::{Promotion, ShippingCoverage},
-            shipping::{ShippingMeasure, ShippingMethod, ShippingZone},
+            shipping::{ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone},
             status::RuleStatus,
         },
     },
@@ -90,23 +93,32 @@ impl Worksheet<'_> {
 }
 
 impl RuleSet {
-    /// Returns the lowest fee among the active methods that deliver to a place. `goods` counts towards
-    /// free shipping.
-    pub fn cheapest_fee_minor(
+    /// Returns the fee of a method for a delivery to a place. If it has none there, returns the lowest
+    /// among the active methods that have one. `goods` counts towards free shipping.
+    pub fn delivery_fee_minor(
         &self,
+        method: Option<Uid>,
         lines: &[(Article, u32)],
         goods: Money,
-        country: &str,
-        region: Option<&str>,
+        (country, region): PricedPlace<'_>,
     ) -> Option<i64> {
-        let active = self.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
-        let templates = active.filter_map(|method| self.shipping_templates.get(&method.template_id.uid()));
-        let fees = templates.filter(|template| template.currency == goods.currency).filter_map(|template| {
-            let zone = template.zone(country, region)?;
+        let fee_of = |id: &Uid| {
+            let template = self.template_of(*id).filter(|template| template.currency == goods.currency)?;
+            let zone = template.zone(country, region).filter(|zone| zone.charges())?;
             let is_free = zone.free_over_minor.is_some_and(|needed| goods.minor >= needed);
             Some(if is_free { 0 } else { fee(zone, size(lines.iter(), template.by)) })
-        });
-        fees.min()
+        };
+        let active = self.shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
+        method.as_ref().and_then(fee_of).or_else(|| active.filter_map(|(id, _)| fee_of(id)).min())
+    }
+
+    /// Whether a method serves a place without ever charging for it.
+    pub fn is_pick_up(&self, method: Uid, (country, region): PricedPlace<'_>) -> bool {
+        self.template_of(method).and_then(|template| template.zone(country, region)).is_some_and(|zone| !zone.charges())
+    }
+
+    fn template_of(&self, method: Uid) -> Option<&ShippingTemplate> {
+        Some(self.shipping_templates.get(&self.shipping_methods.get(&method)?.template_id.uid())?.as_ref())
     }
 }
 

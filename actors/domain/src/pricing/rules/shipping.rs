@@ -56,6 +56,13 @@ pub struct ShippingZone {
     pub never_free: bool,
 }
 
+impl ShippingZone {
+    /// Whether any size has a fee. A method without one counts as a pick-up.
+    pub fn charges(&self) -> bool {
+        self.first_fee_minor > 0 || self.step_fee_minor.is_some_and(|minor| minor > 0)
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ShippingTemplate {

@@ -16,7 +16,6 @@ use agora_domain::{
     buyers::Customer,
     catalogue::Product,
     document::{DocumentBody, state::parse_body},
-    order::unpriced_units,
     payments::{Difference, Reconciliation, Refund, RefundStatus, Reversal, WalletCredit},
     people::Actor,
     pricing::{Coupon, FlashSale, Promotion, RuleSet},
@@ -132,7 +131,8 @@ pub fn amounts_of(
             Some(order) => {
                 let order = order.at_version(event.version);
                 let is_of_staff = record.origin.is_some_and(|origin| matches!(origin.actor, Actor::Staff(_)));
-                let may_waive = is_of_staff && (sets_lines(step) || step.sets_address());
+                let may_waive =
+                    is_of_staff && (sets_lines(step) || step.sets_address() || has_just_left(&order, event.version));
                 let waived = if may_waive { rows.waived_shipping(&order, rules)? } else { None };
                 let mut amounts = of_order(rows, order, event.version, step)?;
                 amounts.extend(waived.map(|fee| (ShippingWaived, fee)));
@@ -190,27 +190,33 @@ pub fn unpriced_units_of(
     AuditEvent { event, before }: &AuditEvent,
 ) -> Result<u64> {
     let moved = match (&event.change, before) {
-        (Change::Order(id, step), _) if sets_lines(step) => {
-            let sale = rows.order(*id)?.filter(|order| order.replaces().is_none());
-            let sale = sale.map(|order| order.at_version(event.version));
-            return Ok(sale.map_or(0, |order| unpriced_units(&order.lines, order.bill())));
+        (Change::Order(id, step), _) => {
+            let Some(order) = rows.order(*id)?.map(|order| order.at_version(event.version)) else { return Ok(0) };
+            let is_shown = sets_lines(step) || (order.replaces().is_some() && has_just_left(&order, event.version));
+            return Ok(if is_shown { rows.sale_worth(&order)?.unvalued.unpriced_units } else { 0 });
+        }
+        (Change::Sku(id, SkuEvent::Changed { .. }), _) => {
+            return rows.content::<SkuPolicy>(id.0)?.map_or(Ok(0), |policy| rows.unpriced_components(&policy));
         }
         (Change::Sku(id, change), _) => {
             moved_units(record, change).map(|(kind, units)| (kind, *id, units)).into_iter().collect()
         }
-        (Change::Document(id, change), EarlierState::Content(earlier)) => match change.as_ref() {
-            DocumentEvent::Written { kind, body, .. } if *kind == Transfer::KIND.number => {
+        (Change::Document(id, change), _) => match (change.as_ref(), before) {
+            (DocumentEvent::Written { kind, body, .. }, _) if *kind == SkuPolicy::KIND.number => {
+                return rows.unpriced_components(&parse(*id, body)?);
+            }
+            (DocumentEvent::Written { kind, body, .. }, EarlierState::Content(earlier))
+                if *kind == Transfer::KIND.number =>
+            {
                 undelivered_units(&parse(*id, earlier)?, &parse(*id, body)?)
             }
-            DocumentEvent::Written { .. } | DocumentEvent::Removed { .. } => Vec::new(),
+            (DocumentEvent::Written { .. } | DocumentEvent::Removed { .. }, _) => Vec::new(),
         },
-        (Change::Order(..) | Change::Document(..) | Change::Account(..) | Change::Claim(..) | Change::Quota(..), _) => {
-            Vec::new()
-        }
+        (Change::Account(..) | Change::Claim(..) | Change::Quota(..), _) => Vec::new(),
     };
     let mut unpriced = 0;
     for (_, sku, units) in moved {
-        if rows.sku(sku)?.is_some_and(|sku| sku.terms.price.minor == 0) {
+        if rows.is_unpriced(sku)? {
             unpriced += units.unsigned_abs();
         }
     }
@@ -219,6 +225,11 @@ pub fn unpriced_units_of(
 
 fn sets_lines(step: &OrderEvent) -> bool {
     step.is_placement() || matches!(step, OrderEvent::Edited { .. })
+}
+
+/// Whether the step that has led to `version` has shipped an order's first goods.
+fn has_just_left(order: &Order, version: u64) -> bool {
+    order.was_shipped() && !order.clone().at_version(version - 1).was_shipped()
 }
 
 fn moved_units(record: &AuditRecord, change: &SkuEvent) -> Option<(AmountKind, i64)> {

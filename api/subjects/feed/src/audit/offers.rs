@@ -40,6 +40,8 @@ pub struct AuditOfferView {
     #[serde(skip_serializing_if = "Option::is_none")]
     worth: Option<MoneyView>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    unpriced_units: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     uses_max: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     given: Option<MoneyView>,
@@ -63,6 +65,7 @@ pub fn schema() -> Value {
     object([
         ("name", string()),
         ("worth?", of("Money")),
+        ("unpriced_units?", count()),
         ("uses_max?", count()),
         ("given?", of("Money")),
         ("promotion?", open_object([])),
@@ -163,11 +166,23 @@ fn of_promotion(rows: &ReadView, id: Uid, promotion: Promotion) -> ApiResult<Aud
     Ok(AuditOfferView {
         name: promotion.name.clone(),
         worth: worth_minor(rows, &promotion)?.map(money).or(offer.worth),
+        unpriced_units: Some(unpriced_gifts(rows, &promotion)?).filter(|units| *units > 0),
         uses_max: promotion.uses_max,
         given: Some(money(given_minor)),
         promotion: Some(promotion),
         foreign_prices: offer.foreign_prices.into_iter().chain(gifts.foreign_prices).collect(),
     })
+}
+
+fn unpriced_gifts(rows: &ReadView, promotion: &Promotion) -> ApiResult<u64> {
+    let mut units = 0_u64;
+    for gift in &promotion.gifts {
+        let policy = rows.content::<SkuPolicy>(gift.sku_id.0)?;
+        let components = policy.map_or(Ok(0), |policy| rows.unpriced_components(&policy))?;
+        let in_one = components.max(rows.is_unpriced(gift.sku_id)?.into());
+        units = units.saturating_add(in_one.saturating_mul(gift.quantity.into()));
+    }
+    Ok(units)
 }
 
 fn of_price_list(rows: &ReadView, list: &PriceList) -> ApiResult<AuditOfferView> {

@@ -1,0 +1,71 @@
+//! The part of a delivery's fee that its order has not charged. The real delivery and the billed one
+//! are both valued by the present rules, so a later change of a fee is no difference between them.
+
+use std::sync::Arc;
+
+use agora_domain::{
+    Money, Order,
+    pricing::{Article, RuleSet},
+};
+use agora_storage::Result;
+
+use super::ReadView;
+
+impl ReadView {
+    /// Returns the fee for an order's destination and contents, less the fee for those that were
+    /// billed. A replacement travels on the fee of the first order. The amount is 0 if no method
+    /// charges for the destination, so that the fee is unknown.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn waived_shipping(&self, order: &Order, rules: &RuleSet) -> Result<Option<Money>> {
+        if rules.shipping_methods.is_empty() {
+            return Ok(None);
+        }
+        let originals = order.replaces().map_or(Ok(Vec::new()), |case| self.order_with_originals(case.order))?;
+        let sale = originals.last().map_or(order, Arc::as_ref);
+        let currency = sale.total.currency;
+        let home = (rules.trade.country.as_str(), None);
+        let place = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
+        let contents = self.purchased_articles(order, true)?;
+        let Some((bill, shipping)) = sale.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
+            let minor = rules.delivery_fee_minor(None, &contents, sale.total, place).unwrap_or(0);
+            return Ok(Some(Money::new(minor, currency)));
+        };
+        let billed_place = (bill.country.as_str(), bill.region.as_deref());
+        let goods_minor = bill.lines.iter().filter(|line| !line.gift).map(|line| line.total_minor).sum();
+        // An order that has paid a fee had not reached the amount for free shipping.
+        let goods = Money::new(if shipping.fee_minor == 0 { goods_minor } else { 0 }, currency);
+        let real = rules.delivery_fee_minor(Some(shipping.method), &contents, goods, place);
+        let waived = if shipping.fee_minor == 0 && rules.is_pick_up(shipping.method, billed_place) {
+            real.filter(|minor| *minor > 0 && order.was_shipped() && order.address().is_some())
+        } else if let Some(real) = real {
+            let stated = self.purchased_articles(sale, false)?;
+            let billed = rules.delivery_fee_minor(Some(shipping.method), &stated, goods, billed_place);
+            Some(real.saturating_sub(billed.unwrap_or(shipping.fee_minor))).filter(|minor| *minor > 0)
+        } else {
+            (place.0 != billed_place.0).then_some(0)
+        };
+        Ok(waived.map(|minor| Money::new(minor, currency)))
+    }
+
+    /// With `weighs_contents`, a bundle weighs at least as much as its components.
+    fn purchased_articles(&self, order: &Order, weighs_contents: bool) -> Result<Vec<(Article, u32)>> {
+        let (bundles, mut lines) = (order.bundles(), Vec::new());
+        for (at, line) in order.lines.iter().enumerate() {
+            let is_gift = order.bill().is_some_and(|bill| bill.lines[at].gift);
+            let Some(mut article) = self.stored_article(line.sku)?.filter(|_| !is_gift) else { continue };
+            if let Some(policy) = bundles.get(&line.sku).filter(|_| weighs_contents) {
+                let mut contents_g = 0_u32;
+                for component in &policy.bundle {
+                    let unit_g = self.stored_article(component.sku_id)?.map_or(0, |one| one.facts.weight_g);
+                    contents_g = contents_g.saturating_add(unit_g.saturating_mul(component.quantity));
+                }
+                let facts = Arc::make_mut(&mut article.facts);
+                facts.weight_g = facts.weight_g.max(contents_g);
+            }
+            lines.push((article, line.quantity));
+        }
+        Ok(lines)
+    }
+}
