@@ -8,6 +8,7 @@ import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { actorKind, actorName } from '../components/actor.js';
 import { Icon, Index, OrderNo, Time } from '../components/basic.js';
+import { useLocations } from '../components/locations.js';
 import { Dialog } from '../components/overlay.js';
 import { Page, Pairs } from '../components/page.js';
 import { Empty } from '../components/state.js';
@@ -15,6 +16,7 @@ import { DataTable } from '../components/table.js';
 import { differences, fieldName, shortText, valueText } from './audit/values.js';
 import { iconOf, names, pageOf } from './changes/events.js';
 import { offerText } from './promotion/types.js';
+import { routeOf } from './stock/transfers.js';
 
 /** @typedef {import('../types').AuditRecord} AuditRecord */
 /** @typedef {import('../types').AuditChange} Change */
@@ -90,7 +92,7 @@ function amountsOf(changes) {
   const n = changes.reduce((sum, change) => sum + (change.unpriced_units ?? 0), 0);
   const valued = [...sums.values()].filter(({ kind, amount }) => amount.amount || !n || kind === 'SHIPPING_WAIVED');
   return [
-    ...(n ? [[t('Goods priced 0'), t('{n} unit|{n} units', { n })]] : []),
+    ...(n ? [[t('Units priced 0'), number(n)]] : []),
     // A fee of 0 can be an unknown one.
     ...valued.map(({ kind, amount }) => [amountNames()[kind], amount.amount || kind !== 'SHIPPING_WAIVED' ? money(amount) : '–']),
   ];
@@ -106,14 +108,15 @@ const couponFigures = coupons => [
 const offerFigures = changes =>
   changes
     .flatMap(change => change.offers ?? [])
-    .map(({ name, worth, uses_max, given, promotion, foreign_prices = [] }) => {
+    .map(({ name, worth, unpriced_units: n, uses_max, given, promotion, foreign_prices = [] }) => {
       const { budget_minor: amount, currency } = /** @type {any} */ (promotion ?? {});
       const figures = [
         ...foreign_prices.map(({ price, usual }) =>
           t('other currency: {worth} for {price}', { worth: money(usual), price: money(price) }),
         ),
         promotion && offerText(promotion),
-        worth && t('saves up to {amount} each time', { amount: money(worth) }),
+        n && t('units priced 0: {n}', { n }),
+        worth && (worth.amount || !n) && t('saves up to {amount} each time', { amount: money(worth) }),
         uses_max && t('limited to {n}', { n: uses_max }),
         amount && t('budget of {amount}', { amount: money({ amount, currency }) }),
         given?.amount && t('{amount} given so far', { amount: money(given) }),
@@ -127,7 +130,9 @@ const headline = ({ changes }) =>
   HEADLINES.map(kind => changes.find(change => change.aggregate === kind)).find(Boolean) ?? changes[0];
 
 /** @param {Change} change */
-function eventName({ type, amounts, data }) {
+function eventName({ type, amounts, data, before }) {
+  // The type names only the status to which an approval leads.
+  if (type === 'aftersale.case.awaiting_return' && before) return `${t('After-sales')} · ${t('Approved')}`;
   // The types of movements do not tell a loss from a correction.
   if (amounts && (type.startsWith('inventory.') || ['PAID_BACK', 'REDIRECTED'].includes(amounts[0].kind)))
     return amountNames()[amounts[0].kind];
@@ -137,7 +142,19 @@ function eventName({ type, amounts, data }) {
 }
 
 /** @param {Change} change */
-const objectName = ({ aggregate, name }) => (NAMED_BY_ORDER.includes(aggregate) && name ? html`<${OrderNo} short of=${name} />` : name);
+function objectName({ aggregate, aggregate_id: id, name }) {
+  if (aggregate === 'transfer' && may('stock:read')) return html`<${TransferRoute} id=${id} />`;
+  return NAMED_BY_ORDER.includes(aggregate) && name ? html`<${OrderNo} short of=${name} />` : name;
+}
+
+/** @param {{ id: string }} props */
+function TransferRoute({ id }) {
+  const [locations, { data: transfer }] = [useLocations(), useResource(`/stock/transfers/${id}`)];
+  return transfer ? routeOf(locations, transfer) : '…';
+}
+
+/** @param {{ id: string }} props */
+const LocationName = ({ id }) => useLocations().find(one => one.id === id)?.name ?? id;
 
 /** @param {{ id: string }} props */
 const CategoryName = ({ id }) => useResource(may('catalog:read') && `/categories/${id}`).data?.name ?? id;
@@ -154,9 +171,13 @@ const ActorName = ({ id }) => usePeople().find(([known]) => known === id)?.[1] ?
 /** @param {unknown} value @param {string[]} path */
 const isActor = (value, path) => /(^|_)by$/.test(path.at(-1) ?? '') && /^(stf|key)_/.test(String(value));
 
-/** Shows a value, and actors, SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
+/** @param {unknown} value @param {string[]} path */
+const isLocation = (value, path) => !!value && /(^|_)location_id$/.test(path.at(-1) ?? '');
+
+/** Shows a value, and actors, locations, SKUs and categories by their names. @param {{ value: unknown, path: string[] }} props */
 function Value({ value, path }) {
   if (isActor(value, path)) return html`<${ActorName} id=${value} />`;
+  if (isLocation(value, path)) return html`<${LocationName} id=${value} />`;
   const kind = path.at(-1)?.match(/(sku|category)_ids$|^(sku|parent)_id$/);
   const ids = [value ?? []].flat();
   if (!kind || !ids.length) return valueText(value, path);
@@ -169,7 +190,7 @@ function Value({ value, path }) {
 
 /** @param {unknown} value @param {string[]} path */
 const shortValue = (value, path) =>
-  isActor(value, path) || ['category_ids', 'parent_id'].includes(path.at(-1) ?? '') ? html`
+  isActor(value, path) || isLocation(value, path) || ['category_ids', 'parent_id'].includes(path.at(-1) ?? '') ? html`
     <${Value} value=${value} path=${path} />
   ` : (
     shortText(value, path)
@@ -202,7 +223,7 @@ function summary({ changes, coupons }) {
       ${shown.map(({ path, before, after, isNew }) => html`
         <span>
           <span class="faint">${fieldName(path)}</span>
-          ${isNew ? ' ' : [' ', shortValue(before, path), ' → ']}
+          ${isNew || (path.length > 1 && before === undefined) ? ' ' : [' ', shortValue(before, path), ' → ']}
           <b class="strong">${shortValue(after, path)}</b>
         </span>
       `)}

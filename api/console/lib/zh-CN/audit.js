@@ -62,7 +62,7 @@ export default {
   'Worth of the gifts': '赠品价值',
   'Saved by discounts and price lists': '优惠和价目表节省的金额',
   'Price of the variants concerned': '所涉规格的价格',
-  'Goods priced 0': '标价为 0 的商品',
+  'Units priced 0': '标价为 0 的件数',
   'Goods priced in another currency': '以其他货币定价的商品',
   'other currency: {worth} for {price}': '其他货币：价值 {worth}，售价 {price}',
   'Agent tiers': '代理等级',

@@ -4,6 +4,7 @@ import { home, money, number, time } from '../../lib/format.js';
 import { trackingStatuses } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { paymentStatuses, reconciliationStatuses, refundStatuses, reversalStatuses } from '../../lib/payments.js';
+import { checkStatuses } from '../../lib/stock-control.js';
 import { states } from '../../components/basic.js';
 import { methodName } from '../../components/payments.js';
 import { caseStatuses } from '../aftersales/words.js';
@@ -47,6 +48,7 @@ function statusName(status, aggregate) {
     aftersale: caseStatuses,
     transfer: transferStatuses,
     reservation: reservationStatuses,
+    stock_check: checkStatuses,
     payment: paymentStatuses,
     reversal: reversalStatuses,
     reconciliation: () => reconciliationStatuses({ provisional: true }),
@@ -88,9 +90,9 @@ export function differences({ aggregate, before, after }) {
     return isAmount ? { amount: value, currency: side?.currency ?? currency ?? amount?.currency ?? home.value } : value;
   };
   // The schedule of calls to a provider is nobody's decision, and a history repeats the audit trail,
-  // except for its notes.
+  // except for its notes. A log index tells people nothing.
   const rows = compare(before, after, [])
-    .filter(({ path }) => !path.includes('calls') && (path[0] !== 'history' || path.at(-1) === 'note'))
+    .filter(({ path }) => !path.includes('calls') && path[0] !== 'as_of_index' && (path[0] !== 'history' || path.at(-1) === 'note'))
     .map(({ path, ...row }) => {
       const at =
         path.length === 1 ||
@@ -108,6 +110,7 @@ export function fieldName(path) {
   const labels = { ...otherFields(), ...tellingFields() };
   const label = (/** @type {string} */ name) =>
     Object.hasOwn(labels, name) ? labels[name] : name.replace(/_(minor|bps)$/, '').replaceAll('_', ' ');
+  if (/^receipts\.\d+\.amount$/.test(path.join('.'))) return labels.receipts;
   return path.join('.') === 'totals.grand_total'
     ? labels.grand_total
     : path
