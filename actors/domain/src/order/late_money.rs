@@ -30,8 +30,12 @@ impl Order {
         }
         // The timer does not scan backwards, so nothing may be due before the entry that says so.
         let changed_ms = self.steps.last().map_or(0, |step| step.at_ms);
-        // A partial receipt starts the time to pay again.
-        let paid_ms = self.receipts().last().map_or(0, |(step, _)| step.at_ms - self.created_ms());
+        // A partial receipt starts the time to pay again, unless a token amount could hold the stock.
+        let paid_ms = self
+            .receipts()
+            .last()
+            .filter(|_| self.is_substantially_paid())
+            .map_or(0, |(step, _)| step.at_ms - self.created_ms());
         self.expire_ms.saturating_add(paid_ms).max(self.transit_until_ms().unwrap_or(0)).max(changed_ms)
     }
 

@@ -66,6 +66,11 @@ impl Order {
         self.received_minor().is_some_and(|received| received == self.payable().minor)
     }
 
+    /// Whether a presale's deposit, or at least half of what the order charges for, was paid.
+    pub(super) fn is_substantially_paid(&self) -> bool {
+        self.received_minor().is_some_and(|paid| self.presale().is_some() || paid >= self.payable().minor - paid)
+    }
+
     /// Whether limits stay used after a cancellation, so that buying and cancelling cannot bypass them.
     /// An order that ends with a partial receipt has not bought anything.
     pub fn has_used_limits(&self) -> bool {

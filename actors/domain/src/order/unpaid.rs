@@ -1,4 +1,4 @@
-//! The quotas in which a visitor's order counts until it is paid, shipped or cancelled.
+//! The quotas in which a visitor's order counts until it is substantially paid, shipped or cancelled.
 //!
 //! The amounts follow from statuses and parts alone, never from times or settings. So the difference
 //! that each step books leaves nothing behind.
@@ -22,7 +22,7 @@ impl Order {
     }
 
     pub fn unpaid_quotas(&self) -> BTreeMap<QuotaKey, u64> {
-        let is_unpaid = || self.status().holds_stock() && !self.was_shipped() && self.received_minor().is_none();
+        let is_unpaid = || self.status().holds_stock() && !self.was_shipped() && !self.is_substantially_paid();
         let Some(visitor) = self.visitor().filter(|_| is_unpaid()) else { return BTreeMap::new() };
         let mut quotas = BTreeMap::from([(QuotaKey::UnpaidOrders(visitor.counter), 1)]);
         if let Some(network) = visitor.network {

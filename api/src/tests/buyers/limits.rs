@@ -96,6 +96,18 @@ async fn simultaneous_unpaid_orders_hold_exactly_their_share_and_each_ending_fre
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_order_holds_its_unpaid_share_until_half_is_paid() {
+    let bench = shop_with(json!({"unpaid_share_max_bps": 5000})).await;
+    let tea = bench.sku("TEA", 100, 20).await;
+    let order = buy(&bench, &tea, 10, TRANSFER).await.expect(201);
+    for (minor, status) in [(1, 409), (497, 409), (2, 201)] {
+        let part = json!({"provider": TRANSFER, "amount": money(minor), "reference": format!("TX-{minor}")});
+        bench.write(step(&order, "confirm-payment", part)).await.expect(200);
+        buy(&bench, &tea, 5, TRANSFER).await.expect(status);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_unpaid_share_holds_for_a_later_choice_a_bundle_and_a_long_time_to_pay() {
     let bench = shop_with(json!({"unpaid_share_max_bps": 5000})).await;
     let (tea, last) = (bench.sku("TEA", 100, 100).await, bench.sku("LAST", 100, 5).await);

@@ -92,11 +92,11 @@ async fn the_wallet_pays_only_the_rest_and_an_expired_order_owes_its_part() {
 
     let forgotten = sale.place(json!({"payment_provider": "bank_transfer"})).await;
     tokio::time::sleep(Duration::from_secs(8)).await;
-    sale.step(&forgotten, "confirm-payment", transfer(300, "TX-2")).await.expect(200);
+    sale.step(&forgotten, "confirm-payment", transfer(500, "TX-2")).await.expect(200);
     tokio::time::sleep(Duration::from_secs(8)).await;
     assert_eq!(sale.again("orders", &forgotten).await["status"], "CREATED", "the 10 s to pay have begun again");
-    assert_eq!(sale.wait_for(&forgotten, "REFUNDING").await["refund_due"], money(300));
-    assert_eq!(sale.bench.books().await, json!({"bank": 700, "refunds_payable": -700}));
+    assert_eq!(sale.wait_for(&forgotten, "REFUNDING").await["refund_due"], money(500));
+    assert_eq!(sale.bench.books().await, json!({"bank": 900, "refunds_payable": -900}));
     assert_eq!(sale.bench.stock(&sale.sku).await, (10, 0, 10));
 }
 
@@ -184,4 +184,14 @@ async fn a_buyer_cannot_pay_a_second_time_what_the_carrier_collects() {
     }
     sale.take(&order, "close").await;
     assert_eq!(sale.bench.write(pay()).await.expect(200)["payment_status"], "PAID");
+}
+
+#[tokio::test(start_paused = true)]
+async fn less_than_half_does_not_start_the_time_to_pay_again() {
+    let sale = Sale::at_price(1_000).await;
+    let order = sale.place(json!({"payment_provider": "bank_transfer"})).await;
+    tokio::time::sleep(Duration::from_secs(8)).await;
+    sale.step(&order, "confirm-payment", transfer(499, "TX-1")).await.expect(200);
+    tokio::time::sleep(Duration::from_secs(8)).await;
+    assert_eq!(sale.again("orders", &order).await["status"], "REFUNDING");
 }
