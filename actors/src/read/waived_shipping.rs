@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use agora_domain::{
     Money, Order,
+    aftersales::has_lost_free_shipping,
     pricing::{Article, RuleSet},
 };
 use agora_storage::Result;
@@ -27,7 +28,7 @@ impl ReadView {
         let currency = sale.total.currency;
         let home = (rules.trade.country.as_str(), None);
         let place = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
-        let contents = self.purchased_articles(order, true)?;
+        let contents = self.purchased_articles(order, true, |_| 0)?;
         let Some((bill, shipping)) = sale.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
             let minor = rules.delivery_fee_minor(None, &contents, sale.total, place).unwrap_or(0);
             return Ok(Some(Money::new(minor, currency)));
@@ -40,7 +41,7 @@ impl ReadView {
         let waived = if shipping.fee_minor == 0 && rules.is_pick_up(shipping.method, billed_place) {
             real.filter(|minor| *minor > 0 && order.was_shipped() && order.address().is_some())
         } else if let Some(real) = real {
-            let stated = self.purchased_articles(sale, false)?;
+            let stated = self.purchased_articles(sale, false, |_| 0)?;
             let billed = rules.delivery_fee_minor(Some(shipping.method), &stated, goods, billed_place);
             Some(real.saturating_sub(billed.unwrap_or(shipping.fee_minor))).filter(|minor| *minor > 0)
         } else {
@@ -49,11 +50,44 @@ impl ReadView {
         Ok(waived.map(|minor| Money::new(minor, currency)))
     }
 
-    /// With `weighs_contents`, a bundle weighs at least as much as its components.
-    fn purchased_articles(&self, order: &Order, weighs_contents: bool) -> Result<Vec<(Article, u32)>> {
+    /// Returns the fee that the rest of an order would have cost at the sale, if the refund or removal
+    /// that has led to `version` has taken it below the threshold of its free shipping.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn lost_free_shipping(&self, order: &Order, version: u64, present: &RuleSet) -> Result<Option<Money>> {
+        let Some((bill, shipping)) = order.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
+            return Ok(None);
+        };
+        let has_unsold = (1..).zip(order.lines.iter()).any(|(line_id, _)| order.unsold_quantity(line_id) > 0);
+        if !has_unsold || order.status().is_cancelled() {
+            return Ok(None);
+        }
+        let rules = self.rules_at_sale(order, present)?;
+        let is_lost = |version| has_lost_free_shipping(&Arc::new(order.clone().at_version(version)), &rules);
+        if !is_lost(version) || is_lost(version - 1) {
+            return Ok(None);
+        }
+        let billed_place = (bill.country.as_str(), bill.region.as_deref());
+        let place = order.address().map_or(billed_place, |to| (to.country.as_str(), to.region.as_deref()));
+        let kept = self.purchased_articles(order, false, |line_id| order.unsold_quantity(line_id))?;
+        let currency = order.total.currency;
+        let fee = rules.delivery_fee_minor(Some(shipping.method), &kept, Money::new(0, currency), place);
+        let lost = fee.map(|minor| minor.saturating_sub(shipping.fee_minor - shipping.discount_minor));
+        Ok(lost.filter(|minor| *minor > 0).map(|minor| Money::new(minor, currency)))
+    }
+
+    /// With `weighs_contents`, a bundle weighs at least as much as its components. `omitted` returns the
+    /// units of a line that do not count.
+    fn purchased_articles(
+        &self,
+        order: &Order,
+        weighs_contents: bool,
+        omitted: impl Fn(u32) -> u32,
+    ) -> Result<Vec<(Article, u32)>> {
         let (bundles, mut lines) = (order.bundles(), Vec::new());
-        for (at, line) in order.lines.iter().enumerate() {
-            let is_gift = order.bill().is_some_and(|bill| bill.lines[at].gift);
+        for (line_id, line) in (1_u32..).zip(order.lines.iter()) {
+            let is_gift = order.bill().is_some_and(|bill| bill.lines[line_id as usize - 1].gift);
             let Some(mut article) = self.stored_article(line.sku)?.filter(|_| !is_gift) else { continue };
             if let Some(policy) = bundles.get(&line.sku).filter(|_| weighs_contents) {
                 let mut contents_g = 0_u32;
@@ -64,7 +98,7 @@ impl ReadView {
                 let facts = Arc::make_mut(&mut article.facts);
                 facts.weight_g = facts.weight_g.max(contents_g);
             }
-            lines.push((article, line.quantity));
+            lines.push((article, line.quantity.saturating_sub(omitted(line_id))));
         }
         Ok(lines)
     }

@@ -84,3 +84,35 @@ async fn shipping_is_valued_by_the_real_destination_and_contents() {
     bench.write(with(post("/api/v2/orders", new), &manager)).await.expect(201);
     assert_eq!(bench.latest_amounts("money").await, [amount("SHIPPING_WAIVED", 200)]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_removal_or_refund_that_loses_free_shipping_shows_the_fee() {
+    let bench = Bench::start().await;
+    let methods = json!({"payment_methods": ["balance", "cash_on_delivery"]});
+    let settings = ask(Method::PATCH, "/api/v2/config/checkout").json(&methods);
+    bench.write(settings.header("if-match", "*")).await.expect(200);
+    let (tea, customer) = (weighing(&bench, "TEA", 1, 99).await, bench.account(99_000).await);
+    let zone = json!({
+        "regions": ["*"], "first": 1_000, "first_fee_minor": 499, "step": 1_000, "step_fee_minor": 499,
+        "free_over_minor": 3_000,
+    });
+    let template = create(&bench, "shipping-templates", json!({"code": "T", "by": "WEIGHT", "zones": [zone]})).await;
+    let method = create(&bench, "shipping-methods", json!({"code": "POST", "template_id": template["id"]})).await;
+    for provider in ["cash_on_delivery", "balance"] {
+        let mut new = order(&customer, &[(&tea, 4)]);
+        (new["address"], new["shipping_method_id"]) = (to("CN"), method["id"].clone());
+        let number = text(&create(&bench, "orders", new).await["order_no"]);
+        bench.write(post(&format!("/api/v2/orders/{number}/pay"), json!({"provider": provider}))).await.expect(200);
+        for lost in [None, Some(499), None] {
+            let lines = json!([{"line_id": 1, "quantity": 1}]);
+            if provider == "balance" {
+                create(&bench, "refunds", json!({"order_no": number, "lines": lines})).await;
+            } else {
+                let removal = post(&format!("/api/v2/orders/{number}/lines:remove"), json!({"lines": lines}));
+                bench.write(removal).await.expect(200);
+            }
+            let shown = bench.latest_amounts("money").await.into_iter().find(|one| one["kind"] == "SHIPPING_WAIVED");
+            assert_eq!(shown, lost.map(|minor| amount("SHIPPING_WAIVED", minor)), "{provider}");
+        }
+    }
+}

@@ -42,3 +42,4 @@ pub use self::{
     status::CaseStatus,
     steps::CaseContext,
 };
+pub use thresholds::has_lost_free_shipping;

@@ -1,7 +1,7 @@
 //! Whether the units that a buyer keeps would have earned the order's discounts by themselves.
 //!
 //! Thresholds are those of the sale, and prices those at which the buyer has got the units. The result
-//! only sends a case to a person and changes no amount.
+//! only sends a case to a person or shows in the audit trail, and changes no amount.
 
 use std::{ops::RangeInclusive, sync::Arc};
 
@@ -63,6 +63,24 @@ impl Aftersale {
                 || goods.lose_free_shipping(orders, rules)
                 || (misses_gifts && order.earns_fewer_units(|id| goods.unrefunded(id), |id| goods.unchanged(id))))
     }
+}
+
+/// Whether the units of an order that are neither refunded nor removed fall below the threshold of its
+/// free shipping. `rules` are those of the sale.
+pub fn has_lost_free_shipping(order: &Arc<Order>, rules: &RuleSet) -> bool {
+    let Some(bill) = order.bill() else { return false };
+    let kept = (1..).zip(order.lines.iter()).map(|(line_id, line)| KeptUnits {
+        line_id,
+        quantity: line.quantity.saturating_sub(order.unsold_quantity(line_id)),
+        fate: UnitsFate::Kept([line.sku; 2]),
+        price_minor: order.list_price_minor(line_id),
+    });
+    let units: Vec<KeptUnits> = kept.filter(|units| units.quantity > 0).collect();
+    let goods = KeptGoods { order, bill, units: &units };
+    let loses = |(position, applied): (usize, &AppliedPromotion)| {
+        applied.kind == PromotionType::FreeShipping && goods.lose_level(applied, position, rules)
+    };
+    goods.lose_free_shipping(std::slice::from_ref(order), rules) || bill.promotions.iter().enumerate().any(loses)
 }
 
 impl KeptGoods<'_> {

@@ -133,7 +133,14 @@ pub fn amounts_of(
                 let is_of_staff = record.origin.is_some_and(|origin| matches!(origin.actor, Actor::Staff(_)));
                 let may_waive =
                     is_of_staff && (sets_lines(step) || step.sets_address() || has_just_left(&order, event.version));
-                let waived = if may_waive { rows.waived_shipping(&order, rules)? } else { None };
+                let waived = if may_waive {
+                    rows.waived_shipping(&order, rules)?
+                } else if is_of_case(record) {
+                    // A case has the flag `THRESHOLD_LOST`, and its replacement may keep the threshold.
+                    None
+                } else {
+                    rows.lost_free_shipping(&order, event.version, rules)?
+                };
                 let mut amounts = of_order(rows, order, event.version, step)?;
                 amounts.extend(waived.map(|fee| (ShippingWaived, fee)));
                 amounts
@@ -253,6 +260,12 @@ fn undelivered_units(old: &Transfer, new: &Transfer) -> Vec<(AmountKind, SkuId, 
         .map(|(kind, units)| (kind, is.sku_id, i64::from(units)))
     });
     undelivered.filter(|(.., units)| *units > 0).collect()
+}
+
+fn is_of_case(record: &AuditRecord) -> bool {
+    let is_case =
+        |change: &Change| matches!(change, Change::Document(_, event) if event.kind() == Aftersale::KIND.number);
+    record.events.iter().any(|one| is_case(&one.event.change))
 }
 
 fn is_of_order(record: &AuditRecord) -> bool {
