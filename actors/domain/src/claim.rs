@@ -12,11 +12,14 @@ use crate::{
 
 /// The realm of the codes of SKUs.
 pub const SKU_CODES: &str = "sku_code";
+/// The realm of the references of cash and transfers. Each belongs to the first order that has recorded it.
+pub const ORDER_RECEIPTS: &str = "order_receipt";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
     /// The realm and the name, such as `sku_code:T-1`. All owners of names in a realm are of one
-    /// kind: SKUs in [`SKU_CODES`], in other realms the documents that the realm is named after.
+    /// kind: SKUs in [`SKU_CODES`], orders in [`ORDER_RECEIPTS`], in other realms the documents that
+    /// the realm is named after.
     pub name: String,
     pub owner: Uid,
     /// Log index of the entry in which the name was taken.

@@ -31,6 +31,7 @@ mod purchase;
 mod purchase_checks;
 mod queues;
 mod quotas;
+mod receipts;
 mod reconciliations;
 mod refund_creation;
 mod refunds;

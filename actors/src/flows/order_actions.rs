@@ -17,7 +17,8 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         approvals,
-        order_steps::{OrderStep, add_step, levels_for, move_order, pay},
+        order_steps::{OrderStep, add_step, levels_for, move_order},
+        receipts::record,
     },
     quote::Supply,
     read::ReadView,
@@ -25,7 +26,7 @@ use crate::{
 
 pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &OrderAction) -> FlowResult<Decided> {
     let command = match action.clone() {
-        OrderAction::Pay(payment) => return Box::pin(pay(checkout, id, payment)).await,
+        OrderAction::Pay(payment) => return Box::pin(record(checkout, id, payment, None, false)).await,
         OrderAction::PayOnDelivery { expected_total } => OrderCommand::PayOnDelivery { expected_total },
         OrderAction::ChangeAddress(address) => return Box::pin(change_address(checkout, id, address)).await,
         OrderAction::ProcessDue => due_command(checkout, id)?,
@@ -35,12 +36,12 @@ pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &Order
         }
         OrderAction::Staff(action) => OrderCommand::Staff(action),
         OrderAction::Correct(OrderCorrection::Remove(removal)) => removal_command(checkout, id, removal)?,
-        OrderAction::Correct(OrderCorrection::Receive(payment, amount)) => OrderCommand::Receive {
-            payment: *payment,
-            amount,
-            now_ms: checkout.now_ms,
-            levels: levels_for(checkout, id)?,
-        },
+        OrderAction::Correct(OrderCorrection::Receive(payment, amount)) => {
+            return Box::pin(record(checkout, id, *payment, Some(amount), false)).await;
+        }
+        OrderAction::Correct(OrderCorrection::ReceiveShared(payment, amount)) => {
+            return Box::pin(record(checkout, id, *payment, amount, true)).await;
+        }
         OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)) => {
             OrderCommand::ChangeAddress { address, keeps_price: true, is_by_buyer: false }
         }

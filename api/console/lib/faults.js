@@ -144,6 +144,10 @@ export function rejection({ code, details = {} }) {
       second: details.variants[1] + 1,
     });
   const taken = details.sku_code ?? details.code;
+  if (code === 'DUPLICATE_EXTERNAL_ID' && details.other_order_no)
+    return t('Order {number} already has this reference. Does the payment cover both orders? Then tick the box.', {
+      number: details.other_order_no,
+    });
   if (code === 'DUPLICATE_EXTERNAL_ID' && taken) return t('“{code}” is already in use', { code: taken });
   if (code === 'INSUFFICIENT_BALANCE' && details.available)
     return t('The wallet has only {amount}', { amount: money(details.available) });

@@ -54,12 +54,16 @@ pub enum OrderCorrection {
     Receive(Box<PaymentRequest>, Money),
     /// Replaces the address even if the order would have another shipping fee or tax there.
     ChangeAddressAtSamePrice(Box<Address>),
+    /// Records cash or a transfer even if another order has its reference. No amount means all that is due.
+    ReceiveShared(Box<PaymentRequest>, Option<Money>),
 }
 
 impl OrderCorrection {
     pub(crate) fn required_level(&self) -> u32 {
         match self {
-            Self::Remove(_) | Self::Receive(..) | Self::ChangeAddressAtSamePrice(_) => AUDIT_LEVEL,
+            Self::Remove(_) | Self::Receive(..) | Self::ChangeAddressAtSamePrice(_) | Self::ReceiveShared(..) => {
+                AUDIT_LEVEL
+            }
         }
     }
 }

@@ -12,6 +12,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
+    id::OrderId,
     json_text::money_object,
     money::Money,
 };
@@ -22,9 +23,26 @@ const PARTIAL_RECEIPTS_MAX: usize = 50;
 /// milliseconds.
 const REPEATED_DEPOSIT_MS: i64 = 60_000;
 
+fn plain(reference: &str) -> String {
+    reference.split_whitespace().collect::<String>().to_lowercase()
+}
+
+impl PaymentRequest {
+    /// Returns the name that identifies cash or a transfer among those of all orders, if it has a reference.
+    pub fn claim_name(&self) -> Option<String> {
+        let reference = plain(&self.reference);
+        (self.method.is_manual() && !reference.is_empty()).then(|| format!("{}:{reference}", self.method.as_str()))
+    }
+
+    pub fn reference_taken(other: OrderId) -> CodedRefusal {
+        let number = other.number();
+        let detail = format!("order {number} has a payment with this reference: if it pays both, send shared: true");
+        CodedRefusal::new(RefusalCode::DuplicateExternalId, detail, &json!({"other_order_no": number}))
+    }
+}
+
 /// Returns the amounts that the order has received with the method and the reference of a request.
 fn recorded<'a>(order: &'a Order, request: &'a PaymentRequest) -> impl Iterator<Item = Money> + 'a {
-    let plain = |reference: &str| reference.split_whitespace().collect::<String>().to_lowercase();
     let same = order
         .receipts()
         .filter(move |(step, paid)| paid.method == request.method && plain(&step.note) == plain(&request.reference));

@@ -20,6 +20,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         })),
         OrderCorrection::Receive(Box::new(PaymentMethod::BankTransfer.into()), cny(400)),
         OrderCorrection::ChangeAddressAtSamePrice(Box::new(Address { country: "CN".into(), ..Address::default() })),
+        OrderCorrection::ReceiveShared(Box::new(PaymentMethod::BankTransfer.into()), Some(cny(400))),
     ];
     let step = CaseStep::Approve(RefundTerms::default());
     let command = CaseCommand::StepAtAmount { case: DOCUMENT, step, note: "fragile".into(), expected_amount: cny(400) };

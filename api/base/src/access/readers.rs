@@ -46,6 +46,7 @@ pub fn may_read(caller: Caller, change: &Change) -> bool {
         Change::Claim(_, ClaimEvent::Taken { name, .. } | ClaimEvent::Released { name, .. }) => {
             match claim::parts(name).0.rsplit_once('_') {
                 Some(("sku" | "unlisted", _)) => has(CatalogRead),
+                Some(("order", _)) => has(OrdersRead),
                 // The code is the hash of a picture, which may be a buyer's photo.
                 Some(("file", _)) => has(CatalogRead) && has(OrdersRead),
                 Some((kind, _)) => KINDS.iter().any(|rules| rules.kind.name == kind && has(rules.kind.read_permission)),

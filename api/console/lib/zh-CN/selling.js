@@ -194,6 +194,9 @@ export default {
   'Do this only when the money has arrived. It cannot be undone.': '请在实际收到款项后再确认。此操作无法撤销。',
   'Confirm {amount}': '确认 {amount}',
   Reference: '凭证号',
+  'This payment covers several orders': '这笔款项用于支付多个订单',
+  'Order {number} already has this reference. Does the payment cover both orders? Then tick the box.':
+    '订单 {number} 已使用此凭证号。如果这笔款项同时支付这两个订单，请勾选复选框。',
   'Such as the number of the transfer or receipt.': '如转账流水号或收据编号。',
   'Confirm refund': '确认退款',
   'Do this when you have paid the money back to the buyer.': '请在把款项退还买家后再确认。',

@@ -56,6 +56,7 @@ function payments(order) {
         `}
         <${Select} ...${field('provider', t('Payment method'))} options=${MANUAL.map(one => [one, paymentMethods()[one].name])} />
         <${Text} autofocus ...${field('reference', t('Reference'))} help=${t('Such as the number of the transfer or receipt.')} />
+        <${Check} ...${field('shared', t('This payment covers several orders'))} />
       `,
     },
     {

@@ -195,3 +195,28 @@ async fn less_than_half_does_not_start_the_time_to_pay_again() {
     tokio::time::sleep(Duration::from_secs(8)).await;
     assert_eq!(sale.again("orders", &order).await["status"], "REFUNDING");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_a_shop_that_is_set_up_a_reference_pays_another_order_only_if_it_is_shared() {
+    let sale = Sale::start().await;
+    let mut orders = Vec::new();
+    for _ in 0..6 {
+        orders.push(sale.place(json!({"payment_provider": "bank_transfer"})).await);
+    }
+    let whole = |reference: &str| json!({"provider": "bank_transfer", "reference": reference});
+    for order in &orders[..2] {
+        sale.step(order, "confirm-payment", whole("TX-1")).await.expect(200);
+    }
+    sale.bench.set_up().await;
+    let confirm = |at: usize, body| sale.step(&orders[at], "confirm-payment", body);
+    let (one, other) = tokio::join!(confirm(2, whole("TX-77")), confirm(3, whole("TX-77")));
+    let (paid, unpaid, refused) = if one.status == 200 { (2, 3, other) } else { (3, 2, one) };
+    assert_eq!(refused.problem(409, "DUPLICATE_EXTERNAL_ID")["details"]["other_order_no"], orders[paid]["order_no"]);
+    assert_eq!(confirm(paid, whole("TX-77")).await.expect(200)["no_change"], true);
+    confirm(unpaid, transfer(400, " tx -77")).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    let shared = json!({"provider": "bank_transfer", "reference": "TX-77", "shared": true});
+    assert_eq!(confirm(unpaid, shared).await.expect(200)["status"], "PAID");
+    for at in [4, 5] {
+        confirm(at, whole(" ")).await.expect(200);
+    }
+}

@@ -35,7 +35,7 @@ use agora_api_orders::orders::{describe_order, order_event_types};
 use agora_api_stock::stock::describe_movement;
 use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
-    claim::{self, SKU_CODES},
+    claim::{self, ORDER_RECEIPTS, SKU_CODES},
     document::{DocumentBody, DocumentRules, KINDS, hide_secrets},
     people::{Actor, Permission},
     pricing::Coupon,
@@ -509,7 +509,11 @@ fn describe_claim(event: &ClaimEvent) -> (&'static str, Value) {
     // A realm is named after the kind of its owners, such as `location_code` or `product_sku`.
     let owners = realm.rsplit_once('_').map(|(owners, _)| owners);
     let rules = KINDS.iter().find(|rules| owners == Some(rules.kind.name));
-    let owner = rules.map_or_else(|| SkuId(*owner).to_string(), |rules| rules.id_text(*owner));
+    let owner = match rules {
+        Some(rules) => rules.id_text(*owner),
+        None if realm == ORDER_RECEIPTS => OrderId(*owner).number(),
+        None => SkuId(*owner).to_string(),
+    };
     (kind, json!({"name": name, "owner": owner}))
 }
 

@@ -5,7 +5,7 @@ use agora_api_base::{
     response::{
         money::Amount,
         problem::ApiResult,
-        schema::{body, filled_text, label, money, of, one_of, text},
+        schema::{body, boolean, filled_text, label, money, of, one_of, text},
     },
 };
 use agora_domain::{
@@ -29,6 +29,7 @@ pub fn schemas() -> Value {
             ("expected_total?", money(0)),
             ("kind?", of("Instalment")),
             ("reference?", text(TEXT_CHARS_MAX)),
+            ("shared?", boolean()),
         ]),
         "RefundConfirmation": body([("reference?", text(TEXT_CHARS_MAX))]),
         "HoldReason": body([("reason?", text(TEXT_CHARS_MAX))]),
@@ -57,6 +58,7 @@ pub struct PaymentConfirmation<'a> {
     expected_total: Option<Object<Amount<'a>>>,
     kind: Option<Instalment>,
     reference: Option<String>,
+    shared: Option<bool>,
 }
 
 impl PaymentConfirmation<'_> {
@@ -76,6 +78,9 @@ impl PaymentConfirmation<'_> {
         let (method, reference) = check.done(method.zip(reference))?;
         let payment = PaymentRequest { method, expected_total, instalment: self.kind, reference };
         let action = match amount {
+            _ if self.shared == Some(true) => {
+                OrderAction::Correct(OrderCorrection::ReceiveShared(Box::new(payment), amount))
+            }
             Some(amount) => OrderAction::Correct(OrderCorrection::Receive(Box::new(payment), amount)),
             None => OrderAction::Pay(payment),
         };

@@ -1,0 +1,45 @@
+//! Records a payment without a provider. In a shop that is set up, cash or a transfer claims its
+//! reference, so that it pays a second order only if staff say so.
+
+use agora_domain::{Money, OrderCommand, OrderId, Uid, claim::ORDER_RECEIPTS, order::PaymentRequest};
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        documents::take_name,
+        order_steps::{levels_for, move_order, pay},
+    },
+    read::ReadView,
+};
+
+/// Without an `amount`, all that is due has arrived.
+pub(super) async fn record(
+    checkout: &Checkout<'_>,
+    id: OrderId,
+    payment: PaymentRequest,
+    amount: Option<Money>,
+    is_shared: bool,
+) -> FlowResult<Decided> {
+    let name = payment.claim_name();
+    let mut decided = if let Some(amount) = amount {
+        let levels = levels_for(checkout, id)?;
+        let command = OrderCommand::Receive { payment, amount, now_ms: checkout.now_ms, levels };
+        Box::pin(move_order(checkout, id, command)).await?
+    } else {
+        Box::pin(pay(checkout, id, payment)).await?
+    };
+    let Some(name) = name.filter(|_| !decided.changes.is_empty()) else { return Ok(decided) };
+    if !ReadView::of(checkout.rows.as_ref())?.is_set_up()? {
+        return Ok(decided);
+    }
+    let mut is_own = false;
+    let taken = |owner: Uid| {
+        is_own = owner == id.0;
+        PaymentRequest::reference_taken(OrderId(owner)).into()
+    };
+    let claimed = take_name(checkout, ORDER_RECEIPTS, &name, id.0, taken, &mut decided).await;
+    match claimed {
+        Err(Halt::Refuse(..)) if is_shared || is_own => Ok(decided),
+        other => other.map(|()| decided),
+    }
+}
