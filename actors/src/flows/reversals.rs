@@ -85,8 +85,8 @@ pub(super) async fn add_report(
     };
     perform_on::<Payment>(checkout, id, version, &action, decided).await?;
     if let Some((refund, _, version)) = refunds.iter().find(|(refund, ..)| Some(*refund) == booking.undone) {
-        let owed_id = checkout.ids.next(checkout.now_ms, checkout.reign);
-        let undo = OrderCommand::UndoRefund { refund: *refund, lost_minor: booking.lost_minor, owed_id };
+        let new_ids = std::array::from_fn(|_| checkout.ids.next(checkout.now_ms, checkout.reign));
+        let undo = OrderCommand::UndoRefund { refund: *refund, lost_minor: booking.lost_minor, new_ids };
         Box::pin(add_step(checkout, order_id, undo, decided)).await?;
         // A refund that this step owes reverses its sale, even if the dispute is still lost in part.
         booking.legs.append(&mut decided.legs);

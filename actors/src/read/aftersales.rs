@@ -172,6 +172,25 @@ impl ReadView {
         Ok(case)
     }
 
+    /// Prices an open exchange for cheaper SKUs again after a won dispute, by the prices at its request.
+    /// A difference that a chargeback has lowered, perhaps to 0, no longer tells their ratio.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn restore_lower_prices(&self, id: Uid, case: &mut Aftersale, orders: &[Arc<Order>]) -> StorageResult<()> {
+        let Some(opened) = orders[0].opening_index(id).filter(|_| case.is_unsettled()) else { return Ok(()) };
+        for line in &mut case.lines {
+            let Some(sku) = line.exchange.as_ref().map(|exchange| exchange.sku_id) else { continue };
+            if line.has_regained_value(orders)
+                && let Some(new) = self.price_as_of(sku, opened)?
+                && self.price_as_of(line.sku_id, opened)? != Some(new)
+            {
+                line.restore_lower_price(orders, self.price_then_minor(orders, line.line_id)?, new.minor);
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the own price at which the buyer has got the SKU of a line. A free exchange keeps the earlier one.
     ///
     /// # Errors

@@ -272,7 +272,7 @@ impl ShippedOrder {
     }
 
     /// Returns the most that the buyer has received through a refund. An order that a lost dispute has
-    /// ended between two parcels keeps its refund even if the money returns.
+    /// ended between two parcels may keep its refund even if the money returns.
     fn taken_minor(&self, refund: Uid) -> i64 {
         let reversal = self.reversals.iter().find(|reversal| reversal.refund_id.map(PrefixedId::uid) == Some(refund));
         match reversal.filter(|_| self.order.is_sold()) {

@@ -87,6 +87,21 @@ pub(super) fn value_of(orders: &[Arc<Order>], line_id: u32, quantity: u32) -> i6
 }
 
 impl CaseLine {
+    /// Whether the units are worth more than at the last step of their case, because a dispute was won.
+    pub fn has_regained_value(&self, orders: &[Arc<Order>]) -> bool {
+        orders.iter().any(|order| !order.reversals().is_empty())
+            && value_of(orders, self.line_id, self.quantity) > self.value.minor
+    }
+
+    /// Sets the present value, and the share of it that an exchange for a lower price returns.
+    pub fn restore_lower_price(&mut self, orders: &[Arc<Order>], old_minor: i64, new_minor: i64) {
+        if let Some(exchange) = self.exchange.as_mut().filter(|new| new.difference.minor <= 0 && new_minor < old_minor)
+        {
+            self.value.minor = value_of(orders, self.line_id, self.quantity);
+            exchange.difference.minor = -round(self.value.minor, old_minor - new_minor, old_minor, Rounding::HalfEven);
+        }
+    }
+
     /// Returns the price of some of the units before any discount, or what was paid for them if that is more.
     pub fn worth(&self, orders: &[Arc<Order>], quantity: u32) -> Money {
         let price_minor = orders.last().map_or(0, |first| first.unit_worth_minor(first_line(orders, self.line_id)));

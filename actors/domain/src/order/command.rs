@@ -192,8 +192,8 @@ pub enum OrderCommand {
         refund: Uid,
         /// The part of it that has not returned.
         lost_minor: i64,
-        /// Id for the refund of its share of the units that were refunded since.
-        owed_id: Uid,
+        /// Ids for the refunds of the units that have lost their stock, and of the money that the order owes.
+        new_ids: [Uid; 2],
     },
     MarkReversal {
         mark: ReversalMark,

@@ -67,13 +67,24 @@ impl Order {
     }
 
     /// Returns the step that takes back a refund without units. An order that has ended continues
-    /// where it was, unless it has released stock.
+    /// where it was or, after an end between two parcels, as shipped once its other units are refunded.
     pub(super) fn undoing(&self, refund: Uid) -> Option<OrderEvent> {
         let refund = self.refunds().find(|known| known.id == refund && known.lines().is_empty())?;
         let (from, to) = (self.status(), self.steps.iter().rfind(|step| !step.status.is_cancelled())?.status);
         let parts = vec![Part::RefundUndone(Arc::new(refund.clone()))];
-        (from == to || (to.is_shipped() && self.is_sold()))
-            .then(|| OrderEvent::step(from, to, Cause::Request, String::new(), parts))
+        let to = if from == to || (to.is_shipped() && self.is_sold()) {
+            to
+        } else if to.holds_stock()
+            && self.was_shipped()
+            && self.unshipped_lines().is_empty()
+            // While such a case had the units, a partial win may have paid for them without the order.
+            && !self.has_unshipped_case_since(refund.id)
+        {
+            OrderStatus::Shipped
+        } else {
+            return None;
+        };
+        Some(OrderEvent::step(from, to, Cause::Request, String::new(), parts))
     }
 
     pub(crate) fn was_shipped_before(&self, refund: Uid) -> bool {

@@ -1,29 +1,33 @@
 //! The money that an order owes when that of a lost dispute returns.
 //!
 //! A chargeback is spread over the lines, so later refunds of units pay less by its share of them.
-//! The buyer loses that share with the dispute's money, and gets it from the shop instead.
+//! The buyer loses that share with the dispute's money, and gets it from the shop instead. The share of
+//! units that were exchanged since goes to their replacement.
 
-use std::iter::successors;
+use std::{iter::successors, sync::Arc};
 
 use super::{
     decide_reduction::advanced,
-    decide_refund::refund_of_shares,
-    decision::{NO_CHANGE, OrderDecision},
+    decide_refund::{record, refund_of_shares},
+    decision::{NO_CHANGE, OrderDecision, amend},
+    goods::{CaseHold, LineUnits, Withdrawn},
     parts::Part,
     payment::OrderRefund,
-    refund_shares::{LineShare, RefundShares},
+    refund_shares::{LineShare, RefundShares, Share},
     state::Order,
+    status::Cause,
 };
 use crate::{
     id::Uid,
     pricing::{round, share_of_units},
     shop::Rounding,
+    stock::SkuPolicies,
 };
 
 impl Order {
     /// Returns the order after [`undo`]; `None` if it cannot take the refund back.
     pub(crate) fn after_undoing(&self, refund: Uid, lost_minor: i64) -> Option<Self> {
-        let events = undo(self, refund, lost_minor, Uid(0)).ok().filter(|events| !events.is_empty())?;
+        let events = undo(self, refund, lost_minor, [Uid(0), Uid(1)]).ok().filter(|events| !events.is_empty())?;
         advanced(self, &events).ok()
     }
 
@@ -40,26 +44,47 @@ impl Order {
         refund.shares.lines.iter().map(part).sum()
     }
 
-    /// Returns the share of a chargeback's returned money that falls on what was refunded since.
-    /// `lost_minor` has not returned, and `undone` is the order without the chargeback.
-    fn owed_shares(&self, refund: Uid, lost_minor: i64, undone: &Self) -> Option<RefundShares> {
-        let at = self.position_of(refund)?;
-        let first_at = successors(Some(at), |at| self.replaced_position(*at)).last()?;
-        let (last, first) = (self.parts[at].1.as_refund()?, self.parts[first_at].1.as_refund()?);
-        let returned = |minor| {
-            let part = |of_minor| round(minor, of_minor, first.amount_minor().max(1), Rounding::HalfEven);
-            (part(last.amount_minor()) - part(lost_minor)).max(0)
+    /// Returns the position of the first closed hold of a case. A split follows the hold that it comes from,
+    /// and counts from that.
+    fn settled_at(&self, case: Uid) -> Option<usize> {
+        let hold_at = |at: usize| if let Part::Case(hold) = &self.parts[at].1 { Some(hold) } else { None };
+        let first = |case: Uid, end: usize| {
+            (0..end).find(|at| {
+                hold_at(*at).is_some_and(|hold| hold.case == case && !hold.is_open && !hold.lines.is_empty())
+            })
         };
-        let then = self.at_part(first_at);
-        let of_line = |line_id: u32| {
-            let (units, line) =
-                (then.units_left_of(line_id), first.shares.lines.iter().find(|line| line.line_id == line_id));
-            let refunded = units - self.units_left_of(line_id).saturating_sub(self.unpaid_returns(line_id, first_at));
-            returned(line.map_or(0, |line| share_of_units(line.share.amount_minor, refunded, units)))
+        let source = |at: &usize| {
+            hold_at(*at).filter(|hold| hold.is_split())?;
+            first(hold_at(at.checked_sub(1)?)?.case, *at)
         };
-        let is_fee_refunded = (first_at + 1..self.parts.len()).any(|at| self.refunds_fee(at));
-        let fee_minor = if is_fee_refunded { returned(first.shares.shipping.amount_minor) } else { 0 };
-        Some(undone.refundable().money_of(of_line, fee_minor)).filter(|shares| shares.amount_minor() > 0)
+        successors(first(case, self.parts.len()), source).last()
+    }
+
+    /// Returns the units of a line that are left of those over which the chargeback at `at` was spread.
+    fn charged_units(&self, line_id: u32, at: usize) -> u32 {
+        let is_earlier = |hold: &&CaseHold| !hold.is_open && self.settled_at(hold.case).is_some_and(|since| since < at);
+        let settled = self.holds().into_iter().filter(is_earlier).flat_map(|hold| &hold.lines);
+        let settled: u32 = settled.filter(|units| units.line_id == line_id).map(|units| units.quantity).sum();
+        self.units_left_of(line_id).saturating_sub(settled)
+    }
+
+    /// Whether a case has had unshipped units since a refund.
+    pub(super) fn has_unshipped_case_since(&self, refund: Uid) -> bool {
+        let mut later = self.parts.iter().skip(self.position_of(refund).unwrap_or(0));
+        later.any(|(_, part)| matches!(part, Part::Case(hold) if !hold.is_shipped))
+    }
+
+    /// Returns the refund without money that removes the units which the end of the order has released.
+    fn withdrawal(&self, id: Uid) -> Option<(OrderRefund, Option<Withdrawn>)> {
+        let lines = self.unshipped_lines();
+        if !self.status().is_cancelled() || lines.is_empty() || self.check_free(&lines, false, None).is_err() {
+            return None;
+        }
+        let of_line =
+            |&LineUnits { line_id, quantity }: &LineUnits| LineShare { line_id, quantity, share: Share::default() };
+        let shares = RefundShares { lines: lines.iter().map(of_line).collect(), ..RefundShares::default() };
+        let units = self.unshipped_stock_of(&lines, &SkuPolicies::new()).ok()?;
+        Some((OrderRefund { id, shares, payouts: Vec::new(), units: Vec::new() }, Some(Withdrawn { lines, units })))
     }
 
     /// Returns the shipped units of a line whose cases have ended after the part at `at`, while the order
@@ -81,9 +106,9 @@ impl Order {
     }
 
     /// Returns the position of the chargeback that the one at `at` has replaced after a partial win.
-    /// Every report ends with a mark, so only its own refunds directly follow an undoing.
+    /// Every report ends with a mark, so only its own holds and refunds directly follow an undoing.
     fn replaced_position(&self, at: usize) -> Option<usize> {
-        let (_, part) = self.parts[..at].iter().rfind(|(_, part)| part.as_refund().is_none())?;
+        let (_, part) = self.parts[..at].iter().rfind(|(_, part)| !matches!(part, Part::Refund(_) | Part::Case(_)))?;
         if let Part::RefundUndone(undone) = part { self.position_of(undone.id) } else { None }
     }
 
@@ -97,12 +122,86 @@ impl Order {
     }
 }
 
-/// Takes a chargeback back, and makes the refund `owed_id` if the order owes money because of that.
-pub(super) fn undo(order: &Order, refund: Uid, lost_minor: i64, owed_id: Uid) -> OrderDecision {
-    let Some(step) = order.undoing(refund) else { return NO_CHANGE };
-    let mut events = vec![step];
-    let undone = advanced(order, &events)?;
-    if let Some(shares) = order.owed_shares(refund, lost_minor, &undone) {
+/// The money of a chargeback that returns with one report.
+struct Win<'a> {
+    /// The order that still has the chargeback.
+    order: &'a Order,
+    /// The chargeback before any partial win, and its position.
+    first: &'a OrderRefund,
+    first_at: usize,
+    /// The money that had not returned before the report, and that has not after it.
+    lost_minor: [i64; 2],
+}
+
+impl<'a> Win<'a> {
+    fn of(order: &'a Order, refund: Uid, lost_minor: i64) -> Option<Self> {
+        let at = order.position_of(refund)?;
+        let first_at = successors(Some(at), |at| order.replaced_position(*at)).last()?;
+        let (last, first) = (order.parts[at].1.as_refund()?, order.parts[first_at].1.as_refund()?);
+        Some(Self { order, first, first_at, lost_minor: [last.amount_minor(), lost_minor] })
+    }
+
+    /// Returns how much of a share of the first chargeback returns.
+    fn part_minor(&self, share_minor: i64) -> i64 {
+        let whole_minor = self.first.amount_minor().max(1);
+        let [before, after] = self.lost_minor.map(|minor| round(share_minor, minor, whole_minor, Rounding::HalfEven));
+        (before - after).max(0)
+    }
+
+    fn charged_units(&self, line_id: u32) -> u32 {
+        self.order.at_part(self.first_at).charged_units(line_id, self.first_at)
+    }
+
+    fn units_minor(&self, line_id: u32, quantity: u32) -> i64 {
+        let line = self.first.shares.lines.iter().find(|line| line.line_id == line_id);
+        line.map_or(0, |line| {
+            self.part_minor(share_of_units(line.share.amount_minor, quantity, self.charged_units(line_id)))
+        })
+    }
+
+    /// Returns the hold of an exchange since the chargeback, with the money that returns for its units.
+    /// `undone` is the order without the chargeback.
+    fn raised(&self, hold: &CaseHold, undone: &Order) -> Option<CaseHold> {
+        self.order.settled_at(hold.case).filter(|at| !hold.is_open && *at > self.first_at)?;
+        let mut raised = hold.clone();
+        for units in raised.lines.iter_mut().filter(|units| units.quantity > 0 && units.carried_minor > 0) {
+            let minor = self.units_minor(units.line_id, units.quantity);
+            let of_line = |line_id: u32| if line_id == units.line_id { minor } else { 0 };
+            let free_minor = undone.refundable().money_of(of_line, 0).amount_minor();
+            units.carried_minor += free_minor;
+        }
+        (raised != *hold).then_some(raised)
+    }
+
+    /// Returns the share that falls on what was refunded since the chargeback.
+    fn owed_shares(&self, undone: &Order) -> Option<RefundShares> {
+        let (order, at) = (self.order, self.first_at);
+        let of_line = |line_id: u32| {
+            let kept = order.charged_units(line_id, at).saturating_sub(order.unpaid_returns(line_id, at));
+            self.units_minor(line_id, self.charged_units(line_id).saturating_sub(kept))
+        };
+        let is_fee_refunded = (at + 1..order.parts.len()).any(|at| order.refunds_fee(at));
+        let fee_minor = if is_fee_refunded { self.part_minor(self.first.shares.shipping.amount_minor) } else { 0 };
+        Some(undone.refundable().money_of(of_line, fee_minor)).filter(|shares| shares.amount_minor() > 0)
+    }
+}
+
+/// Takes a chargeback back. The refund `withdrawal_id` removes the units that can no longer be shipped,
+/// and `owed_id` pays what the order owes because of the win.
+pub(super) fn undo(order: &Order, refund: Uid, lost_minor: i64, [withdrawal_id, owed_id]: [Uid; 2]) -> OrderDecision {
+    let withdrawal = order.withdrawal(withdrawal_id);
+    let mut events = withdrawal.map_or(NO_CHANGE, |planned| record(order, planned, Cause::Request, ""))?;
+    let lost = advanced(order, &events)?;
+    let (Some(step), Some(win)) = (lost.undoing(refund), Win::of(&lost, refund, lost_minor)) else { return NO_CHANGE };
+    events.push(step);
+    let mut undone = advanced(order, &events)?;
+    for hold in lost.holds() {
+        if let Some(raised) = win.raised(hold, &undone) {
+            events.extend(amend(&undone, "", vec![Part::Case(Arc::new(raised))]));
+            undone = advanced(order, &events)?;
+        }
+    }
+    if let Some(shares) = win.owed_shares(&undone) {
         events.extend(refund_of_shares(&undone, owed_id, shares, "")?);
     }
     Ok(events)

@@ -324,7 +324,7 @@ impl PaymentBooks<'_> {
         let owed_minor: i64 = booking.bounced.iter().map(|(_, payout)| payout.sent().minor).sum();
         booking.post(LedgerAccount::Chargebacks, owed_minor - amount_minor, self.payment);
         let mut due_minor = before.excess_minor;
-        // The order has ended between two parcels, so the buyer never gets the other units.
+        // The order stays ended between two parcels, so the buyer never gets the other units.
         if let Some(refund) = self.unowed_refund(before)
             && self.undo_refund(booking, refund, 0).is_none()
         {
@@ -346,7 +346,7 @@ impl PaymentBooks<'_> {
                 booking.to_order_minor = order.reversible_minor(self.id, lost_minor);
                 due_minor -= taken_minor - booking.to_order_minor;
             } else {
-                // The order has ended between two parcels. What earlier parts have owed is a negative excess.
+                // The order stays ended between two parcels. What earlier parts have owed is a negative excess.
                 let paid_minor: i64 = self.paid_by(lost).iter().map(|(_, payout)| payout.sent().minor).sum();
                 let held_minor = lost.amount.map_or(0, |all| all.minor) - booking.reversal.won_minor - paid_minor;
                 due_minor = (lost.excess_minor + (self.unkept_minor(refund) - held_minor).max(0)).clamp(0, won_minor);

@@ -148,9 +148,63 @@ async fn a_won_dispute_pays_for_the_units_that_its_loss_has_cancelled() {
     for status in ["LOST", "WON"] {
         bench.write(dispute(&reversals, status)).await.expect(200);
     }
-    let refunds = bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), is_paid).await;
-    check_fields(&refunds["data"][0], json!({"cause": "SURPLUS", "amount": money(1_000)}));
-    assert_eq!(bench.books().await["provider_clearing:mock"], 1_000);
+    assert_eq!(bought.held_minor().await, 1_000);
+    assert_eq!(bought.status().await, "SHIPPED");
+    assert_eq!(bench.stock(&bought.sku).await, (9, 0, 9));
+    bought.refund(json!({"all": true, "restock": true})).await.expect(201);
+    assert_eq!(bought.held_minor().await, 0);
+    assert_eq!(bench.stock(&bought.sku).await, (10, 0, 10));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_return_that_waits_while_a_dispute_between_two_parcels_is_lost_and_won_is_paid() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = unshipped_online(&bench).await;
+    bought.ship_one().await;
+    let case = bought.open("RETURN_REFUND", json!({})).await;
+    case.walk("approve receive inspect").await;
+    for status in ["LOST", "WON"] {
+        bench.write(dispute(&reversals, status)).await.expect(200);
+    }
+    assert_eq!(case.walk("refund").await["amount"], money(1_000));
+    assert_eq!(bought.held_minor().await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_exchange_for_a_cheaper_sku_pays_its_difference_after_a_lost_dispute_is_won() {
+    for lost_minor in [2_000, 1_997] {
+        let bench = Bench::start().await;
+        let ((bought, reversals), cheaper) = (paid_online(&bench).await, bench.sku("CHEAPER", 100, 2).await);
+        let lines = json!([{"line_id": 1, "quantity": 2, "exchange_sku_id": cheaper}]);
+        let case = bought.open("EXCHANGE", json!({"lines": lines})).await;
+        case.walk("approve").await;
+        bench.write(dispute_of(&reversals, "LOST", lost_minor)).await.expect(200);
+        case.walk("receive inspect").await;
+        bench.write(dispute_of(&reversals, "WON", lost_minor)).await.expect(200);
+        assert_eq!(case.read().await["amount"], money(1_800));
+        let replacement = bought.replacement(&case.walk("ship-replacement").await);
+        assert_eq!(bought.held_minor().await, 200);
+        assert_eq!(replacement.return_one().await, money(100));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_restores_the_value_of_a_replacement_that_was_shipped_since_its_loss() {
+    for (exchanged, wins) in [(2, &[800][..]), (1, &[800][..]), (2, &[200, 600, 800][..])] {
+        let bench = Bench::start().await;
+        let (bought, reversals) = paid_online(&bench).await;
+        bench.write(dispute_of(&reversals, "LOST", 800)).await.expect(200);
+        let case = bought.open("EXCHANGE", json!({"lines": units(exchanged)})).await;
+        let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
+        for &won_minor in wins {
+            bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
+        }
+        assert_eq!(bought.held_minor().await, 2_000);
+        for order in [&replacement, if exchanged == 2 { &replacement } else { &bought }] {
+            assert_eq!(order.return_one().await, money(1_000));
+        }
+        assert_eq!(bought.held_minor().await, 0);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -219,12 +273,12 @@ async fn a_buyer_who_returns_one_line_before_a_dispute_is_won_and_one_after_gets
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_part_of_a_dispute_that_is_won_between_two_parcels_leaves_the_price_of_the_shipped_units() {
+async fn each_part_of_a_dispute_that_is_won_between_two_parcels_pays_its_share_of_the_unshipped_units() {
     let bench = Bench::start().await;
     let (bought, reversals) = unshipped_online(&bench).await;
     bought.ship_one().await;
     bench.write(dispute(&reversals, "LOST")).await.expect(200);
-    for (won_minor, kept_minor) in [(400, 400), (1_600, 1_000), (1_800, 1_000), (2_000, 1_000)] {
+    for (won_minor, kept_minor) in [(400, 200), (1_600, 800), (1_800, 900), (2_000, 1_000)] {
         bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
         bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), are_settled).await;
         assert_eq!(bench.books().await["provider_clearing:mock"], kept_minor, "{won_minor}");
@@ -260,6 +314,12 @@ impl Bought<'_> {
         let pay_no = text(&self.bench.write(payment).await.expect(201)["pay_no"]);
         self.bench.until(&self.path(), |order| order["status"] == "PAID").await;
         format!("/api/v2/payments/{pay_no}/reversals")
+    }
+
+    /// Returns the money that the provider has for the shop once the order's refunds are paid.
+    async fn held_minor(&self) -> i64 {
+        self.bench.until(&format!("/api/v2/refunds?order_no={}", self.order_no), are_settled).await;
+        self.bench.books().await["provider_clearing:mock"].as_i64().unwrap_or(0)
     }
 
     async fn ship_one(&self) {
