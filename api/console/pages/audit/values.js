@@ -92,7 +92,9 @@ export function differences({ aggregate, before, after }) {
   // The schedule of calls to a provider is nobody's decision, and a history repeats the audit trail,
   // except for its notes. A log index tells people nothing.
   const rows = compare(before, after, [])
-    .filter(({ path }) => !path.includes('calls') && path[0] !== 'as_of_index' && (path[0] !== 'history' || path.at(-1) === 'note'))
+    .filter(
+      ({ path }) => !path.includes('calls') && path[0] !== 'as_of_index' && (path[0] !== 'history' || path.at(-1) === 'note'),
+    )
     .map(({ path, ...row }) => {
       const at =
         path.length === 1 ||
