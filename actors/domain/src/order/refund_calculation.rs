@@ -132,6 +132,13 @@ impl<'a> Refundable<'a> {
         RefundShares { lines, shipping: part(free.shipping, shipping_minor), withheld_minor: 0 }
     }
 
+    /// Returns how much of `gross_minor` is withheld for the gifts and free units among the `kept` units.
+    /// It is negative if more was withheld before.
+    pub(super) fn withheld_minor(&self, gross_minor: i64, kept: impl Fn(u32) -> u32 + Copy) -> i64 {
+        let withheld_before = -self.rest.withheld_minor;
+        (self.order.owed_for_benefits(kept) - withheld_before).min(gross_minor)
+    }
+
     fn left_free(&self) -> Money {
         Money::new(self.without_settled(false).gross_minor(), self.order.total.currency)
     }
@@ -199,9 +206,8 @@ impl<'a> Refundable<'a> {
         let mut shares = RefundShares { lines, shipping, withheld_minor: 0 };
         let mut kept = self.rest.clone();
         deduct(&mut kept, &shares);
-        let owed = self.order.owed_for_benefits(|line_id| kept.lines[position(line_id)].quantity);
-        let withheld_before = -self.rest.withheld_minor;
-        shares.withheld_minor = (owed - withheld_before).min(shares.gross_minor());
+        shares.withheld_minor =
+            self.withheld_minor(shares.gross_minor(), |line_id| kept.lines[position(line_id)].quantity);
         shares
     }
 

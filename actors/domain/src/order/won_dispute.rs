@@ -173,7 +173,8 @@ impl<'a> Win<'a> {
         (raised != *hold).then_some(raised)
     }
 
-    /// Returns the share that falls on what was refunded since the chargeback.
+    /// Returns the share that falls on what was refunded since the chargeback, less the gifts that those
+    /// refunds were too small to withhold.
     fn owed_shares(&self, undone: &Order) -> Option<RefundShares> {
         let (order, at) = (self.order, self.first_at);
         let of_line = |line_id: u32| {
@@ -182,7 +183,11 @@ impl<'a> Win<'a> {
         };
         let is_fee_refunded = (at + 1..order.parts.len()).any(|at| order.refunds_fee(at));
         let fee_minor = if is_fee_refunded { self.part_minor(self.first.shares.shipping.amount_minor) } else { 0 };
-        Some(undone.refundable().money_of(of_line, fee_minor)).filter(|shares| shares.amount_minor() > 0)
+        let refundable = undone.refundable();
+        let shares = refundable.money_of(of_line, fee_minor);
+        let kept = |line_id: u32| undone.units_left_of(line_id).saturating_sub(order.unpaid_returns(line_id, at));
+        let withheld_minor = refundable.withheld_minor(shares.gross_minor(), kept).max(0);
+        (shares.gross_minor() > 0).then_some(RefundShares { withheld_minor, ..shares })
     }
 }
 

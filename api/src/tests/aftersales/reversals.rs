@@ -254,6 +254,20 @@ async fn a_won_dispute_pays_for_a_return_that_has_ended_without_money() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_withholds_a_kept_gift_that_the_refund_was_too_small_for() {
+    let bench = Bench::start().await;
+    let gifts = items(&[(&bench.sku("CUP", 300, 5).await, 1)]);
+    let promotion = json!({"code": "CUP", "type": "GIFT", "min_minor": 2_000, "gifts": gifts});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    let (bought, reversals) = paid_online(&bench).await;
+    bench.write(dispute_of(&reversals, "LOST", 1_800)).await.expect(200);
+    assert_eq!(bought.return_one().await, money(0));
+    bench.write(dispute_of(&reversals, "WON", 1_800)).await.expect(200);
+    bench.until(&format!("/api/v2/refunds?order_no={}", bought.order_no), are_settled).await;
+    assert_eq!(bench.books().await, json!({"provider_clearing:mock": 1_300, "sales_revenue": -1_300}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_buyer_who_returns_one_line_before_a_dispute_is_won_and_one_after_gets_all_the_money() {
     let bench = Bench::start().await;
     bench.offer_all_methods().await;
