@@ -1,7 +1,7 @@
 // A form that tracks changes. JSON pointers assign the API's errors to fields.
 
 import { t } from '../lib/i18n.js';
-import { html, useEffect, useLayoutEffect, useState } from '../lib/ui.js';
+import { html, useLayoutEffect, useState } from '../lib/ui.js';
 import { useKeys } from '../lib/keys.js';
 import { beforeLeaving } from '../lib/router.js';
 import { Icon } from './basic.js';
@@ -64,7 +64,7 @@ export function useDraft(defaults, problem) {
 
 /** Asks before the page is left with unsaved input. @param {boolean} unsaved */
 export function useGuard(unsaved) {
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!unsaved) return;
     /** @param {BeforeUnloadEvent} event */
     const warn = event => event.preventDefault();

@@ -94,7 +94,12 @@ test('only a product is called active, which other languages translate as on sal
 });
 
 test('a row has words for a person and a status, and no empty counters', async () => {
-  const { id } = await api('POST', '/promotions', { code: `PAUSE-${run}`, type: 'PERCENT', off_bps: 100, needs_coupon: true });
+  const { id } = await api('POST', '/promotions', {
+    code: `PAUSE-${run}`.toUpperCase(),
+    type: 'PERCENT',
+    off_bps: 100,
+    needs_coupon: true,
+  });
   await api('PATCH', `/promotions/${id}`, { status: 'PAUSED' }, { 'if-match': '*' });
   const check = await api('POST', '/stock/checks', {});
   const { staff } = await api('GET', '/me');
