@@ -7,11 +7,18 @@
 //!
 //! Invariant: what is in memory was read after the last change of the product was applied.
 
-use std::{borrow::Borrow, collections::HashMap, sync::Arc};
+use std::{
+    borrow::Borrow,
+    collections::HashMap,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 
 use agora_domain::{
     Change, SkuId, Uid,
-    catalogue::{Category, Product},
+    catalogue::{Category, Handling, Product},
     document::DocumentBody,
     id::PrefixedId,
     media::PictureHash,
@@ -33,7 +40,10 @@ pub(crate) struct SkuItem {
 }
 
 #[derive(Default)]
-pub(crate) struct SkuItems(RwLock<KnownItems>);
+pub(crate) struct SkuItems {
+    known: RwLock<KnownItems>,
+    has_met_handling: AtomicBool,
+}
 
 #[derive(Default)]
 struct KnownItems {
@@ -47,9 +57,14 @@ struct KnownItems {
 }
 
 impl SkuItems {
+    /// Whether any item that was ever loaded has another handling than the default.
+    pub(crate) fn has_met_handling(&self) -> bool {
+        self.has_met_handling.load(Ordering::Acquire)
+    }
+
     /// Returns the picture of each line, or `None` if no line has one.
     pub(crate) fn pictures(&self, reign: u64, lines: &[Line], rows: &dyn Rows) -> Result<Option<LinePictures>> {
-        if let Some(known) = self.0.read().pictures(reign, lines) {
+        if let Some(known) = self.known.read().pictures(reign, lines) {
             return Ok(known);
         }
         let mut pictures = Vec::with_capacity(lines.len());
@@ -67,7 +82,7 @@ impl SkuItems {
         open: impl FnOnce() -> Result<V>,
     ) -> Result<SkuItem> {
         let changes = {
-            let mut known = self.0.write();
+            let mut known = self.known.write();
             if reign > known.reign {
                 *known = KnownItems { reign, ..KnownItems::default() };
             }
@@ -80,8 +95,11 @@ impl SkuItems {
         let product = view.borrow().product_of(sku)?.map(PrefixedId::uid);
         let found =
             product.map_or_else(|| Ok(vec![(sku, SkuItem::default())]), |product| load(view.borrow(), product))?;
+        if found.iter().any(|(_, item)| item.facts.handling != Handling::default()) {
+            self.has_met_handling.store(true, Ordering::Release);
+        }
         let item = found.iter().find(|(id, _)| *id == sku).map(|(_, item)| item.clone());
-        let mut known = self.0.write();
+        let mut known = self.known.write();
         if (known.reign, known.changes) == (reign, changes) {
             known.remember(product, found);
         }
@@ -92,8 +110,8 @@ impl SkuItems {
     pub(crate) fn applied(&self, changes: &[Change]) {
         for change in changes {
             match change {
-                Change::Document(id, event) if event.kind() == Product::KIND.number => self.0.write().forget(*id),
-                Change::Document(_, event) if event.kind() == Category::KIND.number => self.0.write().forget_all(),
+                Change::Document(id, event) if event.kind() == Product::KIND.number => self.known.write().forget(*id),
+                Change::Document(_, event) if event.kind() == Category::KIND.number => self.known.write().forget_all(),
                 _ => {}
             }
         }
@@ -148,12 +166,13 @@ fn load(view: &ReadView, product: Uid) -> Result<Vec<(SkuId, SkuItem)>> {
     let categories = view.with_ancestors(&product.category_ids)?;
     let items = product.variants.iter().map(|variant| {
         let picture = product.picture_of(variant).and_then(PictureHash::parse);
-        let weight_g = variant.weight_g.unwrap_or(0);
+        let weight_g = variant.weight_g.filter(|_| variant.needs_shipping()).unwrap_or(0);
         let facts = ArticleFacts {
             categories: categories.clone(),
             weight_g,
             tax_class: product.tax_class.clone(),
             components: Vec::new(),
+            handling: variant.handling(),
         };
         (variant.sku_id, SkuItem { picture, facts: Arc::new(facts) })
     });

@@ -11,6 +11,7 @@ use std::{
 use agora_apply::{ApplyFailure, Machine};
 use agora_domain::{
     Change, DocumentEvent, Sku, SkuId,
+    catalogue::Product,
     document::{DocumentBody, state::parse_body},
     stock::{AlertSettings, SafetyPolicy, StockCheck},
 };
@@ -99,6 +100,14 @@ impl StockSignals {
         if !self.alerts_are_on() {
             return Ok(());
         }
+        // A product decides whether the stock of its SKUs is counted.
+        let products = changes.iter().filter_map(|change| {
+            let Change::Document(id, event) = change else { return None };
+            let DocumentEvent::Written { kind, body, .. } = event.as_ref() else { return None };
+            (*kind == Product::KIND.number).then(|| parse_body::<Product>(*id, body).ok())?
+        });
+        skus.extend(products.flat_map(|product| product.variants).map(|variant| variant.sku_id));
+        let has_thresholds = has_thresholds || !skus.is_empty();
         skus.extend(changes.iter().filter_map(|change| if let Change::Sku(id, _) = change { Some(*id) } else { None }));
         skus.sort_unstable();
         skus.dedup();

@@ -243,6 +243,7 @@ fn without_presentation(mut product: Product) -> Product {
     product.tags.clear();
     product.attributes.clear();
     product.media.clear();
+    product.hidden = false;
     for variant in &mut product.variants {
         variant.picture = None;
     }

@@ -79,9 +79,12 @@ pub(super) fn present_limits(view: &ReadView, rules: &ShopRules, order: &Order) 
         let Some(policy) = rules.policies.get(&sku) else { continue };
         limits.extend([
             (QuotaKey::Purchased(sku, buyer), policy.purchase_cap_per_user),
-            (QuotaKey::Backordered(sku), policy.backorder_cap.or(Some(0))),
             (QuotaKey::Presold(sku), policy.presale_quota.or(Some(0))),
         ]);
+    }
+    for &(sku, _) in &holdings.backordered {
+        let cap = rules.policies.get(&sku).and_then(|policy| policy.backorder_cap);
+        limits.push((QuotaKey::Backordered(sku), Some(view.handling_of(sku)?.backorders_max(cap))));
     }
     for &id in &holdings.coupons {
         let batch = view.content::<Coupon>(id)?.map(|coupon| coupon.batch_id.uid());

@@ -14,6 +14,7 @@ mod coupon_claims;
 mod coupons;
 mod document_grants;
 mod documents;
+mod handling;
 mod holdings;
 mod listing;
 mod old_slugs;

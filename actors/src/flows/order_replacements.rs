@@ -37,7 +37,7 @@ pub(super) async fn place(
     let contents = contents_of(original, wanted, &rules.policies);
     let units = units_of(&contents, lines.iter().map(|line| (line.sku, line.quantity)));
     let reserved = units.into_iter().map(|(sku, units)| Ok((sku, u32::try_from(units).map_err(|_| too_large())?)));
-    let reserved = reserved.collect::<FlowResult<Vec<_>>>()?;
+    let reserved = checkout.counted(reserved.collect::<FlowResult<Vec<_>>>()?)?;
     let demand = Demand { address: original.address(), ..Demand::new(StockHolder::Order(id), &reserved) };
     let parts = [
         Part::allocation(allocate(checkout, &rules, &demand, decided).await?),
@@ -61,6 +61,10 @@ fn contents_of(original: &Order, wanted: &[ReplacementLine], present: &SkuPolici
         let Ok(bought) = original.stock_of(&[LineUnits { line_id: line.line_id, quantity: 1 }], present) else {
             continue;
         };
+        // Only uncounted goods were bought.
+        if bought.is_empty() {
+            continue;
+        }
         let components = bought.into_iter().filter(|(sku, _)| *sku != line.sku);
         let bundle = components.map(|(sku_id, quantity)| BundleComponent { sku_id, quantity }).collect();
         contents.insert(line.sku, Arc::new(SkuPolicy { bundle, ..SkuPolicy::default() }));

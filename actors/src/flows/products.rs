@@ -151,13 +151,14 @@ async fn change_skus(
     }
     let stored = load_skus(checkout, &skus, left.keys())?;
     let (mut paused, mut commands) = (Vec::new(), Vec::new());
-    for (at, SkuOfVariant { id, name, requested }) in (0..).zip(skus) {
+    for (at, SkuOfVariant { id, name, requested, sellable: wanted }) in (0..).zip(skus) {
         let price = match requested {
             RequestedSku::Existing { price, .. } => price,
             RequestedSku::New { code, price, on_hand_units } => {
-                let terms = SkuTerms { code, name, price, sellable: is_active };
+                let is_wanted = wanted.unwrap_or(true);
+                let terms = SkuTerms { code, name, price, sellable: is_active && is_wanted };
                 create_sku(checkout, product, id, terms, on_hand_units, decided).await?;
-                paused.extend((!is_active).then_some(at));
+                paused.extend((!is_active && is_wanted).then_some(at));
                 continue;
             }
         };
@@ -172,11 +173,11 @@ async fn change_skus(
             is_relisted = set_listed(checkout, id, true, decided).await?;
         }
         let sellable = if is_active {
-            was_paused.contains(&id).then_some(true)
+            wanted.or(was_paused.contains(&id).then_some(true))
         } else {
             (was_active || name_before.is_none()).then_some(false)
         };
-        if !is_active && (was_paused.contains(&id) || (sellable == Some(false) && sku.terms.sellable)) {
+        if !is_active && wanted.unwrap_or(was_paused.contains(&id) || (sellable == Some(false) && sku.terms.sellable)) {
             paused.push(at);
         }
         // A name that was changed by hand is kept.

@@ -42,18 +42,32 @@ use crate::{
 
 pub(super) async fn place_order(checkout: &Checkout<'_>, order: &PlaceOrder, round: Round) -> FlowResult<Decided> {
     let rules = checkout.lock_rules().await?;
-    let mut decided = if needs_rules(checkout, &rules, order) {
-        Box::pin(place_one(checkout, &rules, &order.clone().into(), None)).await?
-    } else {
-        orders::place_one(checkout, order, round).await?
-    };
+    let items = &checkout.hosts.items;
+    // Shops with only ordinary goods look nothing up. A plain order loads its items for their
+    // pictures, so the first one with other goods notices them afterwards, and is dropped.
+    let is_ordinary = !(items.has_met_handling() && checkout.has_own_handling(&order.items));
+    if is_ordinary && !needs_rules(checkout, &rules, order) {
+        let plain = orders::place_one(checkout, order, round).await;
+        let may_be_wrong =
+            items.has_met_handling() || matches!(plain, Err(Halt::Refuse(Rejection::Shortage { .. }, _)));
+        if !(may_be_wrong && checkout.has_own_handling(&order.items)) {
+            let mut decided = plain?;
+            decided.grants.rules = Some(rules.into());
+            return Ok(decided);
+        }
+    }
+    let mut decided = Box::pin(place_one(checkout, &rules, &order.clone().into(), None)).await?;
     decided.grants.rules = Some(rules.into());
     Ok(decided)
 }
 
 pub(super) async fn place_orders(checkout: &Checkout<'_>, batch: &[PlaceOrder], round: Round) -> FlowResult<Decided> {
     let rules = checkout.lock_rules().await?;
-    let mut decided = if batch.iter().any(|order| needs_rules(checkout, &rules, order)) {
+    let is_priced = |order: &PlaceOrder| {
+        needs_rules(checkout, &rules, order)
+            || (checkout.journal.feature_level() >= AUDIT_LEVEL && checkout.has_own_handling(&order.items))
+    };
+    let mut decided = if batch.iter().any(is_priced) {
         let purchases: Vec<Purchase> = batch.iter().cloned().map(Purchase::from).collect();
         Box::pin(place_many(checkout, &rules, &purchases)).await?
     } else {

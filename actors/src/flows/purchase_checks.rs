@@ -41,7 +41,10 @@ pub(super) fn checked_quote(
         return Err(Halt::Undecided(Undecided::QueueRequired { flash_sale_id: sale.to_string() }));
     }
     if for_visitor {
-        let checked = rules.for_visitors().check_request(purchase.shipping_method.is_some(), quote.address.as_ref());
+        let checked = rules
+            .for_visitors()
+            .shipping(quote.shipped)
+            .check_request(purchase.shipping_method.is_some(), quote.address.as_ref());
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))?;
     }
     check(rules, purchase, &quote).map_err(|rejection| Halt::Refuse(rejection, view.index()))?;

@@ -124,6 +124,7 @@ async fn create(checkout: &Checkout<'_>, request: &NewReservation) -> FlowResult
     let holder = StockHolder::Reservation(id);
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     let needed = needed_units(&rules, request).map_err(|rejection| Halt::Refuse(rejection, 0))?;
+    let needed = checkout.counted(needed)?;
     let previous =
         if request.supersede_own { supersede(checkout, id, &request.owner, &mut decided).await? } else { None };
     check_sellable(checkout, request, &mut decided).await?;

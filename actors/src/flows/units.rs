@@ -86,8 +86,10 @@ pub(super) async fn allocate(
     decided: &mut Decided,
 ) -> FlowResult<Vec<LocatedUnits>> {
     let mut awaited = BTreeMap::new();
-    for &(sku, _) in demand.units.iter().filter(|(sku, _)| !demand.is_awaited && rules.policies.contains_key(sku)) {
-        awaited.insert(sku, ReadView::of(checkout.rows.as_ref())?.quota_used(QuotaKey::Awaited(sku))?);
+    for &(sku, _) in demand.units.iter().filter(|_| !demand.is_awaited) {
+        if rules.policies.contains_key(&sku) || checkout.handling_of(sku)?.can_backorder.is_some() {
+            awaited.insert(sku, ReadView::of(checkout.rows.as_ref())?.quota_used(QuotaKey::Awaited(sku))?);
+        }
     }
     let locations = use_locations(checkout, demand.only.and_then(LocationId::document)).await?;
     let first = decided.changes.len();

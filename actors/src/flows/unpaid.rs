@@ -220,7 +220,9 @@ pub(super) fn would_exceed_share(checkout: &Checkout<'_>, order: &Order) -> Flow
     let view = ReadView::of(checkout.rows.as_ref())?;
     for (sku, units) in order.holdings().units() {
         let quota = QuotaKey::UnpaidUnits(sku);
-        if !counted.contains_key(&quota) && view.quota_used(quota)? + units > view.unpaid_units_max(&rules, sku)? {
+        if !counted.contains_key(&quota)
+            && view.quota_used(quota)? + units > view.unpaid_units_max(&rules, sku, checkout.handling_of(sku)?)?
+        {
             return Ok(true);
         }
     }
@@ -257,7 +259,10 @@ fn unit_limits(checkout: &Checkout<'_>, rules: &ShopRules, quotas: &UnpaidQuotas
     let mut limits = BTreeMap::new();
     for quota in quotas.keys().filter(|_| rules.checkout.unpaid_share_max_bps.is_some()) {
         if let QuotaKey::UnpaidUnits(sku) = *quota {
-            limits.insert(*quota, ReadView::of(checkout.rows.as_ref())?.unpaid_units_max(rules, sku)?);
+            limits.insert(
+                *quota,
+                ReadView::of(checkout.rows.as_ref())?.unpaid_units_max(rules, sku, checkout.handling_of(sku)?)?,
+            );
         }
     }
     Ok(limits)
@@ -270,7 +275,7 @@ fn network_limits(checkout: &Checkout<'_>, rules: &ShopRules, quotas: &UnpaidQuo
     for (&quota, &units) in quotas {
         let QuotaKey::NetworkUnits(_, sku) = quota else { continue };
         let view = ReadView::of(checkout.rows.as_ref())?;
-        let share = view.unpaid_units_max(rules, sku)?;
+        let share = view.unpaid_units_max(rules, sku, checkout.handling_of(sku)?)?;
         if view.quota_used(quota)? > share {
             return Err(Halt::Undecided(Undecided::TooManyUnpaid(network_holds_too_much(sku))));
         }

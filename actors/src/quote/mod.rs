@@ -18,11 +18,11 @@ use agora_domain::{
     document::CodedRefusal,
     media::PictureHash,
     order::Line,
-    pricing::{Basket, Priced, PricingRules, RuleSet, price},
+    pricing::{Basket, Bill, Priced, PricingRules, RuleSet, price},
     purchase::{Purchase, summed_items},
     quota::{QuotaKey, QuotaUse},
     rejection::Shortage,
-    shop::PaymentCase,
+    shop::{PaymentCase, ShippedGoods},
     stock::units_of,
 };
 
@@ -52,6 +52,7 @@ pub struct Quote {
     pub shortages: Vec<Shortage>,
     /// Purchase limits, presale quotas and rules for visitors that would reject an order.
     pub exceeded: Vec<CodedRefusal>,
+    pub shipped: ShippedGoods,
     pub(crate) address: Option<Address>,
     /// The terms on which the lines were priced.
     pub(crate) terms: BTreeMap<SkuId, Arc<SkuTerms>>,
@@ -139,9 +140,9 @@ pub(crate) fn quote(
     };
     let has_limit = !priced.coupons.is_empty() || priced.quota_uses.iter().chain(&needs.quotas).any(is_own_limit);
     let shared_turn = purchase.account.filter(|_| has_limit).map_or(Ok(None), |buyer| supply.shared_turn(buyer))?;
-    let for_visitor = options.for_visitor;
+    let (for_visitor, shipped) = (options.for_visitor, shipped_goods(supply, &priced.bill)?);
     if for_visitor {
-        let visitors = supply.rules.for_visitors();
+        let visitors = supply.rules.for_visitors().shipping(shipped);
         let excess = visitors.excess_lines(&priced.bill);
         if !excess.is_empty() {
             // A shortage would disclose the exact stock to anybody who asks for a huge quantity.
@@ -170,6 +171,7 @@ pub(crate) fn quote(
         pictures,
         shortages,
         exceeded,
+        shipped,
         address,
         terms,
         needs,
@@ -177,6 +179,16 @@ pub(crate) fn quote(
         for_visitor,
         exceeds_unpaid_share,
     })
+}
+
+fn shipped_goods(supply: &Supply<'_>, bill: &Bill) -> agora_storage::Result<ShippedGoods> {
+    let mut shipped = ShippedGoods::Nothing;
+    for line in &bill.lines {
+        if !supply.handling(line.sku)?.needs_no_shipping {
+            shipped = shipped.max(if line.gift { ShippedGoods::OnlyGifts } else { ShippedGoods::Purchased });
+        }
+    }
+    Ok(shipped)
 }
 
 fn common_currency(mut prices: impl Iterator<Item = Money>) -> Result<Option<Currency>, Rejection> {

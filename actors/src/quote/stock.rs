@@ -3,12 +3,13 @@
 //! The demand of all lines is added up per SKU before it is checked, because a SKU can be in an
 //! order by itself, in several bundles and as a gift.
 
-use std::{cell::Cell, collections::BTreeMap};
+use std::{cell::Cell, collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     AccountId, Rejection, SkuId, Uid,
+    catalogue::ProductVariant,
     document::{CodedRefusal, RefusalCode},
-    pricing::{Article, Availability, Bill},
+    pricing::{Article, ArticleFacts, Availability, Bill},
     quota::{QuotaKey, QuotaUse},
     rejection::Shortage,
     shop::{AbandonedHolds, HeldSupply},
@@ -18,8 +19,12 @@ use agora_domain::{
 use agora_storage::{Error, Result};
 use serde_json::json;
 
-use super::supply::{QuoteError, Supply};
-use crate::{read::ReadView, rules::ShopRules};
+use super::supply::{OwnChanges, QuoteError, Supply};
+use crate::{
+    items::{SkuItem, SkuItems},
+    read::ReadView,
+    rules::ShopRules,
+};
 
 type UnitsBySku = BTreeMap<SkuId, u64>;
 
@@ -54,13 +59,16 @@ pub(super) fn check(
         if amount > u64::from(QUANTITY_UNITS_MAX) {
             return Err(Rejection::too_many_units(sku).into());
         }
-        match policies.get(&sku).and_then(|policy| policy.presale_quota).filter(|_| bill.presale.is_some()) {
+        let is_presold = bill.presale.is_some() && !supply.handling(sku)?.is_uncounted;
+        match policies.get(&sku).and_then(|policy| policy.presale_quota).filter(|_| is_presold) {
             Some(limit) => check.use_quota(supply, sku, QuotaUse { quota: QuotaKey::Presold(sku), amount, limit })?,
             None => *from_stock.entry(sku).or_default() += amount,
         }
     }
     for (sku, requested) in from_stock {
-        check.reserve(supply, sku, requested)?;
+        if !supply.handling(sku)?.is_uncounted {
+            check.reserve(supply, sku, requested)?;
+        }
     }
     // A limit counts the bundles as well as their components.
     let bundles =
@@ -111,9 +119,11 @@ impl StockCheck {
 
 /// Returns the limit of a SKU's backorders, and the units that are left of it.
 fn backorders(supply: &Supply<'_>, sku: SkuId) -> Result<(u64, u64)> {
-    let Some(limit) = supply.rules.policies.get(&sku).and_then(|policy| policy.backorder_cap) else {
+    let cap = supply.rules.policies.get(&sku).and_then(|policy| policy.backorder_cap);
+    let limit = supply.handling(sku)?.backorders_max(cap);
+    if limit == 0 {
         return Ok((0, 0));
-    };
+    }
     Ok((limit, limit.saturating_sub(supply.used(QuotaKey::Backordered(sku))?)))
 }
 
@@ -123,6 +133,10 @@ fn complete_units(rules: &ShopRules, sku: SkuId, units: impl Fn(SkuId) -> Result
     components.try_fold(u64::MAX, |least, (component, each)| Ok(least.min(units(component)? / each.max(1))))
 }
 
+fn orderable(supply: &Supply<'_>, sku: SkuId) -> Result<u64> {
+    complete_units(supply.rules, sku, |sku| Ok(supply.free_units(sku)?.saturating_add(backorders(supply, sku)?.1)))
+}
+
 impl ReadView {
     /// Returns the units of a SKU or bundle that can be ordered, including backorders and the
     /// buyer's own reservation.
@@ -130,10 +144,19 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn orderable_units(&self, rules: &ShopRules, sku: SkuId, buyer: Option<AccountId>) -> Result<u64> {
-        let units = |supply: &Supply<'_>| {
-            complete_units(rules, sku, |sku| Ok(supply.free_units(sku)?.saturating_add(backorders(supply, sku)?.1)))
-        };
-        Supply::of_view(self, rules, |supply| supply.for_buyer(buyer, &[(sku, 1)], units))?
+        Supply::of_view(self, rules, |supply| supply.for_buyer(buyer, &[(sku, 1)], |supply| orderable(supply, sku)))?
+    }
+
+    /// Returns [`Self::orderable_units`] for an unknown buyer, without reading the product again.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn orderable_units_of(&self, rules: &ShopRules, variant: &ProductVariant) -> Result<u64> {
+        let facts = Arc::new(ArticleFacts { handling: variant.handling(), ..ArticleFacts::default() });
+        let (known, components) = (SkuItem { picture: None, facts }, SkuItems::default());
+        let item =
+            |sku: SkuId| if sku == variant.sku_id { Ok(known.clone()) } else { components.get(0, sku, || Ok(self)) };
+        orderable(&Supply::new(self, rules, &OwnChanges::default(), &item), variant.sku_id)
     }
 }
 

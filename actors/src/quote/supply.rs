@@ -5,6 +5,7 @@ use std::{borrow::Cow, cell::RefCell, collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     AccountId, Change, DocumentEvent, Entity, QuotaEvent, Rejection, Sku, SkuEvent, SkuId, Uid,
+    catalogue::{Handling, UNLIMITED_UNITS},
     document::{DocumentBody, state::parse_body},
     pricing::{Article, Coupon},
     quota::QuotaKey,
@@ -132,6 +133,10 @@ impl<'a> Supply<'a> {
         (self.item)(sku)
     }
 
+    pub(super) fn handling(&self, sku: SkuId) -> Result<Handling> {
+        Ok(self.item(sku)?.facts.handling)
+    }
+
     pub(super) fn sku(&self, id: SkuId) -> Result<Option<Sku>> {
         if let Some(known) = self.skus.borrow().get(&id) {
             return Ok(known.clone());
@@ -194,13 +199,20 @@ impl<'a> Supply<'a> {
 
     /// Returns the units that other orders wait for.
     pub(super) fn awaited_units(&self, sku: SkuId) -> Result<u64> {
-        // Policies are never removed, so a SKU without one has never been sold without stock.
-        if self.rules.policies.contains_key(&sku) { self.used(QuotaKey::Awaited(sku)) } else { Ok(0) }
+        // Policies are never removed, and a variant remembers that it has allowed backorders.
+        if self.rules.policies.contains_key(&sku) || self.handling(sku)?.can_backorder.is_some() {
+            self.used(QuotaKey::Awaited(sku))
+        } else {
+            Ok(0)
+        }
     }
 
     /// Returns the units that can be reserved. A delivery belongs to the orders that wait for it.
     pub(super) fn free_units(&self, sku: SkuId) -> Result<u64> {
         let Some(stock) = self.sku(sku)? else { return Ok(0) };
+        if self.handling(sku)?.is_uncounted {
+            return Ok(UNLIMITED_UNITS);
+        }
         let mut free = stock.available_units().saturating_sub(self.awaited_units(sku)?);
         if !self.rules.stock.allow_split {
             free = free.min(stock.locations().iter().map(LocationStock::available).max().unwrap_or(0));

@@ -2,10 +2,11 @@
 
 use agora_domain::{
     Sku, SkuId, Uid,
+    catalogue::Handling,
     document::CodedRefusal,
     pricing::Bill,
     quota::QuotaKey,
-    shop::{AbandonedHolds, VisitorRules},
+    shop::{AbandonedHolds, ShippedGoods, VisitorRules},
     stock::units_of,
 };
 use agora_storage::Result;
@@ -15,7 +16,7 @@ use crate::{read::ReadView, rules::ShopRules};
 
 impl ShopRules {
     pub fn for_visitors(&self) -> VisitorRules<'_> {
-        VisitorRules { settings: &self.checkout, set: self.pricing.set() }
+        VisitorRules { settings: &self.checkout, set: self.pricing.set(), shipped: ShippedGoods::Purchased }
     }
 }
 
@@ -29,10 +30,12 @@ impl ReadView {
     }
 
     /// Returns how many units of a SKU unpaid orders may hold for long.
-    pub(crate) fn unpaid_units_max(&self, rules: &ShopRules, sku: SkuId) -> Result<u64> {
+    pub(crate) fn unpaid_units_max(&self, rules: &ShopRules, sku: SkuId, handling: Handling) -> Result<u64> {
         let on_hand = self.sku(sku)?.map_or(0, |sku| sku.on_hand_units);
-        let caps = rules.policies.get(&sku).into_iter().flat_map(|policy| [policy.backorder_cap, policy.presale_quota]);
-        Ok(rules.for_visitors().unpaid_units_max(caps.flatten().fold(on_hand, u64::saturating_add)))
+        let policy = rules.policies.get(&sku);
+        let backorders = handling.backorders_max(policy.and_then(|policy| policy.backorder_cap));
+        let caps = [backorders, policy.and_then(|policy| policy.presale_quota).unwrap_or(0)];
+        Ok(rules.for_visitors().unpaid_units_max(caps.into_iter().fold(on_hand, u64::saturating_add)))
     }
 
     /// Returns the refusal of a supply that a network has left unpaid too often.
@@ -54,8 +57,9 @@ pub(super) fn exceeds_unpaid_share(supply: &Supply<'_>, bill: &Bill, network: Op
         return Ok(false);
     }
     for (sku, units) in units_of(&supply.rules.policies, bill.lines.iter().map(|line| (line.sku, line.quantity))) {
+        let handling = supply.handling(sku)?;
         let held = supply.used(QuotaKey::UnpaidUnits(sku))?.saturating_add(units);
-        if held > supply.view.unpaid_units_max(supply.rules, sku)? {
+        if !handling.is_uncounted && held > supply.view.unpaid_units_max(supply.rules, sku, handling)? {
             let of_network = network.map_or(Ok(0), |network| supply.used(QuotaKey::NetworkUnits(network, sku)))?;
             if of_network > 0 || !supply.rules.for_visitors().may_exceed_share(units) {
                 return Ok(true);

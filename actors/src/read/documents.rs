@@ -5,7 +5,7 @@
 
 use agora_domain::{
     Claim, Document, Kind, SkuId, Uid,
-    catalogue::{Category, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
+    catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
     id::PrefixedId,
     people::Credential,
@@ -104,6 +104,16 @@ impl ReadView {
     pub fn product_of(&self, sku: SkuId) -> Result<Option<DocumentId<Product>>> {
         let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(PRODUCT_SKUS, &sku.to_string()).0.0)?;
         Ok(claim.map(|claim| claim.owner.into()))
+    }
+
+    /// Reads the whole product of a SKU.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn handling_of(&self, sku: SkuId) -> Result<Handling> {
+        let product = self.product_of(sku)?.map_or(Ok(None), |id| self.content::<Product>(id.uid()))?;
+        let variant = product.into_iter().flat_map(|product| product.variants).find(|variant| variant.sku_id == sku);
+        Ok(variant.map(|variant| variant.handling()).unwrap_or_default())
     }
 
     /// Returns whether visitors may order a SKU, if it is sellable. A removed variant is not listed.

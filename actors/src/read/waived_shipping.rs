@@ -29,6 +29,9 @@ impl ReadView {
         let home = (rules.trade.country.as_str(), None);
         let place = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
         let contents = self.purchased_articles(order, true, |_| 0)?;
+        if !contents.is_empty() && contents.iter().all(|(article, _)| !article.needs_shipping()) {
+            return Ok(None);
+        }
         let Some((bill, shipping)) = sale.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
             let minor = rules.delivery_fee_minor(None, &contents, sale.total, place).unwrap_or(0);
             return Ok(Some(Money::new(minor, currency)));

@@ -12,6 +12,7 @@ use std::{
 
 use agora_domain::{
     SkuId, Uid,
+    catalogue::UNLIMITED_UNITS,
     document::DocumentBody,
     stock::{AlertSettings, AlertStatus, AlertType, SafetyPolicy, StockAlert},
 };
@@ -32,6 +33,7 @@ const CACHED_SKUS_MAX: usize = 100_000;
 
 struct WatchedSku {
     own_threshold: Option<u64>,
+    is_uncounted: bool,
     last: AlertType,
     /// Earlier levels have been reported, or belong to an earlier policy.
     from_index: u64,
@@ -105,9 +107,10 @@ fn crossings(
             Entry::Occupied(cached) => cached.into_mut(),
             Entry::Vacant(place) => place.insert(WatchedSku::load(view, level.sku)?),
         };
+        let available = if state.is_uncounted { UNLIMITED_UNITS } else { level.available };
         if level.index >= state.from_index.max(settings_index)
             && let Some(threshold) = state.own_threshold.or(settings.low_threshold.filter(|_| level.is_sellable))
-            && let Some(alert_type) = state.last.next(level.available, threshold, settings.hysteresis)
+            && let Some(alert_type) = state.last.next(available, threshold, settings.hysteresis)
             && let Some(sku) = view.sku(level.sku)?
         {
             (state.last, state.from_index) = (alert_type, level.index + 1);
@@ -129,7 +132,8 @@ fn crossings(
 
 impl WatchedSku {
     fn load(view: &ReadView, sku: SkuId) -> WorkResult<Self> {
-        let mut state = Self { own_threshold: None, last: AlertType::Back, from_index: 0 };
+        let is_uncounted = view.handling_of(sku)?.is_uncounted;
+        let mut state = Self { own_threshold: None, is_uncounted, last: AlertType::Back, from_index: 0 };
         if let Some(policy) = view.document::<SafetyPolicy>(SafetyPolicy::id_of(sku).into())? {
             (state.own_threshold, state.from_index) = (policy.read::<SafetyPolicy>()?.low_threshold, policy.index);
         }

@@ -27,16 +27,12 @@ fn price(minor: i64) -> Money {
     Money::new(minor, Currency::CNY)
 }
 
-fn variant(sku: RequestedSku) -> RequestedVariant {
-    RequestedVariant { sku, options: Vec::new(), barcode: None, weight_g: None, picture: None }
-}
-
 fn new_sku(code: &str, on_hand_units: u32) -> RequestedVariant {
-    variant(RequestedSku::New { code: code.into(), price: price(100), on_hand_units })
+    RequestedVariant::of(RequestedSku::New { code: code.into(), price: price(100), on_hand_units })
 }
 
 fn existing(id: SkuId) -> RequestedVariant {
-    variant(RequestedSku::Existing { id, price: None })
+    RequestedVariant::of(RequestedSku::Existing { id, price: None })
 }
 
 fn fields(title: &str, status: ProductStatus, mut variants: Vec<RequestedVariant>) -> ProductFields {
@@ -182,7 +178,7 @@ async fn a_sku_belongs_to_one_product_until_it_is_removed_from_it() {
     assert_eq!((alone.terms.sellable, alone.terms.name.as_str()), (false, "Old name"), "not sellable, as in the draft");
     let (id, _) = product(&shop, second).await;
     assert_eq!(view(&shop).await.product_of(old.id).unwrap(), Some(DocumentId::from(id)));
-    let cheaper = variant(RequestedSku::Existing { id: old.id, price: Some(price(80)) });
+    let cheaper = RequestedVariant::of(RequestedSku::Existing { id: old.id, price: Some(price(80)) });
     product(&shop, change(id, &ProductFields { variants: Some(vec![cheaper]), ..Default::default() })).await;
     assert_eq!(sku(&shop, old.id).await.terms.price, price(80));
     assert_eq!(shop.metrics().impossible, 0);

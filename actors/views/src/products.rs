@@ -7,7 +7,7 @@ use std::{
 
 use agora_domain::{
     Money, SkuId, Uid,
-    catalogue::{Category, Product, ProductStatus},
+    catalogue::{Category, Handling, Product, ProductStatus},
     document::{DocumentId, state::parse_body},
     id::PrefixedId,
     money::comparable_prices,
@@ -38,6 +38,7 @@ pub struct VariantEntry {
     pub options: Vec<String>,
     /// Hash of the picture that shows this variant.
     pub picture: Option<String>,
+    pub handling: Handling,
 }
 
 /// A product with the fields that lists show.
@@ -59,6 +60,9 @@ pub struct ProductEntry {
     pub price: Option<Money>,
     /// Sum over all variants.
     pub available_units: u64,
+    /// Whether a variant that is for sale needs no stock.
+    pub is_always_available: bool,
+    pub hidden: bool,
     /// Index of the log entry that last changed the product.
     pub index: u64,
     description: String,
@@ -70,6 +74,7 @@ impl ProductEntry {
     fn new(id: Uid, product: Product, index: u64) -> Self {
         let variants = product.variants.into_iter().map(|variant| VariantEntry {
             sku: variant.sku_id,
+            handling: variant.handling(),
             options: variant.options,
             picture: variant.picture,
         });
@@ -90,6 +95,8 @@ impl ProductEntry {
             picture: product.media.into_iter().next().map(|picture| picture.hash),
             price: None,
             available_units: 0,
+            is_always_available: false,
+            hidden: product.hidden,
             description: product.description.chars().take(DESCRIPTION_CHARS_MAX).collect(),
         }
     }
@@ -106,6 +113,13 @@ impl ProductEntry {
         let prices = entries().filter(|sku| sku.terms.sellable).map(|sku| sku.terms.price);
         let price = comparable_prices(prices, None).first().copied();
         (self.price, self.available_units) = (price, available);
+        self.is_always_available = self.variants.iter().any(|variant| {
+            variant.handling.is_always_available() && skus.get(variant.sku).is_some_and(|sku| sku.terms.sellable)
+        });
+    }
+
+    fn is_low(&self) -> bool {
+        self.available_units <= LOW_STOCK_UNITS && self.variants.iter().all(|variant| !variant.handling.is_uncounted)
     }
 
     /// Whether the title, a tag or the code of a SKU contains a text, which must be [`folded`].
@@ -348,7 +362,7 @@ impl ProductTable {
         let matches = |product: &ProductEntry| {
             (filter.statuses.is_empty() || filter.statuses.contains(&product.status))
                 && of_sku.is_none_or(|id| id == Some(product.id))
-                && (!filter.is_low || product.available_units <= LOW_STOCK_UNITS)
+                && (!filter.is_low || product.is_low())
                 && categories.as_ref().is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))
                 && filter.text.as_ref().is_none_or(|text| product.contains(text, skus))
         };
@@ -375,7 +389,8 @@ impl ProductTable {
         let categories = query.category.map(|category| self.with_descendants(category));
         let matches = |product: &ProductEntry| {
             product.status == ProductStatus::Active
-                && (!query.is_available || product.available_units > 0)
+                && !product.hidden
+                && (!query.is_available || product.available_units > 0 || product.is_always_available)
                 && (query.price_minor == (i64::MIN..=i64::MAX)
                     || product.price.is_some_and(|price| query.price_minor.contains(&price.minor)))
                 && categories.as_ref().is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))

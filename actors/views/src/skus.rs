@@ -62,10 +62,6 @@ impl SkuEntry {
         }
     }
 
-    pub fn is_low(&self) -> bool {
-        self.available_units() <= LOW_STOCK_UNITS
-    }
-
     /// Whether the code or the name contains a text, which must be [`folded`].
     pub fn contains(&self, text: &str) -> bool {
         self.search_text.contains(text)
@@ -152,11 +148,6 @@ impl SkuTable {
 
     pub fn iter(&self) -> impl Iterator<Item = (SkuId, &SkuEntry)> {
         self.skus.iter().map(|(id, entry)| (*id, entry))
-    }
-
-    /// Returns the number of SKUs that are low in stock.
-    pub fn low_count(&self) -> usize {
-        self.skus.values().filter(|entry| entry.is_low()).count()
     }
 
     /// Returns a page of the SKUs that match, after the SKU `after`.

@@ -15,7 +15,7 @@ use crate::{
     customers::CustomerTable,
     orders::{NumberPart, OrderEntry, OrderTable, OrderText},
     products::ProductTable,
-    skus::{SkuEntry, SkuTable},
+    skus::{LOW_STOCK_UNITS, SkuEntry, SkuTable},
     text::folded,
     view::FeedView,
 };
@@ -50,6 +50,16 @@ impl ShopTables {
         let mut skus: Vec<SkuId> = skus.chain(variants.map(|variant| variant.sku)).take(TEXT_MATCHES_MAX).collect();
         skus.sort_unstable();
         OrderText { number: NumberPart::parse(text), accounts, skus }
+    }
+
+    /// Whether a SKU is counted, and only a few units are available.
+    pub fn is_low(&self, id: SkuId, sku: &SkuEntry) -> bool {
+        sku.available_units() <= LOW_STOCK_UNITS
+            && self.products.of_sku(id).is_none_or(|(_, variant)| !variant.handling.is_uncounted)
+    }
+
+    pub fn low_count(&self) -> usize {
+        self.skus.iter().filter(|(id, sku)| self.is_low(*id, sku)).count()
     }
 
     fn change_sku(&mut self, id: SkuId, event: &SkuEvent, item: &FeedItem) {

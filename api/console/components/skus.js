@@ -31,7 +31,7 @@ export const SkuFinder = props => html`
     path="/stock"
     show=${(/** @type {StockLevel} */ sku) => [
       sku.name,
-      `${sku.sku_code} · ${money(sku.price)} · ${t('{n} available', { n: sku.available })}`,
+      `${sku.sku_code} · ${money(sku.price)} · ${sku.counts_stock === false ? t('Not counted') : t('{n} available', { n: sku.available })}`,
     ]}
     ...${props}
   />

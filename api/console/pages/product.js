@@ -24,6 +24,7 @@ import { levelTone } from './stock/levels.js';
 /**
  * A variant in the form. A new one has a code, a price and units, an existing one only a changed price.
  * @typedef {{ sku_id?: string, options: string[], barcode: string | null, weight_g: number | null, picture: string | null,
+ *   counts_stock?: boolean, needs_shipping?: boolean, can_backorder?: boolean, sellable?: boolean,
  *   code?: string, price?: import('../types').Money, on_hand?: number }} Variant
  */
 
@@ -110,12 +111,15 @@ function Edit({ product }) {
         show: list => list.map(told).join('\n'),
       },
       { name: 'media', label: t('Images'), show: list => list.length },
+      { name: 'hidden', label: t('Hide from lists and search'), show: on => (on ? t('Yes') : t('No')) },
     ],
     send: async (changes, version) => {
       const all = isNew ? tidy(editor.values) : changes;
       const named = (/** @type {Variant} */ one) =>
         one.sku_id || one.code ? one : { ...one, code: newCode(editor.values.title) };
-      const body = all.variants ? { ...all, variants: all.variants.map(named) } : all;
+      // The page of the SKU changes `sellable` without a new version of the product, so it may be outdated.
+      const variants = all.variants?.map((/** @type {Variant} */ one) => ({ ...named(one), sellable: undefined }));
+      const body = variants ? { ...all, variants } : all;
       if (isNew) return `/products/${(await send('POST', '/products', body)).id}`;
       const saved = await send('PATCH', `/products/${product.id}`, body, { version });
       // The server has unlisted the removed variants for visitors. This stops the orders of programs too.
@@ -203,6 +207,7 @@ function Edit({ product }) {
             onInput=${(/** @type {Product['media']} */ media) => set({ media })}
           />
           <${Variants} values=${values} set=${set} fault=${fault} taken=${taken} skus=${skus} />
+          <${Handling} variants=${values.variants} set=${set} />
         </div>
         <aside class="stack">
           <${Categories} of=${values.category_ids} set=${set} />
@@ -236,13 +241,19 @@ function Edit({ product }) {
                   onInput=${(/** @type {string} */ slug) => set({ slug })}
                 />
               `}
+              <${Check}
+                label=${t('Hide from lists and search')}
+                help=${t('Buyers who have its address can still order it.')}
+                value=${values.hidden}
+                onInput=${(/** @type {boolean} */ hidden) => set({ hidden })}
+              />
             </div>
           <//>
           <${Card} title=${t('Tax and shipping')}>
             <div class="stack">
               <${Select} ...${field('tax_class', t('Tax class'))} value=${taxClass} options=${taxClasses} />
               <div class="inputs">
-                ${values.variants.map((/** @type {Variant} */ one, /** @type {number} */ at) => html`
+                ${values.variants.map((/** @type {Variant} */ one, /** @type {number} */ at) => one.needs_shipping !== false && html`
                   <${Count}
                     unit="g"
                     ...${field(`variants/${at}/weight_g`, [t('Weight'), ...one.options].filter(Boolean).join(' · '))}
@@ -331,6 +342,29 @@ function Categories({ of, set }) {
               }
             />
           </div>
+        `)}
+      </div>
+    <//>
+  `;
+}
+
+/** @param {{ variants: Variant[], set: (some: object) => void }} props */
+function Handling({ variants, set }) {
+  /** @param {number} at @param {keyof Variant} name */
+  const setter = (at, name) => (/** @type {boolean} */ on) =>
+    set({ variants: variants.map((one, n) => (n === at ? { ...one, [name]: on } : one)) });
+  return html`
+    <${Card} title=${t('Stock and delivery')} foot=${t('Goods that are not counted can always be ordered. Open orders keep what they hold.')}>
+      <div class="stack">
+        ${variants.map((one, at) => html`
+          <fieldset key=${one.sku_id ?? `new-${at}`} class="stack bare" data-gap="s">
+            ${variants.length > 1 && html`<legend class="small dim">${one.options.filter(Boolean).join(', ') || at + 1}</legend>`}
+            <${Check} label=${t('Count the stock')} value=${one.counts_stock !== false} onInput=${setter(at, 'counts_stock')} />
+            ${one.counts_stock !== false && html`
+              <${Check} label=${t('Keep selling when sold out')} value=${one.can_backorder} onInput=${setter(at, 'can_backorder')} />
+            `}
+            <${Check} label=${t('Needs shipping')} value=${one.needs_shipping !== false} onInput=${setter(at, 'needs_shipping')} />
+          </fieldset>
         `)}
       </div>
     <//>
@@ -472,7 +506,9 @@ function Variants({ values, set, fault, taken, skus }) {
                     `}
                   </td>
                   <td class="end" data-label=${t('Available')}>
-                    ${sku ? html`
+                    ${variant.counts_stock === false ? html`
+                      <span class="dim">${t('Not counted')}</span>
+                    ` : sku ? html`
                       <b class=${levelTone(sku.available) || 'strong'}>${number(sku.available)}</b>
                     ` : html`
                       <span class="faint">–</span>

@@ -99,7 +99,9 @@ const columns = () => [
     end: true,
     tight: true,
     phone: 'sub',
-    cell: (/** @type {Product} */ { available = 0 }) => html`
+    cell: (/** @type {Product} */ { available = 0, variants }) => variants.some(one => one.counts_stock === false) ? html`
+      <span class="dim">${t('Not counted')}</span>
+    ` : html`
       <span class=${levelTone(available)}>
         ${available <= 0 ? (
           t('Sold out')

@@ -13,6 +13,7 @@ import { useEditor } from '../components/edit.js';
 import { Amount, Check, Text } from '../components/fields.js';
 import { locationName, useLocations } from '../components/locations.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
+import { useSkus } from '../components/skus.js';
 import { Loading } from '../components/state.js';
 import { UnpaidAtOldPrice } from '../components/unpaid-orders.js';
 import { Change } from './sku/change.js';
@@ -35,6 +36,7 @@ export default function SkuPage({ id }) {
   const { data: recent } = useResource('/stock/movements', { sku_id: id, sort: '-time', limit: RECENT });
   const { data: products } = useResource(may('catalog:read') && '/products', { sku_id: id, limit: 1 });
   const product = products?.data[0];
+  const variant = useSkus([id])[id];
   const [dialog, open] = useState('');
   const back = /** @type {[string, string]} */ (['/stock', t('Stock')]);
   if (error || !sku)
@@ -75,7 +77,7 @@ export default function SkuPage({ id }) {
           <//>
         `
       }>
-      ${stock && html`<${Levels} of=${stock} />`}
+      ${stock && html`<${Levels} of=${stock} isCounted=${variant?.counts_stock !== false} />`}
       <div class="beside">
         <div class="stack">
           ${stock && html`<${Locations} sku=${id} stock=${stock} />`}
@@ -98,8 +100,8 @@ export default function SkuPage({ id }) {
   `;
 }
 
-/** @param {{ of: import('../types').Stock }} props */
-const Levels = ({ of: { on_hand, reserved, available } }) => html`
+/** @param {{ of: import('../types').Stock, isCounted: boolean }} props */
+const Levels = ({ of: { on_hand, reserved, available }, isCounted }) => html`
   <section class="card sku-head">
     <dl class="levels">
       <div>
@@ -118,7 +120,7 @@ const Levels = ({ of: { on_hand, reserved, available } }) => html`
       `}
       <div data-sign="=">
         <dt>${t('Available')}</dt>
-        <dd class=${levelTone(available)}>${number(available)}</dd>
+        <dd class=${isCounted ? levelTone(available) : 'dim'}>${isCounted ? number(available) : t('Not counted')}</dd>
       </div>
     </dl>
   </section>

@@ -116,6 +116,7 @@ const columns = location => [
     tight: true,
     phone: 'end',
     cell: (/** @type {StockLevel} */ row) => {
+      if (row.counts_stock === false) return html`<span class="dim">${t('Not counted')}</span>`;
       const { available } = stockAt(row, location);
       return html`<span class=${levelTone(available)}>${row.available <= 0 ? t('Sold out') : number(available)}</span>`;
     },

@@ -27,7 +27,11 @@ fn sku_path(sku: &str) -> String {
 async fn a_variant_keeps_the_fields_that_a_request_omits_and_null_clears_them() {
     let bench = Bench::start().await;
     let (path, [small, large]) = rice(&bench).await;
-    let before = bench.send(get(&path)).await.expect(200);
+    let mut before = bench.send(get(&path)).await.expect(200);
+    // Only reads show the switches that have their defaults.
+    for variant in before["variants"].as_array_mut().unwrap() {
+        variant.as_object_mut().unwrap().retain(|_, value| !value.is_boolean());
+    }
     let prices = json!({"variants": [{"sku_id": small}, {"sku_id": large, "price": money(15_000)}]});
     let prices = patch(&path, 1, prices).key("prices");
     let first = bench.write(prices.clone()).await;

@@ -65,6 +65,11 @@ async function deliverTo(country, region) {
   if (ids.length && !ids.includes(cart.value.shipping_method_id)) await changeCart({ shipping_method_id: ids[0] });
 }
 
+/** Without goods to ship, the buyer could not correct an earlier destination. */
+async function deliverNowhere() {
+  if (cart.value.destination) await changeCart({ destination: null });
+}
+
 const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>`;
 
 /** @param {{ form: ReturnType<typeof useForm> }} props */
@@ -104,7 +109,7 @@ function ShippingMethods({ pricing }) {
 function Checkout({ saved, country: home, regions, countries }) {
   const served = countries.split(' ').filter(Boolean);
   const country = served.length && !served.includes(home) ? served[0] : home;
-  const { quote, payment_methods: methods, needs_shipping, shipping_methods, coupon_codes } = cart.value;
+  const { quote, payment_methods: methods, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
   const { name, phone } = customer.value ?? {};
   const form = useForm({ name, phone, country, ...cart.value.destination, ...memory.draft.get() });
   const { values } = form;
@@ -122,16 +127,16 @@ function Checkout({ saved, country: home, regions, countries }) {
   const unavailable = isFree ? [] : cart.value.unavailable_payment_methods;
   // The buyer may still be typing the code.
   const region = new RegExp(`^${address.country}-[A-Z0-9]{1,3}$`).test(address.region) ? address.region : null;
-  const price = () => pricing.run(() => deliverTo(address.country, region));
+  const price = () => pricing.run(() => (has_goods_to_ship ? deliverTo(address.country, region) : deliverNowhere()));
   useEffect(() => memory.draft.set(values), [values]);
-  useLayoutEffect(() => void price(), [address.country, region, cart.value.id]);
+  useLayoutEffect(() => void price(), [address.country, region, cart.value.id, has_goods_to_ship]);
 
   const place = async () => {
     // The total does not include these coupons, and the summary says why.
     if (coupon_codes.some(couponRejection))
       await changeCart({ coupon_codes: coupon_codes.filter((/** @type {string} */ code) => !couponRejection(code)) });
     const details = {
-      address,
+      address: has_goods_to_ship ? address : undefined,
       email: customer.value ? undefined : values.email,
       payment_provider: isFree ? undefined : payment.id,
       note: values.note?.trim() || undefined,
@@ -139,7 +144,7 @@ function Checkout({ saved, country: home, regions, countries }) {
     };
     const no = await checkOutInQueues(details, setAdmittedAt);
     // A full address book must not hide the order.
-    if (customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
+    if (has_goods_to_ship && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
   };
   const addresses = [
@@ -159,12 +164,14 @@ function Checkout({ saved, country: home, regions, countries }) {
             <${Contact} form=${form} />
           </fieldset>
         `}
-        <fieldset class="stack">
-          <legend>${t('Delivery address')}</legend>
-          ${saved.length > 0 && html`<${Choices} ...${form.field('address_id')} value=${chosen?.id ?? ''} options=${addresses} />`}
-          ${!chosen && html`<${AddressFields} form=${form} regions=${regions} served=${served} />`}
-          ${!chosen && customer.value && html`<${Check} label=${t('Save this address')} value=${savesAddress} onInput=${setSavesAddress} />`}
-        </fieldset>
+        ${has_goods_to_ship && html`
+          <fieldset class="stack">
+            <legend>${t('Delivery address')}</legend>
+            ${saved.length > 0 && html`<${Choices} ...${form.field('address_id')} value=${chosen?.id ?? ''} options=${addresses} />`}
+            ${!chosen && html`<${AddressFields} form=${form} regions=${regions} served=${served} />`}
+            ${!chosen && customer.value && html`<${Check} label=${t('Save this address')} value=${savesAddress} onInput=${setSavesAddress} />`}
+          </fieldset>
+        `}
         ${needs_shipping && html`
           <fieldset>
             <legend>${t('Delivery method')}</legend>

@@ -12,6 +12,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Money, Sku, SkuId,
+    catalogue::{Handling, ProductVariant},
     pricing::{AppliedPromotion, BillPresale, FlashSale, Priced, PromotionStage, RejectionReason, RuleStatus},
     purchase::Purchase,
     quota::QuotaKey,
@@ -59,11 +60,14 @@ impl GuestOffers {
         self.rules.policies.get(&sku).is_some_and(|policy| !policy.bundle.is_empty())
     }
 
-    pub fn orderable_units(&self, rows: &ReadView, sku: &Sku) -> ApiResult<u64> {
+    pub fn orderable_units(&self, rows: &ReadView, sku: &Sku, variant: &ProductVariant) -> ApiResult<u64> {
         if !sku.terms.sellable {
             Ok(0)
-        } else if self.rules.policies.contains_key(&sku.id) || !self.rules.stock.allow_split {
-            rows.orderable_units(&self.rules, sku.id, None).map_err(Problem::storage)
+        } else if self.rules.policies.contains_key(&sku.id)
+            || !self.rules.stock.allow_split
+            || variant.handling() != Handling::default()
+        {
+            rows.orderable_units_of(&self.rules, variant).map_err(Problem::storage)
         } else {
             Ok(sku.available_units())
         }

@@ -100,6 +100,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
         subject: Some(subject(visit, shop, product, &path)),
         category: categories.first().map(|category| category.id),
         news: format!("{price}, {stock}"),
+        is_listed: !content.hidden,
         ..PageHead::new(path, description)
     };
     (head, main)
@@ -222,7 +223,7 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str) 
 
 #[cfg(test)]
 mod tests {
-    use agora_domain::{Currency, Money, SkuId, Uid};
+    use agora_domain::{Currency, Money, SkuId, Uid, catalogue::Handling};
 
     use super::{super::offers::GuestOffer, *};
 
@@ -233,6 +234,7 @@ mod tests {
             picture: None,
             price: Money::new(100, Currency::CNY),
             offer: GuestOffer::default(),
+            handling: Handling::default(),
             available_units,
             is_awaited: false,
             is_for_sale: true,

@@ -14,7 +14,7 @@ use agora_api_base::{
 use agora_api_providers::registry::{active_account, is_connected};
 use agora_domain::{
     Currency, Document, Money, SELLING_LEVEL, SkuId, Uid,
-    catalogue::{Category, CategoryStatus, Product, ProductPicture, ProductStatus, slug_of},
+    catalogue::{Category, CategoryStatus, Handling, Product, ProductPicture, ProductStatus, slug_of},
     document::{DocumentId, state::TREE_LEVELS_MAX},
     id::PrefixedId,
     money::comparable_prices,
@@ -45,6 +45,8 @@ const SIBLINGS_READ_MAX: usize = 1_000;
 const SUBTREE_MAX: usize = 200;
 /// Maximum number of variants of a product in a list to which the pricing rules are applied.
 const TILE_QUOTES_MAX: usize = 8;
+/// Maximum number of hidden products that a list skips. Further ones make its pages shorter.
+const HIDDEN_MAX: usize = 50_000;
 
 /// One consistent view of the catalogue.
 pub struct StoreRows {
@@ -115,6 +117,7 @@ pub struct ShownVariant {
     /// Whether an order would have to wait for stock.
     pub is_awaited: bool,
     pub is_for_sale: bool,
+    pub handling: Handling,
 }
 
 impl ShownVariant {
@@ -221,10 +224,7 @@ impl StoreRows {
         };
         let mut ids = BTreeSet::new();
         for category in lists {
-            let key = Product::listed(Some(ProductStatus::Active), category);
-            for id in self.rows.document_ids::<Product>(key, after, true).take(limit + 1) {
-                ids.insert(id?.uid());
-            }
+            ids.extend(self.listed_ids(category, after, limit + 1)?.into_iter().map(PrefixedId::uid));
             while ids.len() > limit + 1 {
                 ids.pop_first();
             }
@@ -233,13 +233,37 @@ impl StoreRows {
         Ok((self.tiles(ids.into_iter().rev().take(limit))?, has_more))
     }
 
-    /// Returns the products with these ids, without those that are not active any more.
+    /// Returns the ids of active products that are not hidden, newest first.
+    fn listed_ids(
+        &self,
+        category: Option<CategoryId>,
+        after: Option<ProductId>,
+        limit: usize,
+    ) -> ApiResult<Vec<ProductId>> {
+        let mut hidden = self.rows.document_ids::<Product>(Product::HIDDEN, after, true).take(HIDDEN_MAX);
+        let (mut ids, mut next_hidden) = (Vec::new(), hidden.next().transpose()?);
+        let key = Product::listed(Some(ProductStatus::Active), category);
+        for id in self.rows.document_ids::<Product>(key, after, true) {
+            let id = id?;
+            if ids.len() == limit {
+                break;
+            }
+            while next_hidden.is_some_and(|next| next.uid() > id.uid()) {
+                next_hidden = hidden.next().transpose()?;
+            }
+            ids.extend((next_hidden != Some(id)).then_some(id));
+        }
+        Ok(ids)
+    }
+
+    /// Returns the products with these ids, without those that are hidden or not active any more.
     pub fn tiles(&self, ids: impl Iterator<Item = Uid>) -> ApiResult<Vec<ProductTile>> {
         let mut tiles = Vec::new();
         for id in ids {
             let document = self.rows.document::<Product>(id.into())?;
             if let Some(product) =
                 document.map(|document| self.shown(&document, TILE_QUOTES_MAX)).transpose()?.flatten()
+                && !product.content.hidden
             {
                 tiles.push(ProductTile::new(product, self.settings.currency));
             }
@@ -276,9 +300,10 @@ impl StoreRows {
                 picture: variant.picture.clone(),
                 price: sku.terms.price,
                 offer: GuestOffer::default(),
-                available_units: self.offers.orderable_units(&self.rows, &sku)?,
-                is_awaited: sku.available_units() == 0 && !self.offers.is_bundle(sku.id),
+                available_units: self.offers.orderable_units(&self.rows, &sku, variant)?,
+                is_awaited: sku.available_units() == 0 && variant.counts_stock() && !self.offers.is_bundle(sku.id),
                 is_for_sale: sku.terms.sellable,
+                handling: variant.handling(),
             });
         }
         // Flash sales and low prices come first, because a list shows the lowest price.
@@ -286,18 +311,17 @@ impl StoreRows {
         for_sale.sort_by_key(|variant| (!self.offers.has_flash_sale(variant.sku_id), variant.price.minor));
         for variant in for_sale.into_iter().take(quotes_max) {
             if let Some((price, offer)) = self.offers.quote(&self.rows, variant.sku_id)? {
-                variant.available_units = offer.presale_units.unwrap_or(variant.available_units);
+                let presale_units = offer.presale_units.filter(|_| !variant.handling.is_uncounted);
+                variant.available_units = presale_units.unwrap_or(variant.available_units);
                 (variant.price, variant.offer) = (price, offer);
             }
         }
         Ok(Some(ShownProduct { id: document.id.into(), content, variants }))
     }
 
-    /// Returns the ids of active products after the product `after`, newest first.
+    /// Returns the ids of listed products after the product `after`, newest first.
     pub fn product_ids(&self, after: Option<ProductId>, limit: usize) -> ApiResult<Vec<ProductId>> {
-        let key = Product::listed(Some(ProductStatus::Active), None);
-        let ids = self.rows.document_ids::<Product>(key, after, true).take(limit);
-        ids.collect::<Result<_, _>>().map_err(Problem::storage)
+        self.listed_ids(None, after, limit)
     }
 
     /// Returns the path of a product, and the time of its last change in milliseconds since the Unix
@@ -305,7 +329,7 @@ impl StoreRows {
     pub fn product_address(&self, id: ProductId) -> ApiResult<Option<(String, i64)>> {
         let Some(document) = self.rows.document(id)? else { return Ok(None) };
         let product: Product = document.read()?;
-        Ok(Some((product_path(&product.slug), document.updated_ms)))
+        Ok((!product.hidden).then(|| (product_path(&product.slug), document.updated_ms)))
     }
 }
 

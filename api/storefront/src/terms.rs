@@ -57,6 +57,7 @@ pub fn facts(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, rules: &Sh
     let note = visit.say("applied in your cart when it qualifies", "满足条件时在购物车中自动生效");
     facts.extend(offer.further.iter().take(LISTED_MAX).map(|name| fact("tag", name, note)));
     let methods = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
+    let methods = methods.filter(|_| !variant.handling.needs_no_shipping);
     facts.extend(methods.filter_map(|method| delivery(visit, shop, set, method)).take(LISTED_MAX));
     html! {
         @if !facts.is_empty() { ul.facts { @for fact in facts { (fact) } } }

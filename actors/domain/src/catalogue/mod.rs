@@ -1,6 +1,7 @@
 //! The product catalogue.
 
 mod category;
+mod handling;
 mod import;
 mod import_part;
 mod price_list;
@@ -10,6 +11,7 @@ mod slug;
 mod variant_options;
 
 pub use category::{Category, CategoryAction, CategoryStatus, SCHEDULE_MAX, ScheduledStatus};
+pub use handling::{Handling, UNLIMITED_UNITS};
 pub use import::{Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus};
 pub use import_part::ImportPart;
 pub(crate) use price_list::is_for_customer;

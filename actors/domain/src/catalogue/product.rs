@@ -8,11 +8,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::category::{Category, PRODUCT_KIND, PRODUCTS_BY_CATEGORY};
+use super::{
+    category::{Category, PRODUCT_KIND, PRODUCTS_BY_CATEGORY},
+    handling::Handling,
+};
 use crate::{
     document::{
-        BODY_BYTES_MAX, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference,
-        ListKey, SELLING_LEVEL,
+        AUDIT_LEVEL, BODY_BYTES_MAX, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind,
+        DocumentReference, ListKey, SELLING_LEVEL,
     },
     id::{PrefixedId, SkuId, as_text},
     people::{AuditTopic, Permission},
@@ -49,6 +52,7 @@ pub const PRODUCT_BYTES_MAX: usize = BODY_BYTES_MAX - 2 * 1024;
 const BY_STATUS: u8 = 1;
 /// Lists of the products in a category that have a status: this number and that of the status.
 const BY_CATEGORY_AND_STATUS: u8 = 3;
+const HIDDEN_LIST: u8 = 6;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -72,6 +76,37 @@ pub struct ProductVariant {
     pub weight_g: Option<u32>,
     /// [`ProductPicture::hash`] of the picture that shows this variant.
     pub picture: Option<String>,
+    /// `None` means true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counts_stock: Option<bool>,
+    /// `None` means true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub needs_shipping: Option<bool>,
+    /// `None` if it has never been true. Otherwise orders may be waiting for a delivery.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub can_backorder: Option<bool>,
+}
+
+impl ProductVariant {
+    pub fn counts_stock(&self) -> bool {
+        self.counts_stock.unwrap_or(true)
+    }
+
+    pub fn needs_shipping(&self) -> bool {
+        self.needs_shipping.unwrap_or(true)
+    }
+
+    pub fn can_backorder(&self) -> bool {
+        self.can_backorder.unwrap_or(false)
+    }
+
+    pub fn handling(&self) -> Handling {
+        Handling {
+            is_uncounted: !self.counts_stock(),
+            needs_no_shipping: !self.needs_shipping(),
+            can_backorder: self.can_backorder,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,6 +145,9 @@ pub struct Product {
     /// is not active. They can be again when it is published.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paused_variants: Vec<u16>,
+    /// Whether buyers find the product only by its address.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hidden: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,6 +161,9 @@ pub enum ProductAction {
 }
 
 impl Product {
+    /// The list of the hidden products, which are also in all their other lists.
+    pub const HIDDEN: ListKey = ListKey { list: HIDDEN_LIST, value: 0 };
+
     /// Returns a new product before its first fields are set.
     pub(super) fn empty() -> Self {
         Self {
@@ -139,6 +180,7 @@ impl Product {
             external_id: None,
             tax_class: None,
             paused_variants: Vec::new(),
+            hidden: false,
         }
     }
 
@@ -174,7 +216,14 @@ impl DocumentBody for Product {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
-        additions: &[("tax_class", SELLING_LEVEL)],
+        additions: &[
+            ("tax_class", SELLING_LEVEL),
+            ("hidden", AUDIT_LEVEL),
+            ("variants/counts_stock", AUDIT_LEVEL),
+            ("variants/needs_shipping", AUDIT_LEVEL),
+            ("variants/can_backorder", AUDIT_LEVEL),
+            ("variants/sellable", AUDIT_LEVEL),
+        ],
     };
     type Action = ProductAction;
 
@@ -194,6 +243,7 @@ impl DocumentBody for Product {
         for category in &self.category_ids {
             keys.extend([None, Some(self.status)].map(|status| Self::listed(status, Some(*category))));
         }
+        keys.extend(self.hidden.then_some(Self::HIDDEN));
         keys
     }
 

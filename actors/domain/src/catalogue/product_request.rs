@@ -52,12 +52,15 @@ pub struct ProductFields {
     /// Empty for the standard class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tax_class: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hidden: Option<bool>,
     /// Empty, or one entry for each variant. Used from feature level 8.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub omitted: Vec<OmittedFields>,
 }
 
-/// A variant in a request: the fields of [`ProductVariant`], with a SKU that may be new.
+/// A variant in a request: the fields of [`ProductVariant`], with a SKU that may be new. A switch
+/// that is `None` keeps its value, or gets its default in a new variant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RequestedVariant {
@@ -66,6 +69,46 @@ pub struct RequestedVariant {
     pub barcode: Option<String>,
     pub weight_g: Option<u32>,
     pub picture: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counts_stock: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub needs_shipping: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub can_backorder: Option<bool>,
+    /// Whether the SKU is for sale while the product is active.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sellable: Option<bool>,
+}
+
+impl RequestedVariant {
+    /// Returns a variant without values, whose switches stay as they are.
+    pub fn of(sku: RequestedSku) -> Self {
+        Self {
+            sku,
+            options: Vec::new(),
+            barcode: None,
+            weight_g: None,
+            picture: None,
+            counts_stock: None,
+            needs_shipping: None,
+            can_backorder: None,
+            sellable: None,
+        }
+    }
+
+    fn stored(&self, sku_id: SkuId, old: Option<&ProductVariant>) -> ProductVariant {
+        let was_backordered = old.and_then(|old| old.can_backorder);
+        ProductVariant {
+            sku_id,
+            options: self.options.clone(),
+            barcode: self.barcode.clone(),
+            weight_g: self.weight_g,
+            picture: self.picture.clone(),
+            counts_stock: self.counts_stock.or(old.and_then(|old| old.counts_stock)).filter(|on| !on),
+            needs_shipping: self.needs_shipping.or(old.and_then(|old| old.needs_shipping)).filter(|on| !on),
+            can_backorder: self.can_backorder.or(was_backordered).filter(|on| *on || was_backordered.is_some()),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,6 +144,7 @@ pub struct SkuOfVariant {
     /// The name that buyers see.
     pub name: String,
     pub requested: RequestedSku,
+    pub sellable: Option<bool>,
 }
 
 impl ProductFields {
@@ -172,6 +216,7 @@ impl ProductFields {
             product.options = names;
         }
         set(&mut product.media, self.media);
+        set(&mut product.hidden, self.hidden);
         if let Some(external_id) = self.external_id {
             product.external_id = Some(external_id).filter(|id| !id.is_empty());
         }
@@ -179,31 +224,32 @@ impl ProductFields {
         let options = product.options.len();
         let requested = match self.variants {
             Some(variants) => {
-                product.variants.clear();
+                let earlier = mem::take(&mut product.variants);
                 let mut requested = Vec::with_capacity(variants.len());
-                for RequestedVariant { sku, options, barcode, weight_g, picture } in variants {
-                    let sku_id = match &sku {
+                for variant in variants {
+                    let sku_id = match &variant.sku {
                         RequestedSku::Existing { id, .. } => *id,
                         RequestedSku::New { .. } => next_id(),
                     };
-                    product.variants.push(ProductVariant { sku_id, options, barcode, weight_g, picture });
-                    requested.push(sku);
+                    product.variants.push(variant.stored(sku_id, earlier.iter().find(|old| old.sku_id == sku_id)));
+                    requested.push((variant.sku, variant.sellable));
                 }
                 requested
             }
             None => product
                 .variants
                 .iter()
-                .map(|variant| RequestedSku::Existing { id: variant.sku_id, price: None })
+                .map(|variant| (RequestedSku::Existing { id: variant.sku_id, price: None }, None))
                 .collect(),
         };
         for variant in &mut product.variants {
             variant.options.resize(options, String::new());
         }
-        let skus = product.variants.iter().zip(requested).map(|(variant, requested)| SkuOfVariant {
+        let skus = product.variants.iter().zip(requested).map(|(variant, (requested, sellable))| SkuOfVariant {
             id: variant.sku_id,
             name: sku_name(&product.title, &variant.options),
             requested,
+            sellable,
         });
         let skus = skus.collect();
         (product, skus)
@@ -285,7 +331,7 @@ mod tests {
 
     fn existing(id: u128) -> RequestedVariant {
         let sku = RequestedSku::Existing { id: SkuId(Uid(id)), price: None };
-        RequestedVariant { sku, options: vec!["100 g".into()], barcode: None, weight_g: None, picture: None }
+        RequestedVariant { options: vec!["100 g".into()], ..RequestedVariant::of(sku) }
     }
 
     #[test]

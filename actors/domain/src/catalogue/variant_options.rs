@@ -63,6 +63,9 @@ mod tests {
             barcode: None,
             weight_g: None,
             picture: None,
+            counts_stock: None,
+            needs_shipping: None,
+            can_backorder: None,
         });
         Product { options: words("Size Colour"), variants: variants.collect(), ..Product::empty() }
     }

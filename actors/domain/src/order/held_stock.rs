@@ -102,15 +102,24 @@ impl Order {
         let (recorded, taken) = (self.bundles(), self.original_holdings().units());
         let sold = self.lines.iter().map(|line| (line.sku, line.quantity));
         let named = lines.iter().map(|line| (self.lines[line.line_id as usize - 1].sku, line.quantity));
+        // Goods that were not counted at the time of the order are not among its holdings.
+        let counted = |mut units: BTreeMap<SkuId, u64>| {
+            units.retain(|sku, _| taken.contains_key(sku));
+            units
+        };
+        if counted(units_of(&recorded, sold.clone())) == taken {
+            return Ok(listed(counted(units_of(&recorded, named))));
+        }
         // Older orders have only the sum of their components, so bundles must still give that sum.
-        let units = match [&recorded, policies].into_iter().find(|known| units_of(known, sold.clone()) == taken) {
-            Some(known) => units_of(known, named),
-            None if named.clone().eq(sold) => taken,
-            None if named.clone().all(|(sku, _)| taken.contains_key(&sku)) => units_of(&recorded, named),
-            None => {
-                let reason = "has a bundle whose components have changed since: include all units, or refund an amount";
-                return Err(status_refusal(self, reason, json!({})));
-            }
+        let units = if units_of(policies, sold.clone()) == taken {
+            units_of(policies, named)
+        } else if named.clone().eq(sold) {
+            taken
+        } else if named.clone().all(|(sku, _)| taken.contains_key(&sku)) {
+            units_of(&recorded, named)
+        } else {
+            let reason = "has a bundle whose components have changed since: include all units, or refund an amount";
+            return Err(status_refusal(self, reason, json!({})));
         };
         Ok(listed(units))
     }
@@ -144,17 +153,17 @@ impl Order {
     }
 
     /// Divides the units that can be shipped into one parcel for each location. Units that no single
-    /// location has reserved, such as backorders, are in a further one.
+    /// location has reserved, such as backorders, are in a further one. Uncounted goods are in the first.
     pub fn proposed_parcels(&self, policies: &SkuPolicies) -> Vec<(LocationId, Vec<LineUnits>)> {
         let mut places = HeldStock::of(self).places();
         let first = places.keys().next().map_or(LocationId::DEFAULT, |(_, location)| *location);
         let mut parcels: BTreeMap<LocationId, _> = places.keys().map(|(_, location)| (*location, Vec::new())).collect();
         let mut rest = self.shippable_lines();
         for line in &mut rest {
-            let each = self.stock_of(&[LineUnits { quantity: 1, ..*line }], policies).unwrap_or_default();
+            let Ok(each) = self.stock_of(&[LineUnits { quantity: 1, ..*line }], policies) else { continue };
             for (location, lines) in &mut parcels {
                 let fitting = each.iter().map(|(sku, each)| places.get(&(*sku, *location)).unwrap_or(&0) / each);
-                let quantity = fitting.min().unwrap_or(0).min(line.quantity);
+                let quantity = fitting.min().unwrap_or(u32::MAX).min(line.quantity);
                 for (sku, each) in &each {
                     places.entry((*sku, *location)).and_modify(|units| *units -= each * quantity);
                 }

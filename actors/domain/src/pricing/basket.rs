@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::rules::coupon::Coupon;
 use crate::{
+    catalogue::Handling,
     id::{AccountId, SkuId, Uid},
     money::{Currency, Money},
     quota::QuotaKey,
@@ -17,6 +18,12 @@ pub struct Article {
     pub facts: Arc<ArticleFacts>,
 }
 
+impl Article {
+    pub fn needs_shipping(&self) -> bool {
+        !self.facts.handling.needs_no_shipping
+    }
+}
+
 /// The properties that a SKU has from its product.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ArticleFacts {
@@ -27,6 +34,7 @@ pub struct ArticleFacts {
     pub tax_class: Option<String>,
     /// The components of a bundle, each with its categories and their ancestors.
     pub components: Vec<(SkuId, Vec<Uid>)>,
+    pub handling: Handling,
 }
 
 #[derive(Clone, Debug, Default)]

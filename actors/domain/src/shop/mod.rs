@@ -16,4 +16,4 @@ pub use payment_choice::{MethodObstacle, PaymentCase};
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};
 pub use settings::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding};
 pub use setup::{PROTECTED, ProtectedSettings, ProtectionValue, ShopSetup, show_protections};
-pub use visitors::{DeliveryGap, SHORT_HOLD_MS, UNPAID_ORDERS_MAX, VisitorRules, too_many_unpaid};
+pub use visitors::{DeliveryGap, SHORT_HOLD_MS, ShippedGoods, UNPAID_ORDERS_MAX, VisitorRules, too_many_unpaid};

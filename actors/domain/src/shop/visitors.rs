@@ -45,23 +45,43 @@ impl DeliveryGap {
     }
 }
 
+/// The goods of an order that need shipping.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ShippedGoods {
+    Nothing,
+    /// Gifts need an address, but never cost a fee.
+    OnlyGifts,
+    Purchased,
+}
+
 #[derive(Clone, Copy)]
 pub struct VisitorRules<'a> {
     pub settings: &'a CheckoutSettings,
     pub set: &'a RuleSet,
+    pub shipped: ShippedGoods,
 }
 
 impl VisitorRules<'_> {
+    #[must_use]
+    pub fn shipping(self, shipped: ShippedGoods) -> Self {
+        Self { shipped, ..self }
+    }
+
     /// Whether visitors must choose a shipping method.
     pub fn needs_shipping(self) -> bool {
+        self.shipped == ShippedGoods::Purchased && self.has_active_method()
+    }
+
+    fn has_active_method(self) -> bool {
         self.set.shipping_methods.values().any(|method| method.status == RuleStatus::Active)
     }
 
     pub fn needs_address(self) -> bool {
         let mut rates = self.set.tax.classes.iter().flat_map(|class| &class.rates);
-        self.needs_shipping()
-            || !self.settings.countries.is_empty()
-            || rates.any(|rate| rate.country.is_some() || rate.region.is_some())
+        self.shipped != ShippedGoods::Nothing
+            && (self.has_active_method()
+                || !self.settings.countries.is_empty()
+                || rates.any(|rate| rate.country.is_some() || rate.region.is_some()))
     }
 
     /// Returns what an order omits, and could thus avoid the shipping fee or a tax.
@@ -157,7 +177,8 @@ impl VisitorRules<'_> {
             CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &details)
         };
         let mut obstacles: Vec<_> = free.map(not_sold).collect();
-        if self.settings.paused_shipping_blocked && !self.set.shipping_methods.is_empty() && !self.needs_shipping() {
+        let is_paused = !self.set.shipping_methods.is_empty() && !self.has_active_method();
+        if self.settings.paused_shipping_blocked && is_paused && self.shipped != ShippedGoods::Nothing {
             let detail = "this shop has paused all its deliveries: order again later";
             obstacles.push(CodedRefusal::new(
                 RefusalCode::NotDeliverable,

@@ -104,7 +104,7 @@ impl Setup {
             categories: each(&given["category_ids"]).iter().flat_map(|name| self.path_of(id(name))).collect(),
             weight_g: given.get("weight_g").map_or(0, read),
             tax_class: read(&given["tax_class"]),
-            components: Vec::new(),
+            ..ArticleFacts::default()
         });
         let sku = SkuId(id(&given["id"]));
         self.stock.insert(sku, (Article { sku, own_price, facts }, given["available"].as_u64().unwrap_or(u64::MAX)));

@@ -13,6 +13,7 @@ import { ItemLine } from '../../components/item-line.js';
 import { Pairs } from '../../components/page.js';
 import { orderLink, pageOfDocument, Principal } from '../../components/payments.js';
 import { CarrierName } from '../../components/shipping.js';
+import { useSkus } from '../../components/skus.js';
 import { Banner } from '../../components/state.js';
 import { Timeline } from '../../components/timeline.js';
 import { CaseSteps } from './steps.js';
@@ -134,7 +135,7 @@ function deliveryOf({ history }) {
 /** @param {{ of: Case['lines'][number], isUndecided: boolean }} props */
 function Line({ of: line, isUndecided }) {
   const { exchange, inspection } = line;
-  const { data: stock } = useResource(!!exchange && isUndecided && may('stock:read') && `/skus/${exchange.sku_id}/stock`);
+  const [stock] = Object.values(useSkus(exchange && isUndecided && may('stock:read') ? [exchange.sku_id] : []));
   const note = [
     line.sku_code,
     t('{n} unit|{n} units', { n: line.quantity }),
@@ -150,7 +151,7 @@ function Line({ of: line, isUndecided }) {
       <p class="line small">
         <${Icon} name="corner-down-right" size="s" />
         ${t('Exchange for {name}', { name: `${exchange.name} (${exchange.sku_code})` })}
-        ${stock && isUndecided && html`
+        ${stock && stock.counts_stock !== false && isUndecided && html`
           <span class=${stock.available < line.quantity ? 'bad nowrap' : 'good nowrap'}>
             ${t('{n} available', { n: stock.available })}
           </span>

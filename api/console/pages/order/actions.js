@@ -15,6 +15,7 @@ import { Icon } from '../../components/basic.js';
 import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Amount, Check, Select, Text } from '../../components/fields.js';
+import { useSkus } from '../../components/skus.js';
 import { NewCaseDialog } from './new-case.js';
 import { amountDue } from './payment.js';
 import { RefundDialog } from './refund.js';
@@ -86,8 +87,8 @@ function payments(order) {
   ];
 }
 
-/** @param {Order} order @param {() => void} onShipped @returns {Action[]} */
-function actions(order, onShipped) {
+/** @param {Order} order @param {() => void} onShipped @param {boolean} needsNoParcel @returns {Action[]} */
+function actions(order, onShipped, needsNoParcel) {
   const { status } = order;
   const can = (/** @type {Order['status']} */ next) => order.allowed_transitions.includes(next);
   const isOpen = status !== 'REFUNDING' && order.fulfilment_status === 'UNFULFILLED' && (can('CANCELLED') || can('REFUNDING'));
@@ -96,7 +97,17 @@ function actions(order, onShipped) {
   return [
     {
       path: 'ship',
-      when: isToShip(order),
+      when: isToShip(order) && needsNoParcel,
+      needs: 'shipments:write',
+      main: true,
+      icon: 'check',
+      label: t('Mark as fulfilled'),
+      note: t('Nothing in this order needs a parcel. Do this when the buyer has what was ordered.'),
+      done: t('Marked as fulfilled'),
+    },
+    {
+      path: 'ship',
+      when: isToShip(order) && !needsNoParcel,
       needs: 'shipments:write',
       main: true,
       icon: 'truck',
@@ -221,6 +232,9 @@ export function Actions({ order }) {
   const [shipped, setShipped] = useState(false);
   const [refunding, setRefunding] = useState(false);
   const isOwnReceipt = useIsOwnReceipt(order);
+  const ids = order.lines.map(line => line.sku_id);
+  const skus = useSkus(isToShip(order) && may('stock:read') ? ids : []);
+  const needsNoParcel = !order.replaces && ids.every(id => skus[id]?.needs_shipping === false);
   const isDone = shipped && !isToShip(order);
   return html`
     ${isRefundable(order) && !hasOpenCase(order) && order.totals.grand_total.amount > 0 && may('refunds:write') && html`
@@ -230,7 +244,7 @@ export function Actions({ order }) {
     `}
     ${isDone && html`<${NextToShip} />`}
     <${ActionButtons}
-      of=${actions(order, () => setShipped(true))
+      of=${actions(order, () => setShipped(true), needsNoParcel)
         .filter(one => !(isOwnReceipt && one.path === 'confirm-refund'))
         .map(one => ({ ...one, main: one.main && !isDone }))}
       path=${`/orders/${order.order_no}`}

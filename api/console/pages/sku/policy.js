@@ -15,7 +15,7 @@ import { Loading, Reason } from '../../components/state.js';
 /** Name, label, the meaning of an empty field, and help. */
 const limits = () => [
   ['purchase_cap_per_user', t('Units per customer'), t('No limit'), t('Across all orders, from now on.')],
-  ['backorder_cap', t('Backorders'), t('Not allowed'), t('Units that can be ordered when the stock has run out.')],
+  ['backorder_cap', t('Backorders'), t('As set in the product'), t('Units that can be ordered when the stock has run out.')],
   ['presale_quota', t('Presale quota'), t('From stock'), t('Units that presales can sell without any stock.')],
 ];
 

@@ -3,6 +3,7 @@
 mod carts;
 mod checkout;
 mod customers;
+mod handling;
 mod limits;
 mod printed_codes;
 mod promotion_limits;

@@ -58,6 +58,8 @@ pub struct ProductBody<'a> {
     /// `null` for the standard class.
     #[serde(default, deserialize_with = "nullable")]
     tax_class: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present")]
+    hidden: Option<bool>,
 }
 
 /// A variant with an existing SKU, which has an id, or a new one, which has a code and a price.
@@ -77,6 +79,14 @@ struct VariantBody<'a> {
     weight_g: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "nullable")]
     picture: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present")]
+    counts_stock: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    needs_shipping: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    can_backorder: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    sellable: Option<bool>,
 }
 
 impl VariantBody<'_> {
@@ -142,6 +152,7 @@ impl ProductBody<'_> {
                 check.long_text(format_args!("/description"), text, DESCRIPTION_CHARS_MAX).unwrap_or_default()
             }),
             status: self.status,
+            hidden: self.hidden,
             category_ids: self.category_ids.map(|given| {
                 limit(check, "/category_ids", given.len(), PRODUCT_CATEGORIES_MAX);
                 let mut ids = Vec::new();
@@ -268,6 +279,10 @@ fn variants_of(
             barcode,
             weight_g: weight_g.and_then(|weight| u32::try_from(weight).ok()),
             picture: variant.picture.flatten().map(|hash| checked_hash(check, &format!("{at}/picture"), hash)),
+            counts_stock: variant.counts_stock,
+            needs_shipping: variant.needs_shipping,
+            can_backorder: variant.can_backorder,
+            sellable: variant.sellable,
         }));
     }
     requested

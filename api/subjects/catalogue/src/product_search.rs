@@ -13,7 +13,7 @@ use agora_api_base::{
         page::{self, CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, count, id, list, object, of, one_of, string},
+        schema::{about, boolean, count, id, list, object, of, one_of, string},
         text::Text,
     },
 };
@@ -64,7 +64,7 @@ fn parameter(name: &str) -> Option<Value> {
         "category" => about(id(Category::KIND.id_prefix), "Selects a category with all below it."),
         "price_gte" => parameters::amount("Minimum price, in minor units."),
         "price_lte" => parameters::amount("Maximum price, in minor units."),
-        "available" => parameters::switch("1 selects products in stock."),
+        "available" => parameters::switch("1 selects products that are in stock or need none."),
         "facets" => parameters::choices(&FACETS.map(|(name, _)| name), "Counts the found products by properties."),
         "sort" => parameters::sorting(&["relevance", "price", "-price", "-created_at", "title"]),
         _ => return None,
@@ -85,6 +85,7 @@ pub fn schemas() -> Value {
             ("picture?", string()),
             ("price", json!({"oneOf": [of("Money"), {"type": "null"}]})),
             ("available", count()),
+            ("always_available?", boolean()),
             ("skus", count()),
         ]),
         "Facet": object([
@@ -117,6 +118,8 @@ struct FoundProductView {
     price: Option<MoneyView>,
     /// Available units of all SKUs together.
     available: u64,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    always_available: bool,
     /// Number of SKUs.
     skus: usize,
 }
@@ -132,6 +135,7 @@ impl From<&ProductEntry> for FoundProductView {
             picture: product.picture.clone(),
             price: product.price.map(MoneyView::from),
             available: product.available_units,
+            always_available: product.is_always_available,
             skus: product.variants.len(),
         }
     }

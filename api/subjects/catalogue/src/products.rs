@@ -14,7 +14,7 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, count, hex, id, label, list, money, object, of, one_of, or_null, string, text, whole},
+        schema::{body, boolean, count, hex, id, label, list, money, object, of, one_of, or_null, string, text, whole},
     },
     shared::opening_stock::check_opening_stock,
 };
@@ -101,6 +101,7 @@ pub fn schemas() -> Value {
             ("media?", texts(of("ProductPicture"), PICTURES_MAX)),
             ("tax_class?", or_null(label(PRICE_CODE_CHARS_MAX))),
             ("external_id?", or_null(label(NAME_CHARS_MAX))),
+            ("hidden?", boolean()),
         ])
     };
     let mut patch = fields("title?");
@@ -119,6 +120,10 @@ pub fn schemas() -> Value {
             ("barcode?", barcode()),
             ("weight_g?", or_null(whole(0, WEIGHT_G_MAX))),
             ("picture?", or_null(hex(64))),
+            ("counts_stock?", boolean()),
+            ("needs_shipping?", boolean()),
+            ("can_backorder?", boolean()),
+            ("sellable?", boolean()),
         ]),
         "ProductVariant": object([
             ("sku_id", id("sku_")),
@@ -126,6 +131,10 @@ pub fn schemas() -> Value {
             ("barcode", or_null(string())),
             ("weight_g", or_null(count())),
             ("picture", or_null(hex(64))),
+            ("counts_stock?", boolean()),
+            ("needs_shipping?", boolean()),
+            ("can_backorder?", boolean()),
+            ("sellable?", boolean()),
         ]),
         "ProductPicture": body([("hash", hex(64)), ("alt?", text(PROPERTY_CHARS_MAX))]),
         "Product": documents::schema::<Product>(object([
@@ -142,6 +151,7 @@ pub fn schemas() -> Value {
             ("tax_class?", string()),
             ("external_id", or_null(string())),
             ("paused_variants?", json!({"type": "array", "items": count()})),
+            ("hidden?", boolean()),
             ("available?", count()),
             ("price?", or_null(of("Money"))),
             ("skus?", count()),
@@ -176,7 +186,7 @@ impl SkuFigures {
 #[derive(Debug, Serialize)]
 pub struct ProductView {
     #[serde(flatten)]
-    document: DocumentView<Product>,
+    document: Value,
     available: u64,
     price: Option<MoneyView>,
     skus: usize,
@@ -188,13 +198,32 @@ impl ProductView {
     pub fn read(view: &ReadView, document: &Document) -> ApiResult<Self> {
         let product: Product = document.read()?;
         let figures = SkuFigures::read(view, &product)?;
+        let mut shown = json!(DocumentView::<Product>::new(document, document.index)?);
+        // Clients send variants back as they have read them, which must work during an upgrade.
+        if view.state().feature_level >= AUDIT_LEVEL {
+            add_switches(&mut shown, view, &product)?;
+        }
         Ok(Self {
-            document: DocumentView::new(document, document.index)?,
+            document: shown,
             available: figures.available_units,
             price: figures.price.map(MoneyView::from),
             skus: product.variants.len(),
         })
     }
+}
+
+/// Adds the switches that have their default, which is not stored, and those of the SKUs.
+fn add_switches(shown: &mut Value, view: &ReadView, product: &Product) -> ApiResult<()> {
+    shown["hidden"] = product.hidden.into();
+    for (at, variant) in product.variants.iter().enumerate() {
+        let is_on_sale = view.sku(variant.sku_id)?.is_some_and(|sku| sku.terms.sellable);
+        let shown = &mut shown["variants"][at];
+        shown["counts_stock"] = variant.counts_stock().into();
+        shown["needs_shipping"] = variant.needs_shipping().into();
+        shown["can_backorder"] = variant.can_backorder().into();
+        shown["sellable"] = (is_on_sale || product.paused_skus().any(|sku| sku == variant.sku_id)).into();
+    }
+    Ok(())
 }
 
 fn show(written: &Written, success: Success) -> ApiResult<(Reply, DocumentId<Product>)> {

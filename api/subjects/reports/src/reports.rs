@@ -196,7 +196,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         let rare = [OrderStatus::OnHold, OrderStatus::Refunding].map(|status| count(status).filter(|count| *count > 0));
         let unpaid: Option<u64> = [OrderStatus::Created, OrderStatus::Paying].into_iter().map(count).sum();
         let uncollected = Some(tables.orders.count_uncollected()).filter(|count| has_orders && *count > 0);
-        (to_ship, [unpaid, uncollected], rare, has_stock.then(|| tables.skus.low_count()))
+        (to_ship, [unpaid, uncollected], rare, has_stock.then(|| tables.low_count()))
     };
     let ((to_ship, [unpaid, uncollected], [on_hold, to_refund], low_stock), as_of_index) =
         call.tables(rows.index(), read).await?;

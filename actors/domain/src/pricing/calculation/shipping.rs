@@ -26,7 +26,8 @@ use crate::{
 
 impl Worksheet<'_> {
     pub fn add_shipping(&mut self) -> Result<(), Rejection> {
-        let Some(id) = self.basket.shipping_method else { return Ok(()) };
+        let has_parcel = self.basket.lines.iter().any(|(article, _)| article.needs_shipping());
+        let Some(id) = self.basket.shipping_method.filter(|_| has_parcel) else { return Ok(()) };
         let set = self.rules.set();
         let id_text = || DocumentId::<ShippingMethod>::from(id).to_string();
         let missing = || CodedRefusal::not_found(ShippingMethod::KIND.name, &id_text());
@@ -72,7 +73,9 @@ impl Worksheet<'_> {
         let mut off_minor = self.bill.shipping_minor().min(promotion.off_max_minor.unwrap_or(i64::MAX));
         if promotion.covers == Some(ShippingCoverage::ItsLines) {
             let fee_without = |lines: &[usize]| {
-                let is_paid_for = |line: &usize| !lines.contains(line) && !self.ships_free(*line);
+                let is_paid_for = |line: &usize| {
+                    self.basket.lines[*line].0.needs_shipping() && !lines.contains(line) && !self.ships_free(*line)
+                };
                 let mut others = (0..self.basket.lines.len()).filter(is_paid_for).peekable();
                 let has_others = others.peek().is_some();
                 if has_others { fee(zone, size(others.map(|line| &self.basket.lines[line]), template.by)) } else { 0 }
@@ -128,7 +131,7 @@ pub(super) fn size<'a>(purchased: impl Iterator<Item = &'a (Article, u32)>, meas
         ShippingMeasure::Weight => u64::from(*quantity) * u64::from(article.facts.weight_g),
         ShippingMeasure::Quantity => u64::from(*quantity),
     };
-    purchased.map(of_line).fold(0, u64::saturating_add)
+    purchased.filter(|(article, _)| article.needs_shipping()).map(of_line).fold(0, u64::saturating_add)
 }
 
 pub(super) fn fee(zone: &ShippingZone, size: u64) -> i64 {

@@ -12,7 +12,7 @@ use agora_domain::{
     order::PaymentMethod,
     pricing::Coupon,
     purchase::{Destination, Purchase},
-    shop::{DeliveryGap, UNPAID_ORDERS_MAX, too_many_unpaid},
+    shop::{DeliveryGap, ShippedGoods, UNPAID_ORDERS_MAX, too_many_unpaid},
 };
 
 use super::cart_access::check_not_disabled;
@@ -110,8 +110,18 @@ impl Call {
                 Some(address.ok_or_else(|| Problem::not_found("address", id))?)
             }
         };
+        // Only the leader knows the gifts.
+        let mut shipped = ShippedGoods::Nothing;
+        for (sku, _) in &purchase.items {
+            if !view.handling_of(*sku)?.needs_no_shipping {
+                shipped = ShippedGoods::Purchased;
+                break;
+            }
+        }
         let mut check = Check::default();
-        check.delivery_gaps(rules.for_visitors().delivery_gaps(purchase.shipping_method.is_some(), address.as_ref()));
+        check.delivery_gaps(
+            rules.for_visitors().shipping(shipped).delivery_gaps(purchase.shipping_method.is_some(), address.as_ref()),
+        );
         check.done(Some(()))
     }
 

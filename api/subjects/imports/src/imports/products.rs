@@ -93,11 +93,11 @@ pub fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> Ap
     }
     // Variants that are only in the shop stay.
     let own = before.variants.into_iter().map(|own| RequestedVariant {
-        sku: RequestedSku::Existing { id: own.sku_id, price: prices.get(&own.sku_id).copied() },
         options: own.options,
         barcode: own.barcode,
         weight_g: own.weight_g,
         picture: own.picture,
+        ..RequestedVariant::of(RequestedSku::Existing { id: own.sku_id, price: prices.get(&own.sku_id).copied() })
     });
     let change = ProductFields {
         options: fields.options.clone().filter(|_| gets_codes),

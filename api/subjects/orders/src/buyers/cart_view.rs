@@ -23,6 +23,7 @@ use agora_domain::{
     id::PrefixedId,
     order::PaymentMethod,
     pricing::ShippingMethod,
+    shop::ShippedGoods,
     time::Timestamp,
 };
 use serde::Serialize;
@@ -50,6 +51,7 @@ pub fn schemas() -> Value {
             ("destination", or_null(object([("country", string()), ("region", or_null(string()))]))),
             ("shipping_method_id", or_null(string())),
             ("quote", or_null(of("Quote"))),
+            ("has_goods_to_ship", boolean()),
             ("needs_address", boolean()),
             ("needs_shipping", boolean()),
             ("shipping_methods", list("ShippingOption")),
@@ -98,6 +100,7 @@ struct CartView<'a> {
     destination: Option<CartArea>,
     shipping_method_id: Option<DocumentId<ShippingMethod>>,
     quote: Option<QuoteView<'a>>,
+    has_goods_to_ship: bool,
     needs_address: bool,
     needs_shipping: bool,
     shipping_methods: Vec<ShippingOptionView>,
@@ -142,6 +145,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         }
     }
     let quantity_max = rules.checkout.line_quantity_max.filter(|_| call.caller.is_buyer()).unwrap_or(u32::MAX);
+    let shipped = priced.quote.as_ref().map_or(ShippedGoods::Purchased, |quote| quote.shipped);
     let body = CartView {
         id: id.into(),
         token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
@@ -150,8 +154,9 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         order_token: order.map(|order| call.api.tokens.orders.token(order.0)),
         lines: cart.lines.iter().map(|line| show_line(call, view, &priced, line)).collect::<ApiResult<_>>()?,
         quote: priced.quote.as_ref().map(|quote| QuoteView::of(quote, view.index())),
-        needs_address: rules.for_visitors().needs_address(),
-        needs_shipping: rules.for_visitors().needs_shipping(),
+        has_goods_to_ship: shipped != ShippedGoods::Nothing,
+        needs_address: rules.for_visitors().shipping(shipped).needs_address(),
+        needs_shipping: rules.for_visitors().shipping(shipped).needs_shipping(),
         shipping_methods: deliveries(call, view, &priced)?,
         payment_methods,
         unavailable_payment_methods,

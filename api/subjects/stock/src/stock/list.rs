@@ -59,7 +59,7 @@ fn parameter(name: &str) -> Option<Value> {
         "product_id" => about(id("prd_"), "Selects the SKUs of one product."),
         "location_id" => about(location_id(), "Adds `location`, the figures there."),
         "stocked" => parameters::switch("1 selects SKUs that have had a movement at `location_id`."),
-        "low" => parameters::switch(&format!("1 selects SKUs with at most {LOW_STOCK_UNITS} available units.")),
+        "low" => parameters::switch(&format!("1 selects counted SKUs with at most {LOW_STOCK_UNITS} available units.")),
         "sort" => parameters::sorting(&["name", "sku_code", "available", "-available"]),
         _ => return None,
     })
@@ -73,6 +73,8 @@ pub fn schemas() -> Value {
             ("name", string()),
             ("price", of("Money")),
             ("sellable", boolean()),
+            ("counts_stock?", boolean()),
+            ("needs_shipping?", boolean()),
             ("on_hand", count()),
             ("reserved", count()),
             ("available", count()),
@@ -96,6 +98,10 @@ struct StockLevelView {
     name: String,
     price: MoneyView,
     sellable: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    counts_stock: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    needs_shipping: Option<bool>,
     on_hand: u64,
     reserved: u64,
     available: u64,
@@ -120,12 +126,15 @@ struct StockLevelView {
 impl StockLevelView {
     fn new(id: SkuId, sku: &SkuEntry, location: Option<LocationId>, tables: &ShopTables) -> Self {
         let product = tables.products.of_sku(id);
+        let handling = product.map(|(_, variant)| variant.handling).unwrap_or_default();
         Self {
             sku_id: Text(id),
             sku_code: sku.terms.code.clone(),
             name: sku.terms.name.clone(),
             price: MoneyView::from(sku.terms.price),
             sellable: sku.terms.sellable,
+            counts_stock: handling.is_uncounted.then_some(false),
+            needs_shipping: handling.needs_no_shipping.then_some(false),
             on_hand: sku.on_hand_units,
             reserved: sku.reserved_units,
             available: sku.available_units(),
@@ -171,7 +180,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let after = cursor.map(|cursor| SkuId(Uid(cursor.after)));
     let read = move |tables: &ShopTables| {
         let matches = |id: SkuId, sku: &SkuEntry| {
-            (!is_low || sku.is_low())
+            (!is_low || tables.is_low(id, sku))
                 && (ids.is_empty() || ids.binary_search(&id).is_ok())
                 && product
                     .is_none_or(|wanted| tables.products.of_sku(id).is_some_and(|(product, _)| product.id == wanted))
