@@ -3,6 +3,10 @@
 import { lostLines } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 
+/** @param {any} order */
+export const hasNoDelivery = order =>
+  !order.address && !order.shipping_method && !order.parcels?.length && !order.history?.some((/** @type {any} */ step) => step.shipment);
+
 /** Returns a label for lists, its tone, and the heading of the order's page. @param {any} order */
 export function statusOf(order) {
   const packing = [t('Being packed'), 'info', t('Thank you. We’re packing your order.')];
@@ -27,6 +31,11 @@ export function statusOf(order) {
     REFUNDED: [t('Refunded'), '', t('Your order has been refunded.')],
     CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
   };
+  if (hasNoDelivery(order)) {
+    texts.CONFIRMED = [t('Confirmed'), 'info', t('Confirmed')];
+    if (texts.PAID === packing) texts.PAID = [t('Paid'), 'info', t('Paid')];
+    texts.SHIPPED = [t('Delivered'), 'good', t('Delivered')];
+  }
   if (order.replaces) texts.PAID = [t('Reserved'), 'info', t('Your replacement is reserved.')];
   if (lostLines(order.parcels).length)
     texts.SHIPPED = texts.PARTIALLY_SHIPPED = [t('Lost in transit'), 'bad', t('We’re sorry, a parcel was lost.')];

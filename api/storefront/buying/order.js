@@ -12,7 +12,7 @@ import { Items, Totals } from './bill.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
 import { load, path, stepTo, token, useLiveOrder } from './live-order.js';
-import { statusOf } from './order-status.js';
+import { hasNoDelivery, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels } from './parcels.js';
 import { Due } from './pay.js';
@@ -21,6 +21,7 @@ import { Refunds } from './refunds.js';
 
 /** @param {{ order: any }} props */
 function Stages({ order }) {
+  if (hasNoDelivery(order)) return null;
   const stages = [
     ['receipt-text', t('Ordered'), order.created_at],
     ['credit-card', stepTo(order, 'CONFIRMED') ? t('Confirmed') : t('Paid'), stepTo(order, 'PAID', 'CONFIRMED')?.time],

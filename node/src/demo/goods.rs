@@ -268,8 +268,21 @@ pub async fn create_categories(client: &Client) -> anyhow::Result<BTreeMap<&'sta
     Ok(categories)
 }
 
-/// Creates the products. Returns code and id of each SKU.
+/// Returns the request that creates a service, which has neither stock nor a parcel.
+fn tasting() -> Value {
+    let price = json!({"amount": 8_800, "currency": CURRENCY});
+    json!({
+        "title": "Online tea tasting",
+        "description": "One hour with our tea master, by video call.\n\n线上品茶课：与茶艺师视频交流一小时。",
+        "status": "ACTIVE",
+        "tags": ["线上品茶课"],
+        "variants": [{"code": "TASTING-1", "price": price, "counts_stock": false, "needs_shipping": false}],
+    })
+}
+
+/// Creates the products. Returns code and id of each SKU that has stock.
 pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> anyhow::Result<Vec<(String, String)>> {
+    client.post("/api/v2/products", "demo-product-TASTING", &tasting()).await?;
     let mut skus = Vec::new();
     // The shop shows the newest products first.
     for goods in GOODS.iter().rev() {
