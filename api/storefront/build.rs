@@ -17,6 +17,7 @@ const MODULES: &[&str] = &[
     "console/lib/orders.js",
     "console/lib/regions.js",
     "console/lib/ui.js",
+    "console/vendor/countries.js",
     "console/vendor/htm.js",
     "console/vendor/icons.js",
     "console/vendor/preact-hooks.js",

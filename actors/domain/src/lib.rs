@@ -17,6 +17,7 @@ pub mod calls;
 pub mod catalogue;
 pub mod claim;
 pub mod command;
+pub mod country;
 pub mod coupon_request;
 pub mod document;
 pub mod entity;
@@ -44,6 +45,7 @@ pub mod sku;
 pub mod stock;
 pub mod time;
 pub mod transaction;
+pub mod typed;
 
 pub use account::{Account, AccountCommand, AccountEvent, AccountKind};
 pub use claim::{Claim, ClaimCommand, ClaimEvent};

@@ -23,6 +23,8 @@ export function PlaceFields({ field, at, open }) {
   const country = field(`${at}/country`, t('Country or region'));
   const region = field(`${at}/region`, t('Province or state'));
   const regions = regionsOf(country.value ?? '');
+  if (regions.length && region.value && !regions.some(([code]) => code === region.value))
+    regions.push([region.value, region.value]);
   return html`
     <${Optional}
       ...${country}

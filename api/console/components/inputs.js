@@ -49,7 +49,14 @@ export const Code = ({ value, onInput, ...more }) => html`
     autocomplete="off"
     spellcheck=${false}
     value=${value ?? ''}
-    onInput=${(/** @type {string} */ text) => onInput(text.toUpperCase() || null)}
+    onInput=${(/** @type {string} */ text) =>
+      onInput(
+        text
+          .normalize('NFKC')
+          .replace(/\p{DI}/gu, '')
+          .toUpperCase() || null,
+      )
+    }
     ...${more}
   />
 `;

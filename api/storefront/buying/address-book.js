@@ -27,7 +27,7 @@ function List({ first, country, regions }) {
   if (edited) {
     const save = (/** @type {object} */ address) =>
       write(edited.id ? 'PUT' : 'POST', edited.id, { address, is_default: edited.is_default });
-    return html`<${AddressEditor} address=${edited.address} regions=${regions} onSave=${save} onCancel=${() => edit(null)} />`;
+    return html`<${AddressEditor} address=${edited.address} regions=${regions} home=${country} onSave=${save} onCancel=${() => edit(null)} />`;
   }
   const { name, phone } = customer.value;
   return html`

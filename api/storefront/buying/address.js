@@ -2,7 +2,7 @@
 
 import { Select, Text } from '../../console/components/fields.js';
 import { t } from '../../console/lib/i18n.js';
-import { addressText, countries, regionsOf } from '../../console/lib/regions.js';
+import { addressText, countries, formatOf, placeName, regionsOf } from '../../console/lib/regions.js';
 import { html } from '../../console/lib/ui.js';
 import { useForm } from './form.js';
 import { Failure } from './page.js';
@@ -11,6 +11,16 @@ const FIELDS = ['name', 'phone', 'country', 'region', 'city', 'district', 'line1
 
 /** Returns the address among the values of a form. @param {Record<string, string>} values */
 export const addressIn = values => Object.fromEntries(FIELDS.filter(name => values[name]).map(name => [name, values[name]]));
+
+/**
+ * Opens a saved address in the form if the API has rejected it, so that the buyer can complete it.
+ * @param {ReturnType<typeof useForm>} form @param {Record<string, string>} address @param {import('./api.js').Problem} problem
+ * @returns {never}
+ */
+export function reopen(form, address, problem) {
+  if (problem.errors?.some(({ pointer }) => pointer.startsWith('/address/'))) form.set({ ...address, address_id: '' });
+  throw problem;
+}
 
 /** @param {{ of: Record<string, string> }} props */
 export const Address = ({ of }) => html`
@@ -22,24 +32,31 @@ export const Address = ({ of }) => html`
 
 /**
  * `regions` has the codes that tax rates and shipping zones name. In their countries, a region is required.
- * `served` has the countries to which the shop sells, or is empty for all.
- * @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[] }} props
+ * `served` has the countries to which the shop sells, or is empty for all. `home` is listed first.
+ * @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string }} props
  */
-export function AddressFields({ form, regions, served = [] }) {
-  const { country } = form.values;
+export function AddressFields({ form, regions, served = [], home }) {
+  const { country, district, postal_code } = form.values;
+  const { fields = '', required = '', postal_example: example } = formatOf(country);
+  const need = (/** @type {boolean} */ isRequired) => (isRequired ? { required: true } : { placeholder: t('Optional') });
+  const known = countries().map(([code]) => code);
+  const offered = [...new Set([home ?? country, ...known, ...served, country])].filter(
+    code => !served.length || served.includes(code) || code === country,
+  );
+  const hasRules = regions.split(' ').some(code => code.startsWith(`${country}-`));
   const named = regionsOf(country);
   const unnamed = regions.split(' ').filter(code => code.startsWith(`${country}-`) && !named.some(([one]) => one === code));
   const options = [['', t('Please choose')], ...named, ...unnamed.map(code => [code, code])];
   return html`
     <div class="grid-2">
       <${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />
-      <${Text} label=${t('Phone')} type="tel" autocomplete="tel" required ...${form.field('phone')} />
+      <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${need(country === 'CN')} ...${form.field('phone')} />
     </div>
     <div class="grid-2">
       <${Select}
         label=${t('Country or region')}
         autocomplete="country"
-        options=${countries().filter(([code]) => !served.length || served.includes(code) || code === country)}
+        options=${offered.map(code => [code, placeName(code)])}
         ...${form.field('country')}
         onInput=${(/** @type {string} */ code) => form.set({ country: code, region: '' })}
       />
@@ -52,20 +69,30 @@ export function AddressFields({ form, regions, served = [] }) {
           onInput=${(/** @type {string} */ code) => form.set({ region: code.toUpperCase() })}
         />
       `}
-      ${named.length > 0 && html`
+      ${named.length > 0 && (fields.includes('S') || hasRules) && html`
         <${Select}
           label=${t('Province or state')}
           autocomplete="address-level1"
-          required
+          required=${required.includes('S') || hasRules}
           options=${options}
           ...${form.field('region')}
         />
       `}
     </div>
     <div class="grid-2">
-      <${Text} label=${t('City')} autocomplete="address-level2" required ...${form.field('city')} />
-      <${Text} label=${t('Postal code')} autocomplete="postal-code" ...${form.field('postal_code')} />
+      <${Text} label=${t('City')} autocomplete="address-level2" ...${need(required.includes('C'))} ...${form.field('city')} />
+      ${Boolean(fields.includes('Z') || postal_code) && html`
+        <${Text}
+          label=${t('Postal code')}
+          autocomplete="postal-code"
+          ...${need(required.includes('Z'))}
+          ...${form.field('postal_code', t('Enter a postal code such as {example}', { example: example ?? '' }))}
+        />
+      `}
     </div>
+    ${Boolean(fields.includes('D') || district) && html`
+      <${Text} label=${t('District')} autocomplete="address-level3" ...${need(false)} ...${form.field('district')} />
+    `}
     <${Text}
       label=${t('Street address')}
       autocomplete="street-address"
@@ -76,12 +103,12 @@ export function AddressFields({ form, regions, served = [] }) {
   `;
 }
 
-/** @param {{ address: Record<string, string>, regions: string, served?: string[], onSave: (address: object) => Promise<void>, onCancel: () => void }} props */
-export function AddressEditor({ address, regions, served, onSave, onCancel }) {
+/** @param {{ address: Record<string, string>, regions: string, served?: string[], home?: string, onSave: (address: object) => Promise<void>, onCancel: () => void }} props */
+export function AddressEditor({ address, regions, served, home, onSave, onCancel }) {
   const form = useForm(address);
   return html`
     <form class="stack" ...${form.submits(() => onSave(addressIn(form.values)))}>
-      <${AddressFields} form=${form} regions=${regions} served=${served} />
+      <${AddressFields} form=${form} regions=${regions} served=${served} home=${home} />
       <${Failure} of=${form.problem} />
       <div class="btn-row">
         <button class="btn" data-kind="main" aria-busy=${form.isBusy}>

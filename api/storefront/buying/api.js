@@ -20,7 +20,7 @@ export class Problem extends Error {
     /** @type {string | undefined} */
     this.code = body.code;
     this.details = body.details ?? {};
-    /** @type {{ pointer: string }[]} */
+    /** @type {{ pointer: string, code: string }[]} */
     this.errors = body.errors ?? [];
     /** Whether the same request may yet succeed, or has succeeded unnoticed. */
     this.isTemporary = !status || status >= 500 || status === 429 || !!body.retryable;

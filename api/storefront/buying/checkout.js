@@ -6,7 +6,7 @@ import { clock, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useLayoutEffect, useState } from '../../console/lib/ui.js';
-import { AddressFields, addressIn } from './address.js';
+import { AddressFields, addressIn, reopen } from './address.js';
 import { customer, get, send, sleep } from './api.js';
 import { Items, feeText } from './bill.js';
 import { cart, changeCart, checkOut, couponRejection, loadCart, recoverOrder } from './cart.js';
@@ -105,9 +105,9 @@ function ShippingMethods({ pricing }) {
   return !pricing.isBusy && html`<${Notice} tone="warn" text=${t('We can’t deliver to this address.')} />`;
 }
 
-/** @param {{ saved: any[], country: string, regions: string, countries: string }} props */
-function Checkout({ saved, country: home, regions, countries }) {
-  const served = countries.split(' ').filter(Boolean);
+/** @param {{ saved: any[], country: string, regions: string, countries: string, destinations: string }} props */
+function Checkout({ saved, country: home, regions, countries, destinations }) {
+  const served = (cart.value.needs_shipping ? destinations : countries).split(' ').filter(Boolean);
   const country = served.length && !served.includes(home) ? served[0] : home;
   const { quote, payment_methods: methods, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
   const { name, phone } = customer.value ?? {};
@@ -142,7 +142,7 @@ function Checkout({ saved, country: home, regions, countries }) {
       note: values.note?.trim() || undefined,
       expected_total: quote.totals.grand_total,
     };
-    const no = await checkOutInQueues(details, setAdmittedAt);
+    const no = await checkOutInQueues(details, setAdmittedAt).catch(problem => reopen(form, address, problem));
     // A full address book must not hide the order.
     if (has_goods_to_ship && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
@@ -168,7 +168,7 @@ function Checkout({ saved, country: home, regions, countries }) {
           <fieldset class="stack">
             <legend>${t('Delivery address')}</legend>
             ${saved.length > 0 && html`<${Choices} ...${form.field('address_id')} value=${chosen?.id ?? ''} options=${addresses} />`}
-            ${!chosen && html`<${AddressFields} form=${form} regions=${regions} served=${served} />`}
+            ${!chosen && html`<${AddressFields} form=${form} regions=${regions} served=${served} home=${home} />`}
             ${!chosen && customer.value && html`<${Check} label=${t('Save this address')} value=${savesAddress} onInput=${setSavesAddress} />`}
           </fieldset>
         `}

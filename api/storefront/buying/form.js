@@ -4,10 +4,20 @@ import { t } from '../../console/lib/i18n.js';
 import { useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { useAction } from './page.js';
 
+/** Stands for the error of a value that the API has rejected, until the field gives its advice. */
+const REJECTED = 'REJECTED';
+
+/** @param {string} name */
+function adviceFor(name) {
+  if (name === 'email') return t('Enter an e-mail address such as name@example.com');
+  if (name === 'phone') return t('Enter the whole number with its area code. Begin a foreign number with +');
+  return t('This is not correct');
+}
+
 /** @param {HTMLInputElement} input */
 function faultOf({ required, value, validity, minLength }) {
   if (required && !value.trim()) return t('Please fill this in');
-  if (validity.typeMismatch) return t('Enter an e-mail address such as name@example.com');
+  if (validity.typeMismatch) return adviceFor('email');
   if (value.length < minLength) return t('Use at least {n} characters', { n: minLength });
 }
 
@@ -30,11 +40,11 @@ export function useForm(initial) {
     setValues(all => ({ ...all, ...some }));
     setFaults(all => Object.fromEntries(Object.entries(all).filter(([name]) => !(name in some))));
   };
-  /** Returns the props of a field. @param {string} name as in the API */
-  const field = name => ({
+  /** Returns the props of a field. @param {string} name as in the API @param {string} [advice] shown if the API rejects the value */
+  const field = (name, advice = adviceFor(name)) => ({
     name,
     value: values[name] ?? '',
-    fault: faults[name],
+    fault: faults[name] === REJECTED ? advice : faults[name],
     onInput: (/** @type {string} */ value) => set({ [name]: value }),
   });
   /** Returns the props of the form. @param {() => Promise<unknown>} task runs if all fields are valid */
@@ -45,7 +55,12 @@ export function useForm(initial) {
       const found = [...ref.current.querySelectorAll('input, select, textarea')].map(input => [input.name, faultOf(input)]);
       if (found.some(([, fault]) => fault)) return mark(found);
       await task().catch((/** @type {import('./api.js').Problem} */ rejection) => {
-        mark(rejection.errors?.map(({ pointer }) => [pointer.split('/').at(-1), t('This is not correct')]) ?? []);
+        mark(
+          rejection.errors?.map(({ pointer, code }) => [
+            pointer.split('/').at(-1),
+            code === 'REQUIRED' ? t('Please fill this in') : REJECTED,
+          ]) ?? [],
+        );
         throw rejection;
       });
     }),

@@ -51,8 +51,8 @@ function refundText({ refund_due, payment_status }) {
   return payment_status === 'REFUNDED' ? t('Your payment has been refunded.') : t('Nothing was charged.');
 }
 
-/** @param {{ first: any, bank: string, transfers?: string, methods: string, regions: string, countries: string }} props */
-function Order({ first, bank, transfers, methods, regions, countries }) {
+/** @param {{ first: any, bank: string, transfers?: string, methods: string, regions: string, country: string, destinations: string }} props */
+function Order({ first, bank, transfers, methods, regions, country, destinations }) {
   const { order, reload, isLive } = useLiveOrder(first);
   const { isBusy, problem, on } = useAction();
   /** What could be returned when the form was opened. */
@@ -175,7 +175,8 @@ function Order({ first, bank, transfers, methods, regions, countries }) {
                 <${AddressEditor}
                   address=${addressIn(order.address)}
                   regions=${regions}
-                  served=${countries.split(' ').filter(Boolean)}
+                  served=${destinations.split(' ').filter(Boolean)}
+                  home=${country}
                   onSave=${move}
                   onCancel=${() => setMoving(false)}
                 />

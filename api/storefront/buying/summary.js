@@ -63,7 +63,11 @@ function Coupons() {
   const without = (/** @type {string} */ code) => cart.value.coupon_codes.filter((/** @type {string} */ one) => one !== code);
   const remove = (/** @type {string} */ code) => changeCart({ coupon_codes: without(code) });
   const apply = async () => {
-    const code = text.normalize('NFKC').trim().toUpperCase();
+    const code = text
+      .normalize('NFKC')
+      .replace(/\p{DI}/gu, '')
+      .trim()
+      .toUpperCase();
     setRefusal('');
     if (!code) return;
     const others = without(code);

@@ -44,6 +44,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
     let main = html! {
         div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
             data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
+            data-destinations=(Vec::from_iter(rules.for_visitors().destinations()).join(" "))
             data-methods=[methods] data-transfers[has_transfers] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }
         }

@@ -12,7 +12,7 @@ pub fn contact(kind: u8, address: &Address) -> Value {
     let is_official = !province.is_empty() && CITY_ENDINGS.iter().any(|ending| address.city.ends_with(ending));
     let (county, text) = match is_official {
         true => (address.district.as_str(), format!("{} {}", address.line1, address.line2)),
-        false => ("", address.lines().join(" ")),
+        false => ("", Address { postal_code: String::new(), ..address.clone() }.lines().join(" ")),
     };
     json!({
         "contactType": kind,

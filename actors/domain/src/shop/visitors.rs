@@ -2,12 +2,16 @@
 //!
 //! The leader applies them together with the order. Carts and quotes show the same results earlier.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::checkout::CheckoutSettings;
 use crate::{
     address::Address,
+    country::iso_code,
     document::{CodedRefusal, RefusalCode},
+    id::PrefixedId,
     order::PaymentMethod,
     pricing::{Bill, BillLine, RuleSet, RuleStatus, is_known_country, place_codes},
 };
@@ -115,6 +119,29 @@ impl VisitorRules<'_> {
         is_known_country(code)
             || zones.any(|zone| zone.regions.iter().any(|place| place == code))
             || rates.any(|rate| rate.country.as_deref() == Some(code))
+    }
+
+    /// Returns the countries to which visitors can have parcels sent. Empty if there is no limit.
+    pub fn destinations(self) -> BTreeSet<String> {
+        let methods = self.set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
+        let templates = methods.filter_map(|method| self.set.shipping_templates.get(&method.template_id.uid()));
+        let places = templates.flat_map(|template| &template.zones).flat_map(|zone| &zone.regions);
+        let codes = places.flat_map(|place| match place.split_once('-') {
+            Some((country, _)) => place_codes(country, Some(place.as_str())),
+            None => place_codes(place, None),
+        });
+        let reached: BTreeSet<&str> = codes.filter(|code| !code.contains('-')).map(iso_code).collect();
+        let listed: BTreeSet<&str> = self.settings.countries.iter().map(|code| iso_code(code)).collect();
+        let countries = if reached.contains("*") {
+            listed
+        } else if listed.is_empty() {
+            reached
+        } else if listed.is_disjoint(&reached) {
+            listed
+        } else {
+            &listed & &reached
+        };
+        countries.into_iter().map(str::to_owned).collect()
     }
 
     /// Whether tax or shipping fees differ between the regions of a country.

@@ -3,7 +3,9 @@
 use agora_domain::{
     address::Address,
     command::NAME_CHARS_MAX,
+    country::{Country, is_possible_phone},
     pricing::{country_of_region, is_country},
+    typed::plain_code,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -66,12 +68,13 @@ impl AddressBody {
 impl Check {
     /// Checks an address. People type it, so blanks at the ends and the case of codes are corrected.
     pub fn address(&mut self, at: &str, given: AddressBody) -> Option<Address> {
-        let country = given.country.trim().to_ascii_uppercase();
+        let country = plain_code(&given.country).to_ascii_uppercase();
         if !is_country(&country) {
             self.wrong(format_args!("{at}/country"), "INVALID", format_args!("must be a country code such as CN"));
             return None;
         }
-        let region = given.region.map(|region| region.trim().to_ascii_uppercase()).filter(|region| !region.is_empty());
+        let region =
+            given.region.map(|region| plain_code(&region).to_ascii_uppercase()).filter(|region| !region.is_empty());
         // A foreign or invented region would select another tax and shipping fee.
         if region.as_deref().is_some_and(|region| country_of_region(region) != Some(country.as_str())) {
             let message = format_args!("must be the code of a region of the country, such as CN-33 or US-NY");
@@ -83,14 +86,48 @@ impl Check {
         };
         Some(Address {
             name: line("name", given.name),
-            phone: line("phone", given.phone),
+            phone: line("phone", given.phone.as_deref().map(plain_code)),
             country,
             region,
             city: line("city", given.city),
             district: line("district", given.district),
             line1: line("line1", given.line1),
             line2: line("line2", given.line2),
-            postal_code: line("postal_code", given.postal_code),
+            postal_code: line("postal_code", given.postal_code.as_deref().map(plain_code)),
         })
+    }
+
+    /// Checks that the field `address` has all that the post of its country needs, besides the street.
+    pub fn postal_rules(&mut self, address: &Address) {
+        let Address { country: code, city, postal_code, .. } = address;
+        if let Some(country) = Country::of(code) {
+            for (letter, field, is_missing) in [
+                ('S', "region", address.region.is_none()),
+                ('C', "city", !city.chars().any(char::is_alphanumeric)),
+                ('Z', "postal_code", postal_code.is_empty()),
+            ] {
+                if is_missing && country.required.contains(letter) {
+                    let message = format_args!("is required for an address in {code}");
+                    self.wrong(format_args!("/address/{field}"), "REQUIRED", message);
+                }
+            }
+            if !postal_code.is_empty() && !country.allows_postal_code(postal_code) {
+                let example = &country.postal_example;
+                let or_none = if country.required.contains('Z') { "" } else { ", or be left out" };
+                let message = format_args!("must be a postal code of {code} such as {example}{or_none}");
+                self.wrong(format_args!("/address/postal_code"), "INVALID", message);
+            }
+        }
+        self.possible_phone("/address/phone", &address.phone, code);
+    }
+
+    /// Checks a telephone number, which may be empty. Without a calling code, it belongs to `country`.
+    pub fn possible_phone(&mut self, at: &str, number: &str, country: &str) {
+        if !number.is_empty() && !is_possible_phone(number, country) {
+            let message = format_args!(
+                "must be a whole telephone number: add the area code, and outside {country} + and the calling code"
+            );
+            self.wrong(format_args!("{at}"), "INVALID", message);
+        }
     }
 }

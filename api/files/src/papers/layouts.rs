@@ -56,9 +56,9 @@ pub fn labels(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
     for parcel in parcels {
         let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
         // The carrier has the names and numbers of its own waybills.
-        let shown = |address| match parcel.tracking.waybill() {
-            Some(_) => address_text(&masked(address)),
-            None => address_text(address),
+        let shown = |address, other| match parcel.tracking.waybill() {
+            Some(_) => address_text(&masked(address), other),
+            None => address_text(address, other),
         };
         sheets.begin_page();
         sheets.fitted_text(parcel.carrier(in_chinese), LatinBold, 18.0, 24.0);
@@ -68,10 +68,10 @@ pub fn labels(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
         sheets.fitted_text(&parcel.tracking.routing_code, LatinBold, 22.0, 29.0);
         sheets.rule();
         sheets.text(word("TO", "收件人"), Latin, 8.0);
-        sheets.fitted_text(&shown(&parcel.recipient), LatinBold, 14.0, 112.0);
+        sheets.fitted_text(&shown(&parcel.recipient, &parcel.sender), LatinBold, 14.0, 112.0);
         sheets.rule();
         sheets.text(word("FROM", "寄件人"), Latin, 8.0);
-        sheets.fitted_text(&shown(&parcel.sender), Latin, 9.0, 50.0);
+        sheets.fitted_text(&shown(&parcel.sender, &parcel.recipient), Latin, 9.0, 50.0);
         sheets.rule();
         if let Some(amount) = parcel.cash_on_delivery {
             sheets.fitted_text(&format!("{} {amount}", word("Cash on delivery", "代收货款")), LatinBold, 14.0, 19.0);
@@ -99,7 +99,8 @@ pub fn packing_slips(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
         sheets.row(&[(&reference, 0.55), (&carrier, 0.45)], Latin, 10.0);
         sheets.skip(20.0);
         sheets.row(&[(word("To", "收件人"), 0.55), (word("From", "寄件人"), 0.45)], LatinBold, 9.0);
-        sheets.row(&[(&address_text(&parcel.recipient), 0.55), (&address_text(&parcel.sender), 0.45)], Latin, 10.0);
+        let (to, from) = (&parcel.recipient, &parcel.sender);
+        sheets.row(&[(&address_text(to, from), 0.55), (&address_text(from, to), 0.45)], Latin, 10.0);
         table_head(&mut sheets);
         for line in &parcel.lines {
             let quantity = line.quantity.to_string();
@@ -130,6 +131,6 @@ fn masked(address: &Address) -> Address {
     Address { name: format!("{:.1}*", address.name), phone, ..address.clone() }
 }
 
-fn address_text(address: &Address) -> String {
-    [address.name.clone(), address.lines().join("\n"), address.phone.clone()].join("\n")
+fn address_text(address: &Address, other: &Address) -> String {
+    [address.name.clone(), address.lines_seen_from(&other.country).join("\n"), address.phone.clone()].join("\n")
 }

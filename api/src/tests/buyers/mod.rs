@@ -2,6 +2,7 @@
 
 mod carts;
 mod checkout;
+mod contact_data;
 mod customers;
 mod handling;
 mod limits;
@@ -33,7 +34,7 @@ fn change(path: &str, body: Value) -> Ask {
 }
 
 fn address() -> Value {
-    json!({"name": "Ada", "country": "CN", "region": "CN-33", "line1": "西湖路 1"})
+    json!({"name": "Ada", "country": "CN", "region": "CN-33", "city": "杭州", "line1": "西湖路 1"})
 }
 
 fn as_guest() -> Value {

@@ -19,6 +19,7 @@ use crate::{
     pricing::reason::RejectionReason,
     quota::QuotaKey,
     time::Timestamp,
+    typed::plain_code,
 };
 
 const BY_CUSTOMER: u8 = 2;
@@ -135,7 +136,7 @@ impl Coupon {
 
     /// Returns a code that somebody has typed in the form in which codes are compared.
     pub fn normal_code(typed: &str) -> String {
-        typed.trim().to_ascii_uppercase()
+        plain_code(typed).to_ascii_uppercase()
     }
 
     /// Returns the code of the claimed coupon `id`. It need not be secret, because only its owner can

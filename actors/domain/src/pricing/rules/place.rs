@@ -30,10 +30,21 @@ const OTHER_COUNTRIES: [&str; 3] = ["EL", "UK", "XK"];
 
 /// Returns the codes by which a rule can name a destination, the most specific first.
 pub fn place_codes<'a>(country: &'a str, region: Option<&'a str>) -> impl Iterator<Item = &'a str> {
-    region.map(canonical_place).into_iter().chain([country]).flat_map(|code| {
+    region.map(canonical_place).into_iter().chain(region.and_then(islands_of)).chain([country]).flat_map(|code| {
         let same = SAME_PLACES.iter().filter(move |pair| pair.contains(&code)).flatten().copied();
         [code].into_iter().chain(same.filter(move |other| *other != code))
     })
+}
+
+/// Addresses name the province, while fees and taxes for islands usually name the larger region.
+fn islands_of(province: &str) -> Option<&str> {
+    match province {
+        "ES-GC" | "ES-TF" => Some("ES-CN"),
+        "ES-PM" => Some("ES-IB"),
+        "IT-AG" | "IT-CL" | "IT-CT" | "IT-EN" | "IT-ME" | "IT-PA" | "IT-RG" | "IT-SR" | "IT-TP" => Some("IT-82"),
+        "IT-CA" | "IT-NU" | "IT-OR" | "IT-SS" | "IT-SU" => Some("IT-88"),
+        _ => None,
+    }
 }
 
 pub fn is_country(code: &str) -> bool {
@@ -59,14 +70,14 @@ pub fn country_of_region(code: &str) -> Option<&str> {
 /// invented region cannot avoid these.
 fn regions_of(country: &str) -> Option<&'static str> {
     match country {
-        "AU" => Some("ACT NSW NT QLD SA TAS VIC WA"),
+        "AU" => Some("ACT JBT NSW NT QLD SA TAS VIC WA"),
         "CA" => Some("AB BC MB NB NL NS NT NU ON PE QC SK YT"),
         "CN" => Some(
             "AH BJ CQ FJ GD GS GX GZ HA HB HE HI HK HL HN JL JS JX LN MO NM NX QH SC SD SH SN SX TJ TW XJ XZ YN ZJ",
         ),
         "US" => Some(
-            "AK AL AR AS AZ CA CO CT DC DE FL GA GU HI IA ID IL IN KS KY LA MA MD ME MI MN MO MP MS MT NC ND NE NH \
-             NJ NM NV NY OH OK OR PA PR RI SC SD TN TX UM UT VA VI VT WA WI WV WY",
+            "AA AE AK AL AP AR AS AZ CA CO CT DC DE FL FM GA GU HI IA ID IL IN KS KY LA MA MD ME MH MI MN MO MP MS \
+             MT NC ND NE NH NJ NM NV NY OH OK OR PA PR PW RI SC SD TN TX UM UT VA VI VT WA WI WV WY",
         ),
         _ => None,
     }
@@ -130,6 +141,7 @@ mod tests {
         let codes = |country, region| place_codes(country, region).collect::<Vec<_>>();
         assert_eq!(codes("CN", Some("CN-91")), ["CN-HK", "HK", "CN"]);
         assert_eq!(codes("PR", None), ["PR", "US-PR"]);
+        assert_eq!(codes("ES", Some("ES-TF")), ["ES-TF", "ES-CN", "ES"]);
         assert_eq!(codes("UK", None), ["UK", "GB"]);
         assert_eq!(codes("US", Some("US-NY")), ["US-NY", "US"]);
     }

@@ -13,6 +13,7 @@ use agora_domain::{
     pricing::Coupon,
     purchase::{Destination, Purchase},
     shop::{DeliveryGap, ShippedGoods, UNPAID_ORDERS_MAX, too_many_unpaid},
+    typed::is_possible_email,
 };
 
 use super::cart_access::check_not_disabled;
@@ -49,12 +50,15 @@ impl Call {
     /// # Errors
     /// 400 if it is not, unless the request was decided under earlier rules.
     pub async fn check_address(&self, address: &Address) -> ApiResult<()> {
-        let gaps = self.api.shop.rules()?.for_visitors().address_gaps(address);
-        if gaps.is_empty() || self.is_retry(&read(&self.api, Consistency::Linearizable, None).await?)? {
+        let rules = self.api.shop.rules()?;
+        let mut check = Check::default();
+        check.delivery_gaps(rules.for_visitors().address_gaps(address));
+        if rules.is_set_up && !check.has_errors() {
+            check.postal_rules(address);
+        }
+        if !check.has_errors() || self.is_retry(&read(&self.api, Consistency::Linearizable, None).await?)? {
             return Ok(());
         }
-        let mut check = Check::default();
-        check.delivery_gaps(gaps);
         check.done(Some(()))
     }
 
@@ -122,6 +126,10 @@ impl Call {
         check.delivery_gaps(
             rules.for_visitors().shipping(shipped).delivery_gaps(purchase.shipping_method.is_some(), address.as_ref()),
         );
+        // Without a street, the address only selects the tax.
+        if let Some(address) = address.filter(|to| rules.is_set_up && !to.line1.is_empty() && !check.has_errors()) {
+            check.postal_rules(&address);
+        }
         check.done(Some(()))
     }
 
@@ -189,7 +197,13 @@ impl Check {
             );
             return None;
         }
-        self.email(format_args!("/email"), text.trim())
+        let email = self.email(format_args!("/email"), text.trim())?;
+        if !is_possible_email(&email) {
+            let message = format_args!("cannot exist: check its dots and its ending, as in ada@example.com");
+            self.wrong(format_args!("/email"), "INVALID", message);
+            return None;
+        }
+        Some(email)
     }
 
     fn delivery_gaps(&mut self, gaps: Vec<DeliveryGap>) {

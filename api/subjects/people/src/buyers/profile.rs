@@ -1,6 +1,6 @@
 //! `/me/profile`: the data of the customer who has signed in.
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
     access::{auth::Access, person::session_ended},
     documents::{FieldChanges, change},
@@ -19,6 +19,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::DocumentOperation,
     quota::QuotaKey,
+    typed::plain_code,
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -108,8 +109,12 @@ impl ProfileView {
 }
 
 /// Checks the field `phone`, which may be empty.
-pub(super) fn check_phone(check: &mut Check, text: &str) -> String {
-    let text = Some(text.trim()).filter(|text| !text.is_empty());
+pub(super) fn check_phone(check: &mut Check, rules: &ShopRules, typed: &str) -> String {
+    let text = plain_code(typed);
+    if rules.is_set_up {
+        check.possible_phone("/phone", &text, &rules.pricing.set().trade.country);
+    }
+    let text = Some(text.as_str()).filter(|text| !text.is_empty());
     text.and_then(|text| check.label(format_args!("/phone"), text, PHONE_CHARS_MAX)).unwrap_or_default()
 }
 
@@ -128,7 +133,8 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<ProfilePatch>(&call.body().await?)?;
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX)));
-    changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &phone)));
+    let rules = call.api.shop.rules()?;
+    changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &rules, &phone)));
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;

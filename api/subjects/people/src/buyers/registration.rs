@@ -110,7 +110,8 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let email = check.buyer_email(&given.email);
     let password = check.password(format_args!("/password"), &given.password);
     let name = check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX);
-    let phone = check_phone(&mut check, &given.phone.unwrap_or_default());
+    let rules = call.api.shop.rules()?;
+    let phone = check_phone(&mut check, &rules, &given.phone.unwrap_or_default());
     let ((email, password), name) = check.done(email.zip(password).zip(name))?;
     call.api.limits.count_new_account(call.network)?;
     check_not_disabled(&call.api.shop.read_local()?, &email)?;
