@@ -9,6 +9,7 @@ use agora_api_base::{
     state::ApiState,
     subject::{Chapter, Subject},
 };
+use agora_api_storefront::Storefront;
 use serde_json::Value;
 
 use crate::{lanes, metrics, openapi};
@@ -54,15 +55,16 @@ pub fn document() -> Value {
 
 /// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.
 pub fn router(state: ApiState) -> axum::Router {
-    let api = endpoint::router(&endpoints(), &state);
+    let storefront = Storefront::new(&state);
+    let api = storefront.as_fallback_of(endpoint::router(&endpoints(), &state));
     let api = match cors::layer(&state.config.cors_origins) {
         Some(layer) => api.layer(layer),
         None => api,
     };
-    api.merge(agora_api_pictures::router(&state))
+    let files = agora_api_pictures::router(&state)
         .merge(agora_api_console::router(&state))
-        .merge(agora_api_reference::router(&state))
-        .merge(agora_api_storefront::router(&state))
+        .merge(agora_api_reference::router(&state));
+    api.merge(storefront.with_error_pages(files)).merge(storefront.router())
 }
 
 /// Creates the state of the API for a shop, and starts the lanes and jobs of all subjects.

@@ -604,8 +604,7 @@ struct MeasuredEndpoint {
     metrics: Arc<RouteMetrics>,
 }
 
-/// Builds a router from the table. Requests for unknown paths and methods also need a valid key, so
-/// that clients without one cannot find out which paths exist.
+/// Builds a router from the table. Its fallback must lead programs to [`unknown_path`].
 pub fn router(endpoints: &[Endpoint], api: &ApiState) -> Router {
     let mut paths: BTreeMap<&'static str, (MethodRouter, Vec<String>)> = BTreeMap::new();
     for endpoint in endpoints {
@@ -629,13 +628,16 @@ pub fn router(endpoints: &[Endpoint], api: &ApiState) -> Router {
         };
         router = router.route(path, methods.fallback(refuse_method));
     }
-    let api = api.clone();
-    router.fallback(move |request: Request| {
-        nowhere(api.clone(), request, Problem::new(Code::NotFound, "the path does not exist: see /api/v2/openapi.json"))
-    })
+    router
 }
 
-/// Responds to a request that matches no endpoint.
+/// Responds to a program's request for a path that does not exist.
+pub async fn unknown_path(api: ApiState, request: Request) -> Response {
+    nowhere(api, request, Problem::new(Code::NotFound, "the path does not exist: see /api/v2/openapi.json")).await
+}
+
+/// Responds to a request that matches no endpoint. It also needs a valid key, so that clients without
+/// one cannot find out which paths exist.
 async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Response {
     let started = Instant::now();
     let (parts, _) = request.into_parts();

@@ -21,6 +21,7 @@ mod guards;
 mod imports;
 mod lanes;
 mod limits;
+mod links;
 mod lists;
 mod media;
 mod member_addresses;

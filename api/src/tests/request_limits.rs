@@ -238,7 +238,7 @@ async fn resources(bench: &ProviderBench) -> Samples {
     let mut samples = Samples::default();
     samples.ids.insert("pva_".to_owned(), bench.account_id.clone());
     let plain = ["skus", "accounts", "categories", "locations", "products", "price-lists", "staff", "carts"];
-    let rules = ["shipping-templates", "shipping-methods", "promotions", "coupons/batches", "flash-sales"];
+    let rules = ["shipping-templates", "shipping-methods", "promotions", "coupons/batches", "flash-sales", "redirects"];
     for path in plain.into_iter().chain(rules).map(|path| format!("/api/v2/{path}")) {
         let schema = &bench.document["paths"][&path]["post"]["requestBody"]["content"]["application/json"]["schema"];
         let mut body = samples.value(&inlined(bench.document, schema), "");

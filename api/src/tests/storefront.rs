@@ -135,11 +135,11 @@ async fn pages_are_found_under_one_address_that_survives_renaming() {
     };
     let address = format!("/c/tea-{id}");
     contains(&page(&open(&bench, &address).await, 200), &["Longjing tea", "aria-current=\"page\"", ">绿茶</a>"]);
-    for other in [format!("/c/{tea}"), format!("/c/{id}"), format!("/c/Coffee-{id}?utm_source=mail")] {
+    for other in [format!("/c/{tea}"), format!("/c/{id}"), format!("/c/Coffee-{id}")] {
         assert_eq!(moved(&other).await, address);
     }
     bench.write(patch(&format!("/api/v2/categories/{tea}"), 1, json!({"name": "All teas"}))).await.expect(200);
-    assert_eq!(moved(&format!("{address}?lang=zh")).await, format!("/c/all-teas-{id}?lang=zh"));
+    assert_eq!(moved(&format!("{address}?lang=zh&ad=1")).await, format!("/c/all-teas-{id}?lang=zh&ad=1"));
 
     for other in ["/p/Longjing%20Tea", "/p/longjing_tea", &format!("/p/{}", text(&longjing["id"]))] {
         assert_eq!(moved(other).await, "/p/longjing-tea");

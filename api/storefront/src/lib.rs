@@ -9,6 +9,7 @@
 //! | module | subject |
 //! |---|---|
 //! | [`visit`] | the request: address, parameters, language |
+//! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`] | what pages have in common |
 //! | [`lists`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
@@ -17,6 +18,7 @@
 mod assets;
 mod buying;
 mod layout;
+mod links;
 mod lists;
 mod offers;
 mod price;
@@ -31,6 +33,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_api_base::{
     access::auth::Principal,
+    endpoint::unknown_path,
     request::query::SEARCH_CHARS_MAX,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -44,13 +47,15 @@ use agora_domain::{Uid, catalogue::slug_of, id::PrefixedId};
 use agora_views::products::{ProductQuery, ProductSorting};
 use axum::{
     Router,
+    body::Body,
     extract::{FromRequestParts, RawPathParams, Request},
+    middleware::{Next, from_fn},
     response::Response,
     routing::any,
 };
 use http::{
-    HeaderValue, StatusCode,
-    header::{CACHE_CONTROL, CONTENT_LANGUAGE, LOCATION, RETRY_AFTER, VARY},
+    HeaderValue, Method, StatusCode,
+    header::{ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_LANGUAGE, LOCATION, RETRY_AFTER, VARY},
 };
 use maud::Markup;
 use tokio::{sync::Semaphore, time::Instant};
@@ -82,10 +87,12 @@ enum StorePage {
     Sitemap,
     Robots,
     Asset,
-    /// Any other path with one part. Longer ones belong to the API.
+    /// Any other path outside `/api/`.
     Nowhere,
 }
 
+/// Longer paths that no route has are counted under this template, too.
+const ANY_PAGE: &str = "/{page}";
 /// Path templates of the storefront. The metrics count requests under them.
 const PAGES: [(&str, StorePage); 12] = [
     ("/", StorePage::Home),
@@ -99,26 +106,86 @@ const PAGES: [(&str, StorePage); 12] = [
     ("/sitemap.xml", StorePage::Sitemap),
     ("/robots.txt", StorePage::Robots),
     ("/assets/{*file}", StorePage::Asset),
-    ("/{page}", StorePage::Nowhere),
+    (ANY_PAGE, StorePage::Nowhere),
 ];
 
-pub fn router(api: &ApiState) -> Router {
-    let at_once = Arc::new(Semaphore::new(PAGES_AT_ONCE_MAX));
-    let mut router = Router::new();
-    for (path, kind) in PAGES {
-        let (api, at_once, metrics) = (api.clone(), Arc::clone(&at_once), api.metrics.route("GET", path));
-        let answer = move |request: Request| {
-            let (api, at_once, metrics) = (api.clone(), Arc::clone(&at_once), Arc::clone(&metrics));
+#[derive(Clone)]
+pub struct Storefront {
+    api: ApiState,
+    at_once: Arc<Semaphore>,
+}
+
+impl Storefront {
+    pub fn new(api: &ApiState) -> Self {
+        Self { api: api.clone(), at_once: Arc::new(Semaphore::new(PAGES_AT_ONCE_MAX)) }
+    }
+
+    pub fn router(&self) -> Router {
+        let mut router = Router::new();
+        for (path, kind) in PAGES {
+            let (shop, metrics) = (self.clone(), self.api.metrics.route("GET", path));
+            let answer = move |request: Request| {
+                let (shop, metrics) = (shop.clone(), Arc::clone(&metrics));
+                async move {
+                    let started = Instant::now();
+                    let response = answer(&shop.api, shop.at_once, kind, request).await;
+                    metrics.observe(response.status(), started.elapsed());
+                    response
+                }
+            };
+            router = router.route(path, any(answer));
+        }
+        router
+    }
+
+    /// Answers the paths that no route has: visitors with a page, programs with an error of the API.
+    pub fn as_fallback_of(&self, router: Router) -> Router {
+        let (shop, metrics) = (self.clone(), self.api.metrics.route("GET", ANY_PAGE));
+        router.fallback(move |request: Request| {
+            let (shop, metrics) = (shop.clone(), Arc::clone(&metrics));
             async move {
+                if !is_of_visitor(&request) {
+                    return unknown_path(shop.api, request).await;
+                }
                 let started = Instant::now();
-                let response = answer(&api, at_once, kind, request).await;
+                let response = answer(&shop.api, shop.at_once, StorePage::Nowhere, request).await;
                 metrics.observe(response.status(), started.elapsed());
                 response
             }
-        };
-        router = router.route(path, any(answer));
+        })
     }
-    router
+
+    /// Replaces the errors of routes for files by pages, if a browser would show them.
+    pub fn with_error_pages(&self, files: Router) -> Router {
+        let shop = self.clone();
+        files.route_layer(from_fn(move |request: Request, next: Next| shop.clone().file_or_page(request, next)))
+    }
+
+    async fn file_or_page(self, request: Request, next: Next) -> Response {
+        if !accepts_page(&request) {
+            return next.run(request).await;
+        }
+        let (parts, body) = request.into_parts();
+        let response = next.run(Request::from_parts(parts.clone(), body)).await;
+        if response.status().is_client_error() {
+            answer(&self.api, self.at_once, StorePage::Nowhere, Request::from_parts(parts, Body::empty())).await
+        } else if response.status().is_server_error() {
+            failed(&self.api, &Visit::new(parts), &Problem::new(Code::Overloaded, "the file cannot be read now"))
+        } else {
+            response
+        }
+    }
+}
+
+/// Whether a browser will show the response as a page.
+fn accepts_page(request: &Request) -> bool {
+    request.headers().get(ACCEPT).and_then(|types| types.to_str().ok()).is_some_and(|types| types.contains("text/html"))
+}
+
+/// Crawlers do not always ask for HTML, so every read without a key counts, too.
+fn is_of_visitor(request: &Request) -> bool {
+    let is_read = matches!(*request.method(), Method::GET | Method::HEAD) && !request.headers().contains_key(AUTHORIZATION);
+    !request.uri().path().starts_with("/api/") && (is_read || accepts_page(request))
 }
 
 /// What a request leads to.
@@ -130,11 +197,17 @@ enum Shown {
 }
 
 async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, request: Request) -> Response {
-    if let Some(refusal) = web::refuse_writing(request.method(), "the pages of the shop can only be read\n") {
+    // A browser may still send a form of the former shop.
+    if !accepts_page(&request)
+        && let Some(refusal) = web::refuse_writing(request.method(), "the pages of the shop can only be read\n")
+    {
         return refusal;
     }
     if kind == StorePage::Asset {
-        return assets::serve(&request);
+        let file = assets::serve(&request);
+        if file.status() != StatusCode::NOT_FOUND || !accepts_page(&request) {
+            return file;
+        }
     }
     let (mut parts, _) = request.into_parts();
     let name = match RawPathParams::from_request_parts(&mut parts, &()).await {
@@ -190,8 +263,14 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         StorePage::Search => search(api, visit, &shop, rows, after)?,
         StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
-        StorePage::Robots | StorePage::Asset | StorePage::Nowhere => missing(visit, &shop, rows, name)?,
+        StorePage::Robots | StorePage::Asset | StorePage::Nowhere => missing(visit, &shop, rows, &links::last_name(visit))?,
     };
+    let is_missing = matches!(&shown, Shown::Page(status, ..) if *status == StatusCode::NOT_FOUND);
+    if (is_missing || kind == StorePage::Home)
+        && let Some(address) = links::destination(visit, rows)?
+    {
+        return Ok(moved(&address));
+    }
     Ok(match shown {
         Shown::Page(status, head, main) => respond(visit, status, layout::page(visit, &shop, &head, &main)),
         Shown::Moved(address) => moved(&address),
@@ -214,7 +293,7 @@ fn category(
     let Some(path) = rows.category_path(id)? else { return missing(visit, shop, rows, "") };
     let address = path.last().map(CategoryLink::path).unwrap_or_default();
     if address != format!("/c/{}", visit::encoded(name)) {
-        return Ok(Shown::Moved(visit.link(&address, &[])));
+        return Ok(Shown::Moved(visit.requested().at_path(&address).encoded()));
     }
     let below = rows.categories_below(Some(id))?;
     let (tiles, has_more) = rows.newest(Some(id), after, TILES_MAX)?;
@@ -224,18 +303,11 @@ fn category(
 
 fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> ApiResult<Shown> {
     let Some(product) = rows.product(name)? else {
-        // Addresses are also typed by hand and changed by other programs.
-        let written = slug_of(name);
-        let is_known = written != name && rows.product(&written)?.is_some();
         let is_id = ProductId::parse_prefixed(name).is_ok();
-        return if is_known {
-            Ok(Shown::Moved(visit.link(&product_path(&written), &[])))
-        } else {
-            missing(visit, shop, rows, if is_id { "" } else { name })
-        };
+        return missing(visit, shop, rows, if is_id { "" } else { name });
     };
     if product.content.slug != name {
-        return Ok(Shown::Moved(visit.link(&product_path(&product.content.slug), &[])));
+        return Ok(Shown::Moved(visit.requested().at_path(&product_path(&product.content.slug)).encoded()));
     }
     let mut categories = Vec::new();
     for id in &product.content.category_ids {

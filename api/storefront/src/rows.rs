@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, time::Duration};
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     response::problem::{ApiResult, Problem},
-    shared::settings::settings_in,
+    shared::{redirects::redirect_target, settings::settings_in},
     state::ApiState,
 };
 use agora_api_providers::registry::{active_account, is_connected};
@@ -165,6 +165,10 @@ impl StoreRows {
             options[method.as_str()] = json!(document.read::<ProviderAccount>()?.options);
         }
         Ok(options)
+    }
+
+    pub fn redirect_target(&self, from: &str) -> ApiResult<Option<String>> {
+        redirect_target(&self.rows, from)
     }
 
     fn category(&self, id: CategoryId) -> ApiResult<Option<Category>> {

@@ -9,6 +9,7 @@ use agora_api_base::{
     request::{language::Language, query::Query},
     web::shop_address,
 };
+use agora_domain::shop::WebLink;
 use http::{HeaderMap, Uri, request::Parts};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
@@ -59,6 +60,11 @@ impl Visit {
     pub fn parameter(&self, name: &str) -> Option<String> {
         let query = Query::of_probe(self.uri.query(), PARAMETERS);
         query.get(name).filter(|value| !value.is_empty()).map(str::to_owned)
+    }
+
+    /// Returns the address of this request, with all its parameters.
+    pub fn requested(&self) -> WebLink {
+        WebLink::local(self.uri.path(), self.uri.query().unwrap_or_default())
     }
 
     /// Returns the length of path and query, in bytes.

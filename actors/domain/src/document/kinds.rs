@@ -21,7 +21,7 @@ use crate::{
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
-    shop::{CheckoutSettings, Export, GeneralSettings, QueuePlace},
+    shop::{CheckoutSettings, Export, GeneralSettings, QueuePlace, Redirect},
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
     },
@@ -75,6 +75,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<WalletCredit>(),
     DocumentRules::of::<Reversal>(),
     DocumentRules::of::<Export>(),
+    DocumentRules::of::<Redirect>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

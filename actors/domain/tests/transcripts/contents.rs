@@ -14,7 +14,7 @@ use agora_domain::{
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
-    shop::{CheckoutSettings, Export, GeneralSettings, QueuePlace},
+    shop::{CheckoutSettings, Export, GeneralSettings, QueuePlace, Redirect},
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
     },
@@ -194,6 +194,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"return_address":"Gate 2","support_limit_minor":50000,"auto_approve_types":["REFUND_ONLY","RETURN_REFUND","CLAIM"],"auto_approve_max_minor":10000,"decide_within":"2d","return_within":"7d","close_after":"7d","flag_cases_per_month":5,"flag_rate_bps":5000,"auto_approve_shipped":false,"return_window":"14d"}"#,
             r#"{"return_address":"","support_limit_minor":1,"auto_approve_types":[],"auto_approve_max_minor":1,"decide_within":"2d","return_within":"7d","close_after":"7d","flag_cases_per_month":5,"flag_rate_bps":5000,"support_daily_limit_minor":4,"private_photos":true}"#,
         ]),
+        check::<Redirect>(&[r#"{"from":"/pages/tea","to":"/p/tea"}"#]),
         check::<AlertSettings>(&[r#"{"low_threshold":5,"hysteresis":2}"#]),
         check::<StockAlert>(&[
             r#"{"sku_id":"sku_01m7vzb9ad0000000100000006","sku_code":"TEA","name":"Tea","type":"LOW","status":"ACKNOWLEDGED","available":4,"threshold":5,"stock_index":90,"acknowledged_by":"shop"}"#,

@@ -12,6 +12,7 @@ pub mod order_status;
 pub mod postal_address;
 pub mod purchase_body;
 pub mod queue_tokens;
+pub mod redirects;
 pub mod settings;
 pub mod setup;
 pub mod sku_view;

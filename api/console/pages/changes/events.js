@@ -172,6 +172,7 @@ export const names = () =>
     ...edits('shop.tax_settings', t('Tax')),
     ...edits('shop.shipping_template', t('Fee template')),
     ...edits('shop.shipping_method', t('Shipping method')),
+    ...edits('shop.redirect', t('Redirect')),
     ...edits('catalog.sku_policy', t('Limits and bundle')),
     'inventory.stock.received': t('Stock received'),
     'inventory.stock.adjusted': t('Stock corrected'),

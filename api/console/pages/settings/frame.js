@@ -22,6 +22,7 @@ export function SettingsPage({ path, children }) {
     ['/settings/tax', t('Tax')],
     ['/settings/trade', t('Pricing')],
     ['/settings/levels', t('Customer levels')],
+    ['/settings/redirects', t('Redirects')],
   ];
   return html`
     <${Page} width="narrow" title=${t('Settings')} call=${{ path }}>

@@ -7,6 +7,7 @@ pub mod product_bodies;
 mod product_list;
 mod product_search;
 mod products;
+mod redirects;
 mod skus;
 
 use agora_api_base::{
@@ -26,6 +27,7 @@ const CHAPTER: Chapter = Chapter {
         ("categories", "Categories", "The tree in which products are listed."),
         ("price-lists", "Price lists", "Prices for customer levels, quantities and periods."),
         ("prices", "Prices", "Which price applies to a customer, and why."),
+        ("redirects", "Redirects", "Where the storefront sends visitors of former addresses."),
     ],
 };
 
@@ -38,6 +40,7 @@ fn endpoints() -> Vec<Endpoint> {
         price_lists::endpoints(),
         prices::endpoints(),
         categories::endpoints(),
+        redirects::endpoints(),
     ]
     .concat()
 }
@@ -51,6 +54,7 @@ fn schemas() -> Value {
         price_lists::schemas(),
         prices::schemas(),
         categories::schemas(),
+        redirects::schemas(),
     ]);
     described(schemas, include_str!("descriptions.txt"))
 }

@@ -4,6 +4,7 @@ mod csv;
 mod exports;
 mod imports;
 mod jobs;
+mod redirects;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -24,10 +25,10 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [imports::endpoints(), exports::endpoints()].concat()
+    [imports::endpoints(), exports::endpoints(), redirects::endpoints()].concat()
 }
 
 fn schemas() -> Value {
-    let schemas = union([imports::schemas(), exports::schemas()]);
+    let schemas = union([imports::schemas(), exports::schemas(), redirects::schemas()]);
     described(schemas, include_str!("descriptions.txt"))
 }

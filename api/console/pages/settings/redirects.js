@@ -1,0 +1,126 @@
+// The redirects of the storefront, and their import from a file.
+
+import { send, sendFile } from '../../lib/api.js';
+import { fieldFault } from '../../lib/faults.js';
+import { t } from '../../lib/i18n.js';
+import { may } from '../../lib/session.js';
+import { html, useState } from '../../lib/ui.js';
+import { Tool } from '../../components/basic.js';
+import { FormDialog } from '../../components/dialog-form.js';
+import { DropFile } from '../../components/drop-file.js';
+import { useWrite } from '../../components/edit.js';
+import { Text } from '../../components/fields.js';
+import { AddButton } from '../../components/inputs.js';
+import { Card } from '../../components/page.js';
+import { Banner, Empty, Reason } from '../../components/state.js';
+import { DataTable } from '../../components/table.js';
+import { SettingsPage } from './frame.js';
+
+const PATH = '/redirects';
+const PROBLEMS_SHOWN_MAX = 200;
+
+/** @typedef {{ id?: string, version?: number, from?: string, to?: string }} Redirect */
+/** @typedef {{ row: number, code: string, value: string, message: string }} RowProblem */
+/** @typedef {{ created: number, changed: number, unchanged: number, ignored_columns: string[], problems: RowProblem[] }} Result */
+
+export default function Redirects() {
+  const [editing, setEditing] = useState(/** @type {Redirect | null} */ (null));
+  const [removing, setRemoving] = useState(/** @type {Redirect | null} */ (null));
+  const mayWrite = may('settings:write');
+  const remove = (/** @type {Redirect} */ row) => mayWrite && html`
+    <${Tool} kind="quiet" icon="trash-2" label=${t('Delete {name}', { name: row.from })} onClick=${() => setRemoving(row)} />
+  `;
+  return html`
+    <${SettingsPage} path=${PATH}>
+      <div class="stack">
+        <p class="small dim">
+          ${t('A redirect applies where the shop has no page. Product and category links of Shopify and WooCommerce need none.')}
+        </p>
+        ${mayWrite && html`<div><${AddButton} onClick=${() => setEditing({})}>${t('New redirect')}<//></div>`}
+        <${DataTable}
+          id="redirects"
+          label=${t('Redirects')}
+          path=${PATH}
+          count=${false}
+          search=${t('Search addresses')}
+          onOpen=${mayWrite ? setEditing : undefined}
+          columns=${[
+            { id: 'from', label: t('Old link'), cut: true, width: '45%', phone: 'title', cell: (/** @type {Redirect} */ row) => row.from },
+            { id: 'to', label: t('New link'), cut: true, width: '45%', phone: 'sub', cell: (/** @type {Redirect} */ row) => row.to },
+            { id: 'remove', label: t('Delete'), end: true, tight: true, phone: 'end', cell: remove },
+          ]}
+          empty=${html`<${Empty} icon="arrow-right" title=${t('No redirects yet')} />`}
+        />
+        ${mayWrite && html`<${Import} />`}
+      </div>
+      ${editing && html`<${Edit} old=${editing} onClose=${() => setEditing(null)} />`}
+      ${removing && html`
+        <${FormDialog}
+          danger
+          title=${t('Delete {name}?', { name: removing.from })}
+          verb=${t('Delete')}
+          done=${t('Deleted')}
+          write=${() => send('DELETE', `${PATH}/${removing.id}`, undefined, { version: removing.version })}
+          onClose=${() => setRemoving(null)}
+        />
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ old: Redirect, onClose: () => void }} props */
+function Edit({ old, onClose }) {
+  const { id, version } = old;
+  /** @param {Redirect} values */
+  const write = ({ from, to }) => (id ? send('PATCH', `${PATH}/${id}`, { to }, { version }) : send('POST', PATH, { from, to }));
+  return html`
+    <${FormDialog} title=${id ? t('Edit redirect') : t('New redirect')} initial=${old} required=${['from', 'to']} ...${{ write, onClose }}>
+      ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
+        <div class="stack">
+          <${Text} autofocus=${!id} disabled=${!!id} autocapitalize="none" placeholder="/pages/tea" ...${field('from', t('Old link'))} />
+          <${Text} autofocus=${!!id} autocapitalize="none" placeholder="/p/green-tea" ...${field('to', t('New link'))} />
+        </div>
+      `}
+    <//>
+  `;
+}
+
+/** @param {RowProblem} problem */
+const reason = ({ code, message }) =>
+  ({
+    TOO_MANY_CELLS: t('This row has too many cells. Put addresses with commas in quotation marks.'),
+    NOT_SAVED: t('This may not have been saved. Import the file again.'),
+  })[code] ?? fieldFault({ pointer: '', message });
+
+function Import() {
+  const [result, setResult] = useState(/** @type {Result | null} */ (null));
+  const { busy, problem, run } = useWrite(() => {});
+  /** @param {File} file */
+  const upload = file => {
+    setResult(null);
+    run(async () => setResult((await sendFile(`${PATH}/import`, {}, file)).body));
+  };
+  const hint = t('Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.');
+  const fault = problem?.body?.errors?.[0];
+  return html`
+    <${Card} title=${t('Import redirects')}>
+      <div class="stack">
+        <${DropFile} accept=".csv,.tsv,.txt" hint=${hint} busy=${busy} onPick=${upload} />
+        ${fault ? html`<${Banner} tone="bad" text=${t('This file can’t be imported.')} detail=${fault.message} />` : html`<${Reason} of=${problem} />`}
+        ${result && html`
+          <${Banner}
+            tone=${result.problems.length ? 'bad' : 'good'}
+            text=${t('{created} new, {changed} changed, {unchanged} unchanged, {failed} not imported', { ...result, failed: result.problems.length })}
+            detail=${result.ignored_columns.length ? t('Unused columns: {names}', { names: result.ignored_columns.join(', ') }) : undefined}
+          />
+          ${result.problems.slice(0, PROBLEMS_SHOWN_MAX).map(one => html`
+            <span class="two-lines" key=${one.row}>
+              <span>${t('Row')} ${one.row}: ${reason(one)}</span>
+              <small class="faint">${one.value}</small>
+            </span>
+          `)}
+        `}
+      </div>
+    <//>
+  `;
+}

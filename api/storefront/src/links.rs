@@ -1,0 +1,132 @@
+//! Finds the page that a link from outside means: another spelling of an address, a redirect of the
+//! merchant, or an address of Shopify or WooCommerce, in this order.
+//!
+//! **Invariants.** A chain is followed here, so a browser is redirected once, and a loop is a missing
+//! page. Only the merchant's redirects name another host; a visitor supplies nothing but parameters.
+
+use agora_api_base::{response::problem::ApiResult, web::shop_address};
+use agora_domain::{
+    catalogue::slug_of,
+    shop::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect, WebLink},
+};
+
+use crate::{
+    rows::{CategoryLink, StoreRows, product_path},
+    visit::Visit,
+};
+
+/// Maximum number of categories that are searched for a name.
+const CATEGORIES_MAX: usize = 1_000;
+
+/// Returns the address to which a visitor is redirected, if any.
+pub fn destination(visit: &Visit, rows: &StoreRows) -> ApiResult<Option<String>> {
+    let shop = shop_address(&visit.headers).unwrap_or_default().to_lowercase();
+    let mut link = visit.requested();
+    for hop in 0..=REDIRECT_HOPS_MAX {
+        let Some(next) = next_link(rows, &link)? else { return Ok((hop > 0).then(|| link.encoded())) };
+        link = next;
+        if host(&link.origin) == host(&shop) {
+            link.origin.clear();
+        } else if !link.origin.is_empty() {
+            return Ok(Some(link.encoded()));
+        }
+    }
+    Ok(None)
+}
+
+fn host(origin: &str) -> &str {
+    origin.rsplit('/').next().unwrap_or_default()
+}
+
+/// Returns the last part of the requested path, decoded.
+pub fn last_name(visit: &Visit) -> String {
+    visit.requested().key(0).rsplit('/').next().unwrap_or_default().to_owned()
+}
+
+fn next_link(rows: &StoreRows, link: &WebLink) -> ApiResult<Option<WebLink>> {
+    let key = link.key(0);
+    let parts: Vec<&str> = key.split('/').skip(1).collect();
+    let own = match parts[..] {
+        ["p", name] => product(rows, name)?,
+        ["c", name] => match CategoryLink::id_in(name) {
+            Some(id) => rows.category_path(id)?.and_then(|path| path.last().map(CategoryLink::path)),
+            None => None,
+        },
+        ["o", _] => link.path().split('/').rfind(|part| !part.is_empty()).map(|number| format!("/o/{number}")),
+        _ => FIXED_PAGES.contains(&key.as_str()).then(|| key.clone()),
+    };
+    match own {
+        Some(path) if path != link.path() => return Ok(Some(link.at_path(&path))),
+        // The home page may have redirects for its parameters.
+        Some(path) if path != "/" => return Ok(None),
+        _ => {}
+    }
+    if let Some(target) = Redirect::follow(link, &|from: &str| rows.redirect_target(from))? {
+        return Ok(Some(target));
+    }
+    Ok(former_page(rows, &parts)?.map(|path| link.at_path(&path)))
+}
+
+/// Returns the path for an address of Shopify or WooCommerce.
+fn former_page(rows: &StoreRows, parts: &[&str]) -> ApiResult<Option<String>> {
+    let parts = match parts {
+        [first, rest @ ..] if is_locale(first) => rest,
+        _ => parts,
+    };
+    let parts = match parts {
+        [list @ .., "page", _] => list,
+        _ => parts,
+    };
+    match parts {
+        ["collections" | "products" | "shop"] | ["collections", "all"] => Ok(Some("/".to_owned())),
+        ["account" | "my-account", ..] => Ok(Some("/account".to_owned())),
+        ["products" | "product", .., name] | ["collections", _, "products", name] => product(rows, name),
+        // A tag may follow.
+        ["collections", name, ..] => category(rows, None, name),
+        ["product-category", above @ .., name] => category(rows, above.last().copied(), name),
+        ["shop", above @ .., name] => match product(rows, name)? {
+            Some(path) => Ok(Some(path)),
+            None => category(rows, above.last().copied(), name),
+        },
+        _ => Ok(None),
+    }
+}
+
+/// Whether a part of a path is like `de` or `en-gb`.
+fn is_locale(part: &str) -> bool {
+    part.len() <= 5 && part.split('-').all(|code| code.len() == 2 && code.bytes().all(|byte| byte.is_ascii_lowercase()))
+}
+
+fn product(rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
+    let found = match rows.product(name)? {
+        Some(product) => Some(product),
+        None => rows.product(&slug_of(name))?,
+    };
+    Ok(found.map(|product| product_path(&product.content.slug)))
+}
+
+/// Returns the path of the highest visible category with a name, preferably one below `parent`.
+fn category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Option<String>> {
+    // "Men's T-shirts" is `mens-t-shirts` or `mens-tshirts` in other shops.
+    let letters = |text: &str| slug_of(text).replace('-', "");
+    let (name, parent) = (letters(name), parent.map(letters));
+    if name.is_empty() {
+        return Ok(None);
+    }
+    let mut all: Vec<_> = rows.categories_below(None)?.into_iter().map(|link| (link, None)).collect();
+    let (mut first, mut at) = (None, 0);
+    while let Some((link, above)) = all.get(at).cloned() {
+        let own = letters(&link.name);
+        if own == name {
+            if parent.is_none() || above == parent {
+                return Ok(Some(link.path()));
+            }
+            first = first.or_else(|| Some(link.path()));
+        }
+        if all.len() < CATEGORIES_MAX {
+            all.extend(rows.categories_below(Some(link.id))?.into_iter().map(|link| (link, Some(own.clone()))));
+        }
+        at += 1;
+    }
+    Ok(first)
+}

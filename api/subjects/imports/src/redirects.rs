@@ -1,0 +1,168 @@
+//! `POST /redirects/import`. A row sets the target of its address, so sending a file again is harmless.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::auth::Access,
+    documents::{json_text, write_unkeyed},
+    endpoint::{Call, Endpoint},
+    response::{
+        problem::{ApiResult, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{about, count, list, object, one_of, string},
+    },
+    shared::redirects::redirect_target,
+};
+use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permission, shop::Redirect};
+use agora_files::{RedirectRow, read_redirects};
+use futures_util::future::join_all;
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::{task::spawn_blocking, time::Instant};
+
+const FILE_BYTES_MAX: usize = 4 * 1_024 * 1_024;
+/// Maximum time for receiving a file.
+const FILE_TIMEOUT: Duration = Duration::from_secs(60);
+/// Number of redirects that are written at the same time.
+const WRITES_AT_ONCE: usize = 32;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::act(Method::POST, "/api/v2/redirects/import", "importRedirects", import)
+            .requires(Access::Shop)
+            .needs(Permission::SettingsWrite)
+            .about("Creates and changes redirects from a CSV file with old and new addresses. Can be repeated.")
+            .takes_file()
+            .gives("RedirectImport"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let rows = |text| about(count(), text);
+    json!({
+        "RedirectImport": object([
+            ("created", rows("The number of new redirects.")),
+            ("changed", rows("The number of redirects that have got another target.")),
+            ("unchanged", rows("The number that the shop had already.")),
+            ("ignored_columns", about(json!({"type": "array", "items": string()}), "The columns that are not imported.")),
+            ("problems", about(list("RedirectProblem"), "The rows that are not imported.")),
+        ]),
+        "RedirectProblem": object([
+            ("row", rows("The row as a spreadsheet shows it, from 1.")),
+            ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "NOT_SAVED"]), "For programs.")),
+            ("value", about(string(), "The address that has the problem.")),
+            ("message", string()),
+        ]),
+    })
+}
+
+#[derive(Default, Serialize)]
+struct RedirectImport {
+    created: u64,
+    changed: u64,
+    unchanged: u64,
+    ignored_columns: Vec<String>,
+    problems: Vec<RedirectProblem>,
+}
+
+#[derive(Serialize)]
+struct RedirectProblem {
+    row: u64,
+    code: &'static str,
+    value: String,
+    message: String,
+}
+
+impl RedirectImport {
+    fn skip(&mut self, row: u64, code: &'static str, value: &str, message: &str) {
+        self.problems.push(RedirectProblem { row, code, value: value.to_owned(), message: message.to_owned() });
+    }
+}
+
+struct RedirectWrite {
+    row: u64,
+    redirect: Redirect,
+    /// The id and version of the redirect that is changed.
+    stored: Option<(Uid, u64)>,
+}
+
+async fn import(mut call: Call) -> ApiResult<Reply> {
+    call.require_level(AUDIT_LEVEL)?;
+    let (api, write_timeout) = (call.api.clone(), call.deadline - call.started);
+    let file = call.file(FILE_BYTES_MAX, FILE_TIMEOUT, &api.bodies).await?;
+    let rows = api.shop.read(Consistency::Linearizable, None, Instant::now() + write_timeout).await?;
+    let (mut result, writes) = spawn_blocking(move || plan(&file, &rows)).await.map_err(Problem::storage)??;
+
+    let (mut log_index, mut has_failed) = (None, false);
+    for batch in writes.chunks(WRITES_AT_ONCE) {
+        call.deadline = Instant::now() + write_timeout;
+        // Without a leader, each further batch would wait for its whole timeout.
+        let indexes = if has_failed {
+            vec![None; batch.len()]
+        } else {
+            join_all(batch.iter().map(|write| save(&call, write))).await
+        };
+        for (write, index) in batch.iter().zip(indexes) {
+            has_failed |= index.is_none();
+            log_index = log_index.max(index);
+            match (index, write.stored) {
+                (Some(_), None) => result.created += 1,
+                (Some(_), Some(_)) => result.changed += 1,
+                (None, _) => {
+                    result.skip(write.row, "NOT_SAVED", &write.redirect.from, "may not be saved: send the file again");
+                }
+            }
+        }
+    }
+    result.problems.sort_by_key(|problem| problem.row);
+    let reply = Reply::json(Success::Ok, &result);
+    Ok(match log_index {
+        Some(index) => reply.written(index, false),
+        None => reply,
+    })
+}
+
+/// Returns the log index of the write, if it has succeeded.
+async fn save(call: &Call, write: &RedirectWrite) -> Option<u64> {
+    let (content, (id, version)) = (json_text(&write.redirect), write.stored.unzip());
+    let operation = if id.is_some() { DocumentOperation::Patch(content) } else { DocumentOperation::Create(content) };
+    write_unkeyed::<Redirect>(call, id, version, operation).await.ok().map(|written| written.index)
+}
+
+/// Checks each row against the stored redirects and the rows above it.
+fn plan(file: &[u8], rows: &ReadView) -> ApiResult<(RedirectImport, Vec<RedirectWrite>)> {
+    let table = read_redirects(file)
+        .map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))?;
+    let mut result = RedirectImport { ignored_columns: table.ignored_columns, ..RedirectImport::default() };
+    let (mut targets, mut writes) = (BTreeMap::<String, String>::new(), Vec::new());
+    for RedirectRow { row, from, to, has_extra_cells } in table.rows {
+        let redirect = Redirect::new(&from, &to);
+        let target_of = |from: &str| match targets.get(from) {
+            Some(to) => Ok(Some(to.clone())),
+            None => redirect_target(rows, from),
+        };
+        let faults = redirect.faults_among(&target_of)?;
+        if has_extra_cells {
+            let message = "has more cells than columns: put addresses that contain the delimiter in quotation marks";
+            result.skip(row, "TOO_MANY_CELLS", &from, message);
+        } else if let Some(fault) = faults.first() {
+            result.skip(row, "INVALID", if fault.pointer == "/to" { &to } else { &from }, &fault.message);
+        } else if let Some(earlier) = targets.get(&redirect.from) {
+            if *earlier == redirect.to {
+                result.unchanged += 1;
+            } else {
+                result.skip(row, "DUPLICATE", &from, "is listed twice with different targets: the first is used");
+            }
+        } else {
+            targets.insert(redirect.from.clone(), redirect.to.clone());
+            let stored = rows.document_by_code::<Redirect>(&redirect.from)?;
+            match stored {
+                Some(stored) if stored.read::<Redirect>()? == redirect => result.unchanged += 1,
+                stored => writes.push(RedirectWrite { row, redirect, stored: stored.map(|one| (one.id, one.version)) }),
+            }
+        }
+    }
+    Ok((result, writes))
+}
