@@ -40,6 +40,7 @@ pub fn layer(origins: &[String]) -> Option<CorsLayer> {
         HeaderName::from_static("x-node"),
         HeaderName::from_static("x-staleness-ms"),
         HeaderName::from_static("x-trace-id"),
+        HeaderName::from_static("x-unprintable-orders"),
     ];
     let layer = CorsLayer::new()
         .allow_origin(AllowOrigin::list(origins))

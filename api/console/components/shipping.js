@@ -4,6 +4,7 @@ import { get, send, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { OWN_DELIVERY } from '../lib/fulfilment.js';
 import { lang, t } from '../lib/i18n.js';
+import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Button } from './actions.js';
@@ -93,15 +94,17 @@ export const shipWhole = ({ order_no, carrier, tracking_no, note }) =>
 
 /**
  * Downloads the papers of some parcels. The labels that a carrier prints itself are files of their own.
- * @param {string} papers @param {string[]} ids @param {string} [layout]
+ * `onGaps` receives the numbers of the orders whose papers lack characters.
+ * @param {string} papers @param {string[]} ids @param {(orders: string[]) => void} onGaps @param {string} [layout]
  */
-async function savePapers(papers, ids, layout) {
+async function savePapers(papers, ids, onGaps, layout) {
   /** @param {string[]} some */
-  const save = async some =>
-    download(
-      (await get(`/shipments/${papers}`, { ids: some.join(','), language: lang.value, layout })).body,
-      `${papers}-${some[0]}.pdf`,
-    );
+  const save = async some => {
+    const { body, headers } = await get(`/shipments/${papers}`, { ids: some.join(','), language: lang.value, layout });
+    download(body, `${papers}-${some[0]}.pdf`);
+    const orders = headers.get('x-unprintable-orders');
+    if (orders) onGaps(orders.split(','));
+  };
   try {
     await save(ids);
   } catch (error) {
@@ -115,8 +118,10 @@ async function savePapers(papers, ids, layout) {
 export function PrintButtons({ ids, size }) {
   const { busy, problem, run } = useWrite(() => {});
   const [dismissed, dismiss] = useState(null);
+  const [incomplete, setIncomplete] = useState(/** @type {string[]} */ ([]));
+  const onGaps = (/** @type {string[]} */ orders) => setIncomplete(known => [...new Set([...known, ...orders])]);
   /** @param {string} papers @param {string} [layout] */
-  const save = (papers, layout) => () => run(() => savePapers(papers, ids, layout), t('PDF downloaded'));
+  const save = (papers, layout) => () => run(() => savePapers(papers, ids, onGaps, layout), t('PDF downloaded'));
   if (!may('shipments:write')) return null;
   const n = ids.length;
   return html`
@@ -126,6 +131,14 @@ export function PrintButtons({ ids, size }) {
     <${Button} icon="file-text" size=${size} busy=${busy} onClick=${save('packing-slips')}>
       ${t('Packing slip|Packing slips', { n })}
     <//>
+    ${incomplete.length > 0 && html`
+      <${Dialog} title=${t('Some characters couldn’t be printed')} onClose=${() => setIncomplete([])}>
+        <div class="stack">
+          <${Banner} tone="bad" text=${t('The papers of these orders show ? in their place. Complete them by hand before the parcels leave.')} />
+          ${incomplete.map(number => html`<a class="mono" key=${number} href=${href(`/orders/${number}`)} target="_blank">${number}</a>`)}
+        </div>
+      <//>
+    `}
     ${problem && problem !== dismissed && html`
       <${Dialog} title=${t('Couldn’t create the PDF')} onClose=${() => dismiss(problem)}>
         ${problem.body?.details?.layout ? html`

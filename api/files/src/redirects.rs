@@ -59,7 +59,8 @@ pub fn read_redirects(bytes: &[u8]) -> Result<RedirectTable, RedirectFileError> 
         all.filter(|record| !record.as_ref().is_ok_and(Record::is_blank))
     };
     // Addresses contain commas more often than the other delimiters.
-    let divides = |delimiter: &u8| records(*delimiter).next().and_then(Result::ok).is_some_and(|first| first.cells.len() > 1);
+    let divides =
+        |delimiter: &u8| records(*delimiter).next().and_then(Result::ok).is_some_and(|first| first.cells.len() > 1);
     let delimiter = [b'\t', b';', b'|'].into_iter().find(divides).unwrap_or(b',');
 
     let mut table = RedirectTable::default();

@@ -151,7 +151,8 @@ async fn an_import_of_redirects_reports_each_row_that_it_skips() {
         json!([result["created"], result["changed"], result["unchanged"], problems.collect::<Value>()])
     };
     // The blank row is johngodley/redirection#3495.
-    let file = "\u{feff}Redirect from,Redirect to\r\n/a,/b\r\n,\r\n/b,/a\r\n/A/,/c\r\n/d,\r\n/e,1,/f\r\n\"/g,1\",/cart\r\n";
+    let file =
+        "\u{feff}Redirect from,Redirect to\r\n/a,/b\r\n,\r\n/b,/a\r\n/A/,/c\r\n/d,\r\n/e,1,/f\r\n\"/g,1\",/cart\r\n";
     let problems = json!([[4, "INVALID"], [5, "DUPLICATE"], [6, "INVALID"], [7, "TOO_MANY_CELLS"]]);
     assert_eq!(summary(import(&bench, file).await.expect(200)), json!([2, 0, 0, problems]));
     assert_eq!(summary(import(&bench, file).await.expect(200)), json!([0, 0, 2, problems]));

@@ -184,7 +184,8 @@ fn accepts_page(request: &Request) -> bool {
 
 /// Crawlers do not always ask for HTML, so every read without a key counts, too.
 fn is_of_visitor(request: &Request) -> bool {
-    let is_read = matches!(*request.method(), Method::GET | Method::HEAD) && !request.headers().contains_key(AUTHORIZATION);
+    let is_read =
+        matches!(*request.method(), Method::GET | Method::HEAD) && !request.headers().contains_key(AUTHORIZATION);
     !request.uri().path().starts_with("/api/") && (is_read || accepts_page(request))
 }
 
@@ -263,7 +264,9 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         StorePage::Search => search(api, visit, &shop, rows, after)?,
         StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
-        StorePage::Robots | StorePage::Asset | StorePage::Nowhere => missing(visit, &shop, rows, &links::last_name(visit))?,
+        StorePage::Robots | StorePage::Asset | StorePage::Nowhere => {
+            missing(visit, &shop, rows, &links::last_name(visit))?
+        }
     };
     let is_missing = matches!(&shown, Shown::Page(status, ..) if *status == StatusCode::NOT_FOUND);
     if (is_missing || kind == StorePage::Home)

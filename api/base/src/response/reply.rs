@@ -27,6 +27,8 @@ use crate::{
 
 const X_TRACE_ID: HeaderName = HeaderName::from_static("x-trace-id");
 const X_LOG_INDEX: HeaderName = HeaderName::from_static("x-log-index");
+/// Lists the orders whose papers lack characters.
+pub const X_UNPRINTABLE_ORDERS: HeaderName = HeaderName::from_static("x-unprintable-orders");
 /// Names the node that answered.
 pub const X_NODE: HeaderName = HeaderName::from_static("x-node");
 const X_LEADER: HeaderName = HeaderName::from_static("x-leader");
@@ -149,6 +151,14 @@ impl Reply {
     /// Adds a header `Set-Cookie`. The response is then not stored by any cache.
     pub fn cookie(mut self, cookie: String) -> Self {
         self.cookies.push(cookie);
+        self
+    }
+
+    /// Adds a header, unless its value is empty or invalid.
+    pub fn with_header(mut self, name: HeaderName, value: &str) -> Self {
+        if let Some(value) = HeaderValue::from_str(value).ok().filter(|value| !value.is_empty()) {
+            self.headers.get_or_insert_default().insert(name, value);
+        }
         self
     }
 

@@ -22,6 +22,9 @@ const PLAIN_LETTERS: [(char, &str); 5] = [
 ];
 /// Greek letters with accents, and the same ones without.
 const GREEK_LETTERS: [&str; 2] = ["ΆΈΉΊΌΎΏάέήίόύώϊϋΐΰς", "ΑΕΗΙΟΥΩαεηιουωιυιυσ"];
+/// Ukrainian letters and a Japanese dot that the fonts lack, with Latin characters of the same shape.
+const LOOKALIKES: [(char, char); 5] =
+    [('\u{406}', 'I'), ('\u{456}', 'i'), ('\u{407}', 'Ï'), ('\u{457}', 'ï'), ('\u{30fb}', '·')];
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Font {
@@ -80,21 +83,31 @@ impl Font {
 pub fn runs(line: &str, latin: Font) -> Vec<(Font, Vec<u8>)> {
     let mut runs: Vec<(Font, Vec<u8>)> = Vec::new();
     for c in line.chars() {
-        let wide = |font, c: char| (font, (c as u16).to_be_bytes().to_vec());
-        let (font, bytes) = match (western_byte(c), without_accent(c)) {
-            (Some(byte), _) => (latin, vec![byte]),
-            (_, '\u{300}'..='\u{36f}' | '\u{200b}'..='\u{200f}' | '\u{fe0f}') => continue,
-            (_, c @ 'A'..='z') => (latin, vec![c as u8]),
-            (_, c @ '가'..='힣') => wide(Font::Korean, c),
-            (_, c) if is_in_chinese_font(c) => wide(Font::Chinese, c),
-            _ => (latin, vec![b'?']),
-        };
+        let (font, bytes) = glyph(c, latin).unwrap_or_else(|| (latin, vec![b'?']));
         match runs.last_mut() {
             Some((last, run)) if *last == font => run.extend(bytes),
             _ => runs.push((font, bytes)),
         }
     }
     runs
+}
+
+pub fn is_printable(c: char) -> bool {
+    glyph(c, Font::Latin).is_some()
+}
+
+/// Returns the font of a character and its bytes there, of which invisible ones have none.
+fn glyph(c: char, latin: Font) -> Option<(Font, Vec<u8>)> {
+    let c = LOOKALIKES.iter().find(|(missing, _)| *missing == c).map_or(c, |(_, alike)| *alike);
+    let wide = |font, c: char| (font, (c as u16).to_be_bytes().to_vec());
+    Some(match (western_byte(c), without_accent(c)) {
+        (Some(byte), _) => (latin, vec![byte]),
+        (_, '\u{300}'..='\u{36f}' | '\u{200b}'..='\u{200f}' | '\u{fe0f}') => (latin, Vec::new()),
+        (_, c @ 'A'..='z') => (latin, vec![c as u8]),
+        (_, c @ '가'..='힣') => wide(Font::Korean, c),
+        (_, c) if is_in_chinese_font(c) => wide(Font::Chinese, c),
+        _ => return None,
+    })
 }
 
 fn western_byte(c: char) -> Option<u8> {
@@ -163,6 +176,12 @@ mod tests {
     fn each_character_is_printed_as_exactly_as_the_fonts_allow() {
         let printed: Vec<_> = runs("Łódź Nguyễn Mỹ 茶🍵", Font::Latin).into_iter().map(|(_, bytes)| bytes).collect();
         assert_eq!(printed, [&b"L\xf3dz Nguyen My "[..], b"\x83\x36", b"?"]);
+    }
+
+    #[test]
+    fn characters_without_a_font_are_known() {
+        assert!("Київ ジョン・スミス Łódź?\u{200b}".chars().all(is_printable));
+        assert!(!"กبשक𠮷".chars().any(is_printable));
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! The layouts of a label and of a packing slip. Neither shows prices, and a label names no goods.
 
+use std::collections::BTreeSet;
+
 use agora_domain::{Money, address::Address, fulfilment::Tracking};
 
 use super::{
@@ -22,6 +24,12 @@ pub struct ParcelPapers {
     pub recipient: Address,
     pub lines: Vec<PackedLine>,
     pub cash_on_delivery: Option<Money>,
+}
+
+pub struct PrintedPapers {
+    pub pdf: Vec<u8>,
+    /// The numbers of the orders whose papers have `?` in place of characters that no font has.
+    pub incomplete_orders: BTreeSet<String>,
 }
 
 pub struct PackedLine {
@@ -50,9 +58,9 @@ impl ParcelPapers {
 }
 
 /// Returns one page per parcel. Without a tracking number, the barcode is that of the order.
-pub fn labels(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
+pub fn labels(parcels: &[ParcelPapers], in_chinese: bool) -> PrintedPapers {
     let word = |english, chinese| if in_chinese { chinese } else { english };
-    let mut sheets = Sheets::new(LABEL);
+    let (mut sheets, mut incomplete_orders) = (Sheets::new(LABEL), BTreeSet::new());
     for parcel in parcels {
         let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
         // The carrier has the names and numbers of its own waybills.
@@ -77,18 +85,19 @@ pub fn labels(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
             sheets.fitted_text(&format!("{} {amount}", word("Cash on delivery", "代收货款")), LatinBold, 14.0, 19.0);
         }
         sheets.text(&parcel.reference(in_chinese), Latin, 9.0);
+        incomplete_orders.extend(sheets.note_gaps(gaps_note(in_chinese)).then(|| parcel.order_no.clone()));
     }
-    sheets.finish()
+    PrintedPapers { pdf: sheets.finish(), incomplete_orders }
 }
 
 /// Each parcel begins a new page.
-pub fn packing_slips(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
+pub fn packing_slips(parcels: &[ParcelPapers], in_chinese: bool) -> PrintedPapers {
     let word = |english, chinese| if in_chinese { chinese } else { english };
     let table_head = |sheets: &mut Sheets| {
         sheets.skip(20.0);
         sheets.row(&columns(word("Quantity", "数量"), word("Item", "商品"), "SKU"), LatinBold, 9.0);
     };
-    let mut sheets = Sheets::new(A4);
+    let (mut sheets, mut incomplete_orders) = (Sheets::new(A4), BTreeSet::new());
     for parcel in parcels {
         let reference = parcel.reference(in_chinese);
         let carrier = format!("{}\n{}", parcel.carrier(in_chinese), parcel.tracking_no().unwrap_or(""));
@@ -116,8 +125,17 @@ pub fn packing_slips(parcels: &[ParcelPapers], in_chinese: bool) -> Vec<u8> {
         let total: u64 = parcel.lines.iter().map(|line| u64::from(line.quantity)).sum();
         sheets.rule();
         sheets.row(&columns(&total.to_string(), word("Total in this parcel", "本包裹合计"), ""), LatinBold, 10.0);
+        incomplete_orders.extend(sheets.note_gaps(gaps_note(in_chinese)).then(|| parcel.order_no.clone()));
     }
-    sheets.finish()
+    PrintedPapers { pdf: sheets.finish(), incomplete_orders }
+}
+
+fn gaps_note(in_chinese: bool) -> &'static str {
+    if in_chinese {
+        "? 处的字符无法打印，请对照订单补写。"
+    } else {
+        "? = not printable. Copy it from the order."
+    }
 }
 
 fn columns<'a>(quantity: &'a str, name: &'a str, code: &'a str) -> [(&'a str, f32); 3] {

@@ -4,4 +4,4 @@ mod fonts;
 mod layouts;
 mod sheets;
 
-pub use layouts::{PackedLine, ParcelPapers, labels, packing_slips};
+pub use layouts::{PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};

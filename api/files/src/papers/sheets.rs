@@ -3,7 +3,7 @@
 use barcoders::sym::code128::Code128;
 use pdf_writer::{Content, Pdf, Rect, Ref, Str};
 
-use super::fonts::{Font, runs, wrap};
+use super::fonts::{Font, is_printable, runs, wrap};
 
 /// Distance between lines, as a multiple of the font size.
 const LEADING: f32 = 1.3;
@@ -27,11 +27,13 @@ pub struct Sheets {
     pages: Vec<Content>,
     /// Distance of the next element from the bottom of the page.
     y: f32,
+    /// Whether a character was replaced since the last [`Self::note_gaps`].
+    has_gaps: bool,
 }
 
 impl Sheets {
     pub fn new(size: PaperSize) -> Self {
-        Self { size, pages: Vec::new(), y: 0.0 }
+        Self { size, pages: Vec::new(), y: 0.0, has_gaps: false }
     }
 
     pub fn begin_page(&mut self) {
@@ -61,6 +63,7 @@ impl Sheets {
         for &(text, share) in cells {
             let mut y = self.y - size;
             for line in self.lines(text, share, size) {
+                self.has_gaps |= !line.chars().all(is_printable);
                 let page = self.page().begin_text().next_line(x, y);
                 for (font, bytes) in runs(&line, font) {
                     page.set_font(font.name(), size).show(Str(&bytes));
@@ -71,6 +74,17 @@ impl Sheets {
             x += share * self.width();
         }
         self.skip(self.row_height(cells, size));
+    }
+
+    /// Ends the pages of a parcel. If they lack characters, writes `note` into the bottom margin and
+    /// returns true.
+    pub fn note_gaps(&mut self, note: &str) -> bool {
+        let has_gaps = std::mem::take(&mut self.has_gaps);
+        if has_gaps {
+            self.y = self.size.margin;
+            self.text(note, Font::LatinBold, 7.0);
+        }
+        has_gaps
     }
 
     pub fn has_room(&self, cells: &[(&str, f32)], size: f32) -> bool {

@@ -259,6 +259,27 @@ async fn papers_of_many_parcels_are_one_file_for_those_who_ship() {
     }
 }
 
+/// magento/magento2#9666
+#[tokio::test]
+async fn papers_with_characters_that_no_font_has_say_so() {
+    let depot = Depot::start().await;
+    let order_no = depot.order().await;
+    let id = depot.ship(&order_no, "manual", None).await;
+    for (street, orders) in [("Київ 1", None), ("ถนนสุขุมวิท 1", Some(order_no.as_str()))] {
+        let settings = json!({"default_location": {"address": street}});
+        depot
+            .bench
+            .write(ask(Method::PATCH, "/api/v2/config/stock").json(&settings).header("if-match", "*"))
+            .await
+            .expect(200);
+        for kind in ["label", "packing-slip"] {
+            let got = depot.read(&format!("shipments/{id}/{kind}?language=en")).await;
+            assert_eq!(got.header("x-unprintable-orders"), orders, "{street}");
+            assert_eq!(printed(&got).contains("not printable"), orders.is_some(), "{street}");
+        }
+    }
+}
+
 /// Reports every result for a shipment that does not exist.
 struct Misdirected;
 

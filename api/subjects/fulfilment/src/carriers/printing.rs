@@ -1,6 +1,6 @@
 //! Labels and packing slips of one or many shipments, as PDF.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use agora_api_base::{
     access::auth::Access,
@@ -9,7 +9,7 @@ use agora_api_base::{
     request::{headers::Reading, language::Language, parameters},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
-        reply::Reply,
+        reply::{Reply, X_UNPRINTABLE_ORDERS},
         schema::{about, one_of, string},
     },
 };
@@ -19,7 +19,7 @@ use agora_domain::{
     id::PrefixedId,
     people::Permission,
 };
-use agora_files::papers::{labels, packing_slips};
+use agora_files::papers::{PrintedPapers, labels, packing_slips};
 use http::Method;
 use serde_json::Value;
 use tokio::{task::spawn_blocking, time::timeout};
@@ -142,12 +142,15 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
         }
     }
     let parcels: Vec<_> = parcels.into_iter().map(|(_, parcel)| parcel).collect();
+    let file = file.map(|pdf| PrintedPapers { pdf, incomplete_orders: BTreeSet::new() });
     let render = move || match kind {
         PaperKind::Label => (file.unwrap_or_else(|| labels(&parcels, in_chinese)), "labels.pdf"),
         PaperKind::PackingSlip => (packing_slips(&parcels, in_chinese), "packing-slips.pdf"),
     };
     let (file, name) = spawn_blocking(render).await.map_err(Problem::storage)?;
-    Ok(Reply::stream(file.into(), "application/pdf").saved_as(name).read(index, staleness))
+    let incomplete = Vec::from_iter(file.incomplete_orders).join(",");
+    let reply = Reply::stream(file.pdf.into(), "application/pdf").with_header(X_UNPRINTABLE_ORDERS, &incomplete);
+    Ok(reply.saved_as(name).read(index, staleness))
 }
 
 async fn wait_for_waybills(call: &Call, ids: &[DocumentId<Shipment>]) -> ApiResult<()> {
