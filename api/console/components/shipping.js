@@ -134,8 +134,15 @@ export function PrintButtons({ ids, size }) {
     ${incomplete.length > 0 && html`
       <${Dialog} title=${t('Some characters couldn’t be printed')} onClose=${() => setIncomplete([])}>
         <div class="stack">
-          <${Banner} tone="bad" text=${t('The papers of these orders show ? in their place. Complete them by hand before the parcels leave.')} />
-          ${incomplete.map(number => html`<a class="mono" key=${number} href=${href(`/orders/${number}`)} target="_blank">${number}</a>`)}
+          <${Banner}
+            tone="bad"
+            text=${t('The papers of these orders show ? in their place. Complete them by hand before the parcels leave.')}
+          />
+          ${incomplete.map(number => html`
+            <a class="mono" key=${number} href=${href(`/orders/${number}`)} target="_blank">
+              ${number}
+            </a>
+          `)}
         </div>
       <//>
     `}

@@ -72,7 +72,7 @@ async fn former_addresses_lead_to_their_pages_with_all_parameters() {
         ("/p/shirt?sku=1&utm_source=letter&a[b]=1", "/p/linen-shirt?sku=1&utm_source=letter&a[b]=1"),
         ("/p/linen-shirt/", "/p/linen-shirt"),
         ("/cart/", "/cart"),
-        ("///", "/"),
+        ("//cart", "/cart"),
         ("/o/A1/", "/o/A1"),
         // laravel/laravel#3481
         ("/search/?q=a%C3%A7%0D%0A", "/search?q=a%C3%A7%0D%0A"),

@@ -89,6 +89,8 @@ enum StorePage {
     Asset,
     /// Any other path outside `/api/`.
     Nowhere,
+    /// In place of a file that cannot be read now.
+    Unavailable,
 }
 
 /// Longer paths that no route has are counted under this template, too.
@@ -167,13 +169,12 @@ impl Storefront {
         }
         let (parts, body) = request.into_parts();
         let response = next.run(Request::from_parts(parts.clone(), body)).await;
-        if response.status().is_client_error() {
-            answer(&self.api, self.at_once, StorePage::Nowhere, Request::from_parts(parts, Body::empty())).await
-        } else if response.status().is_server_error() {
-            failed(&self.api, &Visit::new(parts), &Problem::new(Code::Overloaded, "the file cannot be read now"))
-        } else {
-            response
-        }
+        let kind = match response.status() {
+            status if status.is_client_error() => StorePage::Nowhere,
+            status if status.is_server_error() => StorePage::Unavailable,
+            _ => return response,
+        };
+        answer(&self.api, self.at_once, kind, Request::from_parts(parts, Body::empty())).await
     }
 }
 
@@ -264,6 +265,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         StorePage::Search => search(api, visit, &shop, rows, after)?,
         StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
+        StorePage::Unavailable => return Err(Problem::new(Code::Overloaded, "the file cannot be read now")),
         StorePage::Robots | StorePage::Asset | StorePage::Nowhere => {
             missing(visit, &shop, rows, &links::last_name(visit))?
         }

@@ -113,7 +113,8 @@ fn category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Opt
     if name.is_empty() {
         return Ok(None);
     }
-    let mut all: Vec<_> = rows.categories_below(None)?.into_iter().map(|link| (link, None)).collect();
+    let mut all: Vec<(CategoryLink, Option<String>)> =
+        rows.categories_below(None)?.into_iter().map(|link| (link, None)).collect();
     let (mut first, mut at) = (None, 0);
     while let Some((link, above)) = all.get(at).cloned() {
         let own = letters(&link.name);

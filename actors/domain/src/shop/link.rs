@@ -9,7 +9,6 @@ pub(super) const KEY_PARAMETERS_MAX: usize = 12;
 pub struct WebLink {
     /// Scheme and host. Empty for an address of the shop.
     pub origin: String,
-    /// Begins with exactly one slash, because browsers read `//name` as another host.
     path: String,
     parameters: Vec<String>,
     /// With its `#`, or empty.
@@ -21,7 +20,7 @@ impl WebLink {
     pub fn local(path: &str, query: &str) -> Self {
         Self {
             origin: String::new(),
-            path: format!("/{}", path.trim_start_matches('/')),
+            path: format!("/{}", path.strip_prefix('/').unwrap_or(path)),
             parameters: query.split('&').filter(|pair| !pair.is_empty()).map(str::to_owned).collect(),
             fragment: String::new(),
         }
@@ -84,7 +83,9 @@ impl WebLink {
     /// Returns the address in visible ASCII characters, so that it is safe in a header.
     pub fn encoded(&self) -> String {
         let mark = if self.parameters.is_empty() { "" } else { "?" };
-        let text = format!("{}{}{mark}{}{}", self.origin, self.path, self.parameters.join("&"), self.fragment);
+        // Browsers read `//name` as another host.
+        let path = self.path.trim_start_matches('/');
+        let text = format!("{}/{path}{mark}{}{}", self.origin, self.parameters.join("&"), self.fragment);
         let mut encoded = String::with_capacity(text.len());
         for byte in text.bytes() {
             if byte.is_ascii_graphic() && !b"\\\"<>".contains(&byte) {

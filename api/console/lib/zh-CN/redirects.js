@@ -1,8 +1,8 @@
 // Simplified Chinese for redirects.
 
 export default {
-  'Redirect': '重定向',
-  'Redirects': '重定向',
+  Redirect: '重定向',
+  Redirects: '重定向',
   'New redirect': '新建重定向',
   'Edit redirect': '编辑重定向',
   'No redirects yet': '还没有重定向',
@@ -10,12 +10,15 @@ export default {
   'Search addresses': '搜索网址',
   'Old link': '旧网址',
   'New link': '新网址',
-  'A redirect applies where the shop has no page. Product and category links of Shopify and WooCommerce need none.': '重定向只对店铺中没有页面的网址生效。Shopify 和 WooCommerce 的商品及分类链接无需设置。',
-  'Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.': 'Shopify 的重定向文件，或包含旧网址和新网址两列的表格。UTF-8 编码的 CSV，最多 10,000 行。',
+  'A redirect applies where the shop has no page. Product and category links of Shopify and WooCommerce need none.':
+    '重定向只对店铺中没有页面的网址生效。Shopify 和 WooCommerce 的商品及分类链接无需设置。',
+  'Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.':
+    'Shopify 的重定向文件，或包含旧网址和新网址两列的表格。UTF-8 编码的 CSV，最多 10,000 行。',
   'This row has too many cells. Put addresses with commas in quotation marks.': '此行的单元格过多。含逗号的网址请加上引号。',
   'This may not have been saved. Import the file again.': '此行可能未保存，请重新导入文件。',
   'This file can’t be imported.': '无法导入此文件。',
-  '{created} new, {changed} changed, {unchanged} unchanged, {failed} not imported': '新增 {created} 条，更改 {changed} 条，未变 {unchanged} 条，未导入 {failed} 条',
+  '{created} new, {changed} changed, {unchanged} unchanged, {failed} not imported':
+    '新增 {created} 条，更改 {changed} 条，未变 {unchanged} 条，未导入 {failed} 条',
   'Unused columns: {names}': '未使用的列：{names}',
   'Begin the address with / or https://': '网址须以 / 或 https:// 开头',
   'This would lead in a circle, or through too many redirects': '这会形成循环，或经过太多次重定向',

@@ -27,16 +27,21 @@ export default function Redirects() {
   const [editing, setEditing] = useState(/** @type {Redirect | null} */ (null));
   const [removing, setRemoving] = useState(/** @type {Redirect | null} */ (null));
   const mayWrite = may('settings:write');
-  const remove = (/** @type {Redirect} */ row) => mayWrite && html`
-    <${Tool} kind="quiet" icon="trash-2" label=${t('Delete {name}', { name: row.from })} onClick=${() => setRemoving(row)} />
-  `;
+  const remove = (/** @type {Redirect} */ row) =>
+    mayWrite && html`
+      <${Tool} kind="quiet" icon="trash-2" label=${t('Delete {name}', { name: row.from })} onClick=${() => setRemoving(row)} />
+    `;
   return html`
     <${SettingsPage} path=${PATH}>
       <div class="stack">
         <p class="small dim">
           ${t('A redirect applies where the shop has no page. Product and category links of Shopify and WooCommerce need none.')}
         </p>
-        ${mayWrite && html`<div><${AddButton} onClick=${() => setEditing({})}>${t('New redirect')}<//></div>`}
+        ${mayWrite && html`
+          <div>
+            <${AddButton} onClick=${() => setEditing({})}>${t('New redirect')}<//>
+          </div>
+        `}
         <${DataTable}
           id="redirects"
           label=${t('Redirects')}
@@ -45,8 +50,22 @@ export default function Redirects() {
           search=${t('Search addresses')}
           onOpen=${mayWrite ? setEditing : undefined}
           columns=${[
-            { id: 'from', label: t('Old link'), cut: true, width: '45%', phone: 'title', cell: (/** @type {Redirect} */ row) => row.from },
-            { id: 'to', label: t('New link'), cut: true, width: '45%', phone: 'sub', cell: (/** @type {Redirect} */ row) => row.to },
+            {
+              id: 'from',
+              label: t('Old link'),
+              cut: true,
+              width: '45%',
+              phone: 'title',
+              cell: (/** @type {Redirect} */ row) => row.from,
+            },
+            {
+              id: 'to',
+              label: t('New link'),
+              cut: true,
+              width: '45%',
+              phone: 'sub',
+              cell: (/** @type {Redirect} */ row) => row.to,
+            },
             { id: 'remove', label: t('Delete'), end: true, tight: true, phone: 'end', cell: remove },
           ]}
           empty=${html`<${Empty} icon="arrow-right" title=${t('No redirects yet')} />`}
@@ -74,10 +93,20 @@ function Edit({ old, onClose }) {
   /** @param {Redirect} values */
   const write = ({ from, to }) => (id ? send('PATCH', `${PATH}/${id}`, { to }, { version }) : send('POST', PATH, { from, to }));
   return html`
-    <${FormDialog} title=${id ? t('Edit redirect') : t('New redirect')} initial=${old} required=${['from', 'to']} ...${{ write, onClose }}>
+    <${FormDialog}
+      title=${id ? t('Edit redirect') : t('New redirect')}
+      initial=${old}
+      required=${['from', 'to']}
+      ...${{ write, onClose }}>
       ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
         <div class="stack">
-          <${Text} autofocus=${!id} disabled=${!!id} autocapitalize="none" placeholder="/pages/tea" ...${field('from', t('Old link'))} />
+          <${Text}
+            autofocus=${!id}
+            disabled=${!!id}
+            autocapitalize="none"
+            placeholder="/pages/tea"
+            ...${field('from', t('Old link'))}
+          />
           <${Text} autofocus=${!!id} autocapitalize="none" placeholder="/p/green-tea" ...${field('to', t('New link'))} />
         </div>
       `}
@@ -100,7 +129,9 @@ function Import() {
     setResult(null);
     run(async () => setResult((await sendFile(`${PATH}/import`, {}, file)).body));
   };
-  const hint = t('Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.');
+  const hint = t(
+    'Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.',
+  );
   const fault = problem?.body?.errors?.[0];
   return html`
     <${Card} title=${t('Import redirects')}>
@@ -110,12 +141,21 @@ function Import() {
         ${result && html`
           <${Banner}
             tone=${result.problems.length ? 'bad' : 'good'}
-            text=${t('{created} new, {changed} changed, {unchanged} unchanged, {failed} not imported', { ...result, failed: result.problems.length })}
-            detail=${result.ignored_columns.length ? t('Unused columns: {names}', { names: result.ignored_columns.join(', ') }) : undefined}
+            text=${t('{created} new, {changed} changed, {unchanged} unchanged, {failed} not imported', {
+              ...result,
+              failed: result.problems.length,
+            })}
+            detail=${
+              result.ignored_columns.length
+                ? t('Unused columns: {names}', { names: result.ignored_columns.join(', ') })
+                : undefined
+            }
           />
           ${result.problems.slice(0, PROBLEMS_SHOWN_MAX).map(one => html`
             <span class="two-lines" key=${one.row}>
-              <span>${t('Row')} ${one.row}: ${reason(one)}</span>
+              <span>
+                ${t('Row')} ${one.row}: ${reason(one)}
+              </span>
               <small class="faint">${one.value}</small>
             </span>
           `)}

@@ -95,7 +95,7 @@ async fn import(mut call: Call) -> ApiResult<Reply> {
     let rows = api.shop.read(Consistency::Linearizable, None, Instant::now() + write_timeout).await?;
     let (mut result, writes) = spawn_blocking(move || plan(&file, &rows)).await.map_err(Problem::storage)??;
 
-    let (mut log_index, mut has_failed) = (None, false);
+    let (mut log_index, mut has_failed) = (None::<u64>, false);
     for batch in writes.chunks(WRITES_AT_ONCE) {
         call.deadline = Instant::now() + write_timeout;
         // Without a leader, each further batch would wait for its whole timeout.
