@@ -152,12 +152,14 @@ function Import() {
             }
           />
           ${result.problems.slice(0, PROBLEMS_SHOWN_MAX).map(one => html`
-            <span class="two-lines" key=${one.row}>
-              <span>
+            <div key=${one.row}>
+              <p>
                 ${t('Row')} ${one.row}: ${reason(one)}
+              </p>
+              <span class="two-lines">
+                <small class="faint">${one.value}</small>
               </span>
-              <small class="faint">${one.value}</small>
-            </span>
+            </div>
           `)}
         `}
       </div>
