@@ -24,6 +24,7 @@ const causes = () => ({
   INVALID_AMOUNT: t('This is not a valid price.'),
   INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
   INVALID_NUMBER: t('This is not a valid quantity or weight.'),
+  INVALID_PRODUCT: t('The shop cannot store this product.'),
   IN_USE: t('The SKU belongs to another product.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
@@ -41,8 +42,12 @@ const causes = () => ({
   TEXT_TOO_LONG: t('The text is too long.'),
   TOO_MANY_CELLS: t('The row has more cells than the header. Put texts with the delimiter in quotation marks.'),
   TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
+  TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),
+  UNKNOWN_CURRENCY: t('The currency is not clear. Write its code, such as EUR.'),
   UNKNOWN_PARENT: t('The product of this variant is not in the file.'),
   UNKNOWN_SKU: t('There is no such SKU.'),
+  UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
+  UNKNOWN_WORD: t('This word is not known.'),
 });
 
 /** @returns {Record<string, string>} */

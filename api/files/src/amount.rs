@@ -85,6 +85,8 @@ pub fn parse_decimal(text: &str, mark: DecimalMark, exponent: u32) -> Result<i64
     };
     let mark = mark.character();
     let (whole, decimals) = text.split_once(mark).unwrap_or((text, ""));
+    // A dash stands for no cents: `12,-`.
+    let decimals = if !whole.is_empty() && matches!(decimals, "-" | "--" | "–" | "—") { "" } else { decimals };
     if whole.is_empty() && decimals.is_empty() || !decimals.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(AmountError::Invalid);
     }
@@ -136,8 +138,22 @@ pub struct WrittenAmount<'a> {
     pub currency: Option<Currency>,
 }
 
-/// Signs that stand for one currency only. `$` and `¥` do not.
-const SIGNS: [(&str, &str); 9] = [
+/// Signs and words that stand for one currency only. `$` and `¥` do not. One that ends with another comes first.
+const SIGNS: &[(&str, &str)] = &[
+    ("RMB", "CNY"),
+    ("人民币", "CNY"),
+    ("人民幣", "CNY"),
+    ("yuan", "CNY"),
+    ("euros", "EUR"),
+    ("euro", "EUR"),
+    ("欧元", "EUR"),
+    ("美元", "USD"),
+    ("日元", "JPY"),
+    ("円", "JPY"),
+    ("港元", "HKD"),
+    ("港币", "HKD"),
+    ("HK$", "HKD"),
+    ("英镑", "GBP"),
     ("€", "EUR"),
     ("£", "GBP"),
     ("US$", "USD"),
@@ -154,10 +170,24 @@ const CODES: &str = "AED ARS AUD BDT BGN BHD BRL CAD CHF CLP CNY COP CZK DKK DZD
                      ILS INR IQD ISK JOD JPY KES KRW KWD KZT LBP LKR MAD MOP MXN MYR NGN NOK NZD OMR PEN PHP PKR PLN \
                      QAR RON RSD RUB SAR SEK SGD THB TND TRY TWD TZS UAH UGX USD UYU VND XAF XOF ZAR";
 
+/// Currencies whose amounts are written with `$`.
+const DOLLARS: &str = "USD CAD AUD NZD SGD HKD TWD MOP MXN ARS CLP COP UYU BRL DOP JMD TTD BBD BSD BZD FJD NAD XCD";
+
+/// Returns whether the `$` or `¥` in a text can stand for `currency`. A text without them fits all.
+pub fn sign_fits(text: &str, currency: Currency) -> bool {
+    (!text.contains('$') || DOLLARS.split(' ').any(|code| code == currency.as_str()))
+        && (!text.contains(['¥', '￥']) || matches!(currency.as_str(), "CNY" | "JPY"))
+}
+
 /// Separates a number from the currency before or after it.
 pub fn separate_currency(text: &str) -> WrittenAmount<'_> {
     let text = unescape_code(text);
-    let around = |sign: &str| text.strip_prefix(sign).or_else(|| text.strip_suffix(sign)).map(str::trim);
+    let around = |sign: &str| {
+        let before = text.split_at_checked(sign.len());
+        let after = text.split_at_checked(text.len().saturating_sub(sign.len())).map(|(number, sign)| (sign, number));
+        let found = before.into_iter().chain(after).find(|(found, _)| found.eq_ignore_ascii_case(sign));
+        found.map(|(_, number)| number.trim())
+    };
     for (sign, code) in SIGNS {
         if let Some(number) = around(sign) {
             return WrittenAmount { number, currency: code.parse().ok() };

@@ -1,9 +1,17 @@
 //! The contents of a file: products with their variants, and changes of stock and prices.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use agora_domain::Money;
 use serde::{Serialize, Serializer, ser::SerializeStruct};
+
+use crate::{
+    problem::{ProblemCode, Problems},
+    table::CellPlace,
+};
+
+/// The tax class of goods that a file marks as not taxed.
+pub const UNTAXED_CLASS: &str = "zero-rate";
 
 /// A price, in JSON as in the API: `{"amount": 1990, "currency": "EUR"}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,11 +41,16 @@ impl Visibility {
     pub fn of(word: &str) -> Option<Self> {
         match word.trim().to_lowercase().as_str() {
             "active" | "published" | "aktiv" | "veröffentlicht" | "actif" | "publié" | "activo" | "publicado"
-            | "上架" | "在售" | "销售中" => Some(Self::Active),
+            | "上架" | "在售" | "销售中" | "enabled" | "publish" | "live" | "online" | "visible" | "on sale"
+            | "aktiviert" | "activé" | "en ligne" | "activa" | "已上架" | "出售中" | "已发布" | "启用" => {
+                Some(Self::Active)
+            }
             "draft" | "proposed" | "rejected" | "unlisted" | "entwurf" | "brouillon" | "borrador" | "下架" | "草稿"
-            | "仓库中" => Some(Self::Draft),
+            | "仓库中" | "disabled" | "inactive" | "unpublished" | "offline" | "private" | "pending" | "hidden"
+            | "inaktiv" | "deaktiviert" | "inactif" | "désactivé" | "inactivo" | "已下架" | "未上架" | "禁用"
+            | "停用" => Some(Self::Draft),
             "archived" | "archiviert" | "archivé" | "archivado" | "已归档" => Some(Self::Archived),
-            _ => None,
+            other => yes_or_no(other).map(|is_on| if is_on { Self::Active } else { Self::Draft }),
         }
     }
 
@@ -47,6 +60,19 @@ impl Visibility {
             Self::Active => "ACTIVE",
             Self::Archived => "ARCHIVED",
         }
+    }
+}
+
+/// Returns what a word such as `TRUE`, `nein` or `1.0` means. Spreadsheets translate `TRUE` and `FALSE`.
+pub fn yes_or_no(word: &str) -> Option<bool> {
+    let word = word.trim().trim_start_matches('\'').to_lowercase();
+    match word.strip_suffix(".0").or(word.strip_suffix(",0")).unwrap_or(&word) {
+        "1" | "true" | "yes" | "y" | "wahr" | "ja" | "vrai" | "oui" | "verdadero" | "sí" | "si" | "是" | "истина"
+        | "да" => Some(true),
+        "0" | "false" | "no" | "n" | "falsch" | "nein" | "faux" | "non" | "falso" | "否" | "ложь" | "нет" => {
+            Some(false)
+        }
+        _ => None,
     }
 }
 
@@ -60,14 +86,20 @@ pub struct ImportedProduct {
     pub external_id: String,
     pub slug: Option<String>,
     pub title: String,
-    /// As in the file; may contain HTML.
+    /// May contain HTML, unless `is_plain_text`.
     pub description: String,
     /// Whether the description contains no HTML, even if it looks like it.
     #[serde(skip)]
     pub is_plain_text: bool,
     pub status: Visibility,
+    /// Whether it is in no list of the storefront.
+    pub hidden: bool,
+    /// `None` for the standard class.
+    pub tax_class: Option<String>,
     /// Paths such as `Kitchen > Cups`.
     pub categories: Vec<String>,
+    /// Paths of the hidden ones among its categories and those above them.
+    pub hidden_categories: Vec<String>,
     pub tags: Vec<String>,
     pub attributes: BTreeMap<String, String>,
     /// Names of the options, such as `Size`.
@@ -88,15 +120,42 @@ pub struct ImportedVariant {
     pub price: PriceTag,
     /// `None` if the file does not say how many units there are.
     pub on_hand: Option<u64>,
-    /// Whether the previous shop counted the stock.
+    /// Whether the stock is counted. If not, the variant is never sold out.
     pub is_tracked: bool,
-    /// Whether the previous shop sold more than its stock.
+    /// Whether more than the stock can be ordered.
     pub can_backorder: bool,
+    pub needs_shipping: bool,
+    pub sellable: bool,
+    /// Address of its own picture.
+    pub picture: Option<String>,
     pub barcode: Option<String>,
     pub weight_g: Option<u64>,
     /// A higher price that is shown crossed out.
     pub compare_at: Option<PriceTag>,
     pub sale: Option<SalePrice>,
+}
+
+impl ImportedVariant {
+    /// Goods that are counted, shipped and on sale. `place` is their row and line.
+    pub fn new((row, line): (u64, u64), sku_code: String, price: PriceTag) -> Self {
+        Self {
+            row,
+            line,
+            sku_code,
+            options: Vec::new(),
+            price,
+            on_hand: None,
+            is_tracked: true,
+            can_backorder: false,
+            needs_shipping: true,
+            sellable: true,
+            picture: None,
+            barcode: None,
+            weight_g: None,
+            compare_at: None,
+            sale: None,
+        }
+    }
 }
 
 /// A lower price, which may be limited in time.
@@ -202,6 +261,30 @@ pub struct StockTarget<'a> {
 impl Catalogue {
     pub fn variants(&self) -> impl Iterator<Item = &ImportedVariant> {
         self.products.iter().flat_map(|product| &product.variants)
+    }
+
+    /// Reports each tax class that the shop does not have, at its first product.
+    pub fn check_tax_classes(&self, problems: &mut Problems, is_unknown: impl Fn(&str) -> bool) {
+        let mut seen = HashSet::new();
+        for product in &self.products {
+            if let Some(class) = product.tax_class.as_deref().filter(|class| seen.insert(*class) && is_unknown(class)) {
+                let place = CellPlace { row: product.row, line: product.line, column: "Tax class", value: class };
+                let message = format!("the shop has no tax class {class}: add it before its products are sold");
+                problems.keep(&place, ProblemCode::UnknownTaxClass, message);
+            }
+        }
+        problems.sort();
+    }
+
+    /// Leaves out the products for which `fault` returns a message, and reports them.
+    pub fn check_products(&mut self, problems: &mut Problems, fault: impl Fn(&ImportedProduct) -> Option<String>) {
+        self.products.retain(|product| {
+            let Some(message) = fault(product) else { return true };
+            let place = CellPlace { row: product.row, line: product.line, column: "", value: &product.title };
+            problems.skip(&place, ProblemCode::InvalidProduct, message);
+            false
+        });
+        problems.sort();
     }
 
     /// Returns the new stock of each SKU, in the order of the file.

@@ -1,37 +1,10 @@
 //! Plain text from descriptions that other shops keep as HTML.
 
-/// Names of characters that are common in product texts.
-const NAMED: [(&str, &str); 24] = [
-    ("amp", "&"),
-    ("lt", "<"),
-    ("gt", ">"),
-    ("quot", "\""),
-    ("apos", "'"),
-    ("nbsp", " "),
-    ("ndash", "–"),
-    ("mdash", "—"),
-    ("lsquo", "‘"),
-    ("rsquo", "’"),
-    ("ldquo", "“"),
-    ("rdquo", "”"),
-    ("bdquo", "„"),
-    ("hellip", "…"),
-    ("bull", "•"),
-    ("middot", "·"),
-    ("times", "×"),
-    ("deg", "°"),
-    ("euro", "€"),
-    ("pound", "£"),
-    ("copy", "©"),
-    ("reg", "®"),
-    ("trade", "™"),
-    ("frac12", "½"),
-];
 /// Maximum length of a reference such as `&ndash;`, in bytes.
-const REFERENCE_BYTES_MAX: usize = 10;
+const REFERENCE_BYTES_MAX: usize = 34;
 
 /// Elements that begin on a new line.
-const BLOCKS: [&str; 18] = [
+const BLOCKS: [&str; 23] = [
     "p",
     "br",
     "div",
@@ -50,6 +23,11 @@ const BLOCKS: [&str; 18] = [
     "article",
     "blockquote",
     "hr",
+    "dl",
+    "dt",
+    "pre",
+    "caption",
+    "figcaption",
 ];
 
 /// Returns the character that a reference such as `&amp;` at the beginning of `text` stands for, and
@@ -65,7 +43,12 @@ fn reference(text: &str) -> Option<(String, usize)> {
             };
             char::from_u32(code).filter(|letter| !letter.is_control() || *letter == '\n')?.to_string()
         }
-        None => NAMED.iter().find(|(known, _)| *known == name)?.1.to_owned(),
+        None if name == "nbsp" => " ".to_owned(),
+        None if name.bytes().all(|byte| byte.is_ascii_alphanumeric()) => {
+            let written = &text[..=end];
+            Some(html_escape::decode_html_entities(written)).filter(|letter| letter != written)?.into_owned()
+        }
+        None => return None,
     };
     Some((letter, end + 1))
 }
@@ -88,6 +71,15 @@ pub fn decode_references(text: &str) -> String {
 /// Returns the text of an HTML fragment: without tags, scripts and styles, with one line for each
 /// paragraph. A text without tags keeps its line breaks.
 pub fn plain_text(html: &str) -> String {
+    text_of(html, false)
+}
+
+/// Returns the text of an HTML fragment whose own line breaks are shown, as in WordPress.
+pub fn plain_lines(html: &str) -> String {
+    text_of(html, true)
+}
+
+fn text_of(html: &str, keeps_lines: bool) -> String {
     let has_tags = html
         .split('<')
         .skip(1)
@@ -98,7 +90,7 @@ pub fn plain_text(html: &str) -> String {
     let mut text = String::with_capacity(html.len());
     let mut rest = html;
     while let Some(at) = rest.find('<') {
-        push_words(&mut text, &rest[..at]);
+        push_words(&mut text, &rest[..at], keeps_lines);
         rest = &rest[at..];
         let is_tag = rest[1..].starts_with(|first: char| first.is_ascii_alphabetic() || "/!".contains(first));
         if !is_tag {
@@ -120,18 +112,16 @@ pub fn plain_text(html: &str) -> String {
         if !is_end && matches!(name.as_str(), "script" | "style") {
             let end = format!("</{name}");
             rest = rest.to_ascii_lowercase().find(&end).map_or("", |at| &rest[at..]);
+        } else if matches!(name.as_str(), "td" | "th" | "dd") {
+            push_words(&mut text, " ", false);
         } else if BLOCKS.contains(&name.as_str()) {
-            let line = text.trim_end_matches(' ').len();
-            text.truncate(line);
-            if !text.is_empty() && !text.ends_with('\n') {
-                text.push('\n');
-            }
+            end_line(&mut text);
             if name == "li" && !is_end {
                 text.push_str("• ");
             }
         }
     }
-    push_words(&mut text, rest);
+    push_words(&mut text, rest, keeps_lines);
     text.trim().to_owned()
 }
 
@@ -144,10 +134,19 @@ pub fn html_of(text: &str) -> String {
     escaped.lines().map(|line| format!("<p>{line}</p>")).collect()
 }
 
-/// Appends a text in which line breaks are only blanks.
-fn push_words(text: &mut String, html: &str) {
+fn end_line(text: &mut String) {
+    text.truncate(text.trim_end_matches(' ').len());
+    if !text.is_empty() && !text.ends_with('\n') {
+        text.push('\n');
+    }
+}
+
+/// Appends a text. Unless `keeps_lines`, its line breaks are only blanks.
+fn push_words(text: &mut String, html: &str, keeps_lines: bool) {
     for letter in decode_references(html).chars() {
-        if !letter.is_whitespace() {
+        if keeps_lines && letter == '\n' && !text.ends_with("• ") {
+            end_line(text);
+        } else if !letter.is_whitespace() {
             text.push(letter);
         } else if !text.is_empty() && !text.ends_with([' ', '\n']) {
             text.push(' ');

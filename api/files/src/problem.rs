@@ -24,6 +24,7 @@ pub enum ProblemCode {
     InvalidAmount,
     InvalidDate,
     InvalidNumber,
+    InvalidProduct,
     MissingCurrency,
     MissingPrice,
     MissingSku,
@@ -35,7 +36,11 @@ pub enum ProblemCode {
     TextTooLong,
     TooManyCells,
     TooManyPrices,
+    TooManyValues,
+    UnknownCurrency,
     UnknownParent,
+    UnknownTaxClass,
+    UnknownWord,
     UnknownSku,
 }
 

@@ -33,13 +33,24 @@ impl ImportedProduct {
                 "barcode": variant.barcode,
                 "weight_g": variant.weight_g,
             });
-            if let Some(on_hand) = variant.on_hand.filter(|units| *units > 0) {
+            if let Some(on_hand) = variant.on_hand.filter(|units| *units > 0 && variant.is_tracked) {
                 fields["on_hand"] = on_hand.into();
+            }
+            // Defaults are left out, so that the keys of ordinary goods are the same in every release.
+            for (name, value, default) in [
+                ("counts_stock", variant.is_tracked, true),
+                ("needs_shipping", variant.needs_shipping, true),
+                ("can_backorder", variant.can_backorder && variant.is_tracked, false),
+                ("sellable", variant.sellable, true),
+            ] {
+                if value != default {
+                    fields[name] = value.into();
+                }
             }
             fields
         });
         let description = if self.is_plain_text { self.description.clone() } else { plain_text(&self.description) };
-        let body = json!({
+        let mut body = json!({
             "title": self.title,
             // Without a slug, the shop makes a new one from the title.
             "slug": self.slug.as_deref().map(slug_of).filter(|slug| !slug.is_empty()),
@@ -52,6 +63,12 @@ impl ImportedProduct {
             "variants": variants.collect::<Vec<_>>(),
             "external_id": self.external_id,
         });
+        if self.hidden {
+            body["hidden"] = true.into();
+        }
+        if let Some(class) = &self.tax_class {
+            body["tax_class"] = class.as_str().into();
+        }
         ProductRequest { key: request_key(&self.external_id, &body), body }
     }
 }

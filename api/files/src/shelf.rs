@@ -5,7 +5,10 @@ use std::collections::{HashMap, HashSet};
 
 use agora_domain::{
     Currency, Money,
-    catalogue::{DESCRIPTION_CHARS_MAX, VARIANTS_MAX},
+    catalogue::{
+        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, PICTURES_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX,
+        TAGS_MAX, VARIANTS_MAX,
+    },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     sku::{ON_HAND_UNITS_MAX, QUANTITY_UNITS_MAX},
 };
@@ -13,8 +16,8 @@ use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
-    amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency},
-    catalogue::{Catalogue, ImportedProduct, ImportedVariant, PriceTag, SalePrice},
+    amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency, sign_fits},
+    catalogue::{Catalogue, ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility, yes_or_no},
     dates::day,
     escape::{unescape_code, unescape_text},
     html::plain_text,
@@ -27,8 +30,6 @@ use crate::{
 pub const CODE_OPTION: &str = "SKU";
 /// Maximum number of characters of a tag, and of the name or the value of an option or attribute.
 const PROPERTY_CHARS_MAX: usize = 200;
-/// Maximum number of tags, and of attributes.
-const PROPERTIES_MAX: usize = 50;
 /// Maximum weight of a unit: one tonne.
 const WEIGHT_G_MAX: u64 = 1_000_000;
 
@@ -78,8 +79,12 @@ impl WeightUnit {
     pub fn of(text: &str) -> Option<Self> {
         let words = text.split(|letter: char| !letter.is_alphanumeric());
         words.filter(|word| !word.is_empty()).find_map(|word| match word {
-            "g" | "gram" | "grams" | "gramm" | "grammes" | "gramos" | "克" => Some(Self::GRAM),
-            "kg" | "kilogram" | "kilograms" | "kilogramm" | "公斤" | "千克" => Some(Self(1_000_000_000)),
+            "g" | "gram" | "grams" | "gramm" | "grammes" | "gramos" | "gr" | "克" | "г" => Some(Self::GRAM),
+            "mg" => Some(Self(1_000)),
+            "斤" => Some(Self(500_000_000)),
+            "kg" | "kilogram" | "kilograms" | "kilogramm" | "公斤" | "千克" | "kgs" | "kilo" | "кг" => {
+                Some(Self(1_000_000_000))
+            }
             "lb" | "lbs" | "pound" | "pounds" => Some(Self(453_592_370)),
             "oz" | "ounce" | "ounces" => Some(Self(28_349_523)),
             _ => None,
@@ -101,6 +106,8 @@ pub struct Shelf {
     pub has_exact_codes: bool,
     /// Codes of all variants so far, with the row of each.
     codes: HashMap<String, u64>,
+    /// Hashes of the handle and of the options for which a code was returned, by the hash of the code.
+    origins: HashMap<u64, [u64; 2]>,
 }
 
 impl Shelf {
@@ -111,6 +118,7 @@ impl Shelf {
             catalogue: Catalogue::default(),
             has_exact_codes: false,
             codes: HashMap::new(),
+            origins: HashMap::new(),
         }
     }
 
@@ -122,6 +130,74 @@ impl Shelf {
             self.problems.keep(&cells.place(column), ProblemCode::TextDamaged, message);
         }
         text.to_owned()
+    }
+
+    /// Returns the yes or no of a cell, or `None` for an empty one. Another word is reported.
+    pub fn flag(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<bool> {
+        self.flag_or(cells, column, &[])
+    }
+
+    /// Returns the yes or no of a cell that may also have one of `words`, which are in lower case.
+    pub fn flag_or(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>, words: &[(&str, bool)]) -> Option<bool> {
+        let text = unescape_code(cells.text(column)).to_lowercase();
+        let flag = words.iter().find(|(word, _)| *word == text).map(|(_, flag)| *flag).or_else(|| yes_or_no(&text));
+        if flag.is_none() && !text.is_empty() {
+            let message = "the word is not known: write yes or no. The cell counts as empty";
+            self.problems.change(&cells.place(column), ProblemCode::UnknownWord, message);
+        }
+        flag
+    }
+
+    /// Returns a status, or `None` for an empty cell. An unknown word is reported and means a draft.
+    pub fn status(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<Visibility> {
+        let text = Some(cells.text(column)).filter(|text| !text.is_empty())?;
+        Some(Visibility::of(text).unwrap_or_else(|| {
+            let message = "the status is not known: write active, draft or archived. The product becomes a draft";
+            self.problems.change(&cells.place(column), ProblemCode::UnknownWord, message);
+            Visibility::Draft
+        }))
+    }
+
+    /// Returns the currency that a cell names by code, sign or word, or `None` for an empty cell.
+    ///
+    /// # Errors
+    /// When the cell is not understood, so that its price never gets the currency of the import.
+    pub fn currency(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Result<Option<Currency>, Skipped> {
+        let text = cells.text(column);
+        if text.is_empty() {
+            return Ok(None);
+        }
+        let code = text.to_ascii_uppercase().parse::<Currency>().ok();
+        let written = separate_currency(text);
+        let chosen = self.terms.currency.filter(|currency| sign_fits(text, *currency));
+        let named = written.currency.or(chosen).filter(|_| written.number.is_empty());
+        let Some(currency) = code.filter(|code| self.has_exact_codes || code.is_iso()).or(named) else {
+            let message = "the currency is not known: write its code, such as EUR";
+            self.problems.skip(&cells.place(column), ProblemCode::UnknownCurrency, message);
+            return Err(Skipped);
+        };
+        Ok(Some(currency))
+    }
+
+    /// Returns the code of a tax class, or `None` for the standard one.
+    pub fn tax_class(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<String> {
+        let class = fit_text(one_line(&self.text(cells, column)).trim(), PRICE_CODE_CHARS_MAX);
+        (!class.is_empty() && !class.eq_ignore_ascii_case("standard")).then_some(class)
+    }
+
+    /// Reports a variant whose tax class is not that of its product, which has one for all.
+    pub fn compare_tax_class(&mut self, product: &ImportedProduct, variant: &ImportedVariant, class: Option<&str>) {
+        if class != product.tax_class.as_deref() {
+            let place = CellPlace {
+                row: variant.row,
+                line: variant.line,
+                column: "Tax class",
+                value: class.unwrap_or_default(),
+            };
+            let used = product.tax_class.as_deref().unwrap_or("standard");
+            let message = format!("all variants of a product have one tax class: {used} is used");
+            self.problems.change(&place, ProblemCode::NotSupported, message);
+        }
     }
 
     /// Returns a price, or `None` for an empty cell.
@@ -152,6 +228,12 @@ impl Shelf {
             self.problems.skip(&cells.place(column), ProblemCode::MissingCurrency, message);
             return Err(Skipped);
         };
+        if !sign_fits(text, currency) {
+            let message =
+                format!("the sign is not that of {currency}: write the code of the currency, or choose another one");
+            self.problems.skip(&cells.place(column), ProblemCode::UnknownCurrency, message);
+            return Err(Skipped);
+        }
         let exponent = match self.terms.unit {
             AmountUnit::Major => currency.exponent(),
             AmountUnit::Minor => 0,
@@ -341,30 +423,41 @@ impl Shelf {
             return None;
         }
         let barcode = one_line(&narrow(text));
-        (!barcode.is_empty() && barcode.chars().count() <= CODE_CHARS_MAX).then_some(barcode)
+        if barcode.chars().count() > CODE_CHARS_MAX {
+            let message = format!("a barcode has at most {CODE_CHARS_MAX} characters: it is left empty");
+            self.problems.change(&cells.place(column), ProblemCode::TextTooLong, message);
+            return None;
+        }
+        (!barcode.is_empty()).then_some(barcode)
     }
 
-    /// Returns a weight in whole grams. Zero means that the weight is unknown.
+    /// Returns a weight in whole grams. Zero means that the weight is unknown. `unit` is that of the
+    /// column, for cells that name none.
     pub fn weight_g(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>, unit: WeightUnit) -> Option<u64> {
         let text = unescape_code(cells.text(column));
         if text.is_empty() {
             return None;
         }
+        let number =
+            text.trim_end_matches(|letter: char| letter.is_alphabetic() || letter.is_whitespace() || letter == '.');
+        let unit = match text[number.len()..].trim_matches('.').trim() {
+            "" => Some(unit),
+            written => WeightUnit::of(&written.to_lowercase()),
+        };
         // Six decimals are enough for a gram in every unit.
         let mark = if self.terms.mark == DecimalMark::Point { '.' } else { ',' };
-        let end = text.find(mark).map_or(text.len(), |at| text.len().min(at + 7));
-        let number =
-            text.get(..end).unwrap_or(text).trim_end_matches(|letter: char| letter.is_alphabetic() || letter == ' ');
-        match parse_decimal(number, self.terms.mark, 6) {
-            Ok(millionths) if millionths >= 0 => {
-                let grams = (i128::from(millionths) * unit.0 + 500_000_000_000) / 1_000_000_000_000;
-                u64::try_from(grams).ok().filter(|grams| (1..=WEIGHT_G_MAX).contains(grams))
-            }
-            _ => {
-                self.problems.change(&cells.place(column), ProblemCode::InvalidNumber, "not a weight: it is left out");
-                None
-            }
+        let end = number.find(mark).map_or(number.len(), |at| number.len().min(at + 7));
+        let is_plain = number.get(end..).is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()));
+        let millionths = parse_decimal(if is_plain { &number[..end] } else { number }, self.terms.mark, 6).ok();
+        let grams = millionths.filter(|millionths| *millionths >= 0).zip(unit).and_then(|(millionths, unit)| {
+            u64::try_from((i128::from(millionths) * unit.0 + 500_000_000_000) / 1_000_000_000_000).ok()
+        });
+        let grams = grams.filter(|grams| *grams <= WEIGHT_G_MAX);
+        if grams.is_none() {
+            let message = "not a weight of up to 1000 kg, in g, kg, lb or oz: it is left out";
+            self.problems.change(&cells.place(column), ProblemCode::InvalidNumber, message);
         }
+        grams.filter(|grams| *grams > 0)
     }
 
     /// Returns the code of a SKU, or an empty text.
@@ -381,10 +474,11 @@ impl Shelf {
         code
     }
 
-    /// Returns the code of a variant, or one that is made from `handle` and options.
+    /// Returns the code of a variant, or one that is made from `handle` and options. Variants of one
+    /// product that share a code, and those whose made codes are alike, get an ending of their own.
     ///
     /// # Errors
-    /// When an earlier variant has the same code.
+    /// When an earlier row is the same variant, or another product has the given code.
     pub fn variant_code(
         &mut self,
         cells: &Cells<'_>,
@@ -393,10 +487,18 @@ impl Shelf {
         options: &[String],
     ) -> Result<String, Skipped> {
         let given = self.code(cells, column);
-        let code = if given.is_empty() { generated_code(handle, options) } else { given.clone() };
+        let mut code = if given.is_empty() { generated_code(handle, options) } else { given.clone() };
         if code.is_empty() {
             self.problems.skip(&cells.place(column), ProblemCode::MissingSku, "the row has no SKU");
             return Err(Skipped);
+        }
+        let hash = |text: &str| xxh3_64(text.as_bytes());
+        let origin = [hash(handle), hash(&options.join("\n"))];
+        let earlier = self.origins.get(&hash(&code)).filter(|_| !self.is_free(&code));
+        let is_shared =
+            earlier.is_some_and(|earlier| *earlier != origin && (given.is_empty() || earlier[0] == origin[0]));
+        if is_shared {
+            code = fit_code(&format!("{code}-{:06x}", (origin[0].rotate_left(1) ^ origin[1]) >> 40));
         }
         if let Some(first) = self.codes.get(&code) {
             let message = match given.as_str() {
@@ -409,8 +511,23 @@ impl Shelf {
         if given.is_empty() {
             let message = format!("the variant has no SKU: {code} is used");
             self.problems.change(&cells.place(column), ProblemCode::MissingSku, message);
+        } else if is_shared {
+            let message = format!("another variant of the product has the same SKU: {code} is used");
+            self.problems.change(&cells.place(column), ProblemCode::DuplicateSku, message);
         }
+        self.origins.insert(hash(&code), origin);
         Ok(code)
+    }
+
+    /// Returns a code for one of several variants that a row with `code` stands for.
+    pub fn derived_code(&self, code: &str, values: &[String]) -> String {
+        let values = values.join(" ");
+        let plain = fit_code(&format!("{code}-{}", slug(&values)));
+        if self.is_free(&plain) {
+            plain
+        } else {
+            fit_code(&format!("{plain}-{:06x}", xxh3_64(values.as_bytes()) >> 40))
+        }
     }
 
     /// Returns whether no variant has this code yet.
@@ -427,6 +544,7 @@ impl Shelf {
     pub fn add(&mut self, mut product: ImportedProduct) {
         if !product.variants.is_empty() {
             self.fit(&mut product);
+            self.fit_lists(&mut product);
             self.distinguish(&mut product);
             self.catalogue.products.push(product);
         }
@@ -458,6 +576,44 @@ impl Shelf {
         }
     }
 
+    /// Removes repetitions from the lists of a product, and reports what they have no room for.
+    fn fit_lists(&mut self, product: &mut ImportedProduct) {
+        let (row, line) = (product.row, product.line);
+        product.pictures.extend(product.variants.iter().filter_map(|variant| variant.picture.clone()));
+        for (column, items, count_max) in [
+            ("Categories", &mut product.categories, PRODUCT_CATEGORIES_MAX),
+            ("Tags", &mut product.tags, TAGS_MAX),
+            ("Pictures", &mut product.pictures, PICTURES_MAX),
+        ] {
+            let mut seen = HashSet::new();
+            items.retain(|item| !item.is_empty() && seen.insert(item.clone()));
+            if items.len() > count_max {
+                let value = items.split_off(count_max).join(", ");
+                let message = format!(
+                    "a product has at most {count_max} {}. Left out: {}",
+                    column.to_lowercase(),
+                    shorten(&value, 400)
+                );
+                self.problems.change(
+                    &CellPlace { row, line, column, value: &value },
+                    ProblemCode::TooManyValues,
+                    message,
+                );
+            }
+        }
+        if product.options.len() > OPTIONS_MAX {
+            let join = |texts: &mut Vec<String>| {
+                let last = texts.split_off(texts.len().min(OPTIONS_MAX - 1)).join(" / ");
+                texts.push(fit_text(last.trim(), PROPERTY_CHARS_MAX));
+            };
+            join(&mut product.options);
+            product.variants.iter_mut().for_each(|variant| join(&mut variant.options));
+            let place = CellPlace { row, line, column: "Options", value: &product.options[OPTIONS_MAX - 1] };
+            let message = format!("a product has at most {OPTIONS_MAX} options: the last ones are joined");
+            self.problems.change(&place, ProblemCode::TooManyValues, message);
+        }
+    }
+
     /// Shortens everything that is longer than a product of Agora can hold.
     fn fit(&mut self, product: &mut ImportedProduct) {
         let (row, line) = (product.row, product.line);
@@ -465,7 +621,13 @@ impl Shelf {
             let place = CellPlace { row, line, column, value };
             self.problems.change(&place, ProblemCode::TextTooLong, message);
         };
-        let title = one_line(&product.title);
+        // Word writes a line break as a vertical tab. Other control characters show nothing.
+        if product.description.contains(|letter: char| letter.is_control() && !matches!(letter, '\n' | '\t')) {
+            product.description =
+                product.description.replace("\r\n", "\n").replace(['\r', '\u{b}', '\u{c}', '\u{85}'], "\n");
+            product.description.retain(|letter| !letter.is_control() || matches!(letter, '\n' | '\t'));
+        }
+        let title = one_line(product.title.trim());
         product.title = title.chars().take(NAME_CHARS_MAX).collect::<String>().trim_end().to_owned();
         if product.title.len() < title.len() {
             report("Title", &title, format!("a title has at most {NAME_CHARS_MAX} characters: the rest is left out"));
@@ -480,22 +642,42 @@ impl Shelf {
                     format!("a description has at most {DESCRIPTION_CHARS_MAX} characters: the rest is left out");
                 report("Description", &text, message);
                 product.description = text.chars().take(DESCRIPTION_CHARS_MAX).collect();
+                product.is_plain_text = true;
             }
         }
-        let short = |text: &str| one_line(text).chars().take(PROPERTY_CHARS_MAX).collect::<String>().trim().to_owned();
         product.external_id = fit_text(&one_line(&product.external_id), NAME_CHARS_MAX);
-        product.options = product.options.iter().map(|name| short(name)).collect();
-        for variant in &mut product.variants {
-            variant.options = variant.options.iter().map(|value| short(value)).collect();
+        let values = product.variants.iter_mut().flat_map(|variant| &mut variant.options);
+        let options = product.options.iter_mut().chain(values).map(|text| ("Options", text));
+        for (column, text) in options.chain(product.tags.iter_mut().map(|tag| ("Tags", tag))) {
+            let whole = one_line(text.trim());
+            *text = whole.chars().take(PROPERTY_CHARS_MAX).collect::<String>().trim_end().to_owned();
+            if text.len() < whole.len() {
+                report(
+                    column,
+                    &whole,
+                    format!("it has more than {PROPERTY_CHARS_MAX} characters: the rest is left out"),
+                );
+            }
         }
-        product.tags = product.tags.iter().map(|tag| short(tag)).take(PROPERTIES_MAX).collect();
-        for (name, value) in std::mem::take(&mut product.attributes) {
+        for path in &mut product.categories {
+            *path = one_line(path);
+            if path.split('>').any(|name| name.trim().chars().count() > NAME_CHARS_MAX) {
+                report(
+                    "Categories",
+                    path,
+                    format!("a name has at most {NAME_CHARS_MAX} characters: the rest is left out"),
+                );
+            }
+        }
+        for (name, mut value) in std::mem::take(&mut product.attributes) {
+            let name = one_line(name.trim());
+            value.retain(|letter| !letter.is_control() || matches!(letter, '\n' | '\t'));
             let is_short = name.chars().count().max(value.chars().count()) <= PROPERTY_CHARS_MAX;
-            if is_short && product.attributes.len() < PROPERTIES_MAX {
-                product.attributes.insert(short(&name), value);
+            if is_short && product.attributes.len() < ATTRIBUTES_MAX {
+                product.attributes.insert(name, value);
             } else {
                 let message = format!(
-                    "a product has at most {PROPERTIES_MAX} attributes with {PROPERTY_CHARS_MAX} characters: this one is \
+                    "a product has at most {ATTRIBUTES_MAX} attributes with {PROPERTY_CHARS_MAX} characters: this one is \
                      left out"
                 );
                 report(&name, &value, message);
@@ -574,6 +756,11 @@ pub fn split_list(text: &str) -> Vec<String> {
 /// Returns the items of a cell that contains a list.
 pub fn list(cells: &Cells<'_>, column: Option<ColumnIndex>) -> Vec<String> {
     split_list(unescape_text(cells.text(column)))
+}
+
+/// Returns the text of a cell, or `None` for an empty one.
+pub fn filled(cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<String> {
+    Some(cells.text(column)).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
 /// Returns the beginning that all titles of a product's variants have in common.

@@ -51,6 +51,42 @@ async fn files_and_parameters_that_cannot_be_used_are_refused_with_a_reason() {
     bench.send(preview("", TABLE).without("authorization")).await.problem(401, "UNAUTHENTICATED");
 }
 
+#[tokio::test]
+async fn a_preview_has_the_problems_that_the_shop_would_find() {
+    let bench = Bench::start().await;
+    let twice = "Handle,Title,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Price\n\
+                 a,A,Size,S,Size,M,A,5\n";
+    let shown = bench.send(preview("?currency=EUR", twice)).await.expect(200);
+    assert_eq!((&shown["issues"][0]["code"], &shown["products"]), (&json!("INVALID_PRODUCT"), &json!([])));
+    let book = "Type,SKU,Name,Tax class,Regular price\nsimple,B,Book,reduced-rate,5\n";
+    let shown = bench.send(preview("?currency=EUR", book)).await.expect(200);
+    assert_eq!(shown["issues"][0]["code"], "UNKNOWN_TAX_CLASS");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_imported_export_is_exported_with_the_same_switches() {
+    let bench = Bench::start().await;
+    let head = "Product id,Title,Status,Categories,Option 1 value,SKU,Price,Currency,Counts stock,Can backorder,\
+                Needs shipping,Sellable,Hidden,Tax class,Hidden categories";
+    let rows = "a,Song,ACTIVE,Staff > Music,,A,5.00,EUR,FALSE,FALSE,FALSE,TRUE,TRUE,books,Staff\n\
+                b,Stool,DRAFT,,,B,5.00,EUR,TRUE,TRUE,TRUE,FALSE,FALSE,,\n\
+                c,Cup,DRAFT,,,C,5.00,EUR,TRUE,FALSE,TRUE,TRUE,FALSE,,\n";
+    let import = bench.import("", format!("{head}\n{rows}")).await;
+    assert_eq!(
+        (counts(&import), &bench.problems(&import).await[0]["code"]),
+        ([3, 0, 0, 0], &json!("UNKNOWN_TAX_CLASS"))
+    );
+    let got = bench.send(get("/api/v2/exports/products")).await;
+    let exported = String::from_utf8_lossy(&got.body);
+    for end in [
+        "A,,,5.00,,EUR,,FALSE,FALSE,FALSE,TRUE,,TRUE,books,Staff",
+        "B,,,5.00,,EUR,0,TRUE,TRUE,TRUE,FALSE,,FALSE,,",
+        "C,,,5.00,,EUR,0,TRUE,FALSE,TRUE,TRUE,,FALSE,,",
+    ] {
+        assert!(exported.lines().any(|line| line.ends_with(end)), "{end} in {exported}");
+    }
+}
+
 const SHOPIFY: &[u8] = include_bytes!("../../files/tests/files/shopify-products.csv");
 
 fn start(query: &str, file: impl Into<Vec<u8>>) -> Ask {

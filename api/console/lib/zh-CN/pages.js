@@ -608,6 +608,11 @@ export default {
   'The row has more cells than the header. Put texts with the delimiter in quotation marks.':
     '此行的单元格多于表头，请给含分隔符的文字加上引号。',
   'The file has too many special prices. Split it.': '文件中的特殊价格过多，请拆分文件。',
+  'The shop cannot store this product.': '商店无法保存此商品。',
+  'The product has too many categories, tags, pictures or options.': '商品的分类、标签、图片或规格项过多。',
+  'The currency is not clear. Write its code, such as EUR.': '无法确定币种。请填写币种代码，例如 CNY。',
+  'The shop has no tax class of this name. Add it before you sell the product.': '商店没有此名称的税类。请在销售该商品前添加。',
+  'This word is not known.': '无法识别此词。',
   'The product of this variant is not in the file.': '文件中找不到此规格所属的商品。',
   'There is no such SKU.': '找不到此 SKU。',
   'The row is left out.': '此行不会导入。',

@@ -45,6 +45,14 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("Compare-at price"),
     TableColumn::code("Currency"),
     TableColumn::number("Stock"),
+    TableColumn::code("Counts stock"),
+    TableColumn::code("Can backorder"),
+    TableColumn::code("Needs shipping"),
+    TableColumn::code("Sellable"),
+    TableColumn::text("Variant picture"),
+    TableColumn::code("Hidden"),
+    TableColumn::code("Tax class"),
+    TableColumn::text("Hidden categories"),
 ];
 
 const SHOPIFY_COLUMNS: &[TableColumn] = &[
@@ -75,6 +83,7 @@ const SHOPIFY_COLUMNS: &[TableColumn] = &[
     TableColumn::code("Fulfillment service"),
     TableColumn::text("Product image URL"),
     TableColumn::number("Image position"),
+    TableColumn::text("Variant image URL"),
 ];
 
 /// The names and the meaning of the columns.
@@ -98,6 +107,10 @@ type Cell<'a> = Cow<'a, str>;
 /// Joins a list so that commas inside the items stay.
 fn join<'a>(items: impl IntoIterator<Item = &'a String>) -> Cell<'static> {
     items.into_iter().map(|item| item.replace(',', "\\,")).collect::<Vec<_>>().join(", ").into()
+}
+
+fn flag(is_set: bool) -> Cell<'static> {
+    if is_set { "TRUE" } else { "FALSE" }.into()
 }
 
 fn number(number: Option<impl ToString>) -> Cell<'static> {
@@ -172,20 +185,33 @@ fn own_cells<'a>(product: &'a ImportedProduct, variant: Option<&'a ImportedVaria
         cells.push(product.options.get(option).filter(|_| is_first).map_or("", String::as_str).into());
         cells.push(variant.and_then(|variant| variant.options.get(option)).map_or("", String::as_str).into());
     }
-    let Some(variant) = variant else {
-        cells.resize(COLUMNS.len(), Cell::default());
-        return cells;
-    };
-    let price = variant.price.0;
-    cells.extend([
-        variant.sku_code.as_str().into(),
-        variant.barcode.as_deref().unwrap_or_default().into(),
-        number(variant.weight_g),
-        price.major().to_string().into(),
-        number(variant.compare_at.map(|compare| compare.0.major())),
-        price.currency.to_string().into(),
-        number(variant.on_hand),
-    ]);
+    if let Some(variant) = variant {
+        let price = variant.price.0;
+        cells.extend([
+            variant.sku_code.as_str().into(),
+            variant.barcode.as_deref().unwrap_or_default().into(),
+            number(variant.weight_g),
+            price.major().to_string().into(),
+            number(variant.compare_at.map(|compare| compare.0.major())),
+            price.currency.to_string().into(),
+            number(variant.on_hand),
+            flag(variant.is_tracked),
+            flag(variant.can_backorder),
+            flag(variant.needs_shipping),
+            flag(variant.sellable),
+            variant.picture.as_deref().unwrap_or_default().into(),
+        ]);
+    }
+    if is_first {
+        let last = [
+            flag(product.hidden),
+            product.tax_class.as_deref().unwrap_or_default().into(),
+            join(&product.hidden_categories),
+        ];
+        cells.resize(COLUMNS.len() - last.len(), Cell::default());
+        cells.extend(last);
+    }
+    cells.resize(COLUMNS.len(), Cell::default());
     cells
 }
 
@@ -216,8 +242,9 @@ fn shopify_cells<'a>(
             attribute(&["Vendor", "Brand"]).unwrap_or_default().into(),
             attribute(&["Type"]).or(category).unwrap_or_default().into(),
             join(&product.tags),
-            if product.status == Visibility::Active { "TRUE" } else { "FALSE" }.into(),
+            flag(product.status == Visibility::Active),
             match product.status {
+                Visibility::Active if product.hidden => "Unlisted",
                 Visibility::Active => "Active",
                 Visibility::Draft => "Draft",
                 Visibility::Archived => "Archived",
@@ -249,12 +276,12 @@ fn shopify_cells<'a>(
                 variant.barcode.as_deref().unwrap_or_default().into(),
                 number(known(variant.price.0)),
                 number(variant.compare_at.and_then(|compare| known(compare.0))),
-                if variant.on_hand.is_some() { "shopify" } else { "" }.into(),
+                if variant.is_tracked { "shopify" } else { "" }.into(),
                 number(variant.on_hand),
                 if variant.can_backorder { "CONTINUE" } else { "DENY" }.into(),
                 number(variant.weight_g),
                 "g".into(),
-                "TRUE".into(),
+                flag(variant.needs_shipping),
                 "manual".into(),
             ]);
         }
@@ -262,5 +289,6 @@ fn shopify_cells<'a>(
     let picture = product.pictures.get(at);
     cells.push(picture.map_or("", String::as_str).into());
     cells.push(number(picture.map(|_| at + 1)));
+    cells.push(variant.and_then(|variant| variant.picture.as_deref()).unwrap_or_default().into());
     cells
 }

@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader};
 use crate::{
-    catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, Visibility},
+    catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
     problem::ProblemCode,
-    shelf::{Shelf, Skipped, WeightUnit, list},
+    shelf::{Shelf, Skipped, WeightUnit, filled, list},
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
@@ -58,6 +58,14 @@ struct Grouped {
     quantity: Option<ColumnIndex>,
     policy: Option<ColumnIndex>,
     picture: Option<ColumnIndex>,
+    variant_picture: Option<ColumnIndex>,
+    counts_stock: Option<ColumnIndex>,
+    needs_shipping: Option<ColumnIndex>,
+    sellable: Option<ColumnIndex>,
+    taxable: Option<ColumnIndex>,
+    tax_class: Option<ColumnIndex>,
+    hidden: Option<ColumnIndex>,
+    hidden_categories: Option<ColumnIndex>,
     products: Vec<Group>,
     /// Position in `products` by handle.
     by_handle: HashMap<String, usize>,
@@ -99,8 +107,16 @@ impl Grouped {
             weight: columns.take(&["variant grams", "weight value (grams)", "weight (g)"]),
             tracker: columns.take(&["variant inventory tracker", "inventory tracker"]),
             quantity: columns.take(&["variant inventory qty", "inventory quantity", "stock"]),
-            policy: columns.take(&["variant inventory policy", "continue selling when out of stock"]),
+            policy: columns.take(&["variant inventory policy", "continue selling when out of stock", "can backorder"]),
             picture: columns.take(&["image src", "product image url", "pictures"]),
+            variant_picture: columns.take(&["variant image", "variant image url", "variant picture"]),
+            counts_stock: columns.take(&["counts stock"]),
+            needs_shipping: columns.take(&["variant requires shipping", "requires shipping", "needs shipping"]),
+            sellable: columns.take(&["sellable"]),
+            taxable: columns.take(&["variant taxable", "charge tax"]),
+            tax_class: columns.take(&["tax class"]),
+            hidden: columns.take(&["hidden"]),
+            hidden_categories: columns.take(&["hidden categories"]),
             products: Vec::new(),
             by_handle: HashMap::new(),
         };
@@ -148,9 +164,18 @@ impl Grouped {
         product.is_plain_text = self.is_own;
         product.tags = list(cells, self.tags);
         product.categories = list(cells, self.categories);
-        let is_published = matches!(cells.text(self.published).to_lowercase().as_str(), "true" | "1" | "yes" | "wahr");
-        let published = if is_published { Visibility::Active } else { Visibility::Draft };
-        product.status = Visibility::of(cells.text(self.status)).unwrap_or(published);
+        product.hidden_categories = list(cells, self.hidden_categories);
+        let is_published = shelf.flag(cells, self.published);
+        let is_unlisted = cells.text(self.status).eq_ignore_ascii_case("unlisted");
+        let status = if is_unlisted { Some(Visibility::Active) } else { shelf.status(cells, self.status) };
+        product.status =
+            status.unwrap_or(if is_published == Some(true) { Visibility::Active } else { Visibility::Draft });
+        // An active product that is not in the online store is sold through other channels.
+        let is_elsewhere = product.status == Visibility::Active && is_published == Some(false);
+        product.hidden = shelf.flag(cells, self.hidden).unwrap_or(is_unlisted || is_elsewhere);
+        if self.tax_class.is_some() {
+            product.tax_class = shelf.tax_class(cells, self.tax_class);
+        }
         for (column, name) in &self.attributes {
             let value = shelf.text(cells, Some(*column));
             if !value.is_empty() {
@@ -175,27 +200,24 @@ impl Grouped {
         let product = &self.products[at].product;
         let handle = product.slug.as_deref().unwrap_or(&product.external_id);
         let code = shelf.variant_code(cells, self.sku, handle, &options);
-        let currency = cells.text(self.currency).parse().ok();
+        let currency = shelf.currency(cells, self.currency)?;
         let price = shelf.required_price(cells, self.price, currency);
         let (sku_code, price) = (code?, price?);
         let compare_at = shelf.optional_price(cells, self.compare_at).filter(|compare| *compare > price);
         let on_hand = shelf.stock(cells, self.quantity);
+        let is_tracked = self.is_own || !cells.text(self.tracker.or(self.quantity)).is_empty();
         let variant = ImportedVariant {
-            row: cells.record.row,
-            line: cells.record.line,
-            sku_code,
             options,
-            price,
             on_hand,
-            is_tracked: match self.tracker {
-                Some(_) => !cells.text(self.tracker).is_empty(),
-                None => on_hand.is_some(),
-            },
-            can_backorder: matches!(cells.text(self.policy).to_lowercase().as_str(), "continue" | "true"),
+            is_tracked: shelf.flag(cells, self.counts_stock).unwrap_or(is_tracked),
+            can_backorder: shelf.flag_or(cells, self.policy, &[("continue", true), ("deny", false)]).unwrap_or(false),
+            needs_shipping: shelf.flag(cells, self.needs_shipping).unwrap_or(true),
+            sellable: shelf.flag(cells, self.sellable).unwrap_or(true),
+            picture: filled(cells, self.variant_picture),
             barcode: shelf.barcode(cells, self.barcode),
             weight_g: shelf.weight_g(cells, self.weight, WeightUnit::GRAM),
             compare_at,
-            sale: None,
+            ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
         for (column, market) in &self.market_prices {
             if let Ok(Some(price)) = shelf.price(cells, Some(*column)) {
@@ -204,7 +226,15 @@ impl Grouped {
             }
         }
         shelf.claim(&variant);
-        self.products[at].product.variants.push(variant);
+        let product = &mut self.products[at].product;
+        if let Some(is_taxed) = shelf.flag(cells, self.taxable) {
+            let class = (!is_taxed).then_some(UNTAXED_CLASS);
+            if product.variants.is_empty() {
+                product.tax_class = class.map(str::to_owned);
+            }
+            shelf.compare_tax_class(product, &variant, class);
+        }
+        product.variants.push(variant);
         Ok(())
     }
 }

@@ -9,7 +9,10 @@ use agora_domain::{Currency, Money};
 
 use super::{ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
-    catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, PriceTerms, Visibility},
+    catalogue::{
+        ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, PriceTerms, UNTAXED_CLASS,
+        Visibility, yes_or_no,
+    },
     problem::ProblemCode,
     shelf::{Shelf, Skipped, split_list},
     table::{CellPlace, Cells, ColumnIndex, Columns},
@@ -49,6 +52,9 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         quantity: columns.take(&["qty", "quantity"]),
         tracks: columns.take(&["manage_stock"]),
         backorders: columns.take(&["allow_backorders"]),
+        follows_settings: [columns.take(&["use_config_manage_stock"]), columns.take(&["use_config_backorders"])],
+        in_stock: columns.take(&["is_in_stock"]),
+        tax_class: columns.take(&["tax_class_name"]),
         variations: columns.take(&["configurable_variations"]),
         labels: columns.take(&["configurable_variation_labels"]),
         pictures: [columns.take(&["base_image"]), columns.take(&["additional_images"])],
@@ -80,6 +86,10 @@ struct Magento {
     quantity: Option<ColumnIndex>,
     tracks: Option<ColumnIndex>,
     backorders: Option<ColumnIndex>,
+    /// Whether the settings of the shop count instead of `tracks`, and of `backorders`.
+    follows_settings: [Option<ColumnIndex>; 2],
+    in_stock: Option<ColumnIndex>,
+    tax_class: Option<ColumnIndex>,
     variations: Option<ColumnIndex>,
     labels: Option<ColumnIndex>,
     pictures: [Option<ColumnIndex>; 2],
@@ -139,13 +149,18 @@ impl Magento {
         self.products.push(product);
     }
 
+    fn is_online(&self, cells: &Cells<'_>) -> bool {
+        let online = cells.text(self.online);
+        !online.starts_with('2') && yes_or_no(online) != Some(false)
+    }
+
     fn product(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> ImportedProduct {
         let description = match cells.text(self.description) {
             "" => self.short_description,
             _ => self.description,
         };
         let is_listed = !cells.text(self.visibility).to_lowercase().starts_with("not visible");
-        let is_online = cells.text(self.online) != "2" && cells.text(self.online) != "0";
+        let tax_class = shelf.tax_class(cells, self.tax_class).filter(|class| class != "Taxable Goods");
         let categories = split_list(cells.text(self.categories));
         // The first level is the root, which customers never see.
         let path = |category: &String| Some(category.split_once('/')?.1.replace('/', " > "));
@@ -156,7 +171,8 @@ impl Magento {
             slug: Some(cells.text(self.slug).to_owned()).filter(|slug| !slug.is_empty()),
             title: shelf.text(cells, self.name),
             description: shelf.text(cells, description),
-            status: if is_listed && is_online { Visibility::Active } else { Visibility::Draft },
+            status: if is_listed && self.is_online(cells) { Visibility::Active } else { Visibility::Draft },
+            tax_class: tax_class.map(|class| if class == "None" { UNTAXED_CLASS.to_owned() } else { class }),
             categories: categories.iter().filter_map(path).collect(),
             attributes: pairs(cells.text(self.attributes)).into_iter().filter(|(_, value)| !value.is_empty()).collect(),
             pictures: self.pictures.iter().flat_map(|column| split_list(cells.text(*column))).collect(),
@@ -178,19 +194,21 @@ impl Magento {
         let dates = self.special_dates.map(|column| cells.text(column));
         let sale = shelf.sale(cells, self.special_price, dates, price);
         let on_hand = shelf.stock(cells, self.quantity);
+        // The file does not contain the settings. By default Magento counts stock and has no backorders.
+        let [counts_by_default, refuses_by_default] =
+            self.follows_settings.map(|column| shelf.flag(cells, column) == Some(true));
+        let is_tracked = counts_by_default || shelf.flag(cells, self.tracks) != Some(false);
+        let is_in_stock = !is_tracked || shelf.flag(cells, self.in_stock) != Some(false);
         let variant = ImportedVariant {
-            row: cells.record.row,
-            line: cells.record.line,
-            sku_code,
-            options: Vec::new(),
-            price,
             on_hand,
-            is_tracked: cells.text(self.tracks) != "0" && on_hand.is_some(),
-            can_backorder: matches!(cells.text(self.backorders), "1" | "2"),
-            barcode: None,
-            weight_g: None,
-            compare_at: None,
+            is_tracked,
+            can_backorder: is_in_stock
+                && !refuses_by_default
+                && shelf.flag_or(cells, self.backorders, &[("2", true)]) == Some(true),
+            needs_shipping: !matches!(cells.text(self.type_), "virtual" | "downloadable"),
+            sellable: self.is_online(cells) && (is_in_stock || on_hand.unwrap_or(0) == 0),
             sale,
+            ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
         shelf.claim(&variant);
         let mut product = self.product(cells, shelf);
@@ -297,9 +315,19 @@ impl RowReader for Magento {
         for at in 0..products.len() {
             let sku = products[at].as_ref().and_then(|product| product.variants.first()).map(|one| &one.sku_code);
             let Some((parent, options)) = sku.and_then(|sku| self.parents.remove(sku)) else { continue };
-            let Some(variant) = products[at].take().and_then(|mut product| product.variants.pop()) else { continue };
+            let Some(mut single) = products[at].take() else { continue };
+            let Some(variant) = single.variants.pop() else { continue };
             if let Some(product) = &mut products[parent] {
-                product.variants.push(ImportedVariant { options, ..variant });
+                // Magento taxes the variant, whatever its product has.
+                if product.variants.is_empty() {
+                    product.tax_class.clone_from(&single.tax_class);
+                }
+                shelf.compare_tax_class(product, &variant, single.tax_class.as_deref());
+                product.variants.push(ImportedVariant {
+                    options,
+                    picture: single.pictures.into_iter().next(),
+                    ..variant
+                });
             }
         }
         for (sku, (parent, _)) in std::mem::take(&mut self.parents) {
@@ -311,6 +339,10 @@ impl RowReader for Magento {
             }
         }
         for mut product in products.into_iter().flatten() {
+            // A simple product that is switched off is a draft, and goes on sale when it is published.
+            if product.options.is_empty() && product.status == Visibility::Draft {
+                product.variants.iter_mut().for_each(|variant| variant.sellable = true);
+            }
             complete_options(&mut product);
             shelf.add(product);
         }

@@ -9,7 +9,7 @@ use agora_domain::Currency;
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
-    catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, PriceTag, Visibility},
+    catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, PriceTag},
     problem::ProblemCode,
     shelf::{Shelf, Skipped, WeightUnit},
     table::{Cells, ColumnIndex, Columns},
@@ -129,7 +129,7 @@ impl Medusa {
             slug: (!handle.is_empty()).then(|| handle.to_owned()),
             title,
             description: shelf.text(cells, self.description).replace("\\n", "\n"),
-            status: Visibility::of(cells.text(self.status)).unwrap_or_default(),
+            status: shelf.status(cells, self.status).unwrap_or_default(),
             options: self.options.iter().map(|(name, _)| cells.text(Some(*name)).to_owned()).collect(),
             ..ImportedProduct::default()
         };
@@ -168,20 +168,14 @@ impl Medusa {
         );
         let (sku_code, price) = (code?, price?);
         let on_hand = shelf.stock(cells, self.quantity);
-        let is_true = |column| cells.text(column).eq_ignore_ascii_case("true");
         let variant = ImportedVariant {
-            row: cells.record.row,
-            line: cells.record.line,
-            sku_code,
             options,
-            price,
             on_hand,
-            is_tracked: is_true(self.tracks),
-            can_backorder: is_true(self.backorder),
+            is_tracked: shelf.flag(cells, self.tracks).unwrap_or(true),
+            can_backorder: shelf.flag(cells, self.backorder).unwrap_or(false),
             barcode: shelf.barcode(cells, self.barcode),
             weight_g: shelf.weight_g(cells, self.weight, WeightUnit::GRAM),
-            compare_at: None,
-            sale: None,
+            ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
         let others = self.prices.iter().filter(|(column, _)| Some(*column) != base.as_ref().map(|(column, _)| *column));
         for (column, terms) in others {

@@ -1,7 +1,7 @@
 //! The product feed for Google Merchant, as a table or as XML. Every entry is a variant, and entries
 //! with the same `item_group_id` are one product.
 //!
-//! The feed has no stock: `availability` says nothing about the number of units.
+//! The feed has no stock: what is available is not counted, and the rest has no units.
 
 use std::collections::HashMap;
 
@@ -10,12 +10,12 @@ use crate::{
     catalogue::{ImportedProduct, ImportedVariant, Visibility},
     html::decode_references,
     problem::ProblemCode,
-    shelf::{Shelf, Skipped, WeightUnit, common_title, split_list},
+    shelf::{Shelf, Skipped, WeightUnit, common_title, filled, split_list},
     table::{Cells, ColumnIndex, Columns},
 };
 
 /// The fields of an entry, in the order in which the XML reader returns them.
-pub const FIELDS: [&str; 18] = [
+pub const FIELDS: [&str; 19] = [
     "id",
     "title",
     "description",
@@ -34,6 +34,7 @@ pub const FIELDS: [&str; 18] = [
     "color",
     "material",
     "pattern",
+    "availability",
 ];
 
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
@@ -53,6 +54,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         price: take("price"),
         sale_price: take("sale_price"),
         sale_dates: take("sale_price_effective_date"),
+        availability: take("availability"),
         barcode: take("gtin"),
         brand: take("brand"),
         category: take("product_type"),
@@ -76,6 +78,7 @@ struct MerchantFeed {
     price: Option<ColumnIndex>,
     sale_price: Option<ColumnIndex>,
     sale_dates: Option<ColumnIndex>,
+    availability: Option<ColumnIndex>,
     barcode: Option<ColumnIndex>,
     brand: Option<ColumnIndex>,
     category: Option<ColumnIndex>,
@@ -104,20 +107,21 @@ impl MerchantFeed {
         let dates = cells.text(self.sale_dates);
         let (from, until) = dates.split_once('/').unwrap_or((dates, ""));
         let sale = shelf.sale(cells, self.sale_price, [from, until], price);
-        let unit = WeightUnit::of(&cells.text(self.weight).to_lowercase()).unwrap_or(WeightUnit::GRAM);
+        let availability = cells.text(self.availability).to_lowercase().replace(' ', "_");
+        let is_tracked = !matches!(availability.as_str(), "" | "in_stock");
+        let can_backorder = matches!(availability.as_str(), "preorder" | "backorder");
+        if is_tracked && !can_backorder && availability != "out_of_stock" {
+            let message = "the availability is not known: the variant is sold out";
+            shelf.problems.change(&cells.place(self.availability), ProblemCode::UnknownWord, message);
+        }
         Ok(ImportedVariant {
-            row: cells.record.row,
-            line: cells.record.line,
-            sku_code,
-            options: Vec::new(),
-            price,
-            on_hand: None,
-            is_tracked: false,
-            can_backorder: false,
+            is_tracked,
+            can_backorder,
+            picture: filled(cells, self.picture).filter(|_| !cells.text(self.group).is_empty()),
             barcode: shelf.barcode(cells, self.barcode),
-            weight_g: shelf.weight_g(cells, self.weight, unit),
-            compare_at: None,
+            weight_g: shelf.weight_g(cells, self.weight, WeightUnit::GRAM),
             sale,
+            ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         })
     }
 }

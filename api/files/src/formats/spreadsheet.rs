@@ -11,7 +11,7 @@ use agora_domain::Currency;
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
     amount::separate_currency,
-    catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, Visibility},
+    catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag},
     problem::ProblemCode,
     shelf::{Shelf, Skipped, WeightUnit, split_list},
     table::{Cells, ColumnIndex, Columns, is_total},
@@ -167,10 +167,6 @@ struct Spreadsheet {
 }
 
 impl Spreadsheet {
-    fn currency(&self, cells: &Cells<'_>) -> Option<Currency> {
-        cells.text(self.currency).to_ascii_uppercase().parse().ok().or(self.price_currency)
-    }
-
     fn read_product(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
         let title = shelf.text(cells, self.title);
         if title.is_empty() {
@@ -179,22 +175,16 @@ impl Spreadsheet {
         }
         let options = self.options.iter().map(|(column, _)| cells.text(Some(*column)).to_owned()).collect::<Vec<_>>();
         let code = shelf.variant_code(cells, self.sku, &title, &options);
-        let price = shelf.required_price(cells, self.price, self.currency(cells));
+        let currency = shelf.currency(cells, self.currency)?.or(self.price_currency);
+        let price = shelf.required_price(cells, self.price, currency);
         let (sku_code, price) = (code?, price?);
         let on_hand = shelf.stock(cells, self.quantity);
         let variant = ImportedVariant {
-            row: cells.record.row,
-            line: cells.record.line,
-            sku_code,
             options,
-            price,
             on_hand,
-            is_tracked: on_hand.is_some(),
-            can_backorder: false,
             barcode: shelf.barcode(cells, self.barcode),
             weight_g: self.weight.and_then(|(column, unit)| shelf.weight_g(cells, Some(column), unit)),
-            compare_at: None,
-            sale: None,
+            ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
         shelf.claim(&variant);
         let has_variants = self.product.is_some() || variant.options.iter().any(|value| !value.is_empty());
@@ -215,7 +205,7 @@ impl Spreadsheet {
             slug: None,
             title,
             description: shelf.text(cells, self.description),
-            status: Visibility::of(cells.text(self.status)).unwrap_or_default(),
+            status: shelf.status(cells, self.status).unwrap_or_default(),
             categories: split_list(cells.text(self.categories)),
             tags: split_list(cells.text(self.tags)),
             options: self.options.iter().map(|(_, name)| name.clone()).collect(),
@@ -240,7 +230,9 @@ impl Spreadsheet {
         }
         let (row, line) = (cells.record.row, cells.record.line);
         let quantity = shelf.new_stock(cells, self.quantity);
-        let mut price = shelf.price_in(cells, self.price, self.currency(cells));
+        let currency = shelf.currency(cells, self.currency);
+        let mut price =
+            currency.and_then(|currency| shelf.price_in(cells, self.price, currency.or(self.price_currency)));
         if let Ok(Some(new)) = price {
             match self.new_prices.entry(sku_code.clone()) {
                 Entry::Vacant(place) => {

@@ -138,20 +138,7 @@ impl Taobao {
 }
 
 fn variant_of(cells: &Cells<'_>, sku_code: String, price: PriceTag, on_hand: Option<u64>) -> ImportedVariant {
-    ImportedVariant {
-        row: cells.record.row,
-        line: cells.record.line,
-        sku_code,
-        options: Vec::new(),
-        price,
-        on_hand,
-        is_tracked: on_hand.is_some(),
-        can_backorder: false,
-        barcode: None,
-        weight_g: None,
-        compare_at: None,
-        sale: None,
-    }
+    ImportedVariant { on_hand, ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price) }
 }
 
 impl RowReader for Taobao {

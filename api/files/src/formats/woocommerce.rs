@@ -5,12 +5,16 @@
 
 use std::collections::HashMap;
 
+use agora_domain::catalogue::VARIANTS_MAX;
+
 use super::{ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
-    catalogue::{ImportedProduct, ImportedVariant, Visibility},
-    escape::unescape_code,
+    catalogue::{ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
+    dates::day,
+    escape::{unescape_code, unescape_text},
+    html::{decode_references, plain_lines},
     problem::ProblemCode,
-    shelf::{Shelf, Skipped, WeightUnit, split_list},
+    shelf::{Shelf, Skipped, WeightUnit, list, split_list},
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
@@ -34,14 +38,29 @@ const SALE_STARTS: &[&str] = &[
     "datum, an dem angebotspreis beginnt",
     "date de début de promo",
     "día en que empieza el precio rebajado",
+    "促销开始日期",
 ];
 const SALE_ENDS: &[&str] = &[
     "date sale price ends",
     "datum, an dem angebotspreis endet",
     "date de fin de promo",
     "día en que termina el precio rebajado",
+    "促销截止日期",
 ];
 const STOCK: &[&str] = &["stock", "lager", "bestand", "lagerbestand", "inventario", "库存", "запасы"];
+const IN_STOCK: &[&str] = &["in stock?", "vorrätig?", "en stock ?", "¿en inventario?", "有货?", "в наличии?"];
+const VISIBILITY: &[&str] = &[
+    "visibility in catalog",
+    "sichtbarkeit im katalog",
+    "visibilité dans le catalogue",
+    "visibilidad en el catálogo",
+    "在列表页可见",
+    "видимость в каталоге",
+];
+const TAX_STATUS: &[&str] =
+    &["tax status", "steuerstatus", "état de la tva", "estado del impuesto", "税状态", "статус налога"];
+const TAX_CLASS: &[&str] =
+    &["tax class", "steuerklasse", "classe de tva", "classe tva", "clase de impuesto", "税类", "налоговый класс"];
 const BACKORDERS: &[&str] = &[
     "backorders allowed?",
     "lieferrückstande erlaubt?",
@@ -49,6 +68,7 @@ const BACKORDERS: &[&str] = &[
     "autoriser les commandes de produits en rupture ?",
     "¿permitir reservas de productos agotados?",
     "允许缺货下单?",
+    "задержанный заказ возможен?",
 ];
 const CATEGORIES: &[&str] = &["categories", "kategorien", "catégories", "categorías", "分类", "категории"];
 const TAGS: &[&str] = &["tags", "schlagwörter", "étiquettes", "etiquetas", "标签", "метки"];
@@ -70,6 +90,11 @@ const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量", "ве
 const ATTRIBUTES: &[&str] = &["attribut", "atributo", "属性", "атрибут"];
 const VALUES: &[&str] = &["value", "wert", "valeur", "valor", "值", "значени"];
 const NAMES: &[&str] = &["name", "nom", "名", "имя", "назван"];
+
+/// Maximum number of variants that are made for the variations of a file that stand for several values.
+const SPREAD_VARIANTS_MAX: usize = 100_000;
+
+const SHARED_STOCK: &str = "the variant shares the stock of its product: set its own stock after the import";
 
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     if !columns.has_any(TYPE) || !columns.has_any(NAME) || !columns.has_any(REGULAR_PRICE) {
@@ -99,6 +124,10 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         sale_price: columns.take(SALE_PRICE),
         sale_dates: (columns.take(SALE_STARTS), columns.take(SALE_ENDS)),
         stock: columns.take(STOCK),
+        in_stock: columns.take(IN_STOCK),
+        visibility: columns.take(VISIBILITY),
+        tax_status: columns.take(TAX_STATUS),
+        tax_class: columns.take(TAX_CLASS),
         backorders: columns.take(BACKORDERS),
         weight: weights.first().copied(),
         categories: columns.take(CATEGORIES),
@@ -111,6 +140,8 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         products: Vec::new(),
         by_key: HashMap::new(),
         variations: Vec::new(),
+        inherited: HashMap::new(),
+        spread_room: SPREAD_VARIANTS_MAX,
     }))
 }
 
@@ -135,6 +166,10 @@ struct Woocommerce {
     sale_price: Option<ColumnIndex>,
     sale_dates: (Option<ColumnIndex>, Option<ColumnIndex>),
     stock: Option<ColumnIndex>,
+    in_stock: Option<ColumnIndex>,
+    visibility: Option<ColumnIndex>,
+    tax_status: Option<ColumnIndex>,
+    tax_class: Option<ColumnIndex>,
     backorders: Option<ColumnIndex>,
     weight: Option<(ColumnIndex, WeightUnit)>,
     categories: Option<ColumnIndex>,
@@ -150,6 +185,18 @@ struct Woocommerce {
     /// Position in `products` by SKU, and by id in the form `id:44`.
     by_key: HashMap<String, usize>,
     variations: Vec<Variation>,
+    /// By the position of a variable product.
+    inherited: HashMap<usize, Inherited>,
+    /// The part of [`SPREAD_VARIANTS_MAX`] that is left.
+    spread_room: usize,
+}
+
+/// The values of a variable product that count for variations without their own.
+struct Inherited {
+    weight_g: Option<u64>,
+    has_stock: bool,
+    /// All values of each attribute.
+    values: Vec<(String, Vec<String>)>,
 }
 
 /// A variant whose product may come later.
@@ -158,6 +205,10 @@ struct Variation {
     variant: ImportedVariant,
     /// Names and values of its options. An empty value stands for every value.
     options: Vec<(String, String)>,
+    /// Whether it is exported as a draft, as are all variations of a product that is one.
+    is_draft: bool,
+    has_own_tax_class: bool,
+    tax_class: Option<String>,
 }
 
 /// Returns an id without the decimals that some programs add to every number.
@@ -166,39 +217,96 @@ fn whole_id(text: &str) -> &str {
     text.strip_suffix(".0").unwrap_or(text)
 }
 
+/// Returns the items of a list. WordPress stores names with references such as `&amp;`.
+fn names(cells: &Cells<'_>, column: Option<ColumnIndex>) -> Vec<String> {
+    list(cells, column).iter().map(|name| decode_references(name)).collect()
+}
+
+/// Returns the value for each option of a product.
+fn option_values(product: &ImportedProduct, options: &[(String, String)]) -> Vec<String> {
+    let value = |name: &String| options.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());
+    product.options.iter().map(|name| value(name).unwrap_or_default()).collect()
+}
+
 impl Woocommerce {
+    fn has_type(&self, cells: &Cells<'_>, name: &str) -> bool {
+        cells.text(self.type_).split(',').any(|word| word.trim().eq_ignore_ascii_case(name))
+    }
+
+    fn is_draft(&self, cells: &Cells<'_>) -> bool {
+        whole_id(cells.text(self.published)) == "-1"
+    }
+
+    fn tax_class(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<String> {
+        // With `shipping`, only the shipping is taxed.
+        match shelf.flag_or(cells, self.tax_status, &[("taxable", true), ("shipping", false), ("none", false)]) {
+            Some(false) => Some(UNTAXED_CLASS.to_owned()),
+            Some(true) | None => shelf.tax_class(cells, self.tax_class),
+        }
+    }
+
+    fn weight_g(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<u64> {
+        self.weight.and_then(|(column, unit)| shelf.weight_g(cells, Some(column), unit))
+    }
+
+    fn values(&self, cells: &Cells<'_>) -> Vec<(String, Vec<String>)> {
+        let pairs = self
+            .attributes
+            .iter()
+            .map(|(name, values)| (decode_references(cells.text(Some(*name))), names(cells, Some(*values))));
+        pairs.filter(|(name, _)| !name.is_empty()).collect()
+    }
+
+    /// Returns whether a row has a day that may limit its sale, in a column whose name is not known.
+    fn has_unread_day(&self, cells: &Cells<'_>) -> bool {
+        let (starts, ends) = self.sale_dates;
+        let known = [starts, ends, self.sku, self.name, self.description, self.short_description];
+        let others = (0..cells.columns.len()).map(Some).filter(|column| !known.contains(column));
+        let mut texts = others.map(|column| cells.text(column));
+        (starts.is_none() || ends.is_none())
+            && texts.any(|text| text.matches(['-', '/', '.']).count() == 2 && day(text).is_some())
+    }
+
     fn product(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> ImportedProduct {
         // Exports contain line breaks of texts as two characters.
         let mut text = |column| shelf.text(cells, column).replace("\\r", "").replace("\\n", "\n");
         let (description, short) = (text(self.description), text(self.short_description));
-        let title = text(self.name);
+        let title = decode_references(&text(self.name));
+        let (mut description, short) = (plain_lines(&description), plain_lines(&short));
+        if !description.contains(&short) {
+            description = format!("{short}\n{description}").trim_end().to_owned();
+        }
         let (id, sku) = (whole_id(cells.text(self.id)), unescape_code(cells.text(self.sku)));
-        let external_id = [id, sku].into_iter().find(|key| !key.is_empty()).unwrap_or(&title).to_owned();
+        let external_id = [id, sku]
+            .into_iter()
+            .find(|key| !key.is_empty())
+            .unwrap_or(unescape_text(cells.text(self.name)))
+            .to_owned();
         let keys = [sku.to_owned(), format!("id:{id}")].into_iter().filter(|key| !key.is_empty() && key != "id:");
         self.by_key.extend(keys.map(|key| (key, self.products.len())));
-        let is_published = unescape_code(cells.text(self.published)) == "1";
+        let status = if self.is_draft(cells) { None } else { shelf.status(cells, self.published) };
+        // `catalog` is in lists only and `search` in the search only. Here the lists decide for both.
+        let listed = [("visible", true), ("catalog", true), ("search", false), ("hidden", false)];
         let mut product = ImportedProduct {
             row: cells.record.row,
             line: cells.record.line,
             external_id,
             title,
-            description: if description.is_empty() { short } else { description },
-            status: if is_published { Visibility::Active } else { Visibility::Draft },
-            categories: split_list(cells.text(self.categories)),
-            tags: split_list(cells.text(self.tags)),
+            description,
+            is_plain_text: true,
+            status: status.unwrap_or_default(),
+            hidden: shelf.flag_or(cells, self.visibility, &listed) == Some(false),
+            tax_class: self.tax_class(cells, shelf),
+            categories: names(cells, self.categories),
+            tags: names(cells, self.tags),
             pictures: split_list(cells.text(self.images)),
             ..ImportedProduct::default()
         };
-        for (name, values) in &self.attributes {
-            let values = split_list(cells.text(Some(*values))).join(", ");
-            let name = cells.text(Some(*name));
-            if !name.is_empty() && !values.is_empty() {
-                product.attributes.insert(name.to_owned(), values);
-            }
-        }
+        let attributes = self.values(cells).into_iter().filter(|(_, values)| !values.is_empty());
+        product.attributes.extend(attributes.map(|(name, values)| (name, values.join(", "))));
         let brands = cells.text(self.brands);
         if !brands.is_empty() {
-            product.attributes.insert("Brand".to_owned(), brands.to_owned());
+            product.attributes.insert("Brand".to_owned(), decode_references(brands));
         }
         product
     }
@@ -219,36 +327,142 @@ impl Woocommerce {
         let (sku_code, price) = (code?, price?);
         let (starts, ends) = self.sale_dates;
         let dates = [starts, ends].map(|column| cells.text(column));
-        let sale = shelf.sale(cells, self.sale_price, dates, price);
+        let mut sale = shelf.sale(cells, self.sale_price, dates, price);
+        if sale.take_if(|_| self.has_unread_day(cells)).is_some() {
+            let message = "the days of the sale may be in columns that are not known: name them Date sale price starts \
+                   and Date sale price ends. Its price is left out";
+            shelf.problems.change(&cells.place(self.sale_price), ProblemCode::InvalidDate, message);
+        }
         let on_hand = if cells.text(self.stock) == "parent" {
-            let message = "the variant shares the stock of its product: set its own stock after the import";
-            shelf.problems.change(&cells.place(self.stock), ProblemCode::NotSupported, message);
+            shelf.problems.change(&cells.place(self.stock), ProblemCode::NotSupported, SHARED_STOCK);
             None
         } else {
             shelf.stock(cells, self.stock)
         };
-        let variant = ImportedVariant {
-            row: cells.record.row,
-            line: cells.record.line,
-            sku_code,
-            options: Vec::new(),
-            price,
+        let is_awaited = matches!(cells.text(self.in_stock), "backorder" | "onbackorder");
+        let is_in_stock = !is_awaited
+            && shelf
+                .flag_or(cells, self.in_stock, &[("instock", true), ("outofstock", false)])
+                .unwrap_or(cells.text(self.in_stock).is_empty());
+        let has_stock = !cells.text(self.stock).is_empty();
+        let allows_backorders = shelf.flag_or(cells, self.backorders, &[("notify", true)]) == Some(true);
+        let weight_g = self.weight_g(cells, shelf);
+        let is_download = self.has_type(cells, "downloadable");
+        // A download with a weight comes with goods, as a record does.
+        let needs_shipping = !self.has_type(cells, "virtual") && (!is_download || weight_g.is_some());
+        if is_download {
+            let shipping = if needs_shipping { "with" } else { "without" };
+            let message = format!("Agora delivers no files: it is sold {shipping} shipping, and you send the download");
+            shelf.problems.keep(&cells.place(self.type_), ProblemCode::NotSupported, message);
+        }
+        Ok(ImportedVariant {
             on_hand,
-            is_tracked: on_hand.is_some(),
-            can_backorder: matches!(unescape_code(cells.text(self.backorders)), "1" | "notify" | "yes"),
+            is_tracked: has_stock || !is_in_stock,
+            can_backorder: is_awaited || has_stock && allows_backorders,
+            needs_shipping,
             barcode: shelf.barcode(cells, self.barcode),
-            weight_g: self.weight.and_then(|(column, unit)| shelf.weight_g(cells, Some(column), unit)),
-            compare_at: None,
+            weight_g,
             sale,
-        };
-        Ok(variant)
+            ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
+        })
     }
 
-    /// Gives a variation to its product.
-    fn attach(&mut self, variation: Variation, shelf: &mut Shelf) {
-        let Variation { parent, mut variant, options } = variation;
-        let Some(product) = self.by_key.get(&parent).map(|at| &mut self.products[*at]) else { return };
-        for (name, value) in &options {
+    fn variation(&self, mut variant: ImportedVariant, cells: &Cells<'_>, shelf: &mut Shelf) -> Variation {
+        let is_draft = self.is_draft(cells);
+        variant.sellable =
+            is_draft || shelf.status(cells, self.published).is_none_or(|status| status == Visibility::Active);
+        variant.picture = split_list(cells.text(self.images)).into_iter().next();
+        Variation {
+            parent: unescape_code(cells.text(self.parent)).to_owned(),
+            variant,
+            options: self.values(cells).into_iter().map(|(name, values)| (name, values.join(", "))).collect(),
+            is_draft,
+            has_own_tax_class: !matches!(cells.text(self.tax_class), "" | "parent"),
+            tax_class: self.tax_class(cells, shelf),
+        }
+    }
+
+    /// Returns the options for which a variation stands, with each value of its product for an empty one.
+    /// `None` if they are too many, or would have to share their stock.
+    fn spread(&self, at: usize, variation: &Variation) -> Option<Vec<Vec<(String, String)>>> {
+        let inherited = self.inherited.get(&at)?;
+        let ImportedVariant { is_tracked, on_hand, .. } = variation.variant;
+        if is_tracked && on_hand.is_none()
+            || on_hand > Some(0)
+            || variation.options.iter().all(|(_, value)| !value.is_empty())
+        {
+            return None;
+        }
+        let room = VARIANTS_MAX.saturating_sub(self.products[at].variants.len()).min(self.spread_room);
+        let mut all = vec![variation.options.clone()];
+        for (position, (name, _)) in variation.options.iter().enumerate().filter(|(_, (_, value))| value.is_empty()) {
+            let (_, values) = inherited.values.iter().find(|(known, _)| known == name)?;
+            if !(1..=room).contains(&(all.len() * values.len())) {
+                return None;
+            }
+            let with = |options: &Vec<(String, String)>, value: &String| {
+                let mut options = options.clone();
+                options[position].1.clone_from(value);
+                options
+            };
+            all = all.iter().flat_map(|options| values.iter().map(move |value| with(options, value))).collect();
+        }
+        Some(all)
+    }
+
+    /// Gives a variation what it inherits, and adds its variants to the product `at`.
+    fn adopt(&mut self, at: usize, mut variation: Variation, shelf: &mut Shelf) {
+        let (product, variant) = (&self.products[at], &mut variation.variant);
+        let (row, line) = (variant.row, variant.line);
+        variant.sellable &= !variation.is_draft || product.status != Visibility::Active;
+        if variation.has_own_tax_class {
+            shelf.compare_tax_class(product, variant, variation.tax_class.as_deref());
+        }
+        if let Some(inherited) = self.inherited.get(&at) {
+            variant.weight_g = variant.weight_g.or(inherited.weight_g.filter(|_| variant.needs_shipping));
+            if inherited.has_stock && !variant.is_tracked {
+                variant.is_tracked = true;
+                shelf.problems.change(
+                    &CellPlace { row, line, column: "Stock", value: "" },
+                    ProblemCode::NotSupported,
+                    SHARED_STOCK,
+                );
+            }
+        }
+        let Some(all) = self.spread(at, &variation) else {
+            Self::attach(&mut self.products[at], variation.variant, &variation.options, shelf);
+            return;
+        };
+        self.spread_room -= all.len();
+        let place = CellPlace { row, line, column: "SKU", value: &variation.variant.sku_code };
+        let message =
+            format!("the variation stands for {} variants: each gets a SKU that begins with this one", all.len());
+        shelf.problems.change(&place, ProblemCode::AnyOption, message);
+        for options in all {
+            let product = &mut self.products[at];
+            let values = option_values(product, &options);
+            // A variation of its own comes before one that stands for every value.
+            let is_known =
+                options.len() == values.len() && product.variants.iter().any(|known| known.options == values);
+            if is_known {
+                continue;
+            }
+            let added = options.iter().zip(&variation.options).filter(|(_, (_, own))| own.is_empty());
+            let added: Vec<String> = added.map(|((_, value), _)| value.clone()).collect();
+            let sku_code = shelf.derived_code(&variation.variant.sku_code, &added);
+            let variant = ImportedVariant { sku_code, ..variation.variant.clone() };
+            shelf.claim(&variant);
+            Self::attach(product, variant, &options, shelf);
+        }
+    }
+
+    fn attach(
+        product: &mut ImportedProduct,
+        mut variant: ImportedVariant,
+        options: &[(String, String)],
+        shelf: &mut Shelf,
+    ) {
+        for (name, value) in options {
             if !product.options.contains(name) {
                 product.options.push(name.clone());
                 // An attribute that distinguishes variants is an option.
@@ -257,14 +471,13 @@ impl Woocommerce {
             }
             if value.is_empty() {
                 let place = CellPlace { row: variant.row, line: variant.line, column: name, value: "" };
-                let message = format!("the variant stands for every {name}: Agora needs one SKU for each value");
+                let message = format!(
+                    "the variant stands for every {name}, which buyers cannot choose: add a variant for each value"
+                );
                 shelf.problems.keep(&place, ProblemCode::AnyOption, message);
             }
         }
-        let value = |name: &String| {
-            options.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone()).unwrap_or_default()
-        };
-        variant.options = product.options.iter().map(value).collect();
+        variant.options = option_values(product, options);
         product.variants.push(variant);
     }
 }
@@ -278,25 +491,23 @@ impl RowReader for Woocommerce {
     }
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
-        let types = cells.text(self.type_).to_lowercase();
-        let has_type = |name: &str| types.split(',').any(|word| word.trim() == name);
-        if has_type("grouped") || has_type("external") {
+        let [is_variable, is_variation] = ["variable", "variation"].map(|name| self.has_type(cells, name));
+        if self.has_type(cells, "grouped") || self.has_type(cells, "external") {
             let message = "Agora has no products of this type: it is left out";
             shelf.problems.leave_out(&cells.place(self.type_), ProblemCode::NotSupported, message);
-        } else if cells.text(self.name).is_empty() && !has_type("variation") {
+        } else if cells.text(self.name).is_empty() && !is_variation {
             shelf.problems.skip(&cells.place(self.name), ProblemCode::MissingTitle, "the product has no name");
-        } else if has_type("variable") {
+        } else if is_variable {
+            let has_stock = !cells.text(self.stock).is_empty();
+            let inherited = Inherited { weight_g: self.weight_g(cells, shelf), has_stock, values: self.values(cells) };
+            self.inherited.insert(self.products.len(), inherited);
             let product = self.product(cells, shelf);
             self.products.push(product);
         } else if let Ok(variant) = self.variant(cells, shelf) {
-            if has_type("variation") {
-                let parent = unescape_code(cells.text(self.parent)).to_owned();
-                let options = self.attributes.iter().map(|(name, value)| {
-                    (cells.text(Some(*name)).to_owned(), split_list(cells.text(Some(*value))).join(", "))
-                });
-                let options = options.filter(|(name, _)| !name.is_empty()).collect();
+            if is_variation {
                 shelf.claim(&variant);
-                self.variations.push(Variation { parent, variant, options });
+                let variation = self.variation(variant, cells, shelf);
+                self.variations.push(variation);
                 return;
             }
             let mut product = self.product(cells, shelf);
@@ -308,9 +519,11 @@ impl RowReader for Woocommerce {
 
     fn finish(&mut self, shelf: &mut Shelf) {
         let column = self.parent_name.clone();
-        for variation in std::mem::take(&mut self.variations) {
-            if self.by_key.contains_key(&variation.parent) {
-                self.attach(variation, shelf);
+        let mut variations = std::mem::take(&mut self.variations);
+        variations.sort_by_key(|variation| variation.options.iter().any(|(_, value)| value.is_empty()));
+        for variation in variations {
+            if let Some(&at) = self.by_key.get(&variation.parent) {
+                self.adopt(at, variation, shelf);
                 continue;
             }
             let ImportedVariant { row, line, .. } = variation.variant;
@@ -319,6 +532,14 @@ impl RowReader for Woocommerce {
             shelf.problems.skip(&place, ProblemCode::UnknownParent, message);
         }
         for mut product in std::mem::take(&mut self.products) {
+            if product.variants.is_empty() {
+                let place = CellPlace { row: product.row, line: product.line, column: "", value: &product.title };
+                shelf.problems.leave_out(
+                    &place,
+                    ProblemCode::MissingPrice,
+                    "the product has no valid variation: it is left out",
+                );
+            }
             complete_options(&mut product);
             shelf.add(product);
         }

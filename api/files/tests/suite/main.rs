@@ -1,4 +1,5 @@
 //! Reads files of every format, and exports of other shops.
 
+mod cells;
 mod formats;
 mod shops;

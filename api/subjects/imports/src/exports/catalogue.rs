@@ -1,6 +1,9 @@
 //! Files of products, stock and prices.
 
-use std::{collections::BTreeMap, io};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 
 use agora_actors::ReadView;
 use agora_api_base::{
@@ -16,7 +19,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Document, Money, Uid,
-    catalogue::{Category, PriceList, Product, ProductStatus},
+    catalogue::{Category, CategoryStatus, PriceList, Product, ProductStatus},
     document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
@@ -62,54 +65,63 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
 /// Reads products in the form in which files contain them.
 struct ExportedShop<'a> {
     rows: &'a ReadView,
-    /// Paths such as `Tea > Green`.
-    categories: BTreeMap<Uid, String>,
+    /// Paths such as `Tea > Green`, each with the paths of its hidden levels.
+    categories: BTreeMap<Uid, (String, Vec<String>)>,
     has_stock: bool,
     /// Scheme and host, for the addresses of pictures.
     address: String,
 }
 
 impl ExportedShop<'_> {
-    fn category(&mut self, id: CategoryId) -> io::Result<String> {
+    fn category(&mut self, id: CategoryId) -> io::Result<(String, Vec<String>)> {
         if let Some(path) = self.categories.get(&id.uid()) {
             return Ok(path.clone());
         }
-        let (mut names, mut next) = (Vec::new(), Some(id));
+        let (mut names, mut hidden, mut next) = (Vec::new(), Vec::new(), Some(id));
         while let Some(at) = next.filter(|_| names.len() < LEVELS_MAX) {
             let document = self.rows.document(at).map_err(io::Error::other)?;
             let Some(document) = document else { break };
             let category: Category = document.read().map_err(io::Error::other)?;
+            hidden.extend((category.status == CategoryStatus::Hidden).then_some(names.len()));
             names.push(category.name);
             next = category.parent_id;
         }
         names.reverse();
-        let path = names.join(" > ");
+        let hidden: Vec<String> = hidden.iter().map(|below| names[..names.len() - below].join(" > ")).collect();
+        let path = (names.join(" > "), hidden);
         self.categories.insert(id.uid(), path.clone());
         Ok(path)
+    }
+
+    fn picture(&self, hash: &str) -> String {
+        format!("{}/media/{hash}", self.address)
     }
 
     fn product(&mut self, document: &Document) -> io::Result<ImportedProduct> {
         let product: Product = document.read().map_err(io::Error::other)?;
         let mut variants = Vec::with_capacity(product.variants.len());
+        let paused: Vec<_> = product.paused_skus().collect();
         for variant in product.variants {
             let Some(sku) = self.rows.sku(variant.sku_id).map_err(io::Error::other)? else { continue };
             variants.push(ImportedVariant {
-                row: 0,
-                line: 0,
-                sku_code: sku.terms.code.clone(),
+                is_tracked: variant.counts_stock(),
+                can_backorder: variant.can_backorder(),
+                needs_shipping: variant.needs_shipping(),
+                sellable: sku.terms.sellable || paused.contains(&sku.id),
+                on_hand: (self.has_stock && variant.counts_stock()).then_some(sku.on_hand_units),
+                picture: variant.picture.as_deref().map(|hash| self.picture(hash)),
                 options: variant.options,
-                price: PriceTag(sku.terms.price),
-                on_hand: self.has_stock.then_some(sku.on_hand_units),
-                is_tracked: true,
-                can_backorder: false,
                 barcode: variant.barcode,
                 weight_g: variant.weight_g.map(u64::from),
-                compare_at: None,
-                sale: None,
+                ..ImportedVariant::new((0, 0), sku.terms.code.clone(), PriceTag(sku.terms.price))
             });
         }
-        let categories = product.category_ids.iter().map(|id| self.category(*id)).collect::<io::Result<_>>()?;
-        let picture = |hash: &String| format!("{}/media/{hash}", self.address);
+        let (mut categories, mut hidden_categories) = (Vec::new(), BTreeSet::new());
+        for id in &product.category_ids {
+            let (path, hidden) = self.category(*id)?;
+            categories.push(path);
+            hidden_categories.extend(hidden);
+        }
         Ok(ImportedProduct {
             row: 0,
             line: 0,
@@ -123,11 +135,14 @@ impl ExportedShop<'_> {
                 ProductStatus::Active => Visibility::Active,
                 ProductStatus::Archived => Visibility::Archived,
             },
+            hidden: product.hidden,
+            tax_class: product.tax_class,
             categories,
+            hidden_categories: hidden_categories.into_iter().collect(),
             tags: product.tags,
             attributes: product.attributes,
             options: product.options,
-            pictures: product.media.iter().map(|media| picture(&media.hash)).collect(),
+            pictures: product.media.iter().map(|media| self.picture(&media.hash)).collect(),
             variants,
         })
     }

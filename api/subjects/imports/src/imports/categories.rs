@@ -6,7 +6,7 @@ use agora_actors::{ReadView, Written};
 use agora_api_base::{documents::json_text, request::fingerprint::fingerprint, response::problem::ApiResult};
 use agora_domain::{
     Answer, Command, KeyRef,
-    catalogue::{Category, CategoryStatus, PRODUCT_CATEGORIES_MAX},
+    catalogue::{Category, CategoryStatus},
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
@@ -38,14 +38,17 @@ impl Categories {
     /// # Errors
     /// [`StoppedImport`]
     pub async fn make(writer: &ImportWriter, products: &[ImportedProduct]) -> Result<Self, StoppedImport> {
-        let paths = products.iter().flat_map(|product| product.categories.iter().take(PRODUCT_CATEGORIES_MAX));
-        let paths: BTreeSet<&String> = paths.collect();
+        let paths: BTreeSet<&String> = products.iter().flat_map(|product| &product.categories).collect();
+        let hidden = products.iter().flat_map(|product| &product.hidden_categories);
+        let hidden: BTreeSet<Vec<&str>> = hidden.map(|path| levels(path).collect()).collect();
         let mut found: HashMap<String, CategoryId> = HashMap::new();
         // Subcategories by the id of their parent, which is 0 at the top.
         let mut below: HashMap<u128, HashMap<String, CategoryId>> = HashMap::new();
         for (number, path) in (0..).zip(paths) {
             let mut parent: Option<CategoryId> = None;
+            let mut names = Vec::new();
             for (level, name) in (0..).zip(levels(path)) {
+                names.push(name);
                 let siblings = match below.entry(parent.map_or(0, |parent| parent.uid().0)) {
                     std::collections::hash_map::Entry::Occupied(known) => known.into_mut(),
                     std::collections::hash_map::Entry::Vacant(place) => {
@@ -57,7 +60,9 @@ impl Categories {
                 let id = match siblings.get(&name) {
                     Some(id) => *id,
                     None => {
-                        let Some(id) = create(writer, [number, level], &name, parent).await? else { break };
+                        let status =
+                            if hidden.contains(&names) { CategoryStatus::Hidden } else { CategoryStatus::Active };
+                        let Some(id) = create(writer, [number, level], &name, parent, status).await? else { break };
                         siblings.insert(name, id);
                         id
                     }
@@ -71,8 +76,7 @@ impl Categories {
 
     /// Returns the ids of a product's categories.
     pub fn of(&self, product: &ImportedProduct) -> Vec<String> {
-        let paths = product.categories.iter().take(PRODUCT_CATEGORIES_MAX);
-        paths.filter_map(|path| self.0.get(path)).map(CategoryId::to_string).collect()
+        product.categories.iter().filter_map(|path| self.0.get(path)).map(CategoryId::to_string).collect()
     }
 }
 
@@ -97,8 +101,9 @@ async fn create(
     numbers: [u64; 2],
     name: &str,
     parent_id: Option<CategoryId>,
+    status: CategoryStatus,
 ) -> Result<Option<CategoryId>, StoppedImport> {
-    let category = Category { name: name.to_owned(), parent_id, status: CategoryStatus::Active, schedule: Vec::new() };
+    let category = Category { name: name.to_owned(), parent_id, status, schedule: Vec::new() };
     let operation = DocumentOperation::Create(json_text(&category));
     let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
     let command = Command::Document(request);

@@ -2,17 +2,19 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use agora_api_base::{documents::json_text, response::problem::Code};
+use agora_api_base::{documents::json_text, request::body::parse, response::problem::Code};
+use agora_api_catalogue::product_bodies::ProductBody;
 use agora_api_pictures::intake::store_from_url;
 use agora_domain::{
     Answer, Command, KeyRef, Uid,
-    catalogue::{PICTURES_MAX, Product, ProductFields, ProductPicture},
+    catalogue::Product,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     media::MediaFile,
 };
 use agora_files::ImportedProduct;
 use parking_lot::Mutex;
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -68,16 +70,21 @@ pub async fn add(
     product: &ImportedProduct,
 ) -> Result<(Result<Done, RowIssue>, Vec<RowIssue>), StoppedImport> {
     let Some(id) = created(writer, number, product)? else { return Ok((Ok(Done::Unchanged), Vec::new())) };
-    let (mut media, mut warnings) = (Vec::<ProductPicture>::new(), Vec::new());
-    for (at, url) in (0..).zip(product.pictures.iter().take(PICTURES_MAX)) {
+    let (mut media, mut warnings) = (Vec::new(), Vec::new());
+    let mut hashes: HashMap<&String, String> = HashMap::new();
+    for (at, url) in (0..).zip(&product.pictures) {
         let result = if servers.is_failing(url) {
             Err("the server has not sent any of many pictures: the others were not tried".to_owned())
         } else {
             download(writer, servers, [number, at], url).await?
         };
         match result {
-            Ok(hash) if media.iter().any(|picture| picture.hash == hash) => {}
-            Ok(hash) => media.push(ProductPicture { hash, alt: String::new() }),
+            Ok(hash) => {
+                if !hashes.values().any(|known| *known == hash) {
+                    media.push(json!({"hash": hash}));
+                }
+                hashes.insert(url, hash);
+            }
             Err(why) => {
                 let warning = RowIssue::warning("PICTURE_MISSING", why);
                 warnings.push(warning.at(product.row, product.line).for_value("", url));
@@ -91,10 +98,26 @@ pub async fn add(
         let document = view.document(id)?;
         let Some(document) = document else { return Ok(Ok(StepPlan::Nothing)) };
         // Somebody may have added others in the meantime.
-        if !document.read::<Product>()?.media.is_empty() {
+        let stored: Product = document.read()?;
+        if !stored.media.is_empty() {
             return Ok(Ok(StepPlan::Nothing));
         }
-        let change = ProductFields { media: Some(media.clone()), ..ProductFields::default() };
+        let mut variants = Vec::new();
+        for own in &stored.variants {
+            let sku = view.sku(own.sku_id)?;
+            let imported =
+                sku.and_then(|sku| product.variants.iter().find(|variant| variant.sku_code == sku.terms.code));
+            let hash = imported.and_then(|variant| hashes.get(variant.picture.as_ref()?));
+            variants.push(json!({"sku_id": own.sku_id.to_string(), "picture": own.picture.as_ref().or(hash)}));
+        }
+        let mut body = json!({"media": media});
+        if variants.iter().any(|variant| !variant["picture"].is_null()) {
+            body["variants"] = variants.into();
+        }
+        let body = body.to_string();
+        let (mut change, omitted) = parse::<ProductBody>(body.as_bytes())?.into_changes()?;
+        change.omitted = omitted;
+        change.keep_omitted(&stored);
         let request = DocumentRequest {
             kind: Product::KIND.number,
             id: Some(document.id),

@@ -15,7 +15,7 @@ use agora_domain::{Currency, document::DocumentBody, shop::GeneralSettings};
 use agora_files::{AmountUnit, DecimalMark, ImportAnswers, TextEncoding};
 use serde_json::Value;
 
-use super::packed;
+use super::{packed, products};
 
 /// Number of listed products, stock rows and price rows without the parameter `products`.
 const LISTED_DEFAULT: usize = 50;
@@ -81,7 +81,12 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     let _permit = packed::permit()?;
     answers.shop_currency = shop_currency(&call).await?;
     let file = packed::receive(&mut call).await?;
-    let (_, report) =
-        file.read(&call.api.shop, answers, move |_, file| serde_json::to_string(&file.report(listed))).await?;
+    let rules = call.api.shop.rules()?;
+    let (_, report) = file
+        .read(&call.api.shop, answers, move |_, mut file| {
+            products::rehearse(&mut file, &rules);
+            serde_json::to_string(&file.report(listed))
+        })
+        .await?;
     Ok(Reply::text(report.map_err(Problem::storage)?, "application/json"))
 }

@@ -3,15 +3,19 @@
 
 use std::collections::HashMap;
 
-use agora_actors::ReadView;
-use agora_api_base::{documents::json_text, request::body::parse, response::problem::ApiResult};
+use agora_actors::{ReadView, ShopRules};
+use agora_api_base::{
+    documents::json_text,
+    request::body::parse,
+    response::{problem::ApiResult, warnings::NameCheck},
+};
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_domain::{
     Command, Sku, SkuId, Uid,
     catalogue::{Product, ProductFields, RequestedSku, RequestedVariant},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
 };
-use agora_files::{CODE_OPTION, ImportedProduct};
+use agora_files::{CODE_OPTION, ImportedProduct, ReadFile};
 
 use super::{
     categories::Categories,
@@ -39,6 +43,24 @@ pub fn fields(product: &ImportedProduct, categories: &Categories) -> Result<Prod
             None => issue,
         })
     })
+}
+
+/// Reports the tax classes of a file that the shop does not have.
+pub fn check_tax_classes(file: &mut ReadFile, rules: &ShopRules) {
+    file.catalogue.check_tax_classes(&mut file.problems, |class| NameCheck::TaxClass.is_unknown(rules, class));
+}
+
+/// Adds to a preview the problems that its products would have in the import.
+pub fn rehearse(file: &mut ReadFile, rules: &ShopRules) {
+    let categories = Categories::default();
+    file.catalogue.check_products(&mut file.problems, |product| match fields(product, &categories) {
+        Ok(fields) => {
+            let (stored, _) = fields.apply(None, || SkuId(Uid(0)));
+            stored.check_size().err().map(|refusal| refusal.detail)
+        }
+        Err(issue) => Some(issue.describe()),
+    });
+    check_tax_classes(file, rules);
 }
 
 /// Returns what has to be done for a product. `fields` are those of a new one.

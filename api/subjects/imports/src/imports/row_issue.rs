@@ -57,6 +57,11 @@ impl RowIssue {
         self.severity == "error"
     }
 
+    /// Returns the message after the name of its column.
+    pub fn describe(&self) -> String {
+        if self.column.is_empty() { self.message.clone() } else { format!("{}: {}", self.column, self.message) }
+    }
+
     pub fn in_column(self, column: &str) -> Self {
         Self { column: column.to_owned(), ..self }
     }

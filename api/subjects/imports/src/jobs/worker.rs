@@ -143,7 +143,11 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
     let file = stored_file(api, import).await?;
     let file = file.ok_or_else(|| StoppedImport::Failed("the file has expired: start the import again".to_owned()))?;
     match file.read(&api.shop, answers, |_, file| file).await {
-        Ok((_, file)) => Ok(file),
+        Ok((_, mut file)) => {
+            let rules = api.shop.rules()?;
+            products::check_tax_classes(&mut file, &rules);
+            Ok(file)
+        }
         Err(problem) if problem.code == Code::Internal => Err(problem.into()),
         Err(problem) => Err(StoppedImport::Failed(problem.detail.into_owned())),
     }
