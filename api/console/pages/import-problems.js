@@ -44,6 +44,7 @@ const causes = () => ({
   TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
   TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),
   UNKNOWN_CURRENCY: t('The currency is not clear. Write its code, such as EUR.'),
+  UNKNOWN_LOCATION: t('The shop has no location with this code or name.'),
   UNKNOWN_PARENT: t('The product of this variant is not in the file.'),
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),

@@ -17,6 +17,7 @@ import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
 import { Empty, Fault, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
+import { TableColumns } from './import-columns.js';
 import { issueColumns, IssueTable } from './import-problems.js';
 
 /** @typedef {import('../types').ImportPreview} Preview */
@@ -286,7 +287,10 @@ function Pick({ busy, problem, onPick }) {
 
 /** @param {{ file: File, preview: Preview, answers: Record<string, string>, busy: boolean, onAnswer: (some: object) => void }} props */
 function Contents({ file, preview, answers, busy, onAnswer }) {
-  const { counts, questions, issues, prices } = preview;
+  const { counts, issues, prices, table } = preview;
+  const questions = preview.questions.filter(({ id }) => id !== 'map' && id !== 'mode');
+  const isWaiting = preview.questions.some(question => question.is_open);
+  const ignored = preview.file.ignored_columns;
   const open = questions.filter(question => question.is_open);
   const isProducts = preview.kind === 'PRODUCTS';
   const total = counts.products + counts.stock + counts.prices;
@@ -310,6 +314,11 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       />
       <${Figure} name=${t('Warnings')} value=${number(counts.warnings)} note=${counts.warnings ? t('please check') : t('none')} />
     </div>
+
+    ${table && html`<${TableColumns} table=${table} questions=${preview.questions} busy=${busy} onAnswer=${onAnswer} />`}
+    ${!table && ignored.length > 0 && html`
+      <p class="small dim">${t('Columns that are not imported: {names}', { names: ignored.join(', ') })}</p>
+    `}
 
     ${questions.length > 0 && html`
       <${Card}
@@ -346,7 +355,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <//>
     `}
 
-    <${Run} file=${file} preview=${preview} answers=${answers} total=${total} blocked=${busy || open.length > 0 || !total} />
+    <${Run} file=${file} preview=${preview} answers=${answers} total=${total} blocked=${busy || isWaiting || !total} />
 
     ${issues.length > 0 && html`
       <${Card} title=${t('Problems')} note=${t('by row, as in the spreadsheet')} flush>
@@ -393,7 +402,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <${Levels}
         name=${t('On hand')}
         count=${counts.stock}
-        rows=${preview.stock.map(row => [row.row, row.sku_code, number(row.quantity)])}
+        rows=${preview.stock.map((row, at) => [at, [row.sku_code, row.location].filter(Boolean).join(' · '), number(row.quantity)])}
       />
     `}
     ${preview.price_rows.length > 0 && html`
@@ -412,7 +421,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
         rows=${preview.price_lists.map((list, at) => [at, list.name, number(list.prices)])}
       />
     `}
-    ${!total && html`
+    ${!total && !isWaiting && html`
       <${Card}>
         <${Empty} icon="file-text" title=${t('Nothing to import in this file')}>
           ${t('See the problems above.')}
@@ -459,6 +468,8 @@ const say = ({ id, text }) =>
         encoding: t('Encoding'),
         decimal: t('Decimal separator'),
         unit: t('Unit of the prices'),
+        map: t('What the columns mean'),
+        mode: t('What the table does'),
       }[id] ?? text);
 
 /** @param {{ file: File, preview: Preview, answers: Record<string, string>, total: number, blocked: boolean }} props */

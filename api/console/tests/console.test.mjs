@@ -415,6 +415,17 @@ test('a file is checked row by row, and imported while the page may be closed', 
     .waitFor();
 });
 
+test('the columns of an unknown table are assigned by hand', async () => {
+  await open('/import');
+  const buffer = Buffer.from(`name,default_code,Cena ${run}\nFrame ${run},FRAME-${run},85.25\n`);
+  await page.setInputFiles('input[type=file]', { name: 'own.csv', mimeType: 'text/csv', buffer });
+  await page.getByLabel(`Cena ${run}`).selectOption('price');
+  await page.getByLabel(/^Which currency/).selectOption('CNY');
+  await page.getByRole('button', { name: 'Import 1 product' }).click();
+  await page.locator('h1 + .badge').getByText('Completed').waitFor();
+  assert.equal((await api('GET', `/skus/by-code/FRAME-${run}`)).price.amount, 8525);
+});
+
 test('an import explains problems in Chinese, and writes sale prices to a price list', async () => {
   await page.evaluate(() => localStorage.setItem('agora.lang', 'zh-CN'));
   await page.reload();

@@ -253,6 +253,8 @@ pub struct Catalogue {
 pub struct StockTarget<'a> {
     /// The first row that names the SKU.
     pub first: &'a ImportedStock,
+    /// All rows that name it.
+    pub rows: Vec<&'a ImportedStock>,
     pub quantity: u64,
     /// The stock when the file was exported.
     pub expected_quantity: Option<u64>,
@@ -294,10 +296,16 @@ impl Catalogue {
         for row in &self.stock {
             let at = *positions.entry(&row.sku_code).or_insert_with(|| {
                 let elsewhere = self.unchanged_units.get(&row.sku_code).copied().unwrap_or(0);
-                targets.push(StockTarget { first: row, quantity: elsewhere, expected_quantity: Some(elsewhere) });
+                targets.push(StockTarget {
+                    first: row,
+                    rows: Vec::new(),
+                    quantity: elsewhere,
+                    expected_quantity: Some(elsewhere),
+                });
                 targets.len() - 1
             });
             let target = &mut targets[at];
+            target.rows.push(row);
             target.quantity = target.quantity.saturating_add(row.quantity);
             target.expected_quantity =
                 target.expected_quantity.zip(row.expected_quantity).map(|(sum, units)| sum.saturating_add(units));

@@ -7,6 +7,8 @@ use std::io;
 pub enum FileError {
     #[error("cannot read the file: {0}")]
     Io(#[from] io::Error),
+    #[error("the assignment does not fit the file: {0}")]
+    BadAssignment(String),
     #[error("the file is empty")]
     Empty,
     #[error("the file is larger than {max_mib} MiB: divide it into several files, each with the header row")]

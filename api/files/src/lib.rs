@@ -14,6 +14,7 @@
 //! depends on the contents and not on the size of the file, and everything has a limit.
 
 mod amount;
+mod assignment;
 mod catalogue;
 mod dates;
 mod delimited;
@@ -21,6 +22,7 @@ mod encoding;
 mod error;
 mod escape;
 pub mod export;
+mod fields;
 mod formats;
 mod html;
 pub mod papers;
@@ -41,12 +43,14 @@ mod zip;
 use std::io::{self, Read};
 
 pub use amount::{BadDecimalMark, DecimalMark};
+pub use assignment::{AssignedColumn, PlainTable};
 pub use catalogue::{
     Catalogue, ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceAudience, PriceTag, PriceTerms,
     SalePrice, StockTarget, Visibility,
 };
 pub use encoding::{BadEncoding, TextEncoding};
 pub use error::FileError;
+pub use fields::{BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
 pub use formats::ImportKind;
 pub use html::plain_text;
 pub use price_lists::{ImportedPriceList, ListedPrice, PriceListChange};

@@ -42,6 +42,7 @@ pub enum ProblemCode {
     UnknownTaxClass,
     UnknownWord,
     UnknownSku,
+    UnknownLocation,
 }
 
 /// What happens to the row.

@@ -6,6 +6,7 @@ use serde::Serialize;
 use crate::{
     amount::{DecimalMark, Evidence, parse_decimal},
     encoding::{Detected, TextEncoding},
+    fields::{ColumnMap, TableMode},
     formats::{CurrencyRule, Properties},
     shelf::{AmountUnit, Terms},
 };
@@ -15,12 +16,14 @@ const OFFERED: [&str; 6] = ["CNY", "EUR", "USD", "GBP", "JPY", "HKD"];
 
 /// What the user has decided about a file. `None` means that the file decides, or that a question is
 /// open.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct ImportAnswers {
     pub encoding: Option<TextEncoding>,
     pub decimal: Option<DecimalMark>,
     pub currency: Option<Currency>,
     pub unit: Option<AmountUnit>,
+    pub map: Option<ColumnMap>,
+    pub mode: Option<TableMode>,
     /// The currency of the shop, which is suggested.
     pub shop_currency: Option<Currency>,
 }
@@ -33,6 +36,8 @@ pub enum QuestionId {
     Decimal,
     Currency,
     Unit,
+    Map,
+    Mode,
 }
 
 impl QuestionId {
@@ -42,6 +47,8 @@ impl QuestionId {
             Self::Decimal => "decimal",
             Self::Currency => "currency",
             Self::Unit => "unit",
+            Self::Map => "map",
+            Self::Mode => "mode",
         }
     }
 }
@@ -87,24 +94,70 @@ pub fn about_encoding(detected: &Detected) -> Option<Question> {
     })
 }
 
+/// Returns the open question about the columns of a plain table.
+pub fn about_map(text: &'static str, proposal: &ColumnMap) -> Question {
+    Question { id: QuestionId::Map, text, is_open: true, answer: proposal.to_string(), options: Vec::new() }
+}
+
+pub fn about_mode(mode: TableMode, is_open: bool) -> Question {
+    let options = [
+        (TableMode::Products, "create products", "SKUs that the shop has keep their stock"),
+        (TableMode::Changes, "change stock and prices", "SKUs that the shop does not have are left out"),
+    ];
+    let choice = |(mode, label, preview): (TableMode, &str, &str)| AnswerChoice {
+        value: mode.name().to_owned(),
+        label: label.to_owned(),
+        preview: preview.to_owned(),
+    };
+    Question {
+        id: QuestionId::Mode,
+        text: "Does the table create products, or change stock and prices?",
+        is_open,
+        answer: mode.name().to_owned(),
+        options: options.map(choice).into(),
+    }
+}
+
+/// What a plain table says about its numbers, besides the cells with prices.
+#[derive(Clone, Debug, Default)]
+pub struct NumberHints {
+    pub stock: Evidence,
+    /// Whether the name of the column says that prices are in cents.
+    pub has_cents: bool,
+}
+
 /// Decides how the numbers of a file are read, and returns the questions about them.
-pub fn about_numbers(properties: &Properties, evidence: &Evidence, answers: &ImportAnswers) -> (Terms, Vec<Question>) {
+pub fn about_numbers(
+    properties: &Properties,
+    evidence: &Evidence,
+    hints: &NumberHints,
+    answers: &ImportAnswers,
+) -> (Terms, Vec<Question>) {
     let mut questions = Vec::new();
     let is_changed = properties.has_points && evidence.commas > evidence.points;
     let suggested = if properties.has_points && !is_changed { DecimalMark::Point } else { evidence.mark() };
-    let mark = answers.decimal.unwrap_or(suggested);
     let is_mark_open = if properties.has_points { is_changed } else { evidence.is_open() };
     let example = evidence.example.as_deref().unwrap_or_default();
+    // If no price has a mark, a stock such as `2.000` depends on it all the same.
+    let stock = &hints.stock;
+    let (suggested, is_mark_open, unclear) = match stock.example.as_deref() {
+        Some(units) if stock.unclear > 0 && evidence.points + evidence.commas + evidence.unclear == 0 => {
+            let as_thousands = if units.contains('.') { DecimalMark::Comma } else { DecimalMark::Point };
+            (if stock.is_open() { as_thousands } else { stock.mark() }, stock.is_open(), units)
+        }
+        _ => (suggested, is_mark_open, example),
+    };
+    let mark = answers.decimal.unwrap_or(suggested);
     if is_mark_open {
         questions.push(Question {
             id: QuestionId::Decimal,
             text: "Which character separates the decimals?",
             is_open: answers.decimal.is_none(),
             answer: mark.name().to_owned(),
-            options: [DecimalMark::Comma, DecimalMark::Point].map(|mark| decimal_choice(example, mark)).into(),
+            options: [DecimalMark::Comma, DecimalMark::Point].map(|mark| decimal_choice(unclear, mark)).into(),
         });
     }
-    let unit = answers.unit.unwrap_or_default();
+    let unit = answers.unit.unwrap_or(if hints.has_cents { AmountUnit::Minor } else { AmountUnit::Major });
     let (currency, choices) = currency(&properties.currency, evidence, answers);
     let terms = Terms { mark, currency, unit };
     if let (Some(currency), false) = (currency, choices.is_empty()) {
@@ -123,12 +176,16 @@ pub fn about_numbers(properties: &Properties, evidence: &Evidence, answers: &Imp
                 .collect(),
         });
     }
-    if properties.may_have_cents && !example.is_empty() {
+    if (properties.may_have_cents || hints.has_cents) && !example.is_empty() {
         let options = [("major", "euros", AmountUnit::Major), ("minor", "cents", AmountUnit::Minor)];
         questions.push(Question {
             id: QuestionId::Unit,
-            text: "Some versions of this program wrote cents. Which price is right?",
-            is_open: answers.unit.is_none(),
+            text: if hints.has_cents {
+                "The name of the column says cents. Which price is right?"
+            } else {
+                "Some versions of this program wrote cents. Which price is right?"
+            },
+            is_open: answers.unit.is_none() && !hints.has_cents,
             answer: if unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned(),
             options: options
                 .map(|(value, label, unit)| AnswerChoice {

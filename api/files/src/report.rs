@@ -3,19 +3,24 @@
 //! The report is serialized from the contents directly: a tree of JSON values would take several
 //! times their memory.
 
+use std::collections::HashSet;
+
 use agora_domain::Currency;
 use serde::{Serialize, Serializer};
 
 use crate::{
     amount::DecimalMark,
+    assignment::PlainTable,
     catalogue::{ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
+    fields::TableMode,
     formats::ImportKind,
     price_lists::ImportedPriceList,
-    problem::RowProblem,
-    question::Question,
+    problem::{ProblemCode, RowProblem},
+    question::{Question, about_mode},
     request::ProductRequest,
     shelf::AmountUnit,
     source::ReadFile,
+    table::CellPlace,
 };
 
 /// The contents of a file, its problems and questions.
@@ -25,6 +30,7 @@ pub struct FileReport<'a> {
     format: &'static str,
     format_name: &'static str,
     file: FileFacts<'a>,
+    table: Option<&'a PlainTable>,
     answers: UsedAnswers,
     questions: &'a [Question],
     counts: Counts,
@@ -124,6 +130,7 @@ impl ReadFile {
                 rows: self.rows,
                 ignored_columns: &self.ignored_columns,
             },
+            table: self.table.as_ref(),
             answers: UsedAnswers {
                 encoding: self.encoding.name(),
                 decimal: terms.mark,
@@ -150,6 +157,25 @@ impl ReadFile {
             issues: &problems.kept,
             issues_left_out: (problems.errors + problems.warnings).saturating_sub(problems.kept.len() as u64),
         }
+    }
+
+    /// Makes the import wait until the user has chosen between products and changes.
+    pub fn ask_for_mode(&mut self) {
+        self.questions.push(about_mode(TableMode::Products, true));
+    }
+
+    /// Warns once of each location in the file for which `problem` returns a message.
+    pub fn check_locations(&mut self, problem: impl Fn(&str) -> Option<&'static str>) {
+        let mut seen = HashSet::new();
+        for row in &self.catalogue.stock {
+            if let Some(value) = row.location.as_deref().filter(|name| seen.insert(*name))
+                && let Some(message) = problem(value)
+            {
+                let place = CellPlace { row: row.row, line: row.line, column: "Location", value };
+                self.problems.change(&place, ProblemCode::UnknownLocation, message);
+            }
+        }
+        self.problems.sort();
     }
 
     /// Returns whether the import has to wait for an answer.

@@ -12,6 +12,7 @@ use std::{
 use crate::{
     OpenFile,
     amount::Evidence,
+    assignment::{PlainTable, assign, unknown_header},
     catalogue::Catalogue,
     delimited::{Delimited, Record},
     encoding::{Decoded, TextEncoding, detect},
@@ -51,6 +52,8 @@ pub struct ReadFile {
     pub rows: u64,
     /// Columns that are not imported.
     pub ignored_columns: Vec<String>,
+    /// `None` for the format of a program.
+    pub table: Option<PlainTable>,
     pub terms: Terms,
     pub questions: Vec<Question>,
     pub catalogue: Catalogue,
@@ -111,7 +114,11 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     };
     let mut questions: Vec<Question> = about_encoding(&detected).into_iter().collect();
     let input = Input { open, encoding: detected.encoding, workbook };
-    let Header { layout, row: header_row, columns, mut reader } = find_header(&input)?;
+    let Header { layout, row: header_row, mut columns, mut reader } = any_header(&input)?;
+    let has_commas = matches!(layout, Layout::Text { delimiter: b',' });
+    let table = assign((header_row, &mut columns, &mut reader), input.records(&layout)?, has_commas, answers)?;
+    questions.extend(table.iter().flat_map(|table| table.questions(answers)));
+    let hints = table.as_ref().map(|table| table.hints.clone()).unwrap_or_default();
     let mut properties = reader.properties();
     // Numbers in a workbook are stored with a point, whatever it shows.
     properties.has_points |= input.workbook.is_some();
@@ -130,7 +137,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         let cells = Cells { columns: &columns, record: &record };
         properties.prices.iter().for_each(|column| evidence.add(cells.text(Some(*column))));
     }
-    let (terms, about_numbers) = about_numbers(&properties, &evidence, answers);
+    let (terms, about_numbers) = about_numbers(&properties, &evidence, &hints, answers);
     questions.extend(about_numbers);
 
     let mut shelf = Shelf::new(terms);
@@ -155,6 +162,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         header_row: (header_row > 0).then_some(header_row),
         rows,
         ignored_columns: columns.unused(),
+        table,
         terms,
         questions,
         catalogue: shelf.catalogue,
@@ -184,7 +192,7 @@ pub fn pick_rows<'a>(
     open()?.take(512).read_to_end(&mut start)?;
     let workbook = if start.starts_with(b"PK\x03\x04") { Some(Workbook::open(open()?)?) } else { None };
     let input = Input { open, encoding, workbook };
-    let Header { layout, row: header_row, .. } = find_header(&input)?;
+    let Header { layout, row: header_row, .. } = any_header(&input)?;
     let header = if header_row == 0 { FeedEntries::<io::Empty>::header() } else { Vec::new() };
     let mut picked = PickedRows { header, rows: BTreeMap::new() };
     for record in input.records(&layout)? {
@@ -240,6 +248,27 @@ fn refuse_other_types(start: &[u8]) -> Result<(), FileError> {
         _ => return Ok(()),
     };
     Err(FileError::OtherType { found, hint })
+}
+
+/// Returns the header of a known format, or else that of the widest table, whose columns the user
+/// assigns.
+fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
+    let error = match find_header(input) {
+        // Quotation marks seem to stay open with a wrong delimiter.
+        Err(error @ (FileError::NoHeader { .. } | FileError::OpenQuote { .. } | FileError::LongCell { .. })) => error,
+        known => return known,
+    };
+    let layouts: Vec<Layout> = match &input.workbook {
+        Some(workbook) => (0..workbook.sheet_count()).map(|number| Layout::Sheet { number }).collect(),
+        None => DELIMITERS.map(|delimiter| Layout::Text { delimiter }).into(),
+    };
+    let headers = layouts.into_iter().rev().filter_map(|layout| {
+        let records: Vec<Record> = input.records(&layout).ok()?.take(HEADER_ROWS_MAX).map_while(Result::ok).collect();
+        let header = unknown_header(&records)?;
+        let columns = Columns::new(&header.cells);
+        Some(Header { layout, row: header.row, reader: formats::spreadsheet::unassigned(&columns), columns })
+    });
+    headers.max_by_key(|header| header.columns.len()).ok_or(error)
 }
 
 /// Searches for the header row with each delimiter, or in each sheet.

@@ -84,6 +84,16 @@ impl Columns {
         self.names.get(column).map_or("", String::as_str)
     }
 
+    /// Returns the name of a column as it is compared.
+    pub fn key(&self, column: ColumnIndex) -> &str {
+        self.keys.get(column).map_or("", String::as_str)
+    }
+
+    /// Takes the columns that `is_used` accepts, and no others.
+    pub fn take_only(&mut self, is_used: impl Fn(ColumnIndex) -> bool) {
+        self.is_used = (0..self.len()).map(is_used).collect();
+    }
+
     pub fn len(&self) -> usize {
         self.names.len()
     }

@@ -186,6 +186,55 @@ async fn a_total_is_not_imported_for_a_sku_at_several_locations() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn stock_is_imported_at_the_location_of_its_row() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("T-1", 500, 3).await;
+    let shopify = "Handle,Title,Option1 Name,Option1 Value,SKU,COO,Default,N1\ntea,Tea,,,T-1,CN,2,4\n";
+    assert_eq!(bench.send(preview("", shopify)).await.expect(200)["issues"][0]["code"], "UNKNOWN_LOCATION");
+    bench.write(post("/api/v2/locations", json!({"code": "N1", "name": "North"}))).await.expect(201);
+    for (file, expected, units) in [
+        ("SKU,Warehouse,Stock\nT-1,North,7\n", [0, 1, 0, 0], 10),
+        ("SKU,Warehouse,Stock\nT-1,n1,7\nT-1,default,3\n", [0, 0, 1, 0], 10),
+        ("SKU,Warehouse,Stock\nT-1,South,1\n", [0, 0, 0, 1], 10),
+        (shopify, [0, 1, 0, 0], 6),
+    ] {
+        assert_eq!(counts(&bench.import("", file).await), expected, "{file}");
+        assert_eq!(bench.stock(&sku).await.0, units, "{file}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_merchant_chooses_whether_a_table_with_known_skus_changes_them() {
+    let bench = Bench::start().await;
+    let first = "SKU,Name,Stock,Price\nCUP-1,Cup,3,9.00\n";
+    bench.import("?currency=CNY", first).await;
+    let second = "SKU,Name,Stock,Price\nCUP-1,Cup,40,8.50\nCUP-9,Jug,1,1.00\n";
+    let problem = bench.write(start("?currency=CNY", second)).await.problem(400, "VALIDATION_FAILED");
+    assert!(problem.to_string().contains("mode=products"), "{problem}");
+    assert_eq!(counts(&bench.import("?currency=CNY&mode=changes", second).await), [0, 2, 0, 2]);
+    assert_eq!(counts(&bench.import("?currency=CNY", first).await), [0, 0, 1, 0], "a repeated file needs no answer");
+    let sku = bench.send(get("/api/v2/skus/by-code/CUP-1")).await.expect(200);
+    assert_eq!((&sku["price"], bench.stock(&text(&sku["id"])).await.0), (&money(850), 40));
+}
+
+/// andersmelander/better-translation-manager#73
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shop_remembers_the_assignment_of_a_header() {
+    let bench = Bench::start().await;
+    let file = |row: &str| format!("Nazwa,Indeks,Cena\n{row}\n");
+    bench.write(start("?currency=CNY", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
+    bench.send(preview("?map=Cena%3Dcost", file("Kubek,K-1,9.90"))).await.problem(400, "VALIDATION_FAILED");
+    let query = "?currency=CNY&map=Nazwa%3Dtitle,Indeks%3Dsku,Cena%3Dprice";
+    assert_eq!(counts(&bench.import(query, file("Kubek,K-1,9.90")).await), [1, 0, 0, 0]);
+    let table = &bench.send(preview("", file("Dzban,D-1,19.90"))).await.expect(200)["table"];
+    assert_eq!((&table["is_remembered"], &table["columns"][1]["field"]), (&json!(true), &json!("sku")));
+    let import = bench.import("?currency=CNY", file("Dzban,D-1,19.90\nTaca,T-1,drogo")).await;
+    assert_eq!(counts(&import), [1, 0, 0, 0]);
+    let failed = bench.send(get(&format!("{}/failed-rows", path(&import)))).await;
+    assert!(String::from_utf8_lossy(&failed.body).contains("Taca"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn prices_of_price_lists_are_imported_for_the_skus_of_the_shop() {
     let bench = Bench::start().await;
     bench.sku("T-1", 500, 3).await;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use agora_domain::Currency;
-use agora_files::{AmountUnit, DecimalMark, TextEncoding};
+use agora_files::{AmountUnit, ColumnMap, DecimalMark, TableMode, TextEncoding};
 use clap::{Args, value_parser};
 
 use super::ClusterAccess;
@@ -32,6 +32,12 @@ pub struct ImportArgs {
     /// Whether prices are in euros (major) or in cents (minor); only a few files leave this open
     #[arg(long, value_name = "UNIT")]
     pub unit: Option<AmountUnit>,
+    /// Fields of the columns of a table, by name or position: default_code=sku,3=price [default: remembered or detected]
+    #[arg(long, value_name = "COLUMN=FIELD,…")]
+    pub map: Option<ColumnMap>,
+    /// Whether a table creates products (products) or changes stock and prices (changes) [default: detected]
+    #[arg(long, value_name = "MODE")]
+    pub mode: Option<TableMode>,
     /// Also change the prices of SKUs that exist already, if the file contains products
     #[arg(long)]
     pub update_prices: bool,

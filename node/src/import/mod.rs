@@ -17,7 +17,7 @@ use serde::Serialize;
 use crate::{
     access::{self, KeyOf},
     cli::ImportArgs,
-    output::print,
+    output::{list, print, text},
 };
 
 /// Time limit of the request for the shop's currency. Without a response, the file is shown all the
@@ -38,17 +38,37 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         }
         Err(_) => None,
     };
-    let answers = ImportAnswers {
+    let mut answers = ImportAnswers {
         encoding: args.encoding,
         decimal: args.decimal,
         currency: args.currency,
         unit: args.unit,
+        map: args.map.clone(),
+        mode: args.mode,
         shop_currency: match &cluster {
             Some((endpoints, key)) => shop_currency(endpoints, key).await,
             None => None,
         },
     };
     let mut file = read(&args.file, &answers)?;
+    // Only the shop knows earlier assignments, and which SKUs exist. Without its currency, it is
+    // probably not running.
+    if let Some((endpoints, key)) = &cluster
+        && file.table.is_some()
+        && (args.yes || answers.shop_currency.is_some())
+        && let Ok(preview) = upload::preview(args, endpoints, key).await
+    {
+        if preview["table"]["is_remembered"] == true {
+            let columns = list(&preview["table"], "columns").iter().zip(1_usize..);
+            let pairs: Vec<String> = columns.map(|(column, at)| format!("{at}={}", text(column, "field"))).collect();
+            answers.map = Some(pairs.join(",").parse()?);
+            file = read(&args.file, &answers)?;
+            file.table.iter_mut().for_each(|table| table.is_remembered = true);
+        }
+        if list(&preview, "questions").iter().any(|question| question["id"] == "mode" && question["is_open"] == true) {
+            file.ask_for_mode();
+        }
+    }
     let name = args.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     if !args.yes {
         return show(args, &file, &name, None);

@@ -1,6 +1,8 @@
 //! What a file contains, and what is wrong with it, as text for people.
 
-use agora_files::{Effect, ImportKind, PriceTag, Question, ReadFile, RowProblem, Severity};
+use agora_files::{
+    ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowProblem, Severity,
+};
 use agora_load::table::{self, Column, figures, grouped, words};
 
 use super::upload::Uploaded;
@@ -35,6 +37,10 @@ pub fn text(file: &ReadFile, name: &str, result: Option<&Uploaded>) -> String {
         text.push_str(&format!(", column names in row {row}"));
     }
     text.push_str("\n\n");
+    let is_asked = file.questions.iter().any(|question| question.id == QuestionId::Map);
+    if let Some(table) = file.table.as_ref().filter(|table| is_asked || table.is_remembered) {
+        columns(table, &mut text);
+    }
     contents(file, &mut text);
     problems(file, &mut text);
     match result {
@@ -54,6 +60,21 @@ pub fn text(file: &ReadFile, name: &str, result: Option<&Uploaded>) -> String {
 
 fn number_of_rows(file: &ReadFile) -> String {
     number(usize::try_from(file.rows).unwrap_or(usize::MAX), "row")
+}
+
+fn columns(plain: &PlainTable, text: &mut String) {
+    const COLUMNS: [Column; 4] = [figures("POSITION"), words("COLUMN"), words("FIELD"), words("VALUES")];
+    let mut rows = Vec::new();
+    for (column, at) in plain.columns.iter().zip(1_usize..) {
+        let field = format!("{}{}", column.field.name(), if column.is_open { "?" } else { "" });
+        rows.push(vec![at.to_string(), one_line(&column.name), field, one_line(&column.samples.join(" | "))]);
+    }
+    text.push_str(&table::render(&COLUMNS, &rows));
+    if plain.is_remembered {
+        text.push_str("The fields are those of an earlier import. ");
+    }
+    let fields = ColumnField::ALL.map(ColumnField::name).join(", ");
+    text.push_str(&format!("--map COLUMN=FIELD,… assigns: {fields}\n\n"));
 }
 
 fn contents(file: &ReadFile, text: &mut String) {
@@ -196,6 +217,14 @@ Which currency are the prices in? CNY is used for this preview.
 Nothing was imported. To import the file, add: --decimal comma --currency CNY --yes
 ";
         assert_eq!(text(&file, "tee.csv", None), expected);
+    }
+
+    #[test]
+    fn a_summary_proposes_fields_for_unknown_columns() {
+        let table = "name,default_code,list_price\nFrame,M1000,85.25\n";
+        let summary = text(&read_bytes(table.as_bytes(), &ImportAnswers::default()).unwrap(), "odd.csv", None);
+        assert!(summary.contains("sku?") && summary.contains("M1000"), "{summary}");
+        assert!(summary.ends_with("add: --map 1=title,2=sku,3=price --currency CNY --yes\n"), "{summary}");
     }
 
     #[test]

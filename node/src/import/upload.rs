@@ -8,7 +8,10 @@ use std::{
 
 use agora_domain::catalogue::ImportStatus;
 use agora_files::{AmountUnit, ReadFile};
-use agora_load::{client::Client, http_port::HttpPort};
+use agora_load::{
+    client::{Answer, Client},
+    http_port::HttpPort,
+};
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
 use serde::Serialize;
@@ -128,14 +131,38 @@ async fn start(
         ("currency", file.terms.currency.map(|currency| currency.to_string())),
         ("unit", Some(if file.terms.unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned())),
     ];
-    for (name, answer) in answers {
-        path.extend(answer.map(|answer| format!("&{name}={}", encode(&answer))));
-    }
+    path.push_str(&query(answers.into_iter().chain(table_answers(args))));
+    send(endpoints, key, &path, bytes).await?.id()
+}
+
+/// Returns the shop's preview of the file, without its products.
+pub async fn preview(args: &ImportArgs, endpoints: &[HttpPort], key: &str) -> anyhow::Result<Value> {
+    let answers = [
+        ("encoding", args.encoding.map(|encoding| encoding.name())),
+        ("decimal", args.decimal.map(|mark| mark.name().to_owned())),
+        ("currency", args.currency.map(|currency| currency.to_string())),
+        ("unit", args.unit.map(|unit| if unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned())),
+    ];
+    let answers = query(answers.into_iter().chain(table_answers(args)));
+    let path = format!("/api/v2/imports/preview?products=0&update_prices={}{answers}", args.update_prices);
+    Ok(send(endpoints, key, &path, std::fs::read(&args.file)?).await?.body)
+}
+
+fn table_answers(args: &ImportArgs) -> [(&'static str, Option<String>); 2] {
+    [("map", args.map.as_ref().map(ToString::to_string)), ("mode", args.mode.map(|mode| mode.name().to_owned()))]
+}
+
+/// Returns the given answers as further parameters of a query.
+fn query(answers: impl Iterator<Item = (&'static str, Option<String>)>) -> String {
+    answers.filter_map(|(name, answer)| Some(format!("&{name}={}", encode(&answer?)))).collect()
+}
+
+async fn send(endpoints: &[HttpPort], key: &str, path: &str, bytes: Vec<u8>) -> anyhow::Result<Answer> {
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|error| anyhow!("cannot create a random key: {error}"))?;
     let request = format!("import-{:032x}", u128::from_be_bytes(random));
     let client = Client::new(endpoints.to_vec(), Some(key), UPLOAD_TIMEOUT)?.patient();
-    client.upload(&path, &request, "application/octet-stream", Bytes::from(bytes)).await?.id()
+    client.upload(path, &request, "application/octet-stream", Bytes::from(bytes)).await
 }
 
 /// Waits until an import has ended, and returns it.

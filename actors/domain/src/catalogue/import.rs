@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
     people::{AuditTopic, Permission, Staff},
 };
 
@@ -52,6 +52,20 @@ pub struct ImportReading {
     pub decimal: String,
     pub currency: Option<String>,
     pub unit: String,
+}
+
+/// How the columns of a plain table are read. The next import of such a table finds it by `header`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImportTable {
+    /// Hash of the names of the columns, in hexadecimal.
+    pub header: String,
+    /// Hash of the whole file.
+    pub file: String,
+    /// The field of each column. `None` if the merchant has assigned none.
+    pub map: Option<String>,
+    /// `products` or `changes`.
+    pub mode: String,
 }
 
 /// Number of products, or of changes of stock or prices, by what became of them.
@@ -111,6 +125,8 @@ pub struct Import {
     /// Name of the format for people.
     pub format_name: String,
     pub answers: ImportReading,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub table: Option<ImportTable>,
     /// Whether the prices of SKUs that exist already are changed, too, if the file has products.
     pub update_prices: bool,
     /// Whether new products get the pictures that the file names.
@@ -161,6 +177,11 @@ pub enum ImportAction {
 impl Import {
     /// The list of all imports that have not ended.
     pub const OPEN: ListKey = ListKey { list: 1, value: 0 };
+
+    /// Returns the list of the imports of plain tables with this [`ImportTable::header`].
+    pub fn with_header(header: u128) -> ListKey {
+        ListKey { list: 2, value: header }
+    }
 }
 
 impl DocumentBody for Import {
@@ -173,9 +194,9 @@ impl DocumentBody for Import {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: IMPORTS_LEVEL,
-        additions: &[],
+        additions: &[("table", AUDIT_LEVEL)],
     };
-    const SECRETS: &'static [&'static str] = &["parts"];
+    const SECRETS: &'static [&'static str] = &["parts", "table"];
     type Action = ImportAction;
 
     fn perform(self, action: ImportAction) -> Result<(Self, &'static str), CodedRefusal> {
@@ -210,7 +231,8 @@ impl DocumentBody for Import {
 
     fn list_keys(&self) -> Vec<ListKey> {
         let open = self.status.is_open().then_some(Self::OPEN);
-        [ListKey::ALL].into_iter().chain(open).collect()
+        let header = self.table.as_ref().and_then(|table| u128::from_str_radix(&table.header, 16).ok());
+        [ListKey::ALL].into_iter().chain(open).chain(header.map(Self::with_header)).collect()
     }
 }
 
@@ -230,6 +252,7 @@ mod tests {
                 currency: None,
                 unit: "major".into(),
             },
+            table: None,
             update_prices: false,
             pictures: false,
             created_by: None,

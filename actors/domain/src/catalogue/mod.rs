@@ -12,7 +12,9 @@ mod variant_options;
 
 pub use category::{Category, CategoryAction, CategoryStatus, SCHEDULE_MAX, ScheduledStatus};
 pub use handling::{Handling, UNLIMITED_UNITS};
-pub use import::{Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus};
+pub use import::{
+    Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus, ImportTable,
+};
 pub use import_part::ImportPart;
 pub(crate) use price_list::is_for_customer;
 pub use price_list::{

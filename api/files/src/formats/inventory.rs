@@ -15,6 +15,8 @@ use crate::{
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     let is_known = columns.has_all(&["handle", "option1 value", "sku"])
         && columns.has_any(&["coo", "hs code", "location", "on hand", "on hand (new)"])
+        // With one row for each location, the other columns are states of the stock, not locations.
+        && (!columns.has("location") || columns.has_any(&["on hand", "on hand (new)"]))
         && !columns.has_any(&["variant price", "price"]);
     if !is_known {
         return None;

@@ -10,7 +10,7 @@ mod inventory;
 mod magento;
 mod medusa;
 mod merchant_feed;
-mod spreadsheet;
+pub mod spreadsheet;
 mod taobao;
 mod woocommerce;
 

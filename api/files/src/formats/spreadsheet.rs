@@ -1,8 +1,7 @@
-//! Tables that people write themselves, with the names of the columns in English, Chinese, German,
-//! French or Spanish, in any order.
+//! Tables that people write themselves. `assignment` decides what their columns mean.
 //!
-//! A table with names and prices contains products. Without names or without prices it changes the
-//! stock and the prices of existing SKUs, and an empty cell changes nothing.
+//! A table either contains products, or changes the stock and the prices of existing SKUs. There an
+//! empty cell changes nothing.
 
 use std::collections::{HashMap, HashSet, hash_map::Entry};
 
@@ -10,136 +9,64 @@ use agora_domain::Currency;
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
-    amount::separate_currency,
     catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag},
+    fields::{ColumnField, TableMode, currency_in, title_stem},
     problem::ProblemCode,
     shelf::{Shelf, Skipped, WeightUnit, split_list},
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
-#[rustfmt::skip]
-const SKU: &[&str] = &[
-    "sku", "sku code", "sku_code", "sku-code", "item number", "item code", "item no", "item no.", "product code", "article number", "part number",
-    "code", "artikelnummer", "artikelnr", "artikelnr.", "artikel-nr", "artikel-nr.", "art.-nr.", "art-nr", "art.nr.", "référence", "reference",
-    "réf", "réf.", "ref", "ref.", "code article", "referencia", "código", "codigo", "código de producto", "sku编码", "商品编码", "规格编码",
-    "商家编码", "编码", "货号", "商品货号", "产品编号", "商品编号", "编号", "款号",
-];
-#[rustfmt::skip]
-const BARCODE: &[&str] = &[
-    "barcode", "ean", "ean13", "ean-13", "gtin", "upc", "strichcode", "code-barres", "code barres", "código de barras", "codigo de barras", "条码",
-    "条形码", "商品条码", "国际条码", "69码",
-];
-#[rustfmt::skip]
-const TITLE: &[&str] = &[
-    "title", "name", "product name", "product title", "item name", "product", "item", "titel", "bezeichnung", "artikelbezeichnung", "artikelname",
-    "produktname", "produkt", "artikel", "titre", "nom", "nom du produit", "désignation", "designation", "produit", "article", "título", "titulo",
-    "nombre", "nombre del producto", "producto", "artículo", "商品名称", "产品名称", "商品标题", "商品名", "名称", "品名", "标题",
-];
-#[rustfmt::skip]
-const DESCRIPTION: &[&str] = &[
-    "description", "product description", "beschreibung", "produktbeschreibung", "description du produit", "descripción", "descripcion", "商品描述",
-    "描述", "商品详情", "详情",
-];
-#[rustfmt::skip]
-const PRICE: &[&str] = &[
-    "price", "unit price", "selling price", "sales price", "retail price", "new price", "preis", "verkaufspreis", "vk", "vk-preis", "vk brutto",
-    "preis brutto", "einzelpreis", "neuer preis", "prix", "prix de vente", "prix ttc", "prix unitaire", "nouveau prix", "precio",
-    "precio de venta", "precio unitario", "pvp", "nuevo precio", "价格", "售价", "销售价", "销售价格", "零售价", "单价", "商品价格", "新价格",
-];
-const CURRENCY: &[&str] = &["currency", "währung", "waehrung", "devise", "monnaie", "moneda", "divisa", "币种", "货币"];
-#[rustfmt::skip]
-const QUANTITY: &[&str] = &[
-    "quantity", "qty", "stock", "on hand", "on_hand", "in stock", "inventory", "stock level", "units", "new stock", "bestand", "lagerbestand",
-    "menge", "anzahl", "lager", "neuer bestand", "quantité", "quantite", "stock disponible", "en stock", "cantidad", "existencias", "inventario",
-    "库存", "库存数量", "现有库存", "库存量", "数量", "新库存",
-];
-const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量"];
-#[rustfmt::skip]
-const CATEGORIES: &[&str] = &[
-    "category", "categories", "kategorie", "kategorien", "warengruppe", "catégorie", "catégories", "categoría", "categorías", "categoria",
-    "商品分类", "分类", "类目", "类别",
-];
-const TAGS: &[&str] = &["tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签"];
-const STATUS: &[&str] = &["status", "état", "estado", "状态", "商品状态"];
-const LOCATION: &[&str] = &[
-    "location",
-    "warehouse",
-    "lagerort",
-    "standort",
-    "entrepôt",
-    "emplacement",
-    "almacén",
-    "ubicación",
-    "仓库",
-    "库位",
-];
-#[rustfmt::skip]
-const PICTURES: &[&str] = &[
-    "picture", "pictures", "image", "images", "image url", "photo", "bild", "bilder", "bild-url", "foto", "imagen", "imágenes", "图片", "商品图片",
-    "主图", "图片链接",
-];
-const PRODUCT: &[&str] =
-    &["handle", "product id", "parent", "parent sku", "model", "modell", "modèle", "modelo", "spu", "商品id", "款式"];
-#[rustfmt::skip]
-const OPTIONS: &[&str] = &[
-    "size", "color", "colour", "variant", "größe", "groesse", "farbe", "variante", "taille", "couleur", "talla", "tamaño", "尺码", "尺寸", "颜色",
-    "规格", "型号",
-];
+/// Name of the format for programs.
+pub const NAME: &str = "spreadsheet";
+
+/// Accepts a header with enough usual names for products or for changes.
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
-    let prices = columns.take_all(price_column);
-    let quantity = columns.take(QUANTITY);
-    let sku = columns.take(SKU);
-    let title = columns.take(TITLE);
-    let is_catalogue = title.is_some() && !prices.is_empty();
-    if !is_catalogue && (sku.is_none() || prices.is_empty() && quantity.is_none()) {
-        return None;
-    }
-    let weights = columns.take_all(|key, _| {
-        let is_weight = WEIGHTS.iter().any(|word| key.starts_with(word));
-        is_weight.then(|| WeightUnit::of(key)).flatten()
-    });
-    Some(Box::new(Spreadsheet {
-        is_catalogue,
-        sku,
-        title,
-        quantity,
-        price: prices.first().map(|(column, _)| *column),
-        price_currency: prices.first().and_then(|(_, currency)| *currency),
-        currency: columns.take(CURRENCY),
-        barcode: columns.take(BARCODE),
-        description: columns.take(DESCRIPTION),
-        weight: weights.first().copied(),
-        categories: columns.take(CATEGORIES),
-        tags: columns.take(TAGS),
-        status: columns.take(STATUS),
-        location: columns.take(LOCATION),
-        pictures: columns.take(PICTURES),
-        product: columns.take(PRODUCT),
-        options: columns.take_all(|key, name| OPTIONS.contains(&key).then(|| name.to_owned())),
+    let named = (0..columns.len()).filter_map(|at| ColumnField::named(columns.key(at)));
+    let fields: Vec<ColumnField> = named.map(|(field, _)| field).collect();
+    let modes = [TableMode::Products, TableMode::Changes];
+    modes.into_iter().any(|mode| mode.is_possible(|field| fields.contains(&field))).then(|| unassigned(columns))
+}
+
+/// Returns the reader of a table whose columns have no fields yet.
+pub fn unassigned(columns: &Columns) -> Box<dyn RowReader> {
+    reader(columns, &[], TableMode::Products, false)
+}
+
+/// Returns the reader of a table with one of `fields` for each column. `has_bare_stock` is whether
+/// some stock is written without any mark.
+pub fn reader(columns: &Columns, fields: &[ColumnField], mode: TableMode, has_bare_stock: bool) -> Box<dyn RowReader> {
+    let find = |wanted: ColumnField| fields.iter().position(|field| *field == wanted);
+    let options = fields.iter().enumerate().filter(|(_, field)| **field == ColumnField::Option);
+    let price = find(ColumnField::Price);
+    Box::new(Spreadsheet {
+        is_catalogue: mode == TableMode::Products,
+        has_bare_stock,
+        sku: find(ColumnField::Sku),
+        title: find(ColumnField::Title),
+        quantity: find(ColumnField::Stock),
+        price,
+        price_currency: price.and_then(|at| currency_in(columns.key(at))),
+        currency: find(ColumnField::Currency),
+        barcode: find(ColumnField::Barcode),
+        description: find(ColumnField::Description),
+        weight: fields.iter().enumerate().find_map(|(at, field)| Some((at, field.weight_unit()?))),
+        categories: find(ColumnField::Categories),
+        tags: find(ColumnField::Tags),
+        status: find(ColumnField::Status),
+        location: find(ColumnField::Location),
+        pictures: find(ColumnField::Pictures),
+        product: find(ColumnField::Product),
+        options: options.map(|(at, _)| (at, columns.name(at).to_owned())).collect(),
         products: Vec::new(),
         by_key: HashMap::new(),
         seen: HashSet::new(),
         new_prices: HashMap::new(),
-    }))
-}
-
-/// Recognises a column with prices, whose name may contain a currency: `Preis (EUR)`, `价格（元）`.
-fn price_column(key: &str, name: &str) -> Option<Option<Currency>> {
-    if PRICE.contains(&key) {
-        return Some(None);
-    }
-    let (base, unit) = key.trim_end_matches(')').rsplit_once(['(', ' '])?;
-    let base = base.trim().trim_end_matches(" in").trim_end_matches(" en");
-    if !PRICE.contains(&base) {
-        return None;
-    }
-    // A currency is only recognised next to a number.
-    let currency = separate_currency(&format!("1 {unit}")).currency;
-    (currency.is_some() || name.ends_with([')', '）'])).then_some(currency)
+    })
 }
 
 struct Spreadsheet {
     is_catalogue: bool,
+    has_bare_stock: bool,
     sku: Option<ColumnIndex>,
     title: Option<ColumnIndex>,
     quantity: Option<ColumnIndex>,
@@ -168,7 +95,11 @@ struct Spreadsheet {
 
 impl Spreadsheet {
     fn read_product(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
-        let title = shelf.text(cells, self.title);
+        let mut title = shelf.text(cells, self.title);
+        // Many programs write the name only in the first row of a product.
+        if let Some(at) = self.by_key.get(cells.text(self.product)).filter(|_| title.is_empty()) {
+            title.clone_from(&self.products[*at].title);
+        }
         if title.is_empty() {
             shelf.problems.skip(&cells.place(self.title), ProblemCode::MissingTitle, "the product has no name");
             return Err(Skipped);
@@ -194,7 +125,13 @@ impl Spreadsheet {
             key => key.to_owned(),
         };
         if let Some(at) = self.by_key.get(&key).filter(|_| has_variants) {
-            self.products[*at].variants.push(variant);
+            let product = &mut self.products[*at];
+            let stem = |title: &str, of: &ImportedVariant| title_stem(title, of.options.iter().map(String::as_str));
+            if title != product.title && stem(&title, &variant) != stem(&product.title, &product.variants[0]) {
+                let message = format!("the row is a variant of the product in row {}, whose name is used", product.row);
+                shelf.problems.change(&cells.place(self.title), ProblemCode::DuplicateHandle, message);
+            }
+            product.variants.push(variant);
             return Ok(());
         }
         self.by_key.insert(key.clone(), self.products.len());
@@ -214,6 +151,17 @@ impl Spreadsheet {
             ..ImportedProduct::default()
         });
         Ok(())
+    }
+
+    /// Reports a stock such as `2.000` that counts as 2, although others have no decimals.
+    fn check_stock(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let text = cells.text(self.quantity);
+        let Some(whole) = text.strip_suffix(".000").or_else(|| text.strip_suffix(",000")) else { return };
+        let Ok(units) = whole.parse::<i64>() else { return };
+        if self.has_bare_stock && (1..1_000).contains(&units) && shelf.whole(text) == Ok(Some(units)) {
+            let message = format!("with a decimal {} this is {units}, not {units}000", shelf.terms.mark.name());
+            shelf.problems.keep(&cells.place(self.quantity), ProblemCode::InvalidNumber, message);
+        }
     }
 
     fn read_change(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
@@ -275,7 +223,7 @@ impl RowReader for Spreadsheet {
             (false, Some(_)) => ImportKind::Stock,
             (false, None) => ImportKind::Prices,
         };
-        let mut properties = Properties::new("spreadsheet", "Spreadsheet", kind);
+        let mut properties = Properties::new(NAME, "Spreadsheet", kind);
         properties.prices = self.price.into_iter().collect();
         properties.has_points = false;
         if self.currency.is_some() {
@@ -291,7 +239,10 @@ impl RowReader for Spreadsheet {
         if words.iter().any(|word| is_total(word)) && words.contains(&"") {
             let message = "the row adds up the others: it is left out";
             shelf.problems.leave_out(&cells.place(self.sku.or(self.title)), ProblemCode::NotSupported, message);
-        } else if self.is_catalogue {
+            return;
+        }
+        self.check_stock(cells, shelf);
+        if self.is_catalogue {
             // A problem is recorded already.
             let _ = self.read_product(cells, shelf);
         } else {
@@ -304,23 +255,5 @@ impl RowReader for Spreadsheet {
             complete_options(&mut product);
             shelf.add(product);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_of_price_columns_may_contain_a_currency() {
-        let column = |name: &str| price_column(&crate::table::key(name), name);
-        let currency = |code: &str| Some(Some(code.parse::<Currency>().unwrap()));
-        assert_eq!(column("Price"), Some(None));
-        assert_eq!(column("Preis (EUR)"), currency("EUR"));
-        assert_eq!(column("Preis in €"), currency("EUR"));
-        assert_eq!(column("Price USD"), currency("USD"));
-        assert_eq!(column("价格（元）"), currency("CNY"));
-        assert_eq!(column("Price group"), None);
-        assert_eq!(column("Weight (kg)"), None);
     }
 }

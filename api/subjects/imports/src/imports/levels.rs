@@ -1,23 +1,129 @@
 //! Changes of the stock and the prices of SKUs that the shop has.
 
-use agora_actors::ReadView;
+use std::collections::{HashMap, HashSet};
+
+use agora_actors::{ReadView, Shop};
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     Command,
-    sku::{LocationId, ON_HAND_UNITS_MAX},
+    sku::{LocationId, MoveKind, ON_HAND_UNITS_MAX},
+    stock::StockRequest,
 };
-use agora_files::{ImportedPrice, StockTarget};
+use agora_files::{ImportedPrice, ImportedStock, StockTarget};
 
 use super::{
     row_issue::RowIssue,
-    writer::{Done, StepPlan},
+    writer::{Done, ImportWriter, StepPlan, StoppedImport},
 };
 
 /// Reason of the stock movements.
 const REASON: &str = "import";
+const NO_LOCATION: &str = "not the code or the name of exactly one location of the shop: its stock is left out";
 
 pub fn unknown() -> RowIssue {
     RowIssue::of("UNKNOWN_SKU", "the shop has no SKU with this code")
+}
+
+fn changed(expected: u64, on_hand: u64) -> RowIssue {
+    let message = format!("the stock was {expected} when the file was exported and is {on_hand} now: count again");
+    RowIssue::of("STOCK_CHANGED", message)
+}
+
+/// The locations of the shop, by the names that a file can use.
+pub struct ShopLocations {
+    /// By code or name in lower case. `None` for a name that several have.
+    ids: HashMap<String, Option<LocationId>>,
+    has_several: bool,
+}
+
+impl ShopLocations {
+    /// # Errors
+    /// 500 when the rows cannot be read.
+    pub fn of(shop: &Shop) -> ApiResult<Self> {
+        let rules = shop.rules()?;
+        let default = (rules.stock.default_location.name.to_lowercase(), Some(LocationId::DEFAULT));
+        let mut ids = HashMap::from([default]);
+        for (id, location) in rules.locations.iter() {
+            ids.entry(location.name.to_lowercase()).and_modify(|known| *known = None).or_insert(Some(*id));
+        }
+        ids.insert(LocationId::DEFAULT.to_string(), Some(LocationId::DEFAULT));
+        ids.extend(rules.locations.iter().map(|(id, location)| (location.code.to_lowercase(), Some(*id))));
+        Ok(Self { ids, has_several: !rules.locations.is_empty() })
+    }
+
+    fn find(&self, name: &str) -> Option<LocationId> {
+        self.ids.get(&name.to_lowercase()).copied().flatten()
+    }
+
+    /// Returns whether the rows of a SKU are written one by one. A shop with one location gets their sum.
+    pub fn are_named_by(&self, target: &StockTarget<'_>) -> bool {
+        self.has_several && target.rows.iter().any(|row| row.location.is_some())
+    }
+
+    /// Returns what happens to the rows with a location that the shop does not have.
+    pub fn problem(&self, name: &str) -> Option<&'static str> {
+        let message = if self.has_several {
+            NO_LOCATION
+        } else {
+            "the shop has only its default location, which gets the units of all rows"
+        };
+        self.find(name).is_none().then_some(message)
+    }
+}
+
+/// Sets the stock of a SKU at each location that its rows name. `number` is that of the step.
+///
+/// # Errors
+/// [`StoppedImport`]. The problems of rows are in the result: the first one, and the others.
+pub async fn write_by_location(
+    writer: &ImportWriter,
+    number: u64,
+    target: &StockTarget<'_>,
+    locations: &ShopLocations,
+) -> Result<(Result<Done, RowIssue>, Vec<RowIssue>), StoppedImport> {
+    let (mut done, mut issues, mut seen) = (Done::Unchanged, Vec::new(), HashSet::new());
+    let actor = writer.requester.actor.to_string();
+    for (at, &row) in target.rows.iter().enumerate() {
+        let name = row.location.as_deref();
+        let result = match name.map_or(Some(LocationId::DEFAULT), |name| locations.find(name)) {
+            None => Err(RowIssue::of("UNKNOWN_LOCATION", NO_LOCATION).for_value("Location", name.unwrap_or_default())),
+            Some(location) if !seen.insert(location) => {
+                Err(RowIssue::of("DUPLICATE_SKU", "an earlier row has the same SKU and location, and is used"))
+            }
+            Some(location) => {
+                let plan = |view: &ReadView| stock_at(view, row, location, &actor);
+                writer.write("stock at a location", (number << 32) | at as u64, plan).await?
+            }
+        };
+        match result {
+            Ok(Done::Unchanged) => {}
+            Ok(Done::Created | Done::Changed) => done = Done::Changed,
+            Err(issue) => issues.push(issue.at(row.row, row.line).for_value("SKU", &row.sku_code)),
+        }
+    }
+    let result = if issues.is_empty() { Ok(done) } else { Err(issues.remove(0)) };
+    Ok((result, issues))
+}
+
+fn stock_at(
+    view: &ReadView,
+    row: &ImportedStock,
+    location: LocationId,
+    actor: &str,
+) -> ApiResult<Result<StepPlan, RowIssue>> {
+    let Some(sku) = view.sku_by_code(&row.sku_code)? else { return Ok(Err(unknown())) };
+    let on_hand = sku.locations().at(location).on_hand;
+    if on_hand == row.quantity {
+        return Ok(Ok(StepPlan::Nothing));
+    }
+    if let Some(expected) = row.expected_quantity.filter(|expected| *expected != on_hand) {
+        return Ok(Err(changed(expected, on_hand)));
+    }
+    // Both are at most `ON_HAND_UNITS_MAX`.
+    let lines = vec![(sku.id, row.quantity.cast_signed() - on_hand.cast_signed())];
+    let (reason, actor) = (REASON.to_owned(), actor.to_owned());
+    let request = StockRequest::Move { kind: MoveKind::Adjusted, location, lines, reason, actor };
+    Ok(Ok(StepPlan::Write(Box::new(Command::Stock(Box::new(request))), Done::Changed)))
 }
 
 /// Sets the stock of a SKU. If it was exported with another stock than the shop has now, units were
@@ -30,12 +136,11 @@ pub fn stock(view: &ReadView, target: &StockTarget<'_>) -> ApiResult<Result<Step
         return Ok(Ok(StepPlan::Nothing));
     }
     if let Some(expected) = target.expected_quantity.filter(|expected| *expected != on_hand) {
-        let message = format!("the stock was {expected} when the file was exported and is {on_hand} now: count again");
-        return Ok(Err(RowIssue::of("STOCK_CHANGED", message)));
+        return Ok(Err(changed(expected, on_hand)));
     }
     // A total does not say which location has gained or lost units.
     if sku.locations().at(LocationId::DEFAULT).on_hand != on_hand {
-        let message = "the SKU has units outside the default location: count each location instead";
+        let message = "the SKU has units outside the default location: add a column with the location";
         return Ok(Err(RowIssue::of("SEVERAL_LOCATIONS", message)));
     }
     if target.quantity > ON_HAND_UNITS_MAX {

@@ -26,6 +26,7 @@ pub mod products;
 pub mod row_issue;
 mod schemas;
 mod start;
+mod tables;
 pub mod writer;
 
 use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint};
@@ -41,13 +42,13 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::evaluate("/api/v2/imports/preview", "previewImport", preview::preview)
             .needs(Permission::CatalogWrite)
             .about("Shows the products, stock or prices in a file of another shop, its problems, and open questions.")
-            .reads(&["encoding", "decimal", "currency", "unit", "products"])
+            .reads(&["encoding", "decimal", "currency", "unit", "map", "mode", "update_prices", "products"])
             .describes(preview::parameter)
             .gives("ImportPreview"),
         Endpoint::write(Method::POST, start::PATH, "startImport", start::start)
             .needs(Permission::CatalogWrite)
             .about("Imports products, stock or prices from a file. The import continues after the response.")
-            .reads(&["encoding", "decimal", "currency", "unit", "update_prices", "pictures", "name"])
+            .reads(&["encoding", "decimal", "currency", "unit", "map", "mode", "update_prices", "pictures", "name"])
             .describes(preview::parameter)
             .takes_file()
             .accepts("Import"),

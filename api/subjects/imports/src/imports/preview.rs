@@ -12,10 +12,10 @@ use agora_api_base::{
     },
 };
 use agora_domain::{Currency, document::DocumentBody, shop::GeneralSettings};
-use agora_files::{AmountUnit, DecimalMark, ImportAnswers, TextEncoding};
+use agora_files::{AmountUnit, ColumnField, ColumnMap, DecimalMark, ImportAnswers, TableMode, TextEncoding};
 use serde_json::Value;
 
-use super::{packed, products};
+use super::{levels::ShopLocations, packed, products, tables};
 
 /// Number of listed products, stock rows and price rows without the parameter `products`.
 const LISTED_DEFAULT: usize = 50;
@@ -25,11 +25,18 @@ const LISTED_MAX: usize = 100_000;
 pub(super) fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "encoding" => parameters::like("gb18030", "The encoding of a text file, if the preview asks for it."),
-        "decimal" => about(one_of(&["point", "comma"]), "The decimal mark of the prices, if the preview asks for it."),
+        "decimal" => about(one_of(&["point", "comma"]), "The decimal mark of the numbers, if the preview asks for it."),
         "currency" => about(currency(), "The currency of prices that do not name one."),
-        "unit" => {
-            about(one_of(&["major", "minor"]), "Whether the prices of a file of Medusa 1 are in euros or in cents.")
-        }
+        "unit" => about(one_of(&["major", "minor"]), "Whether prices are in euros or in cents."),
+        "map" => parameters::like(
+            "default_code=sku,3=price",
+            "The fields of columns of a plain table, by their names or their positions from 1. The shop remembers them \
+             for the next table with the same header.",
+        ),
+        "mode" => about(
+            one_of(&["products", "changes"]),
+            "Whether a plain table creates products, or changes the stock and the prices of existing SKUs.",
+        ),
         "products" => parameters::with_default(
             about(whole(0, LISTED_MAX as i64), "Maximum number of products that the preview lists."),
             LISTED_DEFAULT,
@@ -51,6 +58,8 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
 /// 400 for a value that is no answer.
 pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
     let encoding = "the name of an encoding, such as utf-8, gb18030 or windows-1252";
+    let fields = ColumnField::ALL.map(ColumnField::name).join(", ");
+    let map = format!("a list such as default_code=sku,3=price, with the fields {fields}");
     // A form sends the parameters that have no value, too.
     fn read<T: std::str::FromStr>(text: &str) -> Option<Option<T>> {
         if text.is_empty() { Some(None) } else { text.parse().ok().map(Some) }
@@ -60,8 +69,19 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
         decimal: query.read("decimal", "point or comma", read::<DecimalMark>)?.flatten(),
         currency: query.read("currency", "a currency such as EUR", read::<Currency>)?.flatten(),
         unit: query.read("unit", "major or minor", read::<AmountUnit>)?.flatten(),
+        map: query.read("map", &map, read::<ColumnMap>)?.flatten(),
+        mode: query.read("mode", "products or changes", read::<TableMode>)?.flatten(),
         shop_currency: None,
     })
+}
+
+/// Returns a parameter that is false unless it is given.
+///
+/// # Errors
+/// 400 for another value than true or false.
+pub fn switch(query: &Query<'_>, name: &'static str) -> ApiResult<bool> {
+    let given = query.read_given(name, "true or false", |text| text.parse().ok())?;
+    Ok(given.unwrap_or(false))
 }
 
 /// Returns the currency of the shop, as far as this node knows it.
@@ -78,15 +98,19 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
         text.parse().ok().filter(|listed| *listed <= LISTED_MAX)
     })?;
     let (mut answers, listed) = (answers(&query)?, listed.unwrap_or(LISTED_DEFAULT));
+    let update_prices = switch(&query, "update_prices")?;
     let _permit = packed::permit()?;
     answers.shop_currency = shop_currency(&call).await?;
     let file = packed::receive(&mut call).await?;
+    let (shop, given) = (call.api.shop.clone(), answers.clone());
     let rules = call.api.shop.rules()?;
-    let (_, report) = file
-        .read(&call.api.shop, answers, move |_, mut file| {
-            products::rehearse(&mut file, &rules);
-            serde_json::to_string(&file.report(listed))
-        })
-        .await?;
-    Ok(Reply::text(report.map_err(Problem::storage)?, "application/json"))
+    let read = file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<String> {
+        let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
+        let locations = ShopLocations::of(&shop)?;
+        file.check_locations(|name| locations.problem(name));
+        products::rehearse(&mut file, &rules);
+        serde_json::to_string(&file.report(listed)).map_err(Problem::storage)
+    });
+    let (_, report) = read.await?;
+    Ok(Reply::text(report?, "application/json"))
 }

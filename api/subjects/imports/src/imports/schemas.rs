@@ -8,6 +8,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::catalogue::{Import, ImportStatus};
+use agora_files::ColumnField;
 use serde_json::{Value, json};
 
 pub fn schemas() -> Value {
@@ -36,6 +37,7 @@ pub fn schemas() -> Value {
                 ("rows", count()),
                 ("ignored_columns", strings()),
             ])),
+            ("table", nullable(of("ImportedTable"))),
             ("answers", answers()),
             ("questions", list("ImportQuestion")),
             ("counts", object([
@@ -57,8 +59,20 @@ pub fn schemas() -> Value {
             ("issues", list("ImportIssue")),
             ("issues_left_out", count()),
         ]),
+        "ImportedTable": object([
+            ("mode", one_of(&["products", "changes"])),
+            ("is_remembered", boolean()),
+            ("columns", list("ImportedColumn")),
+        ]),
+        "ImportedColumn": object([
+            ("name", string()),
+            ("field", one_of(&ColumnField::ALL.map(ColumnField::name))),
+            ("is_open", boolean()),
+            ("is_imported", boolean()),
+            ("samples", strings()),
+        ]),
         "ImportQuestion": object([
-            ("id", one_of(&["encoding", "decimal", "currency", "unit"])),
+            ("id", one_of(&["encoding", "decimal", "currency", "unit", "map", "mode"])),
             ("text", string()),
             ("is_open", boolean()),
             ("answer", string()),

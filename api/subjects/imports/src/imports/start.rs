@@ -14,7 +14,6 @@ use agora_api_base::{
         as_sent::SentRequest,
         body::{Nothing, parse_or_empty},
         headers,
-        query::Query,
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
@@ -23,8 +22,8 @@ use agora_api_base::{
 };
 use agora_domain::{
     Answer, Command, Uid,
-    catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportResults, ImportStatus},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportResults, ImportStatus, ImportTable},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     media::FILE_NAME_CHARS_MAX,
     people::Permission,
 };
@@ -32,7 +31,11 @@ use agora_files::{AmountUnit, ImportKind, ReadFile};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::{packed, parts, preview};
+use super::{
+    packed, parts,
+    preview::{self, switch},
+    tables,
+};
 use crate::jobs::worker::steps;
 
 pub const PATH: &str = "/api/v2/imports";
@@ -90,11 +93,6 @@ impl FilePlan {
     }
 }
 
-fn switch(query: &Query<'_>, name: &'static str) -> ApiResult<bool> {
-    let given = query.read_given(name, "true or false", |text| text.parse().ok())?;
-    Ok(given.unwrap_or(false))
-}
-
 pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let mut answers = preview::answers(&query)?;
@@ -114,7 +112,19 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     if let Some(written) = sent.answer()? {
         return show(&written);
     }
-    let (file, plan) = file.read(&call.api.shop, answers, move |_, file| FilePlan::of(&file, pictures)).await?;
+    // Until an upgrade is finished, a table is imported as before and not remembered.
+    let can_store_table = match call.require_level(AUDIT_LEVEL) {
+        Err(problem) if answers.map.is_some() || answers.mode.is_some() => return Err(problem),
+        level => level.is_ok(),
+    };
+    let (shop, given) = (call.api.shop.clone(), answers.clone());
+    let planned =
+        file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
+            let (file, table) = tables::complete(&shop, packed, file, given, update_prices)?;
+            Ok((FilePlan::of(&file, pictures), table))
+        });
+    let (file, planned) = planned.await?;
+    let (plan, table) = planned?;
     if !plan.open.is_empty() {
         return Err(Problem::invalid_all(plan.open));
     }
@@ -134,6 +144,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
         kind: plan.kind,
         format_name: plan.format_name,
         answers: plan.answers,
+        table: table.filter(|_| can_store_table),
         update_prices,
         pictures,
         created_by: match call.principal() {

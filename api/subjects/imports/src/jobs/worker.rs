@@ -13,7 +13,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Answer, Command, Uid,
-    catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportReport, ImportResults, ImportStatus},
+    catalogue::{Import, ImportAction, ImportCounts, ImportReport, ImportResults, ImportStatus},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::{Actor, Origin, Requester},
@@ -25,7 +25,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use crate::imports::{
     categories::Categories,
     issues::IssueLog,
-    levels,
+    levels::{self, ShopLocations},
     pace::Pace,
     parts::{part_ids, stored_file},
     pictures::{self, PictureServers},
@@ -139,7 +139,7 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
 /// Reads the file of an import again, with the same answers.
 async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport> {
     let unreadable = || StoppedImport::Failed("the answers of the import cannot be read: start it again".to_owned());
-    let answers = answers_of(&import.answers).ok_or_else(unreadable)?;
+    let answers = answers_of(import).ok_or_else(unreadable)?;
     let file = stored_file(api, import).await?;
     let file = file.ok_or_else(|| StoppedImport::Failed("the file has expired: start the import again".to_owned()))?;
     match file.read(&api.shop, answers, |_, file| file).await {
@@ -154,12 +154,15 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
 }
 
 /// Returns the answers with which a file was read first.
-pub fn answers_of(reading: &ImportReading) -> Option<ImportAnswers> {
+pub fn answers_of(import: &Import) -> Option<ImportAnswers> {
+    let (reading, table) = (&import.answers, import.table.as_ref());
     Some(ImportAnswers {
         encoding: Some(reading.encoding.parse().ok()?),
         decimal: Some(reading.decimal.parse().ok()?),
         currency: reading.currency.as_ref().map(|currency| currency.parse()).transpose().ok()?,
         unit: Some(reading.unit.parse().ok()?),
+        map: table.and_then(|table| table.map.as_deref()).map(str::parse).transpose().ok()?,
+        mode: table.map(|table| table.mode.parse()).transpose().ok()?,
         shop_currency: None,
     })
 }
@@ -182,6 +185,7 @@ async fn steps_of(
         file,
         categories,
         stock: file.catalogue.stock_targets(),
+        locations: ShopLocations::of(&writer.api.shop)?,
         prices: own_prices(&file.catalogue).collect(),
         price_lists: file.catalogue.price_lists().into_iter().map(Arc::new).collect(),
         pictured: if import.pictures { pictured(&file.catalogue).collect() } else { Vec::new() },
@@ -227,6 +231,7 @@ struct Contents<'a> {
     file: &'a ReadFile,
     categories: Categories,
     stock: Vec<StockTarget<'a>>,
+    locations: ShopLocations,
     prices: Vec<&'a ImportedPrice>,
     price_lists: Vec<Arc<ImportedPriceList>>,
     /// Positions of the products that get pictures.
@@ -305,6 +310,9 @@ impl Contents<'_> {
             }
             (Subject::Stock, at) => {
                 let (target, row) = (&self.stock[at], self.stock[at].first);
+                if self.locations.are_named_by(target) {
+                    return levels::write_by_location(writer, number, target, &self.locations).await;
+                }
                 let done = writer.write("stock", number, |view| levels::stock(view, target)).await?;
                 done.map_err(|issue| issue.at(row.row, row.line).for_value("SKU", &row.sku_code))
             }

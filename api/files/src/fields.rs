@@ -1,0 +1,327 @@
+//! The fields that the columns of a plain table can have, their usual names in English, Chinese,
+//! German, French and Spanish, and a user's own assignment.
+
+use std::{fmt, str::FromStr};
+
+use agora_domain::Currency;
+use serde::{Serialize, Serializer};
+
+use crate::{amount::separate_currency, delimited::CELLS_MAX, shelf::WeightUnit};
+
+#[rustfmt::skip]
+const SKU: &[&str] = &[
+    "sku", "sku code", "sku_code", "sku-code", "item number", "item code", "item no", "item no.", "product code", "article number", "part number",
+    "code", "artikelnummer", "artikelnr", "artikelnr.", "artikel-nr", "artikel-nr.", "art.-nr.", "art-nr", "art.nr.", "référence", "reference",
+    "réf", "réf.", "ref", "ref.", "code article", "referencia", "código", "codigo", "código de producto", "sku编码", "商品编码", "规格编码",
+    "商家编码", "编码", "货号", "商品货号", "产品编号", "商品编号", "编号", "款号",
+];
+#[rustfmt::skip]
+const BARCODE: &[&str] = &[
+    "barcode", "ean", "ean13", "ean-13", "gtin", "upc", "strichcode", "code-barres", "code barres", "código de barras", "codigo de barras", "条码",
+    "条形码", "商品条码", "国际条码", "69码",
+];
+#[rustfmt::skip]
+const TITLE: &[&str] = &[
+    "title", "name", "product name", "product title", "item name", "product", "item", "titel", "bezeichnung", "artikelbezeichnung", "artikelname",
+    "produktname", "produkt", "artikel", "titre", "nom", "nom du produit", "désignation", "designation", "produit", "article", "título", "titulo",
+    "nombre", "nombre del producto", "producto", "artículo", "商品名称", "产品名称", "商品标题", "商品名", "名称", "品名", "标题",
+];
+#[rustfmt::skip]
+const DESCRIPTION: &[&str] = &[
+    "description", "product description", "beschreibung", "produktbeschreibung", "description du produit", "descripción", "descripcion", "商品描述",
+    "描述", "商品详情", "详情",
+];
+#[rustfmt::skip]
+const PRICE: &[&str] = &[
+    "price", "unit price", "selling price", "sales price", "retail price", "new price", "preis", "verkaufspreis", "vk", "vk-preis", "vk brutto",
+    "preis brutto", "einzelpreis", "neuer preis", "prix", "prix de vente", "prix ttc", "prix unitaire", "nouveau prix", "precio",
+    "precio de venta", "precio unitario", "pvp", "nuevo precio", "价格", "售价", "销售价", "销售价格", "零售价", "单价", "商品价格", "新价格",
+];
+const CURRENCY: &[&str] = &["currency", "währung", "waehrung", "devise", "monnaie", "moneda", "divisa", "币种", "货币"];
+#[rustfmt::skip]
+const QUANTITY: &[&str] = &[
+    "quantity", "qty", "stock", "on hand", "on_hand", "in stock", "inventory", "stock level", "units", "new stock", "bestand", "lagerbestand",
+    "menge", "anzahl", "lager", "neuer bestand", "quantité", "quantite", "stock disponible", "en stock", "cantidad", "existencias", "inventario",
+    "库存", "库存数量", "现有库存", "库存量", "数量", "新库存",
+];
+const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量"];
+#[rustfmt::skip]
+const CATEGORIES: &[&str] = &[
+    "category", "categories", "kategorie", "kategorien", "warengruppe", "catégorie", "catégories", "categoría", "categorías", "categoria",
+    "商品分类", "分类", "类目", "类别",
+];
+const TAGS: &[&str] = &["tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签"];
+const STATUS: &[&str] = &["status", "état", "estado", "状态", "商品状态"];
+const LOCATION: &[&str] = &[
+    "location",
+    "warehouse",
+    "lagerort",
+    "standort",
+    "entrepôt",
+    "emplacement",
+    "almacén",
+    "ubicación",
+    "仓库",
+    "库位",
+];
+#[rustfmt::skip]
+const PICTURES: &[&str] = &[
+    "picture", "pictures", "image", "images", "image url", "photo", "bild", "bilder", "bild-url", "foto", "imagen", "imágenes", "图片", "商品图片",
+    "主图", "图片链接",
+];
+const PRODUCT: &[&str] =
+    &["handle", "product id", "parent", "parent sku", "model", "modell", "modèle", "modelo", "spu", "商品id", "款式"];
+/// Names in [`PRODUCT`] that can also mean a property, such as the telephone that a case fits.
+pub const MODELS: &[&str] = &["model", "modell", "modèle", "modelo", "款式"];
+const CENTS: &[&str] = &["cent", "cents", "ct", "centimes", "céntimos", "centimos", "centavos", "pence", "fen", "分"];
+#[rustfmt::skip]
+const PURCHASE: &[&str] = &[
+    "purchase", "purchasing", "cost", "buy", "buying", "supplier", "wholesale", "ek", "einkauf", "einkaufspreis", "achat", "coût",
+    "compra", "coste", "costo", "进价", "进货", "进货价", "成本", "成本价", "采购", "采购价", "批发", "批发价",
+];
+#[rustfmt::skip]
+const OPTIONS: &[&str] = &[
+    "size", "color", "colour", "variant", "größe", "groesse", "farbe", "variante", "taille", "couleur", "talla", "tamaño", "尺码", "尺寸", "颜色",
+    "规格", "型号",
+];
+
+/// The meaning of a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ColumnField {
+    Sku,
+    Title,
+    Price,
+    Stock,
+    Location,
+    Currency,
+    Barcode,
+    Description,
+    WeightG,
+    WeightKg,
+    WeightLb,
+    WeightOz,
+    Categories,
+    Tags,
+    Status,
+    Pictures,
+    /// Rows with the same value are variants of one product.
+    Product,
+    Option,
+    Ignore,
+}
+
+impl ColumnField {
+    #[rustfmt::skip]
+    pub const ALL: [Self; 19] = [
+        Self::Sku, Self::Title, Self::Price, Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
+        Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::Categories, Self::Tags, Self::Status, Self::Pictures, Self::Product,
+        Self::Option, Self::Ignore,
+    ];
+
+    /// Returns its name in a [`ColumnMap`], and the usual names of its column in order of preference.
+    fn names(self) -> (&'static str, &'static [&'static str]) {
+        match self {
+            Self::Sku => ("sku", SKU),
+            Self::Title => ("title", TITLE),
+            Self::Price => ("price", PRICE),
+            Self::Stock => ("stock", QUANTITY),
+            Self::Location => ("location", LOCATION),
+            Self::Currency => ("currency", CURRENCY),
+            Self::Barcode => ("barcode", BARCODE),
+            Self::Description => ("description", DESCRIPTION),
+            Self::WeightG => ("weight_g", &[]),
+            Self::WeightKg => ("weight_kg", &[]),
+            Self::WeightLb => ("weight_lb", &[]),
+            Self::WeightOz => ("weight_oz", &[]),
+            Self::Categories => ("categories", CATEGORIES),
+            Self::Tags => ("tags", TAGS),
+            Self::Status => ("status", STATUS),
+            Self::Pictures => ("pictures", PICTURES),
+            Self::Product => ("product", PRODUCT),
+            Self::Option => ("option", OPTIONS),
+            Self::Ignore => ("ignore", &[]),
+        }
+    }
+
+    pub fn name(self) -> &'static str {
+        self.names().0
+    }
+
+    pub(crate) fn weight_unit(self) -> Option<WeightUnit> {
+        WeightUnit::of(self.name().strip_prefix("weight_")?)
+    }
+
+    /// Returns whether a table cannot have both fields.
+    pub(crate) fn excludes(self, other: Self) -> bool {
+        let is_weight = |field: Self| matches!(field, Self::WeightG | Self::WeightKg | Self::WeightLb | Self::WeightOz);
+        self == other && !matches!(self, Self::Option | Self::Ignore) || is_weight(self) && is_weight(other)
+    }
+
+    /// Returns the field of a column with a usual name, and the rank of this name: 0 is preferred.
+    pub(crate) fn named(key: &str) -> Option<(Self, usize)> {
+        if is_price(key) {
+            return Some((Self::Price, 0));
+        }
+        if WEIGHTS.iter().any(|word| key.starts_with(word)) {
+            let unit = WeightUnit::of(key)?;
+            return Self::ALL.into_iter().find(|field| field.weight_unit() == Some(unit)).map(|field| (field, 0));
+        }
+        Self::ALL.into_iter().find_map(|field| Some((field, field.names().1.iter().position(|name| *name == key)?)))
+    }
+
+    /// Returns the field that a word in an unusual name suggests, such as `list_price`.
+    pub(crate) fn suggested(key: &str) -> Option<Self> {
+        let fields = [Self::Price, Self::Stock, Self::Barcode, Self::Description, Self::Sku, Self::Title];
+        let found = fields.into_iter().find(|field| has_word(key, field.names().1))?;
+        (!is_purchase(key)).then_some(found)
+    }
+}
+
+impl Serialize for ColumnField {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+fn has_word(key: &str, words: &[&str]) -> bool {
+    key.split(|letter: char| !letter.is_alphanumeric()).any(|word| words.contains(&word))
+}
+
+/// Recognises a column with prices, whose name may contain a currency or a remark: `Preis in €`,
+/// `Price (retail)`.
+fn is_price(key: &str) -> bool {
+    let base = key.trim_end_matches(')').rsplit_once(['(', ' ']).map_or("", |(base, _)| base);
+    let base = base.trim().trim_end_matches(" in").trim_end_matches(" en");
+    PRICE.contains(&key) || PRICE.contains(&base) && (key.ends_with(')') || currency_in(key).is_some())
+}
+
+/// Returns the currency at the end of the name of a column.
+pub fn currency_in(key: &str) -> Option<Currency> {
+    let (_, unit) = key.trim_end_matches(')').rsplit_once(['(', ' ', '_'])?;
+    // A currency is only recognised next to a number.
+    let text = format!("1 {unit}");
+    let written = separate_currency(&text);
+    written.currency.filter(|_| written.number == "1")
+}
+
+pub fn is_in_cents(key: &str) -> bool {
+    has_word(key, CENTS)
+}
+
+/// Returns whether a price is not one that buyers pay.
+pub fn is_purchase(key: &str) -> bool {
+    has_word(key, PURCHASE)
+}
+
+/// What a plain table does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TableMode {
+    /// Creates the products that the shop does not have.
+    Products,
+    /// Changes the stock and the prices of SKUs that the shop has.
+    Changes,
+}
+
+impl TableMode {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Products => "products",
+            Self::Changes => "changes",
+        }
+    }
+
+    /// Returns whether a table has all fields that this mode needs.
+    pub(crate) fn is_possible(self, has: impl Fn(ColumnField) -> bool) -> bool {
+        match self {
+            Self::Products => has(ColumnField::Title) && has(ColumnField::Price),
+            Self::Changes => has(ColumnField::Sku) && (has(ColumnField::Price) || has(ColumnField::Stock)),
+        }
+    }
+
+    pub(crate) fn imports(self, field: ColumnField) -> bool {
+        use ColumnField::{Currency, Ignore, Location, Price, Sku, Stock};
+        match self {
+            Self::Products => !matches!(field, Ignore | Location),
+            Self::Changes => matches!(field, Sku | Price | Currency | Stock | Location),
+        }
+    }
+}
+
+/// The text is not the name of a mode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not a mode: expected products or changes")]
+pub struct BadTableMode;
+
+impl FromStr for TableMode {
+    type Err = BadTableMode;
+
+    fn from_str(text: &str) -> Result<Self, BadTableMode> {
+        [Self::Products, Self::Changes].into_iter().find(|mode| mode.name() == text.trim()).ok_or(BadTableMode)
+    }
+}
+
+/// Columns with their fields, written as `default_code=sku,3=price`. A number is the position of a
+/// column, from 1.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ColumnMap(pub Vec<(String, ColumnField)>);
+
+/// The text is not an assignment of columns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("expected COLUMN=FIELD, separated by commas, with the fields {}", ColumnField::ALL.map(ColumnField::name).join(", "))]
+pub struct BadColumnMap;
+
+impl FromStr for ColumnMap {
+    type Err = BadColumnMap;
+
+    fn from_str(text: &str) -> Result<Self, BadColumnMap> {
+        let pair = |text: &str| {
+            let (column, name) = text.rsplit_once('=')?;
+            let field = ColumnField::ALL.into_iter().find(|field| field.name().eq_ignore_ascii_case(name.trim()))?;
+            Some((column.trim().to_owned(), field))
+        };
+        let pairs: Option<Vec<_>> = text.split(',').map(pair).collect();
+        pairs.filter(|pairs| pairs.len() <= CELLS_MAX).map(Self).ok_or(BadColumnMap)
+    }
+}
+
+impl fmt::Display for ColumnMap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let pairs: Vec<String> = self.0.iter().map(|(column, field)| format!("{column}={}", field.name())).collect();
+        f.write_str(&pairs.join(","))
+    }
+}
+
+/// Returns the words of a title that are not in the values of its options, so that `Shirt, blue` and
+/// `Shirt, red` have the same.
+pub fn title_stem<'a>(title: &str, options: impl Iterator<Item = &'a str>) -> String {
+    let options: Vec<String> = options.map(str::to_lowercase).collect();
+    let is_gap = |letter: char| !letter.is_alphanumeric();
+    let mut title = title.to_lowercase();
+    // Chinese has no blanks between its words.
+    for value in options.iter().filter(|value| !value.is_ascii()) {
+        title = title.replace(value.as_str(), " ");
+    }
+    let is_option = |word: &str| options.iter().any(|value| value.split(is_gap).any(|part| part == word));
+    title.split(is_gap).filter(|word| !is_option(word)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::table::key;
+
+    #[test]
+    fn names_of_price_columns_may_contain_a_currency() {
+        let column = |name: &str| is_price(&key(name)).then(|| currency_in(&key(name)));
+        let currency = |code: &str| Some(Some(code.parse::<Currency>().unwrap()));
+        assert_eq!(column("Price"), Some(None));
+        assert_eq!(column("Preis (EUR)"), currency("EUR"));
+        assert_eq!(column("Preis in €"), currency("EUR"));
+        assert_eq!(column("Price USD"), currency("USD"));
+        assert_eq!(column("价格（元）"), currency("CNY"));
+        assert_eq!(column("Price (country)"), Some(None));
+        assert_eq!(column("Price group"), None);
+        assert_eq!(column("Weight (kg)"), None);
+    }
+}

@@ -1,0 +1,74 @@
+//! Reads a file with what the shop knows: the assignment of an earlier table with the same header,
+//! and the SKUs that exist.
+
+use agora_actors::{ReadView, Shop};
+use agora_api_base::response::problem::{ApiResult, Problem};
+use agora_domain::catalogue::{Import, ImportTable};
+use agora_files::{ImportAnswers, ReadFile, TableMode};
+
+use super::packed::PackedFile;
+
+/// Number of the latest imports with the same header that are read.
+const EARLIER_MAX: usize = 20;
+
+/// Completes a plain table that was read with `answers`. Returns it with what its import stores.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn complete(
+    shop: &Shop,
+    packed: &PackedFile,
+    mut file: ReadFile,
+    mut answers: ImportAnswers,
+    update_prices: bool,
+) -> ApiResult<(ReadFile, Option<ImportTable>)> {
+    let Some(header) = file.table.as_ref().map(|table| table.header) else { return Ok((file, None)) };
+    let view = shop.read_local()?;
+    let earlier = earlier(&view, header)?;
+    // Each import stores the assignment again, so the latest one has it.
+    let remembered = earlier.first().filter(|_| answers.map.is_none()).and_then(|table| table.map.as_deref());
+    if let Some(map) = remembered {
+        answers.map = Some(map.parse().map_err(Problem::storage)?);
+        drop(file);
+        file = agora_files::read(&|| Ok(packed.open()), &answers).map_err(Problem::storage)?;
+    }
+    let Some(table) = &mut file.table else { return Ok((file, None)) };
+    table.is_remembered = remembered.is_some();
+    let stored = ImportTable {
+        header: format!("{header:x}"),
+        file: packed.hash.to_hex().to_string(),
+        map: answers.map.is_some().then(|| table.map().to_string()),
+        mode: table.mode.name().to_owned(),
+    };
+    let has_both_modes = table.mode == TableMode::Products && table.allows(TableMode::Changes);
+    // Repeating an import changes nothing, whatever was sold since.
+    let is_repeated = earlier.iter().any(|table| table.file == stored.file && table.mode == stored.mode);
+    if answers.mode.is_none() && has_both_modes && !is_repeated && has_unused_values(&view, &file, update_prices)? {
+        file.ask_for_mode();
+    }
+    Ok((file, Some(stored)))
+}
+
+/// Returns the latest tables with a header, newest first.
+fn earlier(view: &ReadView, header: u128) -> ApiResult<Vec<ImportTable>> {
+    let mut tables = Vec::new();
+    for id in view.document_ids::<Import>(Import::with_header(header), None, true).take(EARLIER_MAX) {
+        let Some(document) = view.document(id?)? else { continue };
+        let import: Import = document.read()?;
+        tables.extend(import.table);
+    }
+    Ok(tables)
+}
+
+/// Returns whether the file has a new stock or price of an existing SKU that an import of products
+/// would not write.
+fn has_unused_values(view: &ReadView, file: &ReadFile, update_prices: bool) -> ApiResult<bool> {
+    for variant in file.catalogue.variants() {
+        let Some(sku) = view.sku_by_code(&variant.sku_code)? else { continue };
+        let has_price = !update_prices && variant.price.0 != sku.terms.price;
+        if has_price || variant.on_hand.is_some_and(|units| units != sku.on_hand_units) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
