@@ -14,6 +14,7 @@ const causes = () => ({
   AMOUNT_TOO_PRECISE: t('The price has more decimals than its currency.'),
   ANY_OPTION: t('Each value of an option needs its own SKU.'),
   BARCODE_DAMAGED: t('A spreadsheet has rounded the barcode. Save this column as text.'),
+  CELL_ERROR: t('The formula has no result. Correct it in a spreadsheet.'),
   CODE_CHANGED: t('The code is too long or has several lines.'),
   CODE_DAMAGED: t('A spreadsheet may have rounded this code.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
@@ -21,12 +22,15 @@ const causes = () => ({
   DUPLICATE_OPTIONS: t('Another variant has the same options.'),
   DUPLICATE_SKU: t('An earlier row has the same SKU.'),
   ENDED: t('The sale has ended already.'),
+  FILE_LEFT_OUT: t('Only the table in the archive is imported.'),
+  HIDDEN_CELLS: t('Hidden rows and columns are imported too.'),
   INVALID_AMOUNT: t('This is not a valid price.'),
   INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
   INVALID_NUMBER: t('This is not a valid quantity or weight.'),
   INVALID_PRODUCT: t('The shop cannot store this product.'),
   IN_USE: t('The SKU belongs to another product.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
+  MERGED_NUMBER: t('A number in merged cells counts in full for each of their rows.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
   MISSING_PRICE: t('The variant has no price.'),
   MISSING_SKU: t('The row has no SKU.'),
@@ -36,7 +40,10 @@ const causes = () => ({
   OPTIONS_DIFFER: t('The product exists with other options. Add its new variants on its page.'),
   ORPHAN_ROW: t('The row belongs to no product.'),
   PICTURE_MISSING: t('The picture could not be downloaded.'),
+  ROUNDED_BY_FORMAT: t('Numbers in this column are rounded as their cells show them.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
+  SHEET_JOINED: t('This sheet is imported too. Its rows are counted from this number.'),
+  SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),
   STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
   TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
   TEXT_TOO_LONG: t('The text is too long.'),
@@ -58,12 +65,18 @@ const effects = () => ({
   KEPT: t('The row is imported as it is.'),
 });
 
+/** These are about a file, a sheet or a column, so no effect on one row is named. */
+const OF_MANY_ROWS = ['FILE_LEFT_OUT', 'ROUNDED_BY_FORMAT', 'SHEET_JOINED', 'SHEET_LEFT_OUT'];
+
+/** @param {Issue} issue */
+const effect = issue => (OF_MANY_ROWS.includes(issue.code) ? '' : effects()[issue.effect]);
+
 /** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue }} props */
 const Words = ({ of }) => html`
   <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
     <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
     <span>
-      ${lang.value === 'en' ? of.message : (causes()[of.code] ?? t('The shop has rejected this row.')) + effects()[of.effect]}
+      ${lang.value === 'en' ? of.message : (causes()[of.code] ?? t('The shop has rejected this row.')) + effect(of)}
     </span>
   </span>
   ${lang.value !== 'en' && html`

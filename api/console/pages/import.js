@@ -279,7 +279,7 @@ const duration = ({ took_ms: ms }) =>
 function Pick({ busy, problem, onPick }) {
   return html`
     <${Card}>
-      <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.xml" hint=${t('CSV, Excel or XML. Nothing is saved yet.')} ...${{ busy, onPick }} />
+      <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.xml,.ndjson,.jsonl,.zip,.gz" hint=${t('CSV, Excel or XML. Nothing is saved yet.')} ...${{ busy, onPick }} />
       <${Reason} of=${problem && { words: problem.body?.detail ?? problem.words }} />
     <//>
   `;

@@ -11,8 +11,16 @@ use crate::error::FileError;
 /// Maximum size of one cell, in bytes. Without this limit, one missing quotation mark would put the
 /// rest of the file into memory as a single cell.
 pub const CELL_BYTES_MAX: usize = 1024 * 1024;
-/// Maximum number of cells of one record; further ones are dropped.
+/// Maximum number of cells of one record.
 pub const CELLS_MAX: usize = 4_096;
+/// Maximum size of the text in one row, in bytes. A spreadsheet's cell has at most 32,767 characters.
+pub const ROW_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Maximum number of rows of a file.
+pub const ROWS_MAX: u64 = 2_000_000;
+/// Maximum number of records of a text, including empty ones: some programs write one after each row.
+pub const LINES_MAX: u64 = 2 * ROWS_MAX;
+/// Maximum number of cells of a file, including empty ones.
+pub const FILE_CELLS_MAX: u64 = 50_000_000;
 
 /// One record of a table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,19 +53,21 @@ pub struct Delimited<R> {
     /// True after a carriage return, whose line feed belongs to the same line break.
     after_return: bool,
     cell: Vec<u8>,
+    /// Number of cells so far.
+    cells: u64,
 }
 
 impl<R: BufRead> Delimited<R> {
     pub fn new(input: R, delimiter: u8) -> Self {
-        Self { input, delimiter, row: 0, line: 1, opened: 1, after_return: false, cell: Vec::new() }
+        Self { input, delimiter, row: 0, line: 1, opened: 1, after_return: false, cell: Vec::new(), cells: 0 }
     }
 
     fn read(&mut self) -> Result<Option<Record>, FileError> {
         let mut record = Record { row: self.row + 1, line: self.line, cells: Vec::new() };
         let mut state = CellState::Start;
-        let mut is_empty = true;
+        let (mut is_empty, mut row_bytes) = (true, 0);
         loop {
-            let bytes = self.input.fill_buf().map_err(unwrap_error)?;
+            let bytes = self.input.fill_buf()?;
             if bytes.is_empty() {
                 if state == CellState::Quoted {
                     return Err(FileError::OpenQuote { line: self.opened });
@@ -65,9 +75,7 @@ impl<R: BufRead> Delimited<R> {
                 if is_empty {
                     return Ok(None);
                 }
-                finish_cell(&mut self.cell, &mut record);
-                self.row += 1;
-                return Ok(Some(record));
+                return self.finish(record);
             }
             let mut used = 0;
             let mut is_complete = false;
@@ -93,7 +101,7 @@ impl<R: BufRead> Delimited<R> {
                         CellState::Quoted
                     }
                     _ if byte == self.delimiter => {
-                        finish_cell(&mut self.cell, &mut record);
+                        finish_cell(&mut self.cell, &mut record)?;
                         CellState::Start
                     }
                     _ if is_break => {
@@ -128,12 +136,23 @@ impl<R: BufRead> Delimited<R> {
                 }
             }
             self.input.consume(used);
+            row_bytes += used;
+            if row_bytes > ROW_BYTES_MAX {
+                return Err(FileError::LongRow { row: record.row, max_mib: ROW_BYTES_MAX >> 20 });
+            }
             if is_complete {
-                finish_cell(&mut self.cell, &mut record);
-                self.row += 1;
-                return Ok(Some(record));
+                return self.finish(record);
             }
         }
+    }
+
+    fn finish(&mut self, mut record: Record) -> Result<Option<Record>, FileError> {
+        finish_cell(&mut self.cell, &mut record)?;
+        self.row += 1;
+        self.cells += record.cells.len() as u64;
+        FileError::check_count(self.row, LINES_MAX, "lines")?;
+        FileError::check_count(self.cells, FILE_CELLS_MAX, "cells")?;
+        Ok(Some(record))
     }
 }
 
@@ -145,20 +164,18 @@ impl<R: BufRead> Iterator for Delimited<R> {
     }
 }
 
-fn finish_cell(cell: &mut Vec<u8>, record: &mut Record) {
-    if record.cells.len() < CELLS_MAX {
-        // Only ASCII characters divide the text, so a cell is always valid UTF-8.
-        record.cells.push(String::from_utf8_lossy(cell).into_owned());
+fn finish_cell(cell: &mut Vec<u8>, record: &mut Record) -> Result<(), FileError> {
+    if cell.is_empty() {
+        // A spreadsheet writes thousands of empty cells if whole rows have a colour.
+        if record.cells.len() < CELLS_MAX {
+            record.cells.push(String::new());
+        }
+        return Ok(());
     }
+    // Only ASCII characters divide the text, so a cell is always valid UTF-8.
+    record.cells.push(String::from_utf8_lossy(cell).into_owned());
     cell.clear();
-}
-
-/// Returns the error of the file that a reader has put into an I/O error.
-pub fn unwrap_error(error: std::io::Error) -> FileError {
-    match error.downcast::<FileError>() {
-        Ok(error) => error,
-        Err(error) => FileError::Io(error),
-    }
+    FileError::check_count(record.cells.len() as u64, CELLS_MAX as u64, "columns")
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     #[error("cannot read the file: {0}")]
-    Io(#[from] io::Error),
+    Io(#[source] io::Error),
     #[error("the assignment does not fit the file: {0}")]
     BadAssignment(String),
     #[error("the file is empty")]
@@ -38,6 +38,27 @@ pub enum FileError {
     BadXml { line: u64, cause: String },
     #[error("the XLSX file is damaged: {0}")]
     BadWorkbook(&'static str),
-    #[error("the file contains more than {max} rows: divide it into several files, each with the header row")]
-    TooManyRows { max: u64 },
+    #[error("the XLSX file or archive is incomplete or damaged: save or download it again")]
+    BadArchive,
+    #[error("the file is a ZIP archive with several tables ({names}): unpack it and import each of them")]
+    SeveralTables { names: String },
+    #[error("the file is JSON: export the products as CSV or XLSX, or as NDJSON with one flat object on each line")]
+    Json,
+    #[error("line {line} is not one JSON object with only texts, numbers, true, false and null: correct or remove it")]
+    BadJsonLine { line: u64 },
+    #[error("the file contains more than {max} {what}: remove some, or divide it into several files")]
+    TooMany { max: u64, what: &'static str },
+}
+
+impl FileError {
+    pub(crate) fn check_count(count: u64, max: u64, what: &'static str) -> Result<(), Self> {
+        if count > max { Err(Self::TooMany { max, what }) } else { Ok(()) }
+    }
+}
+
+impl From<io::Error> for FileError {
+    /// Takes out the error of the file that a reader has put into an I/O error.
+    fn from(error: io::Error) -> Self {
+        error.downcast().unwrap_or_else(Self::Io)
+    }
 }

@@ -6,16 +6,18 @@
 //! [`read_statement`] reads the daily files of payment providers, by rules of its own.
 //! [`papers`] writes labels and packing slips.
 //!
-//! Reading order: [`source`] (bytes to rows, the format, what numbers mean), [`formats`] (one module
-//! for each format), [`shelf`] (cells to values). The page `README.md` lists formats and limits.
+//! Reading order: [`container`] (the type of a file), [`source`] (bytes to rows, the format, what numbers
+//! mean), [`formats`] (one module for each format), [`shelf`] (cells to values).
+//! The page `README.md` lists formats and limits.
 //!
-//! **Invariants.** A value is read exactly, or reported with its row and column: never rounded,
-//! guessed or moved by a factor. Other rows are read all the same. Texts are streamed, so memory
+//! **Invariants.** A value is read exactly, or reported with its row and column: never silently
+//! rounded, guessed or moved by a factor. Other rows are read all the same. Texts are streamed, so memory
 //! depends on the contents and not on the size of the file, and everything has a limit.
 
 mod amount;
 mod assignment;
 mod catalogue;
+mod container;
 mod dates;
 mod delimited;
 mod encoding;
@@ -25,6 +27,9 @@ pub mod export;
 mod fields;
 mod formats;
 mod html;
+mod joined_sheets;
+mod json_lines;
+mod number_format;
 pub mod papers;
 mod price_lists;
 mod problem;
@@ -32,6 +37,7 @@ mod question;
 mod redirects;
 mod report;
 mod request;
+mod sheet;
 mod shelf;
 mod source;
 mod statements;

@@ -7,7 +7,7 @@ use crate::table::CellPlace;
 /// Maximum number of problems that are kept; further ones are only counted.
 pub const PROBLEMS_MAX: usize = 1_000;
 /// Maximum number of characters that a problem repeats of a cell, and of the name of its column.
-const VALUE_CHARS_SHOWN: usize = 80;
+pub const VALUE_CHARS_SHOWN: usize = 80;
 
 /// The kinds of problems, for programs. They are never renamed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -16,15 +16,19 @@ pub enum ProblemCode {
     AmountTooPrecise,
     AnyOption,
     BarcodeDamaged,
+    CellError,
     CodeChanged,
     CodeDamaged,
     DuplicateHandle,
     DuplicateOptions,
     DuplicateSku,
+    FileLeftOut,
+    HiddenCells,
     InvalidAmount,
     InvalidDate,
     InvalidNumber,
     InvalidProduct,
+    MergedNumber,
     MissingCurrency,
     MissingPrice,
     MissingSku,
@@ -32,6 +36,9 @@ pub enum ProblemCode {
     NegativeStock,
     NotSupported,
     OrphanRow,
+    RoundedByFormat,
+    SheetJoined,
+    SheetLeftOut,
     TextDamaged,
     TextTooLong,
     TooManyCells,

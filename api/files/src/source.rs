@@ -14,26 +14,50 @@ use crate::{
     amount::Evidence,
     assignment::{PlainTable, assign, unknown_header},
     catalogue::Catalogue,
-    delimited::{Delimited, Record},
+    container::{Container, START_BYTES, refuse_other_texts},
+    delimited::{Delimited, ROWS_MAX, Record},
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
     formats::{self, ImportKind, RowReader},
+    joined_sheets::JoinedSheets,
+    json_lines::JsonLines,
     problem::{ProblemCode, Problems, shorten},
     question::{ImportAnswers, Question, about_encoding, about_numbers},
     shelf::{Shelf, Terms},
     table::{CellPlace, Cells, Columns},
-    workbook::Workbook,
+    workbook::NO_RESULT,
     xml::FeedEntries,
 };
 
 /// Maximum number of rows above the header.
 pub const HEADER_ROWS_MAX: usize = 50;
-/// Maximum number of rows of a file.
-const ROWS_MAX: u64 = 2_000_000;
 /// Characters that separate cells, in order of preference.
 pub const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// Maximum number of characters of the file that an error repeats.
 const START_CHARS_SHOWN: usize = 60;
+/// What spreadsheets show for a formula that failed: in English, then in German, French and Spanish.
+const CELL_ERRORS: [&str; 20] = [
+    "#N/A",
+    "#REF!",
+    "#VALUE!",
+    "#DIV/0!",
+    "#NAME?",
+    "#NUM!",
+    "#NULL!",
+    "#SPILL!",
+    "#CALC!",
+    "#ERROR!",
+    "#NV",
+    "#BEZUG!",
+    "#WERT!",
+    "#ZAHL!",
+    "#VALEUR!",
+    "#NOM?",
+    "#N/D",
+    "#¡REF!",
+    "#¡VALOR!",
+    NO_RESULT,
+];
 
 /// A file that was read completely.
 #[derive(Debug)]
@@ -44,9 +68,9 @@ pub struct ReadFile {
     /// Name of the format for people.
     pub format_title: &'static str,
     pub encoding: TextEncoding,
-    /// `None` for XML and workbooks.
+    /// `None` for XML, NDJSON and workbooks.
     pub delimiter: Option<char>,
-    /// Row with the names of the columns. `None` for XML.
+    /// Row with the names of the columns. `None` for XML and NDJSON.
     pub header_row: Option<u64>,
     /// Number of rows with contents below the header.
     pub rows: u64,
@@ -66,25 +90,36 @@ type Records<'a> = Box<dyn Iterator<Item = Result<Record, FileError>> + 'a>;
 enum Layout {
     Text { delimiter: u8 },
     Feed,
-    Sheet { number: usize },
+    JsonLines,
+    Sheets(JoinedSheets),
 }
 
 /// A file whose type and encoding are known.
 struct Input<'a> {
-    open: &'a OpenFile<'a>,
+    file: Container<'a>,
     encoding: TextEncoding,
-    workbook: Option<Workbook>,
 }
 
 impl Input<'_> {
-    fn records(&self, layout: &Layout) -> Result<Records<'_>, FileError> {
-        Ok(match (layout, &self.workbook) {
-            (Layout::Sheet { number }, Some(workbook)) => Box::new(workbook.rows(*number)),
-            (Layout::Text { delimiter }, _) => {
-                Box::new(Delimited::new(Decoded::new((self.open)()?, self.encoding), *delimiter))
-            }
-            (Layout::Feed | Layout::Sheet { .. }, _) => {
-                Box::new(FeedEntries::new(Decoded::new((self.open)()?, self.encoding)))
+    fn text(&self) -> io::Result<Decoded<'_>> {
+        Ok(Decoded::new(self.file.open()?, self.encoding))
+    }
+
+    /// Returns the layouts that can have a header row.
+    fn layouts(&self) -> Vec<Layout> {
+        match &self.file.workbook {
+            Some(workbook) => (0..workbook.sheets.len()).map(JoinedSheets::single).map(Layout::Sheets).collect(),
+            None => DELIMITERS.map(|delimiter| Layout::Text { delimiter }).into(),
+        }
+    }
+
+    fn records<'a>(&'a self, layout: &'a Layout) -> Result<Records<'a>, FileError> {
+        Ok(match layout {
+            Layout::Text { delimiter } => Box::new(Delimited::new(self.text()?, *delimiter)),
+            Layout::Feed => Box::new(FeedEntries::new(self.text()?)),
+            Layout::JsonLines => Box::new(JsonLines::new(self.text()?)),
+            Layout::Sheets(sheets) => {
+                Box::new(self.file.workbook.iter().flat_map(|workbook| sheets.records(workbook)).map(Ok))
             }
         })
     }
@@ -93,7 +128,9 @@ impl Input<'_> {
 /// A header row that belongs to a known format.
 struct Header {
     layout: Layout,
+    /// 0 if no row has the names.
     row: u64,
+    names: Vec<String>,
     columns: Columns,
     reader: Box<dyn RowReader>,
 }
@@ -104,24 +141,21 @@ struct Header {
 /// # Errors
 /// When the file as a whole cannot be imported.
 pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadFile, FileError> {
-    let mut start = Vec::new();
-    open()?.take(512).read_to_end(&mut start)?;
-    refuse_other_types(&start)?;
-    let workbook = if start.starts_with(b"PK\x03\x04") { Some(Workbook::open(open()?)?) } else { None };
-    let detected = match &workbook {
+    let file = Container::new(open)?;
+    let detected = match &file.workbook {
         Some(_) => detect(&|| Ok(Box::new(&b"-"[..])), None)?,
-        None => detect(open, answers.encoding)?,
+        None => detect(&|| file.open(), answers.encoding)?,
     };
     let mut questions: Vec<Question> = about_encoding(&detected).into_iter().collect();
-    let input = Input { open, encoding: detected.encoding, workbook };
-    let Header { layout, row: header_row, mut columns, mut reader } = any_header(&input)?;
+    let input = Input { file, encoding: detected.encoding };
+    let Header { layout, row: header_row, mut columns, mut reader, .. } = any_header(&input)?;
     let has_commas = matches!(layout, Layout::Text { delimiter: b',' });
     let table = assign((header_row, &mut columns, &mut reader), input.records(&layout)?, has_commas, answers)?;
     questions.extend(table.iter().flat_map(|table| table.questions(answers)));
     let hints = table.as_ref().map(|table| table.hints.clone()).unwrap_or_default();
     let mut properties = reader.properties();
-    // Numbers in a workbook are stored with a point, whatever it shows.
-    properties.has_points |= input.workbook.is_some();
+    // Numbers in a workbook and in JSON are stored with a point.
+    properties.has_points |= matches!(layout, Layout::Sheets(_) | Layout::JsonLines);
 
     let mut evidence = Evidence::default();
     let mut rows = 0;
@@ -131,9 +165,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
             continue;
         }
         rows += 1;
-        if rows > ROWS_MAX {
-            return Err(FileError::TooManyRows { max: ROWS_MAX });
-        }
+        FileError::check_count(rows, ROWS_MAX, "rows")?;
         let cells = Cells { columns: &columns, record: &record };
         properties.prices.iter().for_each(|column| evidence.add(cells.text(Some(*column))));
     }
@@ -141,11 +173,22 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     questions.extend(about_numbers);
 
     let mut shelf = Shelf::new(terms);
+    if let (Layout::Sheets(sheets), Some(workbook)) = (&layout, &input.file.workbook) {
+        sheets.report(workbook, &columns, &mut shelf.problems);
+    }
+    if let Some(value) = &input.file.other_files {
+        let message = format!("only the table in the archive is imported, not {value}");
+        shelf.problems.leave_out(&CellPlace { row: 1, line: 1, column: "", value }, ProblemCode::FileLeftOut, message);
+    }
+    let unused: BTreeSet<String> = columns.unused().into_iter().collect();
     for record in input.records(&layout)? {
         let record = record?;
         if record.row > header_row && !record.is_blank() && !columns.is_header(&record) {
             let cells = Cells { columns: &columns, record: &record };
-            if has_room(&cells, &mut shelf.problems) && !columns.has_only_unused(&record) {
+            if has_room(&cells, &mut shelf.problems)
+                && !columns.has_only_unused(&record)
+                && is_calculated(&cells, &unused, &mut shelf.problems)
+            {
                 reader.read(&cells, &mut shelf);
             }
         }
@@ -188,18 +231,12 @@ pub fn pick_rows<'a>(
     encoding: TextEncoding,
     wanted: &BTreeSet<u64>,
 ) -> Result<PickedRows, FileError> {
-    let mut start = Vec::new();
-    open()?.take(512).read_to_end(&mut start)?;
-    let workbook = if start.starts_with(b"PK\x03\x04") { Some(Workbook::open(open()?)?) } else { None };
-    let input = Input { open, encoding, workbook };
-    let Header { layout, row: header_row, .. } = any_header(&input)?;
-    let header = if header_row == 0 { FeedEntries::<io::Empty>::header() } else { Vec::new() };
-    let mut picked = PickedRows { header, rows: BTreeMap::new() };
+    let input = Input { file: Container::new(open)?, encoding };
+    let Header { layout, names, .. } = any_header(&input)?;
+    let mut picked = PickedRows { header: names, rows: BTreeMap::new() };
     for record in input.records(&layout)? {
         let record = record?;
-        if header_row > 0 && record.row == header_row {
-            picked.header = record.cells;
-        } else if wanted.contains(&record.row) {
+        if wanted.contains(&record.row) {
             picked.rows.insert(record.row, record.cells);
         }
     }
@@ -234,20 +271,31 @@ fn has_room(cells: &Cells<'_>, problems: &mut Problems) -> bool {
     false
 }
 
-/// Recognises files that are no tables.
-fn refuse_other_types(start: &[u8]) -> Result<(), FileError> {
-    let text = String::from_utf8_lossy(start).trim_start_matches('\u{feff}').trim_start().to_lowercase();
-    let (found, hint) = match start {
-        [0xd0, 0xcf, 0x11, 0xe0, ..] => ("an old Excel file", "open it and save it as XLSX or CSV"),
-        [b'%', b'P', b'D', b'F', ..] => ("a PDF", "export the products as CSV or XLSX"),
-        [0x1f, 0x8b, ..] => ("compressed with gzip", "unpack it first"),
-        _ if text.starts_with("<!doctype html") || text.starts_with("<html") || text.starts_with("<table") => {
-            ("a web page", "open it in a spreadsheet and save it as XLSX or CSV")
+/// Reports a row in which an imported column has the error of a formula instead of a value.
+fn is_calculated(cells: &Cells<'_>, unused: &BTreeSet<String>, problems: &mut Problems) -> bool {
+    let errors = (0..cells.record.cells.len()).filter(|at| CELL_ERRORS.contains(&cells.text(Some(*at))));
+    let mut places = errors.map(|at| cells.place(Some(at)));
+    let is_imported = |place: &CellPlace<'_>| !place.column.is_empty() && !unused.contains(place.column);
+    let Some(place) = places.find(is_imported) else { return true };
+    let message = "the formula has no result: correct it in a spreadsheet, and save the file there";
+    problems.skip(&place, ProblemCode::CellError, message);
+    false
+}
+
+/// Returns the layout and the columns of a text that has no header row: XML or NDJSON.
+fn without_header(input: &Input<'_>, start: &str) -> Result<Option<(Layout, Vec<String>)>, FileError> {
+    Ok(match start.trim_start().chars().next() {
+        Some('<') => {
+            let is_feed = start.contains("<rss") || start.contains("<feed");
+            if !is_feed && FeedEntries::new(input.text()?).next().transpose()?.is_none() {
+                let hint = "export the products as CSV, XLSX or a Google Merchant feed";
+                return Err(FileError::OtherType { found: "XML, but no product feed", hint });
+            }
+            Some((Layout::Feed, FeedEntries::<io::Empty>::header()))
         }
-        _ if text.starts_with('{') || text.starts_with('[') => ("JSON", "export the products as CSV or XLSX"),
-        _ => return Ok(()),
-    };
-    Err(FileError::OtherType { found, hint })
+        Some('{') => Some((Layout::JsonLines, JsonLines::new(input.text()?).header()?)),
+        _ => None,
+    })
 }
 
 /// Returns the header of a known format, or else that of the widest table, whose columns the user
@@ -258,71 +306,78 @@ fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
         Err(error @ (FileError::NoHeader { .. } | FileError::OpenQuote { .. } | FileError::LongCell { .. })) => error,
         known => return known,
     };
-    let layouts: Vec<Layout> = match &input.workbook {
-        Some(workbook) => (0..workbook.sheet_count()).map(|number| Layout::Sheet { number }).collect(),
-        None => DELIMITERS.map(|delimiter| Layout::Text { delimiter }).into(),
-    };
-    let headers = layouts.into_iter().rev().filter_map(|layout| {
+    let headers = input.layouts().into_iter().rev().filter_map(|layout| {
         let records: Vec<Record> = input.records(&layout).ok()?.take(HEADER_ROWS_MAX).map_while(Result::ok).collect();
         let header = unknown_header(&records)?;
         let columns = Columns::new(&header.cells);
-        Some(Header { layout, row: header.row, reader: formats::spreadsheet::unassigned(&columns), columns })
+        let (names, reader) = (header.cells.clone(), formats::spreadsheet::unassigned(&columns));
+        Some(Header { layout, row: header.row, names, columns, reader })
     });
-    headers.max_by_key(|header| header.columns.len()).ok_or(error)
+    let mut header = headers.max_by_key(|header| header.columns.len()).ok_or(error)?;
+    if let (Layout::Sheets(sheets), Some(workbook)) = (&mut header.layout, &input.file.workbook) {
+        sheets.join(workbook, &header.names, HEADER_ROWS_MAX);
+    }
+    Ok(header)
 }
 
 /// Searches for the header row with each delimiter, or in each sheet.
 fn find_header(input: &Input<'_>) -> Result<Header, FileError> {
-    let mut layouts: Vec<Layout> = match &input.workbook {
-        Some(workbook) => (0..workbook.sheet_count()).map(|number| Layout::Sheet { number }).collect(),
-        None => DELIMITERS.map(|delimiter| Layout::Text { delimiter }).into(),
+    let workbook = input.file.workbook.as_ref();
+    let no_header = |start: &str| {
+        let start = shorten(start.trim(), START_CHARS_SHOWN).replace(['\r', '\n'], " ");
+        FileError::NoHeader { rows: HEADER_ROWS_MAX, start }
     };
-    let mut start = String::new();
-    if input.workbook.is_none() {
+    let start = if let Some(workbook) = workbook {
+        workbook.rows(0).next().unwrap_or_default().cells.join(", ")
+    } else {
         let mut bytes = Vec::new();
-        Decoded::new((input.open)()?, input.encoding).take(300).read_to_end(&mut bytes)?;
-        start = String::from_utf8_lossy(&bytes).into_owned();
-        if start.trim_start().starts_with('<') {
-            let mut columns = Columns::new(&FeedEntries::<io::Empty>::header());
-            if let Some(reader) = formats::recognise(&mut columns) {
-                return Ok(Header { layout: Layout::Feed, row: 0, columns, reader });
-            }
+        input.text()?.take(START_BYTES).read_to_end(&mut bytes)?;
+        let start = String::from_utf8_lossy(&bytes).into_owned();
+        refuse_other_texts(&start)?;
+        if let Some((layout, names)) = without_header(input, &start)? {
+            let mut columns = Columns::new(&names);
+            let reader = formats::recognise(&mut columns).unwrap_or_else(|| formats::spreadsheet::unassigned(&columns));
+            return Ok(Header { layout, row: 0, names, columns, reader });
         }
-    }
+        start
+    };
     let mut best: Option<Header> = None;
-    let mut first_error = None;
-    for layout in layouts.drain(..) {
-        let mut found = None;
+    // With a wrong delimiter, quotation marks seem to stay open. Only the error of the widest table counts.
+    let (mut widest, mut widest_error) = (0, None);
+    for layout in input.layouts() {
+        let (mut found, mut width, mut error) = (None, 1, None);
         for record in input.records(&layout)?.take(HEADER_ROWS_MAX) {
             let record = match record {
                 Ok(record) => record,
-                Err(error) => {
-                    first_error.get_or_insert(error);
+                Err(cause) => {
+                    error = Some(cause);
                     break;
                 }
             };
+            width = width.max(record.cells.len());
             let mut columns = Columns::new(&record.cells);
             if let Some((found, hint)) = formats::other_content(&columns) {
                 return Err(FileError::OtherContent { found, hint });
             }
             if let Some(reader) = formats::recognise(&mut columns) {
-                found = Some((record.row, columns, reader));
+                found = Some((record, columns, reader));
                 break;
             }
         }
-        if let Some((row, columns, reader)) = found {
-            if best.as_ref().is_none_or(|best| columns.len() > best.columns.len()) {
-                best = Some(Header { layout, row, columns, reader });
+        if width > widest {
+            (widest, widest_error) = (width, error);
+        }
+        if let Some((Record { row, cells: names, .. }, columns, reader)) = found {
+            let mut header = Header { layout, row, names, columns, reader };
+            // The first sheet with a known table decides the columns.
+            if let (Layout::Sheets(sheets), Some(workbook)) = (&mut header.layout, workbook) {
+                sheets.join(workbook, &header.names, HEADER_ROWS_MAX);
+                return Ok(header);
             }
-            // The first sheet with a known table is read, whatever the others contain.
-            if input.workbook.is_some() {
-                break;
+            if best.as_ref().is_none_or(|best| header.columns.len() > best.columns.len()) {
+                best = Some(header);
             }
         }
     }
-    let no_header = || {
-        let start = shorten(start.trim(), START_CHARS_SHOWN).replace(['\r', '\n'], " ");
-        FileError::NoHeader { rows: HEADER_ROWS_MAX, start }
-    };
-    best.ok_or_else(|| first_error.unwrap_or_else(no_header))
+    best.ok_or_else(|| widest_error.unwrap_or_else(|| no_header(&start)))
 }

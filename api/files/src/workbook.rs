@@ -1,133 +1,96 @@
-//! Tables of an XLSX workbook: a ZIP archive with XML files.
+//! Reads an XLSX workbook, a ZIP archive with XML files, as its cells show.
 //!
-//! Only what an import needs is read: the values of cells, as text. Sheets are decompressed while
-//! they are read, so only the archive and the list of shared texts are in memory.
+//! The sheets are kept in memory, because a sheet lists its merged cells after its last row.
 
-use std::io::Read;
+use std::collections::BTreeMap;
 
 use crate::{
-    delimited::Record,
+    delimited::{CELLS_MAX, FILE_CELLS_MAX, ROW_BYTES_MAX, ROWS_MAX, Record},
     error::FileError,
     escape::decode_characters,
+    number_format::NumberFormat,
+    problem::{ProblemCode, VALUE_CHARS_SHOWN, shorten},
+    sheet::{CellValue, Sheet},
     xml::{XmlPart, XmlReader},
-    zip::{ArchivePart, PartContent, damaged, parts},
+    zip::{Archive, Unpacked},
 };
 
-/// Maximum size of a workbook, in bytes.
-pub const WORKBOOK_BYTES_MAX: u64 = 64 * 1024 * 1024;
-/// Maximum size of all shared texts, and of the text in the cells of a sheet, in bytes. A shared text
-/// counts for each cell that shows it.
+/// Stands for a formula that a program wrote without its result.
+pub const NO_RESULT: &str = "#NOT_CALCULATED!";
+/// Maximum size of all XML that is read, in bytes.
+const XML_BYTES_MAX: u64 = 512 * 1024 * 1024;
+/// Maximum size of what is kept of a workbook, and of the text that its cells show, in bytes. A shared
+/// or merged text is kept once, and shown by each of its cells.
 const TEXTS_BYTES_MAX: usize = 128 * 1024 * 1024;
-/// Maximum size of the text in one row, in bytes. A spreadsheet's cell has at most 32,767 characters.
-const ROW_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Memory that is counted for an entry of a list, besides its text, and for a number format.
+const ENTRY_BYTES: usize = 48;
+const FORMAT_BYTES: usize = 8 * 1024;
 /// Maximum number of sheets and other parts that a workbook may list.
 const LISTED_MAX: usize = 1_024;
-/// Maximum number of cells in a row.
-const CELLS_MAX: usize = 4_096;
 
 /// A workbook in memory.
+#[derive(Default)]
 pub struct Workbook {
-    bytes: Vec<u8>,
-    parts: Vec<ArchivePart>,
-    texts: Vec<String>,
-    /// Names of the files with the visible sheets, in their order.
-    sheets: Vec<String>,
+    texts: Vec<Box<str>>,
+    /// The visible sheets, in their order.
+    pub sheets: Vec<Sheet>,
+    /// Names of the other sheets.
+    pub hidden_sheets: Vec<String>,
 }
 
 impl Workbook {
-    /// Reads the list of sheets and the shared texts.
-    ///
     /// # Errors
-    /// When the file is no workbook, or is too large.
-    pub fn open(source: Box<dyn Read + '_>) -> Result<Self, FileError> {
-        let mut bytes = Vec::new();
-        source.take(WORKBOOK_BYTES_MAX + 1).read_to_end(&mut bytes)?;
-        if bytes.len() as u64 > WORKBOOK_BYTES_MAX {
-            return Err(FileError::TooLarge { max_mib: WORKBOOK_BYTES_MAX >> 20 });
+    /// When the archive is no workbook, or is too large.
+    pub fn read(archive: &Archive) -> Result<Self, FileError> {
+        let mut parts = WorkbookParts {
+            archive,
+            xml_bytes: 0,
+            kept_bytes: 0,
+            is_1904: false,
+            formats: BTreeMap::new(),
+            styles: Vec::new(),
+        };
+        let mut workbook = Self::default();
+        let listed = parts.list(&mut workbook.hidden_sheets)?;
+        parts.read_styles()?;
+        workbook.texts = parts.shared_texts()?;
+        for (name, path) in listed {
+            workbook.sheets.push(parts.sheet(name, &path, &workbook.texts)?);
         }
-        let parts = parts(&bytes)?;
-        let mut workbook = Self { bytes, parts, texts: Vec::new(), sheets: Vec::new() };
-        workbook.sheets = workbook.visible_sheets()?;
         if workbook.sheets.is_empty() {
-            return Err(FileError::BadWorkbook("it contains no sheet: save it as XLSX or CSV"));
+            return Err(FileError::BadWorkbook("it contains no visible sheet: save it as XLSX or CSV"));
         }
-        workbook.texts = workbook.shared_texts()?;
+        workbook.check_shown()?;
         Ok(workbook)
     }
 
-    pub fn sheet_count(&self) -> usize {
-        self.sheets.len()
-    }
-
-    fn part(&self, name: &str) -> Option<XmlReader<PartContent<'_>>> {
-        let part = self.parts.iter().find(|part| part.name.eq_ignore_ascii_case(name))?;
-        Some(XmlReader::new(part.content(&self.bytes)))
-    }
-
-    fn visible_sheets(&self) -> Result<Vec<String>, FileError> {
-        let (mut targets, mut listed_bytes) = (Vec::new(), 0);
-        if let Some(mut reader) = self.part("xl/_rels/workbook.xml.rels") {
-            while let Some(part) = reader.next_part()? {
-                if let XmlPart::Start(name, attributes) = part
-                    && name == "Relationship"
-                {
-                    targets.push((attribute(&attributes, "Id"), attribute(&attributes, "Target")));
-                    listed_bytes += attributes.iter().map(|(_, value)| value.len()).sum::<usize>();
-                    if targets.len() > LISTED_MAX || listed_bytes > ROW_BYTES_MAX {
-                        return Err(FileError::BadWorkbook("it has too many sheets: copy the table into a new file"));
-                    }
-                }
+    /// Checks the size of the cells before any text is copied, and notes numbers that several rows share.
+    fn check_shown(&mut self) -> Result<(), FileError> {
+        let (mut bytes, mut count) = (0, 0);
+        for sheet in &mut self.sheets {
+            let mut numbers = Vec::new();
+            for (row, cells) in sheet.rows(&self.texts) {
+                let row_bytes = cells.iter().map(|cell| cell.len()).sum();
+                check_row(row, row_bytes)?;
+                (bytes, count) = (bytes + row_bytes, count + cells.len() as u64);
+                check_text(bytes)?;
+                FileError::check_count(count, FILE_CELLS_MAX, "cells")?;
+                let merged = sheet.merged.range((row, 0)..(row + 1, 0));
+                let values =
+                    merged.filter_map(|((_, column), _)| Some((row, *column, cells.get(*column)?.parse().ok()?)));
+                numbers.extend(values);
+            }
+            for (row, column, number) in numbers {
+                sheet.remark(ProblemCode::MergedNumber, Some(column), row, &u32::to_string(&number));
             }
         }
-        let mut sheets = Vec::new();
-        let mut reader = self.part("xl/workbook.xml").ok_or_else(damaged)?;
-        while let Some(part) = reader.next_part()? {
-            let XmlPart::Start(name, attributes) = part else { continue };
-            if name != "sheet" || attribute(&attributes, "state").to_lowercase().contains("hidden") {
-                continue;
-            }
-            let id = attribute(&attributes, "r:id");
-            // Each part is read once, however many sheets name it.
-            if let Some((_, target)) = targets.iter().position(|(key, _)| *key == id).map(|at| targets.swap_remove(at))
-            {
-                let is_absolute = target.starts_with('/');
-                let path = target.trim_start_matches('/');
-                sheets.push(if is_absolute { path.to_owned() } else { format!("xl/{path}") });
-            }
-        }
-        Ok(sheets)
-    }
-
-    fn shared_texts(&self) -> Result<Vec<String>, FileError> {
-        let mut texts = Vec::new();
-        let Some(mut reader) = self.part("xl/sharedStrings.xml") else { return Ok(texts) };
-        let (mut text, mut is_text, mut is_phonetic, mut bytes) = (String::new(), false, false, 0);
-        while let Some(part) = reader.next_part()? {
-            match part {
-                XmlPart::Start(name, _) => {
-                    is_text = name == "t";
-                    is_phonetic |= name == "rPh";
-                }
-                XmlPart::Text(more) if is_text && !is_phonetic => text.push_str(&more),
-                XmlPart::Text(_) => {}
-                XmlPart::End(name) => {
-                    is_text = false;
-                    is_phonetic &= name != "rPh";
-                    if name == "si" {
-                        bytes += text.len() + size_of::<String>();
-                        texts.push(decode_characters(std::mem::take(&mut text)));
-                    }
-                }
-            }
-            check_text(bytes + text.len())?;
-        }
-        Ok(texts)
+        Ok(())
     }
 
     /// Returns the rows of a sheet. Rows without cells are left out, but counted.
-    pub fn rows(&self, sheet: usize) -> SheetRows<'_> {
-        let reader = self.sheets.get(sheet).and_then(|name| self.part(name));
-        SheetRows { texts: &self.texts, reader, row: 0, text_bytes: 0 }
+    pub fn rows(&self, sheet: usize) -> impl Iterator<Item = Record> {
+        let rows = self.sheets[sheet].rows(&self.texts);
+        rows.map(|(row, cells)| Record { row, line: row, cells: cells.into_iter().map(str::to_owned).collect() })
     }
 }
 
@@ -135,84 +98,235 @@ fn check_text(bytes: usize) -> Result<(), FileError> {
     if bytes > TEXTS_BYTES_MAX { Err(FileError::TooMuchText { max_mib: TEXTS_BYTES_MAX >> 20 }) } else { Ok(()) }
 }
 
-fn attribute(attributes: &[(String, String)], name: &str) -> String {
-    attributes.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone()).unwrap_or_default()
+fn check_row(row: u64, bytes: usize) -> Result<(), FileError> {
+    if bytes > ROW_BYTES_MAX { Err(FileError::LongRow { row, max_mib: ROW_BYTES_MAX >> 20 }) } else { Ok(()) }
 }
 
-/// Reads the rows of a sheet one after the other.
-pub struct SheetRows<'a> {
-    texts: &'a [String],
-    reader: Option<XmlReader<PartContent<'a>>>,
-    row: u64,
-    /// Size of the rows so far as CSV would have it: their text, and one byte for each cell.
-    text_bytes: usize,
+/// Returns the value of an attribute with any prefix.
+fn attribute<'a>(attributes: &'a [(String, String)], name: &str) -> &'a str {
+    attributes.iter().find(|(key, _)| key.rsplit(':').next() == Some(name)).map_or("", |(_, value)| value)
 }
 
-impl SheetRows<'_> {
-    fn read(&mut self) -> Result<Option<Record>, FileError> {
-        let Some(reader) = &mut self.reader else { return Ok(None) };
-        let (mut record, mut row_bytes) = (Record::default(), 0);
-        let (mut column, mut kind, mut value, mut is_value) = (0, String::new(), String::new(), false);
+fn is_set(attributes: &[(String, String)], name: &str) -> bool {
+    matches!(attribute(attributes, name), "1" | "true")
+}
+
+/// Collects the text of a cell or of a shared text, without the pronunciation of Japanese words.
+#[derive(Default)]
+struct CellText {
+    text: String,
+    is_inside: bool,
+    is_phonetic: bool,
+}
+
+impl CellText {
+    fn add(&mut self, part: &XmlPart) {
+        match part {
+            XmlPart::Start(name, _) => {
+                self.is_inside = name == "t" || name == "v";
+                self.is_phonetic |= name == "rPh";
+            }
+            XmlPart::Text(more) if self.is_inside && !self.is_phonetic => self.text.push_str(more),
+            XmlPart::Text(_) => {}
+            XmlPart::End(name) => {
+                self.is_inside = false;
+                self.is_phonetic &= name != "rPh";
+            }
+        }
+    }
+}
+
+/// The start tag of a cell, and whether it has a formula.
+#[derive(Default)]
+struct OpenCell {
+    column: usize,
+    attributes: Vec<(String, String)>,
+    has_formula: bool,
+}
+
+/// The files of a workbook, and what they have used of the limits.
+struct WorkbookParts<'a> {
+    archive: &'a Archive,
+    xml_bytes: u64,
+    kept_bytes: usize,
+    is_1904: bool,
+    formats: BTreeMap<u32, NumberFormat>,
+    /// The number format of each style of cells.
+    styles: Vec<u32>,
+}
+
+impl<'a> WorkbookParts<'a> {
+    fn open(&mut self, name: &str) -> Result<Option<XmlReader<Unpacked<'a>>>, FileError> {
+        let Some(part) = self.archive.find(name) else { return Ok(None) };
+        self.xml_bytes = self.xml_bytes.saturating_add(part.size);
+        if self.xml_bytes > XML_BYTES_MAX {
+            return Err(FileError::TooLarge { max_mib: XML_BYTES_MAX >> 20 });
+        }
+        Ok(Some(XmlReader::new(part.content(&self.archive.bytes))))
+    }
+
+    fn keep(&mut self, bytes: usize) -> Result<(), FileError> {
+        self.kept_bytes += bytes;
+        check_text(self.kept_bytes)
+    }
+
+    /// Returns the names and files of the visible sheets.
+    fn list(&mut self, hidden: &mut Vec<String>) -> Result<Vec<(String, String)>, FileError> {
+        let (mut targets, mut sheets) = (BTreeMap::new(), Vec::new());
+        for file in ["xl/_rels/workbook.xml.rels", "xl/workbook.xml"] {
+            let mut reader = self.open(file)?.ok_or(FileError::BadArchive)?;
+            while let Some(part) = reader.next_part()? {
+                let XmlPart::Start(tag, attributes) = part else { continue };
+                let value = |name| attribute(&attributes, name);
+                match tag.as_str() {
+                    "Relationship" => {
+                        let target = value("Target");
+                        self.keep(value("Id").len() + target.len())?;
+                        let path = target.strip_prefix('/').map_or_else(|| format!("xl/{target}"), str::to_owned);
+                        targets.insert(value("Id").to_owned(), path);
+                    }
+                    "workbookPr" => self.is_1904 |= is_set(&attributes, "date1904"),
+                    "sheet" => {
+                        let name = shorten(value("name"), VALUE_CHARS_SHOWN);
+                        // A module of macros has no file.
+                        match targets.remove(value("id")) {
+                            Some(_) if value("state").to_lowercase().contains("hidden") => hidden.push(name),
+                            Some(path) => sheets.push((name, path)),
+                            None => {}
+                        }
+                    }
+                    _ => {}
+                }
+                let count = targets.len() + sheets.len() + hidden.len();
+                FileError::check_count(count as u64, LISTED_MAX as u64, "sheets")?;
+            }
+        }
+        Ok(sheets)
+    }
+
+    fn read_styles(&mut self) -> Result<(), FileError> {
+        let Some(mut reader) = self.open("xl/styles.xml")? else { return Ok(()) };
+        let mut is_of_cells = false;
         while let Some(part) = reader.next_part()? {
             match part {
-                XmlPart::Start(name, attributes) => match name.as_str() {
+                XmlPart::Start(tag, attributes) => {
+                    let id = attribute(&attributes, "numFmtId").parse().unwrap_or(0);
+                    is_of_cells |= tag == "cellXfs";
+                    if tag == "numFmt" {
+                        self.keep(FORMAT_BYTES)?;
+                        self.formats.insert(id, NumberFormat::parse(attribute(&attributes, "formatCode")));
+                    } else if tag == "xf" && is_of_cells {
+                        self.keep(FORMAT_BYTES / 16)?;
+                        self.formats.entry(id).or_insert_with(|| NumberFormat::built_in(id));
+                        self.styles.push(id);
+                    }
+                }
+                // The formats that follow are conditional.
+                XmlPart::End(tag) if tag == "cellXfs" => break,
+                XmlPart::End(_) | XmlPart::Text(_) => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn shared_texts(&mut self) -> Result<Vec<Box<str>>, FileError> {
+        let (mut texts, mut cell) = (Vec::new(), CellText::default());
+        let Some(mut reader) = self.open("xl/sharedStrings.xml")? else { return Ok(texts) };
+        while let Some(part) = reader.next_part()? {
+            cell.add(&part);
+            if cell.text.len() > ROW_BYTES_MAX {
+                return Err(FileError::TooMany { max: ROW_BYTES_MAX as u64, what: "bytes in one cell" });
+            }
+            if matches!(&part, XmlPart::End(tag) if tag == "si") {
+                self.keep(cell.text.len() + ENTRY_BYTES)?;
+                texts.push(decode_characters(std::mem::take(&mut cell.text)).into());
+            }
+        }
+        Ok(texts)
+    }
+
+    fn sheet(&mut self, name: String, path: &str, texts: &[Box<str>]) -> Result<Sheet, FileError> {
+        let mut reader = self.open(path)?.ok_or(FileError::BadArchive)?;
+        let mut sheet = Sheet::new(name);
+        let (mut row, mut row_bytes, mut is_hidden, mut next_column) = (0, 0, false, 0);
+        let (mut cells, mut cell, mut text) = (BTreeMap::new(), OpenCell::default(), CellText::default());
+        let mut hidden_columns = vec![false; CELLS_MAX];
+        while let Some(part) = reader.next_part()? {
+            text.add(&part);
+            check_row(row, row_bytes + text.text.len())?;
+            match part {
+                XmlPart::Start(tag, attributes) => match tag.as_str() {
                     "row" => {
-                        self.row = attribute(&attributes, "r").parse().unwrap_or(self.row + 1);
-                        record = Record { row: self.row, line: self.row, cells: Vec::new() };
+                        row = attribute(&attributes, "r").parse::<u32>().map_or(0, u64::from).max(row + 1);
+                        FileError::check_count(row, ROWS_MAX, "rows")?;
+                        (is_hidden, next_column) = (is_set(&attributes, "hidden"), 0);
                     }
                     "c" => {
-                        column = column_of(&attribute(&attributes, "r")).unwrap_or(record.cells.len());
-                        kind = attribute(&attributes, "t");
-                        value.clear();
+                        let column = column_of(attribute(&attributes, "r")).unwrap_or(next_column);
+                        (cell, next_column) = (OpenCell { column, attributes, has_formula: false }, column + 1);
+                        text.text.clear();
                     }
-                    "v" | "t" => is_value = true,
-                    _ => {}
-                },
-                XmlPart::Text(text) if is_value => value.push_str(&text),
-                XmlPart::Text(_) => {}
-                XmlPart::End(name) => match name.as_str() {
-                    "v" | "t" => is_value = false,
-                    "c" if column < CELLS_MAX => {
-                        record.cells.resize(record.cells.len().max(column + 1), String::new());
-                        record.cells[column] = shown(self.texts, &kind, &std::mem::take(&mut value));
-                        row_bytes += record.cells[column].len();
+                    "f" => cell.has_formula = true,
+                    "col" if is_set(&attributes, "hidden") => {
+                        let [first, last] =
+                            ["min", "max"].map(|name| attribute(&attributes, name).parse().unwrap_or(0));
+                        let columns = usize::saturating_sub(first, 1)..last.min(CELLS_MAX);
+                        hidden_columns.get_mut(columns).unwrap_or_default().fill(true);
                     }
-                    "row" => {
-                        self.text_bytes += row_bytes + record.cells.len();
-                        return check_text(self.text_bytes).map(|()| Some(record));
+                    "mergeCell" => {
+                        self.keep(2 * ENTRY_BYTES)?;
+                        sheet.merged.extend(merged_rows(attribute(&attributes, "ref")));
                     }
                     _ => {}
                 },
-            }
-            if row_bytes + value.len() > ROW_BYTES_MAX {
-                return Err(FileError::LongRow { row: self.row, max_mib: ROW_BYTES_MAX >> 20 });
+                XmlPart::End(tag) if tag == "c" => {
+                    let stored = std::mem::take(&mut text.text);
+                    let Some((value, is_rounded)) = self.value(&cell, &stored, texts)? else { continue };
+                    FileError::check_count(cell.column as u64 + 1, CELLS_MAX as u64, "columns")?;
+                    let remarks = sheet.remarks.len();
+                    if is_rounded {
+                        sheet.remark(ProblemCode::RoundedByFormat, Some(cell.column), row, &stored);
+                    }
+                    if hidden_columns[cell.column] {
+                        sheet.remark(ProblemCode::HiddenCells, Some(cell.column), row, "");
+                    }
+                    self.keep((sheet.remarks.len() - remarks) * 8 * ENTRY_BYTES)?;
+                    row_bytes += stored.len();
+                    cells.insert(cell.column, value);
+                }
+                XmlPart::End(tag) if tag == "row" && !cells.is_empty() => {
+                    self.keep(sheet.push(row, &std::mem::take(&mut cells)) + ENTRY_BYTES)?;
+                    row_bytes = 0;
+                    if is_hidden {
+                        sheet.remark(ProblemCode::HiddenCells, None, row, "");
+                    }
+                }
+                XmlPart::End(_) | XmlPart::Text(_) => {}
             }
         }
-        Ok(None)
+        Ok(sheet)
     }
-}
 
-/// Returns the text that a cell shows.
-fn shown(texts: &[String], kind: &str, value: &str) -> String {
-    match kind {
-        "s" => value.parse().ok().and_then(|at: usize| texts.get(at)).cloned().unwrap_or_default(),
-        "" | "n" => shown_number(value),
-        "b" => if value == "1" { "TRUE" } else { "FALSE" }.to_owned(),
-        // The result of a formula that failed.
-        "e" => String::new(),
-        _ => decode_characters(value.to_owned()),
-    }
-}
-
-impl Iterator for SheetRows<'_> {
-    type Item = Result<Record, FileError>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        let row = self.read().transpose();
-        if !matches!(row, Some(Ok(_))) {
-            self.reader = None;
-        }
-        row
+    /// Returns what a cell shows, and whether that is rounded. `None` for an empty cell.
+    fn value(&self, cell: &OpenCell, stored: &str, texts: &[Box<str>]) -> Result<Option<(CellValue, bool)>, FileError> {
+        let text = match attribute(&cell.attributes, "t") {
+            kind if stored.is_empty() && (kind == "str" || !cell.has_formula) => return Ok(None),
+            _ if stored.is_empty() => NO_RESULT.to_owned(),
+            "s" => {
+                let at = stored.trim().parse().ok().filter(|at: &usize| *at < texts.len());
+                let at = at.ok_or(FileError::BadWorkbook("the text of a cell is missing: save it again"))?;
+                return Ok((!texts[at].is_empty()).then_some((CellValue::Shared(at), false)));
+            }
+            "" | "n" => {
+                let style = self.styles.get(attribute(&cell.attributes, "s").parse().unwrap_or(0));
+                let format = style.and_then(|id| self.formats.get(id)).unwrap_or(&NumberFormat::General);
+                let shown = format.show(stored, self.is_1904);
+                return Ok(Some((CellValue::Text(shown.text), shown.is_rounded)));
+            }
+            "b" => if matches!(stored, "1" | "true") { "TRUE" } else { "FALSE" }.to_owned(),
+            _ => decode_characters(stored.to_owned()),
+        };
+        Ok(Some((CellValue::Text(text), false)))
     }
 }
 
@@ -224,14 +338,13 @@ fn column_of(cell: &str) -> Option<usize> {
     })
 }
 
-/// Formats a number as a spreadsheet does, with at most 15 digits: `19.989999999999998` is 19.99.
-fn shown_number(value: &str) -> String {
-    match value.parse::<f64>() {
-        Ok(number) if number.is_finite() && number.abs() < 1e15 => {
-            format!("{number:.14e}").parse::<f64>().map_or_else(|_| value.to_owned(), |number| number.to_string())
-        }
-        _ => value.to_owned(),
-    }
+/// Returns the first row, the first column and the last row of a range such as `A2:B4`, if it has
+/// several rows.
+fn merged_rows(range: &str) -> Option<((u64, usize), u64)> {
+    let row_of = |cell: &str| cell.trim_start_matches(char::is_alphabetic).parse::<u64>().ok();
+    let (first, last) = range.split_once(':')?;
+    let (first_row, last_row) = (row_of(first)?, row_of(last)?);
+    (last_row > first_row).then_some(((first_row, column_of(first)?), last_row))
 }
 
 #[cfg(test)]
@@ -239,55 +352,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cells_are_read_as_they_are_shown() {
-        for (stored, shown) in [
-            ("19.989999999999998", "19.99"),
-            ("9521234000013", "9521234000013"),
-            ("9.521234000013E12", "9521234000013"),
-            ("12.5", "12.5"),
-            ("-3", "-3"),
-            ("0", "0"),
-        ] {
-            assert_eq!(shown_number(stored), shown);
-        }
-        assert_eq!(
-            [column_of("A1"), column_of("Z9"), column_of("AB12"), column_of("12")],
-            [Some(0), Some(25), Some(27), None]
-        );
-    }
-
-    /// Returns the error of reading a workbook whose one shared text has 1 MiB.
-    fn error_of(rows: &str) -> FileError {
-        let mut bytes = Vec::new();
-        let mut archive = crate::export::archive::ArchiveWriter::new(&mut bytes);
-        for (name, content) in [
-            ("xl/workbook.xml", r#"<workbook><sheet r:id="a"/><sheet r:id="a"/></workbook>"#.to_owned()),
-            ("xl/_rels/workbook.xml.rels", r#"<Relationship Id="a" Target="sheet.xml"/>"#.to_owned()),
-            ("xl/sharedStrings.xml", format!("<sst><si><t>{}</t></si></sst>", "x".repeat(1 << 20))),
-            ("xl/sheet.xml", format!("<sheetData>{rows}</sheetData>")),
-        ] {
-            archive.begin(name).unwrap();
-            archive.write(content.as_bytes()).unwrap();
-        }
-        archive.finish().unwrap();
-        let workbook = Workbook::open(Box::new(bytes.as_slice())).unwrap();
-        assert_eq!(workbook.sheet_count(), 1);
-        workbook.rows(0).find_map(Result::err).unwrap()
-    }
-
-    #[test]
-    fn a_shared_text_counts_for_every_cell_that_shows_it() {
-        let cell = r#"<c t="s"><v>0</v></c>"#;
-        let wide = error_of(&format!("<row>{}</row>", cell.repeat(4_000)));
-        assert!(matches!(wide, FileError::LongRow { row: 1, .. }), "{wide}");
-        let long = error_of(&format!("<row>{cell}</row>").repeat(4_000));
-        assert!(matches!(long, FileError::TooMuchText { .. }), "{long}");
-    }
-
-    #[test]
-    fn a_damaged_archive_is_an_error() {
-        for bytes in [&b"PK\x03\x04"[..], b"PK\x05\x06", &[b"PK\x05\x06".as_slice(), &[0xff; 30]].concat()] {
-            assert!(Workbook::open(Box::new(bytes)).is_err());
-        }
+    fn columns_are_counted_from_their_letters() {
+        assert_eq!(["A1", "Z9", "AB12", "12"].map(column_of), [Some(0), Some(25), Some(27), None]);
     }
 }

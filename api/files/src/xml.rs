@@ -1,22 +1,34 @@
 //! Reads XML as a stream, for product feeds and for the parts of a workbook.
 
-use std::io::{self, BufRead, Read};
+use std::{
+    io::{self, BufRead, Read},
+    sync::Arc,
+};
 
 use quick_xml::{Reader, XmlVersion, events::Event};
 
-use crate::{delimited::Record, delimited::unwrap_error, error::FileError, formats::FEED_FIELDS};
+use crate::{
+    delimited::{ROW_BYTES_MAX, Record},
+    error::FileError,
+    formats::FEED_FIELDS,
+};
 
 /// Size of the buffer, in bytes.
 const CHUNK_BYTES: usize = 32 * 1024;
-/// Maximum number of bytes without a `<`, which limits the memory for one text.
+/// Maximum size of one text, tag or comment, in bytes.
 const TEXT_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Maximum size of the tags that are open, in bytes. Feeds leave tags such as `<br>` open, so their
+/// number can be large.
+const OPEN_BYTES_MAX: usize = 1024 * 1024;
+/// Maximum number of attributes that are read of a tag.
+const ATTRIBUTES_MAX: usize = 64;
 
 /// A buffered reader that fails if a text has no end.
 pub struct Bounded<R> {
     source: R,
     buffer: Vec<u8>,
     ready: std::ops::Range<usize>,
-    /// Bytes since the last `<`.
+    /// Bytes since the last complete part.
     text_bytes: usize,
 }
 
@@ -41,11 +53,7 @@ impl<R: Read> BufRead for Bounded<R> {
         if self.ready.is_empty() {
             let length = self.source.read(&mut self.buffer)?;
             self.ready = 0..length;
-            let bytes = &self.buffer[..length];
-            self.text_bytes = match bytes.iter().rposition(|byte| *byte == b'<') {
-                Some(at) => length - at,
-                None => self.text_bytes + length,
-            };
+            self.text_bytes += length;
             if self.text_bytes > TEXT_BYTES_MAX {
                 return Err(io::Error::other("a text is too long, or its tag has no end"));
             }
@@ -75,6 +83,9 @@ pub struct XmlReader<R> {
     buffer: Vec<u8>,
     /// An end tag that belongs to an empty element.
     pending_end: Option<String>,
+    /// Sizes of the open tags, whose names the parser keeps, and their sum.
+    open: Vec<usize>,
+    open_bytes: usize,
     /// Line on which the next part begins, from 1.
     line: u64,
     /// Line on which the last part began.
@@ -88,7 +99,7 @@ impl<R: Read> XmlReader<R> {
         config.check_end_names = false;
         config.allow_unmatched_ends = true;
         config.allow_dangling_amp = true;
-        Self { reader, buffer: Vec::new(), pending_end: None, line: 1, part_line: 1 }
+        Self { reader, buffer: Vec::new(), pending_end: None, open: Vec::new(), open_bytes: 0, line: 1, part_line: 1 }
     }
 
     /// Returns the next part, or `None` at the end.
@@ -101,19 +112,20 @@ impl<R: Read> XmlReader<R> {
         }
         loop {
             self.buffer.clear();
+            self.reader.get_mut().text_bytes = 0;
             self.part_line = self.line;
             let event = match self.reader.read_event_into(&mut self.buffer) {
                 Ok(event) => event,
                 Err(quick_xml::Error::Io(error)) => {
-                    let error = io::Error::new(error.kind(), error.to_string());
-                    return Err(unwrap_error(error));
+                    let error = Arc::try_unwrap(error).unwrap_or_else(|error| io::Error::other(error.to_string()));
+                    return Err(error.into());
                 }
                 Err(error) => return Err(FileError::BadXml { line: self.line, cause: error.to_string() }),
             };
             self.line += event.bytes().filter(|byte| *byte == b'\n').count() as u64;
             let tag = |tag: &quick_xml::events::BytesStart<'_>| {
                 let mut attributes = tag.attributes();
-                let attributes = attributes.with_checks(false).filter_map(Result::ok);
+                let attributes = attributes.with_checks(false).take(ATTRIBUTES_MAX).filter_map(Result::ok);
                 let attributes = attributes.map(|attribute| {
                     let value = attribute.normalized_value(XmlVersion::Implicit1_0).unwrap_or_default().into_owned();
                     (attribute.key.as_ref().to_owned(), value)
@@ -122,6 +134,12 @@ impl<R: Read> XmlReader<R> {
             };
             return Ok(Some(match event {
                 Event::Start(start) => {
+                    let size = start.name().as_ref().len() + "<>".len();
+                    self.open.push(size);
+                    self.open_bytes += size;
+                    if self.open_bytes > OPEN_BYTES_MAX {
+                        return Err(FileError::BadXml { line: self.line, cause: "it is nested too deeply".to_owned() });
+                    }
                     let (name, attributes) = tag(&start);
                     XmlPart::Start(name, attributes)
                 }
@@ -130,7 +148,10 @@ impl<R: Read> XmlReader<R> {
                     self.pending_end = Some(name.clone());
                     XmlPart::Start(name, attributes)
                 }
-                Event::End(end) => XmlPart::End(end.local_name().as_ref().to_owned()),
+                Event::End(end) => {
+                    self.open_bytes -= self.open.pop().unwrap_or(0);
+                    XmlPart::End(end.local_name().as_ref().to_owned())
+                }
                 Event::Text(text) => XmlPart::Text(text.xml10_content().into_owned()),
                 Event::CData(text) => XmlPart::Text(text.xml10_content().into_owned()),
                 Event::GeneralRef(reference) => {
@@ -176,7 +197,7 @@ impl<R: Read> FeedEntries<R> {
             Record { row: self.row, line: self.reader.part_line, cells: vec![String::new(); FEED_FIELDS.len()] };
         let mut depth = 0;
         let mut field = None;
-        let mut text = String::new();
+        let (mut text, mut row_bytes) = (String::new(), 0);
         while let Some(part) = self.reader.next_part()? {
             match part {
                 XmlPart::Start(name, _) => {
@@ -187,7 +208,13 @@ impl<R: Read> FeedEntries<R> {
                         text.clear();
                     }
                 }
-                XmlPart::Text(more) if depth == 1 => text.push_str(&more),
+                XmlPart::Text(more) if depth == 1 => {
+                    row_bytes += more.len();
+                    if row_bytes > ROW_BYTES_MAX {
+                        return Err(FileError::LongRow { row: self.row, max_mib: ROW_BYTES_MAX >> 20 });
+                    }
+                    text.push_str(&more);
+                }
                 XmlPart::Text(_) => {}
                 XmlPart::End(name) if depth == 0 || name == "item" || name == "entry" => break,
                 XmlPart::End(_) => {

@@ -1,107 +1,135 @@
-//! The files of a ZIP archive that is in memory. Errors are worded for workbooks.
+//! Unpacks ZIP archives and gzip files while they are read, within a limit.
 
-use std::io::{self, Read};
-
-use miniz_oxide::{
-    DataFormat, MZError, MZFlush, MZStatus,
-    inflate::stream::{InflateState, inflate},
+use std::{
+    io::{self, Cursor, Read},
+    ops::Range,
 };
 
-use crate::error::FileError;
+use ::zip::{CompressionMethod, ZipArchive};
+use flate2::{Crc, bufread::DeflateDecoder, read::MultiGzDecoder};
 
-/// Maximum size of one file of the archive after decompression, in bytes.
-const PART_BYTES_MAX: u64 = 512 * 1024 * 1024;
-/// Maximum number of files in the archive.
-const PARTS_MAX: usize = 4_096;
+use crate::{encoding::TEXT_BYTES_MAX, error::FileError};
 
-/// A file of the archive.
+/// Maximum size of an archive, in bytes.
+const ARCHIVE_BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// Maximum number of files in an archive.
+const PARTS_MAX: u64 = 65_535;
+
+/// A file of an archive.
 pub struct ArchivePart {
     pub name: String,
-    /// CRC-32 of the content.
-    pub checksum: u32,
+    /// Size after decompression, in bytes. A content of another size is an error.
+    pub size: u64,
+    checksum: u32,
     is_compressed: bool,
-    range: std::ops::Range<usize>,
+    range: Range<usize>,
 }
 
 impl ArchivePart {
-    pub fn content<'a>(&self, archive: &'a [u8]) -> PartContent<'a> {
-        PartContent::new(&archive[self.range.clone()], self.is_compressed)
+    pub fn content<'a>(&self, archive: &'a [u8]) -> Unpacked<'a> {
+        let packed = &archive[self.range.clone()];
+        let source: Box<dyn Read> =
+            if self.is_compressed { Box::new(DeflateDecoder::new(packed)) } else { Box::new(packed) };
+        Unpacked { source, room: self.size, checksum: Some((Crc::new(), self.checksum)) }
     }
 }
 
-pub fn damaged() -> FileError {
-    FileError::BadWorkbook("it is incomplete: save it again")
+/// A ZIP archive in memory.
+pub struct Archive {
+    pub bytes: Vec<u8>,
+    pub parts: Vec<ArchivePart>,
 }
 
-fn number(bytes: &[u8], at: usize, length: usize) -> Result<usize, FileError> {
-    let digits = bytes.get(at..at + length).ok_or_else(damaged)?;
-    Ok(digits.iter().rev().fold(0, |number, digit| number << 8 | usize::from(*digit)))
+impl Archive {
+    pub fn read(source: impl Read) -> Result<Self, FileError> {
+        let mut bytes = Vec::new();
+        source.take(ARCHIVE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+        if bytes.len() as u64 > ARCHIVE_BYTES_MAX {
+            return Err(FileError::TooLarge { max_mib: ARCHIVE_BYTES_MAX >> 20 });
+        }
+        Ok(Self { parts: parts(&bytes)?, bytes })
+    }
+
+    pub fn find(&self, name: &str) -> Option<&ArchivePart> {
+        self.parts.iter().find(|part| part.name.eq_ignore_ascii_case(name))
+    }
 }
 
-/// Reads the central directory at the end of a ZIP archive.
+/// Returns whether the directory has, or claims, too many files: `zip` reserves memory for all.
+fn has_too_many_parts(bytes: &[u8]) -> bool {
+    let mut entries = 0;
+    let is_too_many = |count: &[u8; 8]| (PARTS_MAX + 1..=bytes.len() as u64).contains(&u64::from_le_bytes(*count));
+    (0..bytes.len()).any(|at| match &bytes[at..] {
+        [b'P', b'K', 1, 2, ..] => {
+            entries += 1;
+            entries > PARTS_MAX
+        }
+        // The end of a ZIP64 directory, with the numbers of files on this disk and on all.
+        end @ [b'P', b'K', 6, 6, ..] => end.get(24..40).is_some_and(|both| both.as_chunks().0.iter().any(is_too_many)),
+        _ => false,
+    })
+}
+
+/// Lists the files of an archive, without folders.
 pub fn parts(bytes: &[u8]) -> Result<Vec<ArchivePart>, FileError> {
-    let start = bytes.len().saturating_sub(65_557);
-    let end = bytes[start..].windows(4).rposition(|window| window == b"PK\x05\x06").ok_or_else(damaged)? + start;
-    let (count, mut at) = (number(bytes, end + 10, 2)?, number(bytes, end + 16, 4)?);
+    if has_too_many_parts(bytes) {
+        return Err(FileError::TooMany { max: PARTS_MAX, what: "files" });
+    }
+    let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| FileError::BadArchive)?;
+    // `zip` keeps only one of the files that have the same name.
+    let directory = bytes.get(archive.central_directory_start() as usize..).unwrap_or_default();
+    if directory.windows(4).filter(|mark| mark == b"PK\x01\x02").count() > archive.len() {
+        return Err(FileError::BadArchive);
+    }
     let mut parts = Vec::new();
-    for _ in 0..count.min(PARTS_MAX) {
-        if bytes.get(at..at + 4) != Some(b"PK\x01\x02") {
-            return Err(damaged());
+    for index in 0..archive.len() {
+        let file = archive.by_index_raw(index).map_err(|_| FileError::BadArchive)?;
+        if file.encrypted() {
+            return Err(FileError::OtherType { found: "protected with a password", hint: "save it without one" });
         }
-        let flags = number(bytes, at + 8, 2)?;
-        if flags & 1 != 0 {
-            return Err(FileError::BadWorkbook("it is protected with a password: save it without one"));
+        let is_compressed = file.compression() == CompressionMethod::DEFLATE;
+        if !is_compressed && file.compression() != CompressionMethod::STORE {
+            let found = "a ZIP archive with an unusual compression";
+            return Err(FileError::OtherType { found, hint: "unpack it first" });
         }
-        let method = number(bytes, at + 10, 2)?;
-        let compressed = number(bytes, at + 20, 4)?;
-        let [name, extra, comment] = [28, 30, 32].map(|offset| number(bytes, at + offset, 2));
-        let (name, extra, comment) = (name?, extra?, comment?);
-        let header = number(bytes, at + 42, 4)?;
-        let data = header + 30 + number(bytes, header + 26, 2)? + number(bytes, header + 28, 2)?;
-        let text = bytes.get(at + 46..at + 46 + name).ok_or_else(damaged)?;
-        if bytes.len() < data + compressed {
-            return Err(damaged());
+        let start = file.data_start().ok_or(FileError::BadArchive)?;
+        let end = start.checked_add(file.compressed_size()).filter(|end| *end <= bytes.len() as u64);
+        let range = start as usize..end.ok_or(FileError::BadArchive)? as usize;
+        // Some programs for Windows write its separator.
+        let name = String::from_utf8_lossy(file.name_raw()).replace('\\', "/").trim_start_matches('/').to_owned();
+        if !file.is_dir() {
+            parts.push(ArchivePart { name, size: file.size(), checksum: file.crc32(), is_compressed, range });
         }
-        if method == 0 || method == 8 {
-            let name = String::from_utf8_lossy(text).trim_start_matches('/').to_owned();
-            let checksum = number(bytes, at + 16, 4)? as u32;
-            parts.push(ArchivePart { name, checksum, is_compressed: method == 8, range: data..data + compressed });
-        }
-        at += 46 + name + extra + comment;
     }
     Ok(parts)
 }
 
-/// The content of a part, decompressed while it is read.
-pub struct PartContent<'a> {
-    input: &'a [u8],
-    state: Option<Box<InflateState>>,
-    read_bytes: u64,
+/// Returns the content of a gzip file.
+pub fn gunzip<'a>(packed: impl Read + 'a) -> Unpacked<'a> {
+    Unpacked { source: Box::new(MultiGzDecoder::new(packed)), room: TEXT_BYTES_MAX, checksum: None }
 }
 
-impl<'a> PartContent<'a> {
-    pub fn new(input: &'a [u8], is_compressed: bool) -> Self {
-        Self { input, state: is_compressed.then(|| InflateState::new_boxed(DataFormat::Raw)), read_bytes: 0 }
-    }
+/// A content that is decompressed while it is read.
+pub struct Unpacked<'a> {
+    source: Box<dyn Read + 'a>,
+    /// Number of bytes that may follow.
+    room: u64,
+    /// The checksum so far, and the one in the directory of a ZIP archive.
+    checksum: Option<(Crc, u32)>,
 }
 
-impl Read for PartContent<'_> {
+impl Read for Unpacked<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let length = match &mut self.state {
-            None => self.input.read(buffer)?,
-            Some(state) => {
-                let result = inflate(state, self.input, buffer, MZFlush::None);
-                self.input = &self.input[result.bytes_consumed..];
-                match result.status {
-                    Ok(MZStatus::Ok | MZStatus::StreamEnd) | Err(MZError::Buf) => result.bytes_written,
-                    _ => return Err(io::Error::other(damaged())),
-                }
+        let damaged = || io::Error::other(FileError::BadArchive);
+        let length = self.source.read(buffer).map_err(|_| damaged())?;
+        let room = self.room.checked_sub(length as u64);
+        if let Some((checksum, expected)) = &mut self.checksum {
+            checksum.update(&buffer[..length]);
+            if room.is_none() || length == 0 && !buffer.is_empty() && checksum.sum() != *expected {
+                return Err(damaged());
             }
-        };
-        self.read_bytes += length as u64;
-        if self.read_bytes > PART_BYTES_MAX {
-            return Err(io::Error::other(FileError::TooLarge { max_mib: PART_BYTES_MAX >> 20 }));
         }
+        self.room = room.ok_or_else(|| io::Error::other(FileError::TooLarge { max_mib: TEXT_BYTES_MAX >> 20 }))?;
         Ok(length)
     }
 }

@@ -619,6 +619,13 @@ export default {
   'The SKU is at several locations. Count each location.': '该 SKU 存放于多个仓库，请按仓库分别盘点。',
   'The stock has changed since the file was exported. Count again.': '导出文件后库存已有变动，请重新盘点。',
   'Some characters cannot be read. Choose another encoding.': '部分字符无法识别，请选择其他编码。',
+  'The formula has no result. Correct it in a spreadsheet.': '公式没有计算结果，请在电子表格中更正。',
+  'Only the table in the archive is imported.': '只导入压缩包中的表格。',
+  'Hidden rows and columns are imported too.': '隐藏的行和列也会导入。',
+  'A number in merged cells counts in full for each of their rows.': '合并单元格中的数字会完整计入其中的每一行。',
+  'Numbers in this column are rounded as their cells show them.': '此列的数字按单元格的显示四舍五入。',
+  'This sheet is imported too. Its rows are counted from this number.': '此工作表也会导入，其行号从此行起接续计算。',
+  'This sheet is hidden or has other columns, and is not imported.': '此工作表已隐藏或列不同，不会导入。',
   'The text is too long.': '文字过长。',
   'The row has more cells than the header. Put texts with the delimiter in quotation marks.':
     '此行的单元格多于表头，请给含分隔符的文字加上引号。',

@@ -160,7 +160,7 @@ fn push_column(text: &mut String, at: usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::workbook::Workbook;
+    use crate::{workbook::Workbook, zip::Archive};
 
     #[test]
     fn a_long_table_continues_on_the_next_sheet() {
@@ -172,9 +172,9 @@ mod tests {
             writer.row(&[format!("000{number}"), number.to_string()]).unwrap();
         }
         writer.finish().unwrap();
-        let workbook = Workbook::open(Box::new(bytes.as_slice())).unwrap();
-        let rows = |sheet| workbook.rows(sheet).map(|row| row.unwrap().cells.join("=")).collect::<Vec<_>>();
-        assert_eq!(workbook.sheet_count(), 3);
+        let workbook = Workbook::read(&Archive::read(bytes.as_slice()).unwrap()).unwrap();
+        let rows = |sheet| workbook.rows(sheet).map(|row| row.cells.join("=")).collect::<Vec<_>>();
+        assert_eq!(workbook.sheets.len(), 3);
         assert_eq!(rows(0), ["SKU=Stock", "0001=1", "0002=2"]);
         assert_eq!(rows(2), ["SKU=Stock", "0005=5"]);
     }

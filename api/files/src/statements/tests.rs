@@ -54,11 +54,11 @@ fn check(provider: PaymentMethod, file: impl AsRef<[u8]>, result: &str) {
     assert_eq!(content(file.as_ref(), &expected(provider)), result);
 }
 
-fn zip(texts: &[&str]) -> Vec<u8> {
+fn zip(texts: &[(&str, &str)]) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut archive = ArchiveWriter::new(&mut bytes);
-    for text in texts {
-        archive.begin("bill.csv").unwrap();
+    for (name, text) in texts {
+        archive.begin(name).unwrap();
         archive.write(&GBK.encode(text).0).unwrap();
     }
     archive.finish().unwrap();
@@ -80,7 +80,11 @@ fn files_are_read_packed_and_unpacked() {
     check(Wechat, WECHAT.replace(',', ", ").replace('\r', ","), CONTENT);
     check(Alipay, ALIPAY, CONTENT);
     check(Alipay, GBK.encode(&format!("#---\n{ALIPAY}")).0, CONTENT);
-    check(Alipay, zip(&["#支付宝业务汇总查询\n门店编号,商家实收（元）\n合计,76.00", ALIPAY]), CONTENT);
+    check(
+        Alipay,
+        zip(&[("a.csv", "#支付宝业务汇总查询\n门店编号,商家实收（元）\n合计,76.00"), ("b.csv", ALIPAY)]),
+        CONTENT,
+    );
     check(Stripe, STRIPE, CONTENT);
     check(Stripe, STRIPE.replace(',', ";").replace('.', ","), CONTENT);
 }
@@ -88,7 +92,7 @@ fn files_are_read_packed_and_unpacked() {
 #[test]
 fn a_truncated_bill_never_loses_a_row() {
     for (provider, file) in
-        [(Wechat, WECHAT.into()), (Wechat, gzip(WECHAT)), (Alipay, ALIPAY.into()), (Alipay, zip(&[ALIPAY]))]
+        [(Wechat, WECHAT.into()), (Wechat, gzip(WECHAT)), (Alipay, ALIPAY.into()), (Alipay, zip(&[("a.csv", ALIPAY)]))]
     {
         for length in 0..file.len() {
             if read_statement(&file[..length], &expected(provider)).is_ok() {
@@ -120,7 +124,8 @@ fn wrong_and_edited_files_are_refused() {
     check(Alipay, ALIPAY.replace("2088", "1900"), "WRONG_ACCOUNT");
     check(Wechat, WECHAT.repeat(2), "INCOMPLETE");
     check(Wechat, WECHAT.replace("商户退款单号", "备注"), "WRONG_FILE");
-    check(Alipay, zip(&[ALIPAY, ALIPAY]), "WRONG_FILE");
+    check(Alipay, zip(&[("a.csv", ALIPAY), ("b.csv", ALIPAY)]), "WRONG_FILE");
+    check(Alipay, zip(&[("a.csv", ALIPAY), ("a.csv", ALIPAY)]), "INCOMPLETE");
     check(Stripe, STRIPE.replace('.', ""), "WRONG_FILE");
 }
 

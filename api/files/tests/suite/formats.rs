@@ -7,6 +7,8 @@ use agora_files::{
     read_bytes,
 };
 
+use crate::containers::archive;
+
 fn read(bytes: impl AsRef<[u8]>) -> ReadFile {
     read_bytes(bytes.as_ref(), &ImportAnswers::default()).unwrap()
 }
@@ -249,29 +251,11 @@ fn files_with_other_contents_are_refused_with_a_hint() {
         ("交易时间,交易类型,交易对方,商品,收/支,金额(元)\n".as_bytes(), "payment statement"),
         (b"just some text\nand more\n", "no header row found"),
         (b"SKU,Name,Price\nA,\"Tea,5\n", "line 2: a quotation mark opens a cell that is never closed"),
-        (b"PK\x03\x04nothing", "XLSX file is damaged"),
+        (b"PK\x03\x04nothing", "incomplete or damaged"),
     ] {
         let error = read_bytes(bytes, &ImportAnswers::default()).unwrap_err().to_string();
         assert!(error.contains(cause), "{error}");
     }
-}
-
-/// Makes a ZIP archive without compression.
-fn archive(parts: &[(&str, &str)]) -> Vec<u8> {
-    let (mut archive, mut directory) = (Vec::new(), Vec::new());
-    for (name, content) in parts {
-        let start = u32::try_from(archive.len()).unwrap();
-        let (name_bytes, size) = (u16::try_from(name.len()).unwrap(), u32::try_from(content.len()).unwrap());
-        let sizes =
-            [&[0; 4][..], &size.to_le_bytes(), &size.to_le_bytes(), &name_bytes.to_le_bytes(), &[0; 2]].concat();
-        archive.extend([&b"PK\x03\x04"[..], &[0; 10], &sizes, name.as_bytes(), content.as_bytes()].concat());
-        let place = [&[0; 10][..], &start.to_le_bytes()].concat();
-        directory.extend([&b"PK\x01\x02"[..], &[0; 12], &sizes, &place, name.as_bytes()].concat());
-    }
-    let count = u16::try_from(parts.len()).unwrap().to_le_bytes();
-    let sizes = [directory.len(), archive.len()].map(|size| u32::try_from(size).unwrap().to_le_bytes()).concat();
-    archive.extend([&directory[..], b"PK\x05\x06", &[0; 4], &count, &count, &sizes, &[0; 2]].concat());
-    archive
 }
 
 #[test]
@@ -300,7 +284,8 @@ fn a_workbook_is_read_from_its_first_sheet_with_products() {
         ("xl/worksheets/sheet2.xml", &products),
     ]);
     let file = read_bytes(&bytes, &answers("EUR")).unwrap();
-    check(&file, "spreadsheet", &["Green tea (DRAFT): 000458 [] 19.99 EUR x?"], &[(7, ProblemCode::InvalidAmount)]);
+    let problems = [(1, ProblemCode::SheetLeftOut), (7, ProblemCode::InvalidAmount)];
+    check(&file, "spreadsheet", &["Green tea (DRAFT): 000458 [] 19.99 EUR x?"], &problems);
     assert_eq!((file.header_row, file.delimiter, file.rows), (Some(2), None, 2));
 }
 

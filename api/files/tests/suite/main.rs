@@ -2,5 +2,6 @@
 
 mod cells;
 mod columns;
+mod containers;
 mod formats;
 mod shops;
