@@ -38,6 +38,8 @@ impl Default for ShopConfig {
                 time_zone: Some("Asia/Shanghai".to_owned()),
                 rounding: Some(Rounding::HalfEven),
                 normal_order_overtime: None,
+                language: None,
+                further_languages: None,
             },
             live_entities_max: 100_000,
             hosts: 2,

@@ -18,7 +18,7 @@ use agora_domain::{
         CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate, TaxSettings,
         TradeSettings,
     },
-    shop::{CheckoutSettings, GeneralSettings, Rounding},
+    shop::{CheckoutSettings, GeneralSettings, OfferedLanguages, Rounding},
     sku::LocationId,
     stock::{Location, SkuPolicies, SkuPolicy, StockSettings},
 };
@@ -62,6 +62,7 @@ pub struct ShopRules {
     /// All but the default location.
     pub locations: BTreeMap<LocationId, Arc<Location>>,
     pub is_set_up: bool,
+    pub languages: OfferedLanguages,
 }
 
 impl ShopRules {
@@ -179,6 +180,8 @@ impl RuleLoader<'_> {
             shipping_templates: self.many(|rules| &rules.pricing.set().shipping_templates)?,
             shipping_methods: self.many(|rules| &rules.pricing.set().shipping_methods)?,
         };
+        let further = general.further_languages.as_deref();
+        let languages = OfferedLanguages::new(general.language, further, &set.trade.country);
         Ok(ShopRules {
             pricing: PricingRules::new(set),
             policies: Arc::new(self.many(|rules| rules.policies.as_ref())?),
@@ -187,6 +190,7 @@ impl RuleLoader<'_> {
             stock: self.only()?,
             locations: self.many(|rules| &rules.locations)?,
             is_set_up: general.set_up_at.is_some(),
+            languages,
         })
     }
 

@@ -6,6 +6,7 @@ const SHARED: &[&str] = &["style/agora.css", "vendor/figtree.woff2"];
 /// The scripts of cart, checkout and account, and those of the console that they import.
 const MODULES: &[&str] = &[
     "storefront/buying",
+    "storefront/texts",
     "console/components/basic.js",
     "console/components/fields.js",
     "console/components/timeline.js",

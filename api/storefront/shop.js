@@ -46,7 +46,7 @@ async function show(address) {
     mount();
     if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
     document.title = page.title;
-    find('.language').href = find('.language', page).href;
+    find('.language')?.replaceWith(find('.language', page) ?? '');
     find('#news').textContent = main.dataset.news;
     // "Back" leads to the page on which the buyer began to type.
     const isNewPage = new URL(address, location.href).pathname !== location.pathname;

@@ -3,7 +3,7 @@
 use agora_domain::{
     document::{DocumentBody, DocumentKind, DocumentOperation, DocumentRequest},
     pricing::TradeSettings,
-    shop::{GeneralSettings, PROTECTED, ShopSetup},
+    shop::{GeneralSettings, PROTECTED, ShopLanguage, ShopSetup},
     time::Timestamp,
 };
 use serde_json::{Value, json};
@@ -24,10 +24,14 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
         let rows = ReadView::of(checkout.rows.as_ref())?;
         let before: GeneralSettings = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
         let earlier = before.set_up_at.and(before.currency);
+        let trade: TradeSettings = rows.content(TradeSettings::KIND.only_id())?.unwrap_or_default();
+        let chosen = before.language.filter(|language| *language != ShopLanguage::of_country(&trade.country));
         let general = GeneralSettings {
             name: setup.name.clone().or(before.name),
             currency: Some(setup.currency),
             time_zone: Some(setup.time_zone.clone()),
+            language: Some(setup.language.or(chosen).unwrap_or_else(|| ShopLanguage::of_country(&setup.country))),
+            further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::English])),
             set_up_at: before.set_up_at.or(Some(Timestamp::clamped(checkout.now_ms))),
             ..before
         };

@@ -26,8 +26,10 @@ setInterval(() => (now.value = clock()), 10_000);
 const made = new Map();
 /** @param {string} kind @param {object} options */
 function formatter(kind, options) {
-  const key = lang.value + kind + JSON.stringify(options);
-  if (!made.has(key)) made.set(key, new /** @type {any} */ (Intl)[kind](lang.value, options));
+  // The storefront names a region whose formats differ from those of its language.
+  const locale = document.body?.dataset.locale ?? lang.value;
+  const key = locale + kind + JSON.stringify(options);
+  if (!made.has(key)) made.set(key, new /** @type {any} */ (Intl)[kind](locale, options));
   return made.get(key);
 }
 

@@ -1,12 +1,12 @@
 import { send, useResource } from '../lib/api.js';
 import { allCurrencies } from '../lib/currencies.js';
 import { home, period, zone } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { shopLanguages, t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Time } from '../components/basic.js';
 import { useEditor } from '../components/edit.js';
-import { Period, Select, Text } from '../components/fields.js';
+import { Check, Period, Select, Text } from '../components/fields.js';
 import { Card, UnloadedCard } from '../components/page.js';
 import { SettingsPage } from './settings/frame.js';
 
@@ -16,6 +16,9 @@ export default function Settings() {
     <${SettingsPage} path="/settings">${settings ? html`<${General} settings=${settings} />` : html`<${UnloadedCard} error=${error} />`}<//>
   `;
 }
+
+/** @param {string | null} [code] */
+const languageName = code => (code ? shopLanguages[code] : t('That of the country'));
 
 /** @param {{ settings: import('../types').Settings }} props */
 function General({ settings }) {
@@ -32,6 +35,8 @@ function General({ settings }) {
       { name: 'time_zone', label: t('Time zone') },
       { name: 'rounding', label: t('Rounding') },
       { name: 'normal_order_overtime', label: t('Unpaid orders expire after'), show: period },
+      { name: 'language', label: t('Language of the shop'), show: languageName },
+      { name: 'further_languages', label: t('Further languages'), show: codes => codes?.map(languageName).join(', ') },
     ],
     send: async (changes, version) => {
       const saved = await send('PATCH', '/settings', changes, { version });
@@ -41,6 +46,11 @@ function General({ settings }) {
     },
   });
   const { values, set, fault } = editor;
+  /** @type {string[]} */
+  const further = values.further_languages ?? ['en', 'zh-CN'];
+  /** @param {string} code @param {boolean} isOn */
+  const offer = (code, isOn) =>
+    set({ further_languages: Object.keys(shopLanguages).filter(one => (one === code ? isOn : further.includes(one))) });
   const zones = Intl.supportedValuesOf('timeZone');
   return html`
     <fieldset class="beside even bare" disabled=${!may('settings:write')}>
@@ -84,6 +94,30 @@ function General({ settings }) {
             onInput=${(/** @type {string} */ rounding) => set({ rounding })}
             options=${roundings}
           />
+        </div>
+      <//>
+      <${Card} title=${t('Languages of the storefront')}>
+        <div class="grid-2" data-wide>
+          <${Select}
+            label=${t('Language of the shop')}
+            value=${values.language ?? ''}
+            fault=${fault('/language')}
+            help=${t('German, French, Spanish and Japanese were translated by a language model. Your own texts appear as written.')}
+            onInput=${(/** @type {string} */ language) => set({ language: language || null })}
+            options=${['', ...Object.keys(shopLanguages)].map(code => [code, languageName(code)])}
+          />
+          <div class="field" role="group" aria-labelledby="further-languages">
+            <span class="label" id="further-languages">
+              ${t('Further languages')}
+            </span>
+            ${Object.keys(shopLanguages).map(code => code !== values.language && html`
+              <${Check}
+                label=${shopLanguages[code]}
+                value=${further.includes(code)}
+                onInput=${(/** @type {boolean} */ isOn) => offer(code, isOn)}
+              />
+            `)}
+          </div>
         </div>
       <//>
       <${Card} title=${t('Orders')}>

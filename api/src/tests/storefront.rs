@@ -91,7 +91,7 @@ async fn buyers_see_active_products_with_price_and_stock() {
         &[
             "<title>Longjing · Agora</title>",
             "<meta name=\"description\" content=\"Picked by hand. Before the rains.\">",
-            "<link rel=\"canonical\" href=\"http://shop.example/p/longjing?lang=en\">",
+            "<link rel=\"canonical\" href=\"http://shop.example/p/longjing\">",
             "<meta property=\"og:type\" content=\"product\">",
             "¥128.00",
             "2 left",
@@ -209,7 +209,7 @@ async fn pages_are_in_the_language_of_the_browser_or_of_the_address() {
     let chinese = load(&bench, Method::GET, "/", &[("accept-language", "zh-CN")]).await;
     assert_eq!(
         (chinese.header("content-language"), chinese.header("vary")),
-        (Some("zh-CN"), Some("accept-encoding, accept-language"))
+        (Some("zh-CN"), Some("accept-encoding, accept-language, cookie"))
     );
     contains(&page(&chinese, 200), &["<html lang=\"zh-CN\">", "已售罄", "href=\"/?lang=en\"", "href=\"/p/cup\""]);
     let english = load(&bench, Method::GET, "/?lang=en", &[("accept-language", "zh-CN")]).await;
@@ -223,6 +223,94 @@ async fn pages_are_in_the_language_of_the_browser_or_of_the_address() {
             "name=\"lang\" value=\"en\"",
         ],
     );
+}
+
+async fn language_for(bench: &Bench, path: &str, headers: &[(&str, &str)]) -> String {
+    load(bench, Method::GET, path, headers).await.header("content-language").unwrap().to_owned()
+}
+
+async fn change_settings(bench: &Bench, path: &str, changes: Value) -> Got {
+    let version = bench.send(super::get(path)).await.expect(200)["version"].as_u64().unwrap();
+    bench.write(patch(path, version, changes)).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn without_the_setting_only_a_shop_in_china_falls_back_to_chinese() {
+    let bench = Bench::start().await;
+    assert_eq!(language_for(&bench, "/", &[]).await, "zh-CN");
+    for (country, language) in [("DE", "de"), ("MX", "es"), ("JP", "ja"), ("NL", "en"), ("TW", "en")] {
+        change_settings(&bench, "/api/v2/config/trade", json!({"country": country})).await.expect(200);
+        assert_eq!(language_for(&bench, "/checkout", &[]).await, language);
+        assert_eq!(language_for(&bench, "/", &[("accept-language", "it")]).await, language);
+        assert_eq!(language_for(&bench, "/", &[("accept-language", "zh")]).await, "zh-CN");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_setup_takes_the_language_of_the_country_unless_another_was_chosen() {
+    let bench = Bench::start().await;
+    for (country, given, expected) in
+        [("DE", None, "de"), ("ES", None, "es"), ("CH", Some("fr"), "fr"), ("CH", None, "fr")]
+    {
+        let mut setup = json!({"country": country, "currency": "EUR", "time_zone": "Europe/Berlin"});
+        if let Some(language) = given {
+            setup["language"] = language.into();
+        }
+        assert_eq!(bench.write(post("/api/v2/setup", setup)).await.expect(200)["language"], expected);
+        assert_eq!(language_for(&bench, "/", &[("accept-language", "zh")]).await, expected);
+        assert_eq!(language_for(&bench, "/", &[ENGLISH]).await, "en");
+    }
+    let too_long = format!("/search?q={}", "a".repeat(9_000));
+    contains(&page(&load(&bench, Method::GET, &too_long, &[]).await, 414), &["Cette adresse est trop longue"]);
+    let refused = load(&bench, Method::GET, "/api/v2/orders", &[("accept-language", "fr")]).await;
+    let refused: Value = serde_json::from_slice(&refused.body).unwrap();
+    assert!(text(&refused["message"]).chars().any(|letter| letter >= '一'), "programs still get Chinese");
+    for wrong in [json!({"language": "it"}), json!({"further_languages": ["en", "German"]})] {
+        assert_eq!(change_settings(&bench, "/api/v2/settings", wrong).await.status, 400);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_choice_of_language_is_remembered_while_the_shop_offers_it() {
+    let bench = Bench::start().await;
+    product(&bench, "Cup", &[(123_450, 1), (200_000, 1)], json!({})).await;
+    let languages = json!({"language": "de", "further_languages": ["ja", "en", "ja"]});
+    let changed = change_settings(&bench, "/api/v2/settings", languages).await.expect(200);
+    assert_eq!(changed["further_languages"], json!(["en", "ja"]));
+    let german = page(&load(&bench, Method::GET, "/", &[]).await, 200);
+    contains(&german, &["Warenkorb", "<small>ab </small>1.234,50\u{a0}¥", ">日本語</a>", ">English</a>"]);
+
+    let chosen = open(&bench, "/?lang=ja").await;
+    assert_eq!(chosen.header("cache-control"), Some("private, no-cache"));
+    let cookie = format!("other=1; {}", chosen.header("set-cookie").unwrap().split(';').next().unwrap());
+    let headers = [ENGLISH, ("cookie", cookie.as_str())];
+    assert_eq!(language_for(&bench, "/", &headers).await, "ja");
+    assert_eq!(language_for(&bench, "/?lang=de", &headers).await, "de");
+    assert_eq!(load(&bench, Method::GET, "/?lang=ja", &headers).await.header("set-cookie"), None);
+
+    change_settings(&bench, "/api/v2/settings", json!({"further_languages": []})).await.expect(200);
+    let only = page(&load(&bench, Method::GET, "/?lang=ja", &headers).await, 200);
+    assert!(only.contains("<html lang=\"de\">") && !only.contains("hreflang") && !only.contains("?lang="), "{only}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sitemap_canonical_addresses_and_alternates_agree() {
+    let bench = Bench::start().await;
+    product(&bench, "Cup", &[(990, 5)], json!({})).await;
+    for (further, versions) in [(json!(["en", "fr"]), 4), (json!([]), 1)] {
+        change_settings(&bench, "/api/v2/settings", json!({"further_languages": further})).await.expect(200);
+        let sitemap = String::from_utf8(open(&bench, "/sitemap.xml").await.body.to_vec()).unwrap();
+        let listed = sitemap.split("<loc>").filter_map(|part| Some(part.split_once("</loc>")?.0));
+        let listed: Vec<&str> = listed.filter(|address| address.contains("/p/cup")).collect();
+        assert_eq!(listed.len(), versions, "{sitemap}");
+        for address in &listed {
+            let html = page(&open(&bench, address.trim_start_matches("http://shop.example")).await, 200);
+            contains(&html, &[&format!("<link rel=\"canonical\" href=\"{address}\">")]);
+            let links = html.split("<link rel=\"alternate\"").skip(1);
+            let alternates: Vec<&str> = links.filter_map(|link| link.split('"').nth(3)).collect();
+            assert_eq!(alternates, if versions > 1 { listed.clone() } else { Vec::new() });
+        }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

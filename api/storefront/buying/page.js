@@ -10,7 +10,8 @@ import { explain } from './reasons.js';
 home.value = document.body.dataset.currency ?? '';
 // Buyers read deadlines in their own time zone.
 zone.value = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-const translated = lang.value === 'en' ? null : import('./zh-CN.js').then(words => addWords(words.default));
+const translated =
+  lang.value === 'en' ? null : import(`../texts/${lang.value}.js`).then(words => addWords(words.default, lang.value));
 
 /**
  * Returns the `start` that `shop.js` calls. The element's data attributes become the props.

@@ -1,13 +1,14 @@
 //! What all pages have in common: head, header with menu, search and cart, and footer.
 
-use agora_api_base::{request::language::Language, response::problem::ApiResult};
-use agora_domain::Currency;
+use agora_api_base::response::problem::ApiResult;
+use agora_domain::{Currency, shop::ShopLanguage};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde_json::Value;
 
 use crate::{
     assets,
     rows::{CategoryId, CategoryLink, StoreRows},
+    texts::own_name,
     visit::Visit,
 };
 
@@ -83,9 +84,9 @@ impl PageHead {
 pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> String {
     let page = html! {
         (DOCTYPE)
-        html lang=(tag(visit.language)) {
+        html lang=(visit.language.tag()) {
             (meta(visit, shop, head))
-            body.store data-currency=[shop.currency] {
+            body.store data-currency=[shop.currency] data-locale=[visit.formats.locale] {
                 a.skip href="#main" { (visit.say("Skip to content", "跳到内容")) }
                 (header(visit, shop, head))
                 main #main.wrap tabindex="-1" data-news=(head.news) { (main) }
@@ -97,14 +98,6 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> 
     page.into_string()
 }
 
-/// Returns the name of a language in HTML.
-pub fn tag(language: Language) -> &'static str {
-    match language {
-        Language::English => "en",
-        Language::Chinese => "zh-CN",
-    }
-}
-
 fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
     let title = match &head.title {
         Some(title) => format!("{title} · {}", shop.name),
@@ -112,7 +105,7 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
     };
     let description = one_line(&head.description);
     let parameters: Vec<_> = head.parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let address = |language| visit.complete(&head.path, &parameters, language);
+    let canonical = visit.canonical(&head.path, &parameters);
     let kind = if head.subject.is_some() { "product" } else { "website" };
     html! {
         head {
@@ -123,11 +116,13 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
             title { (title) }
             meta name="description" content=(description);
             @if head.is_listed {
-                link rel="canonical" href=(address(Some(visit.language)));
-                @for language in [Language::English, Language::Chinese] {
-                    link rel="alternate" hreflang=(tag(language)) href=(address(Some(language)));
+                link rel="canonical" href=(canonical);
+                @if visit.offered.are_several() {
+                    @for version in visit.versions() {
+                        link rel="alternate" hreflang=(version.map_or("x-default", ShopLanguage::tag))
+                            href=(visit.complete(&head.path, &parameters, version));
+                    }
                 }
-                link rel="alternate" hreflang="x-default" href=(address(None));
             } @else {
                 meta name="robots" content="noindex";
             }
@@ -135,7 +130,7 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
             meta property="og:site_name" content=(shop.name);
             meta property="og:title" content=(head.title.as_ref().unwrap_or(&shop.name));
             meta property="og:description" content=(description);
-            meta property="og:url" content=(address(Some(visit.language)));
+            meta property="og:url" content=(canonical);
             @if let Some(picture) = &head.picture {
                 meta property="og:image" content=(visit.complete(picture, &[], None));
             }
@@ -153,7 +148,6 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
 }
 
 fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
-    let other = if visit.language == Language::English { Language::Chinese } else { Language::English };
     html! {
         header.store-head {
             div.wrap {
@@ -178,8 +172,7 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                             autocomplete="off" aria-label=(search) placeholder=(search);
                     }
                 }
-                a.btn.language data-kind="quiet" href=(visit.translated(other)) hreflang=(tag(other)) lang=(tag(other))
-                    rel="alternate" { (if other == Language::English { "English" } else { "中文" }) }
+                (language_choice(visit))
                 @if shop.takes_orders {
                     a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account", "我的账户")) {
                         (icon("user"))
@@ -191,6 +184,30 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                     }
                 }
             }
+        }
+    }
+}
+
+/// A link to the other language, or a menu if there are more.
+fn language_choice(visit: &Visit) -> Markup {
+    let others: Vec<ShopLanguage> = visit.offered.all().filter(|other| *other != visit.language).collect();
+    let links = html! {
+        @for other in &others {
+            a.btn data-kind="quiet" href=(visit.translated(*other)) hreflang=(other.tag()) lang=(other.tag())
+                rel="alternate" { (own_name(*other)) }
+        }
+    };
+    html! {
+        @if others.len() > 1 {
+            details.language {
+                summary.btn data-kind="quiet" {
+                    span.unseen { (visit.say("Language", "语言")) " " }
+                    (own_name(visit.language))
+                }
+                div { (links) }
+            }
+        } @else if !others.is_empty() {
+            div.language { (links) }
         }
     }
 }

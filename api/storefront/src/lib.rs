@@ -9,6 +9,7 @@
 //! | module | subject |
 //! |---|---|
 //! | [`visit`] | the request: address, parameters, language |
+//! | [`language`], [`texts`], [`formats`] | the choice of a language, its texts, and how it writes amounts and times |
 //! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`] | what pages have in common |
@@ -17,6 +18,8 @@
 
 mod assets;
 mod buying;
+mod formats;
+mod language;
 mod layout;
 mod links;
 mod lists;
@@ -26,6 +29,7 @@ mod product;
 mod rows;
 mod sitemap;
 mod terms;
+mod texts;
 mod tiles;
 mod visit;
 
@@ -55,7 +59,7 @@ use axum::{
 };
 use http::{
     HeaderValue, Method, StatusCode,
-    header::{ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_LANGUAGE, LOCATION, RETRY_AFTER, VARY},
+    header::{ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_LANGUAGE, LOCATION, RETRY_AFTER, SET_COOKIE, VARY},
 };
 use maud::Markup;
 use tokio::{sync::Semaphore, time::Instant};
@@ -218,7 +222,8 @@ async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, reques
         Err(_) => String::new(),
     };
     let counted = api.limits.count(Principal::Anyone, &parts.headers, &parts.extensions);
-    let visit = Visit::new(parts);
+    // If the rules cannot be read, the page that says so is in English.
+    let visit = Visit::new(parts, api.shop.rules().map(|rules| rules.languages.clone()).unwrap_or_default());
     if kind == StorePage::Robots {
         return web::serve_text(&visit.headers, StatusCode::OK, "text/plain; charset=utf-8", sitemap::robots(&visit));
     }
@@ -407,8 +412,12 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
 fn respond(visit: &Visit, status: StatusCode, page: String) -> Response {
     let mut response = cached(web::serve_text(&visit.headers, status, "text/html; charset=utf-8", page));
     let headers = response.headers_mut();
-    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(layout::tag(visit.language)));
-    headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language"));
+    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(visit.language.tag()));
+    headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language, cookie"));
+    if let Some(cookie) = visit.new_cookie().and_then(|cookie| HeaderValue::try_from(cookie).ok()) {
+        headers.insert(SET_COOKIE, cookie);
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
+    }
     response
 }
 

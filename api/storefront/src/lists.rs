@@ -1,7 +1,6 @@
 //! Pages with lists of products: home, category, search, and what is shown instead of a page that does
 //! not exist.
 
-use agora_api_base::request::language::Language;
 use maud::{Markup, html};
 
 use crate::{
@@ -34,10 +33,11 @@ pub fn home(visit: &Visit, shop: &ShopFrame, page: &TilePage) -> (PageHead, Mark
             (tile_page(visit, shop, page, "/"))
         }
     };
-    let description = match visit.language {
-        Language::English => format!("{}: all products with prices and stock.", shop.name),
-        Language::Chinese => format!("{}：全部商品、价格与库存。", shop.name),
-    };
+    let description = visit.fill(
+        "{shop}: all products with prices and stock.",
+        "{shop}：全部商品、价格与库存。",
+        &[("shop", &shop.name)],
+    );
     let title = page.is_continued.then(|| visit.say("All products", "全部商品").to_owned());
     (PageHead { title, parameters: after(visit), ..PageHead::new("/", description) }, main)
 }
@@ -100,10 +100,11 @@ pub fn category(
         (chips(visit, below))
         section { (tile_page(visit, shop, page, &category.path())) }
     };
-    let description = match visit.language {
-        Language::English => format!("{} at {}: products with prices and stock.", category.name, shop.name),
-        Language::Chinese => format!("{}的{}：商品、价格与库存。", shop.name, category.name),
-    };
+    let description = visit.fill(
+        "{category} at {shop}: products with prices and stock.",
+        "{shop}的{category}：商品、价格与库存。",
+        &[("category", &category.name), ("shop", &shop.name)],
+    );
     let head = PageHead {
         title: Some(category.name.clone()),
         parameters: after(visit),
@@ -115,13 +116,12 @@ pub fn category(
 
 /// `count` is the number of all products that were found.
 pub fn search(visit: &Visit, shop: &ShopFrame, text: &str, count: usize, page: &TilePage) -> (PageHead, Markup) {
-    let counted = match (visit.language, count) {
-        (Language::English, 1) => "1 product".to_owned(),
-        (Language::English, _) => format!("{count} products"),
-        (Language::Chinese, _) => format!("{count} 件商品"),
+    let counted = visit.fill("{n} product|{n} products", "{n} 件商品", &[("n", &count)]);
+    let heading = if text.is_empty() {
+        visit.say("All products", "全部商品").to_owned()
+    } else {
+        visit.fill("“{text}”", "“{text}”", &[("text", &text)])
     };
-    let heading =
-        if text.is_empty() { visit.say("All products", "全部商品").to_owned() } else { format!("“{text}”") };
     let main = html! {
         section {
             div.shelf-head {
@@ -168,7 +168,7 @@ pub fn missing(visit: &Visit, shop: &ShopFrame, text: Option<&str>, page: &TileP
             div.btn-row {
                 @if let Some(text) = text {
                     a.btn data-kind="main" href=(visit.link("/search", &[("q", text)])) dir="auto" {
-                        (visit.say("Search for ", "搜索")) "“" (text) "”"
+                        (visit.fill("Search for “{text}”", "搜索“{text}”", &[("text", &text)]))
                     }
                 }
                 a.btn href=(visit.link("/", &[])) { (visit.say("See all products", "查看全部商品")) }

@@ -2,18 +2,24 @@
 
 use agora_domain::{Currency, Money};
 
+use crate::formats::{LocalFormats, SymbolPlace};
+
 /// Symbols of currencies. One that several currencies share is clear in a shop that uses one of them.
 const SYMBOLS: &[(&str, &str)] = &[
+    ("ARS", "$"),
     ("AUD", "A$"),
     ("BRL", "R$"),
     ("CAD", "CA$"),
+    ("CLP", "$"),
     ("CNY", "¥"),
+    ("COP", "$"),
     ("EUR", "€"),
     ("GBP", "£"),
     ("HKD", "HK$"),
     ("INR", "₹"),
     ("JPY", "¥"),
     ("KRW", "₩"),
+    ("MXN", "$"),
     ("NZD", "NZ$"),
     ("PHP", "₱"),
     ("SGD", "S$"),
@@ -23,40 +29,60 @@ const SYMBOLS: &[(&str, &str)] = &[
     ("VND", "₫"),
 ];
 
-/// Returns a price such as `¥1,234.50`. A currency other than that of the shop is written as its
-/// code.
-pub fn price_text(price: Money, of_shop: Option<Currency>) -> String {
+/// Returns a price such as `¥1,234.50` or `1.234,50 €`. A currency other than that of the shop is
+/// written as its code.
+pub fn price_text(price: Money, of_shop: Option<Currency>, formats: LocalFormats) -> String {
     let major = price.major().to_string();
     let (sign, digits) = major.strip_prefix('-').map_or(("", major.as_str()), |digits| ("\u{2212}", digits));
     let (whole, fraction) = digits.split_once('.').map_or((digits, None), |(whole, rest)| (whole, Some(rest)));
-    let mut text = sign.to_owned();
-    let symbol = SYMBOLS.iter().find(|(code, _)| *code == price.currency.as_str());
-    match symbol.filter(|_| Some(price.currency) == of_shop) {
-        Some((_, symbol)) => text.push_str(symbol),
-        None => {
-            text.push_str(price.currency.as_str());
-            text.push('\u{a0}');
-        }
-    }
+    let mut number = String::new();
     for (at, digit) in whole.chars().enumerate() {
-        if at > 0 && (whole.len() - at).is_multiple_of(3) {
-            text.push(',');
+        if at > 0 && (whole.len() - at).is_multiple_of(3) && whole.len() >= usize::from(formats.grouped_digits_min) {
+            number.push(formats.group);
         }
-        text.push(digit);
+        number.push(digit);
     }
     if let Some(fraction) = fraction {
-        text.push('.');
-        text.push_str(fraction);
+        number.push(formats.decimal);
+        number.push_str(fraction);
     }
-    text
+    let symbol = SYMBOLS.iter().find(|(code, _)| *code == price.currency.as_str());
+    let symbol = symbol.filter(|_| Some(price.currency) == of_shop).map(|(_, symbol)| *symbol);
+    let unit = symbol.unwrap_or(price.currency.as_str());
+    match formats.symbol {
+        SymbolPlace::Before if symbol.is_some() => format!("{sign}{unit}{number}"),
+        SymbolPlace::Before | SymbolPlace::BeforeWithSpace => format!("{sign}{unit}\u{a0}{number}"),
+        SymbolPlace::After => format!("{sign}{number}\u{a0}{unit}"),
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use agora_domain::shop::ShopLanguage;
+
     use super::*;
 
     #[test]
+    fn prices_are_written_as_in_the_language_and_country() {
+        for (country, code, minor, expected) in [
+            ("DE", "EUR", 123_450, "1.234,50\u{a0}€"),
+            ("AT", "EUR", 123_450, "€\u{a0}1.234,50"),
+            ("CH", "CHF", 123_450, "CHF\u{a0}1'234.50"),
+            ("FR", "EUR", -123_450, "−1\u{202f}234,50\u{a0}€"),
+            ("ES", "EUR", 123_450, "1234,50\u{a0}€"),
+            ("ES", "EUR", 1_234_550, "12.345,50\u{a0}€"),
+            ("MX", "MXN", 123_450, "$1,234.50"),
+            ("JP", "JPY", 1_200, "¥1,200"),
+        ] {
+            let currency = code.parse::<Currency>().unwrap();
+            let formats = LocalFormats::new(ShopLanguage::of_country(country), country);
+            assert_eq!(price_text(Money::new(minor, currency), Some(currency), formats), expected);
+        }
+    }
+
+    #[test]
     fn prices_have_the_symbol_of_the_shops_currency() {
+        let formats = LocalFormats::new(ShopLanguage::English, "DE");
         let currency = |code: &str| code.parse::<Currency>().unwrap();
         for (minor, code, expected) in [
             (6_800, "CNY", "¥68.00"),
@@ -67,8 +93,8 @@ mod tests {
             (1_200, "JPY", "¥1,200"),
             (1_234_567, "KWD", "KWD\u{a0}1,234.567"),
         ] {
-            assert_eq!(price_text(Money::new(minor, currency(code)), Some(currency(code))), expected);
+            assert_eq!(price_text(Money::new(minor, currency(code)), Some(currency(code)), formats), expected);
         }
-        assert_eq!(price_text(Money::new(500, currency("USD")), Some(Currency::CNY)), "USD\u{a0}5.00");
+        assert_eq!(price_text(Money::new(500, currency("USD")), Some(Currency::CNY), formats), "USD\u{a0}5.00");
     }
 }

@@ -43,7 +43,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     let ProductPageContent { product, categories, related, rules } = *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product).map(|at| &product.variants[at]);
-    let price = chosen.map(|variant| price_text(variant.price, shop.currency)).unwrap_or_default();
+    let price = chosen.map(|variant| price_text(variant.price, shop.currency, visit.formats)).unwrap_or_default();
     let orderable = chosen.filter(|variant| shop.takes_orders && variant.available_units > 0);
     let stock = match chosen {
         Some(variant) if variant.is_awaited && variant.available_units > 0 => {
@@ -198,7 +198,7 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str) 
         "name": content.title,
         "description": content.description,
         "image": pictures.collect::<Vec<_>>(),
-        "url": visit.complete(path, &[], Some(visit.language)),
+        "url": visit.canonical(path, &[]),
     });
     let prices = product.prices(shop.currency);
     if let (Some(low), Some(high)) = (prices.first(), prices.last()) {

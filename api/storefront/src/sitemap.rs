@@ -1,7 +1,8 @@
 //! `/sitemap.xml` and `/robots.txt`, for search engines.
 //!
 //! A shop with many products has several sitemaps, and the first address lists them. Each begins after
-//! the last product of the one before.
+//! the last product of the one before. A page is listed with the addresses that it names as its
+//! alternates, each of which is its own canonical address.
 
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::Uid;
@@ -63,9 +64,11 @@ fn urls(visit: &Visit, rows: &StoreRows, ids: &[ProductId], is_first: bool) -> A
     let url = |path: &str, changed_ms: Option<i64>| {
         let day = changed_ms.and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
         html! {
-            url {
-                loc { (visit.complete(path, &[], None)) }
-                @if let Some(day) = day { lastmod { (day.strftime("%Y-%m-%d")) } }
+            @for version in visit.versions() {
+                url {
+                    loc { (visit.complete(path, &[], version)) }
+                    @if let Some(day) = day { lastmod { (day.strftime("%Y-%m-%d")) } }
+                }
             }
         }
     };

@@ -7,6 +7,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{BillPresale, FlashSale, MissedBalance, RuleSet, RuleStatus, ShippingMethod},
 };
+use jiff::civil::DateTime;
 use maud::{Markup, html};
 
 use crate::{
@@ -33,7 +34,10 @@ pub fn offer_label(visit: &Visit, offer: &GuestOffer) -> Option<&'static str> {
 pub fn regular_price(visit: &Visit, shop: &ShopFrame, offer: &GuestOffer) -> Markup {
     html! {
         @if let Some(price) = offer.regular_price {
-            " " s { span.unseen { (visit.say("instead of ", "原价 ")) } (price_text(price, shop.currency)) }
+            " " s {
+                span.unseen { (visit.say("instead of ", "原价 ")) }
+                (price_text(price, shop.currency, visit.formats))
+            }
         }
     }
 }
@@ -69,22 +73,22 @@ fn fact(symbol: &str, title: &str, note: &str) -> Markup {
 }
 
 fn limit_text(visit: &Visit, units: u64) -> String {
-    visit.say(format!("Limit {units} per customer"), format!("每人限购 {units} 件"))
+    visit.fill("Limit {n} per customer", "每人限购 {n} 件", &[("n", &units)])
 }
 
 /// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.
-fn time_text(shop: &ShopFrame, time_ms: i64) -> String {
+fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
     let zone = shop.time_zone.as_deref();
     let text = ShopZone::named(zone).local_text(time_ms);
-    let minute = text.rsplit_once(':').map_or("", |(minute, _)| minute);
+    let minute = text.parse::<DateTime>().map_or(text, |time| time.strftime(visit.formats.time).to_string());
     format!("{minute} ({})", zone.unwrap_or("UTC"))
 }
 
 fn flash_sale(visit: &Visit, shop: &ShopFrame, sale: &FlashSale, units: u64) -> Markup {
-    let title = visit.say(format!("Flash sale: {units} left at this price"), format!("秒杀：此价格仅剩 {units} 件"));
-    let end = sale.ends_at.map(|end| time_text(shop, end.ms()));
+    let title = visit.fill("Flash sale: {n} left at this price", "秒杀：此价格仅剩 {n} 件", &[("n", &units)]);
+    let end = sale.ends_at.map(|end| time_text(visit, shop, end.ms()));
     let notes = [
-        end.map(|end| visit.say(format!("Ends {end}"), format!("{end} 结束"))),
+        end.map(|end| visit.fill("Ends {end}", "{end} 结束", &[("end", &end)])),
         sale.per_user_cap.map(|cap| limit_text(visit, cap)),
         sale.queue.then(|| visit.say("Sign in to join the queue at checkout", "需登录，下单时排队").to_owned()),
     ];
@@ -93,8 +97,8 @@ fn flash_sale(visit: &Visit, shop: &ShopFrame, sale: &FlashSale, units: u64) -> 
 
 fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: BillPresale) -> Markup {
     let [deposit, balance] = [payments.deposit_minor, payments.balance_minor]
-        .map(|minor| price_text(Money::new(minor, variant.price.currency), shop.currency));
-    let [from, until] = [payments.balance_from_ms, payments.balance_until_ms].map(|time| time_text(shop, time));
+        .map(|minor| price_text(Money::new(minor, variant.price.currency), shop.currency, visit.formats));
+    let [from, until] = [payments.balance_from_ms, payments.balance_until_ms].map(|time| time_text(visit, shop, time));
     let missed = match payments.missed {
         MissedBalance::Forfeit => visit.say("you lose the deposit", "定金不退"),
         MissedBalance::ForfeitAlways => {
@@ -102,11 +106,15 @@ fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: Bi
         }
         MissedBalance::Refund => visit.say("the deposit is refunded", "退还定金"),
     };
-    let title =
-        visit.say(format!("Presale: {deposit} now, {balance} later"), format!("预售：定金 {deposit}，尾款 {balance}"));
-    let note = visit.say(
-        format!("Pay the balance between {from} and {until}; otherwise {missed}."),
-        format!("请于 {from} 至 {until} 支付尾款，逾期{missed}。"),
+    let title = visit.fill(
+        "Presale: {deposit} now, {balance} later",
+        "预售：定金 {deposit}，尾款 {balance}",
+        &[("deposit", &deposit), ("balance", &balance)],
+    );
+    let note = visit.fill(
+        "Pay the balance between {from} and {until}; otherwise {missed}.",
+        "请于 {from} 至 {until} 支付尾款，逾期{missed}。",
+        &[("from", &from), ("until", &until), ("missed", &missed)],
     );
     fact("tag", &title, &note)
 }
@@ -115,14 +123,15 @@ fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: Bi
 fn delivery(visit: &Visit, shop: &ShopFrame, set: &RuleSet, method: &ShippingMethod) -> Option<Markup> {
     let template = set.shipping_templates.get(&method.template_id.uid())?;
     let zone = template.zone(&set.trade.country, None)?;
-    let text = |minor| price_text(Money::new(minor, template.currency), shop.currency);
+    let text = |minor| price_text(Money::new(minor, template.currency), shop.currency, visit.formats);
     let fee = text(zone.first_fee_minor);
     let note = match zone.free_over_minor.filter(|_| !zone.never_free).map(text) {
-        Some(free) => visit.say(
-            format!("from {fee}; free for orders of {free} or more, depending on the address"),
-            format!("运费 {fee} 起，满 {free} 包邮（部分地区除外）"),
+        Some(free) => visit.fill(
+            "from {fee}; free for orders of {free} or more, depending on the address",
+            "运费 {fee} 起，满 {free} 包邮（部分地区除外）",
+            &[("fee", &fee), ("free", &free)],
         ),
-        None => visit.say(format!("from {fee}"), format!("运费 {fee} 起")),
+        None => visit.fill("from {fee}", "运费 {fee} 起", &[("fee", &fee)]),
     };
     Some(fact("truck", &method.name, &note))
 }

@@ -1,6 +1,5 @@
 //! Products in lists, their pictures, and their stock in words.
 
-use agora_api_base::request::language::Language;
 use agora_domain::{Uid, id::PrefixedId};
 use maud::{Markup, html};
 
@@ -21,6 +20,7 @@ const TONES: u128 = 6;
 
 /// Returns a list of products.
 pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
+    let (before, after) = visit.say("from {price}", "{price} 起").split_once("{price}").unwrap_or_default();
     html! {
         ul.shelf {
             @for (number, tile) in tiles.iter().enumerate() {
@@ -46,9 +46,9 @@ pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
                         b dir="auto" { (tile.title) }
                         @if let Some(price) = tile.price {
                             span.price {
-                                @if tile.has_several_prices && visit.language == Language::English { small { "from " } }
-                                (price_text(price, shop.currency))
-                                @if tile.has_several_prices && visit.language == Language::Chinese { small { " 起" } }
+                                @if tile.has_several_prices && !before.is_empty() { small { (before) } }
+                                (price_text(price, shop.currency, visit.formats))
+                                @if tile.has_several_prices && !after.is_empty() { small { (after) } }
                                 (regular_price(visit, shop, &tile.offer))
                             }
                         }
@@ -77,11 +77,10 @@ pub fn blank_picture(title: &str, id: Uid) -> Markup {
 
 /// Returns the available units, such as `2 left`, or that there are none.
 fn few_units(visit: &Visit, units: u64) -> String {
-    match (visit.language, units) {
-        (Language::English, 0) => "Sold out".to_owned(),
-        (Language::Chinese, 0) => "已售罄".to_owned(),
-        (Language::English, _) => format!("{units} left"),
-        (Language::Chinese, _) => format!("仅剩 {units} 件"),
+    if units == 0 {
+        visit.say("Sold out", "已售罄").to_owned()
+    } else {
+        visit.fill("{n} left", "仅剩 {n} 件", &[("n", &units)])
     }
 }
 

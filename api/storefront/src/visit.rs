@@ -1,22 +1,24 @@
 //! A request for a page: its address, its parameters and the language of the buyer.
 //!
-//! The language is that of `Accept-Language`, unless the address names one, as in `?lang=en`. Links
-//! then name it too, so no cookie is needed, and search engines find both languages.
+//! The language is the one that the address names, as in `?lang=en`, or else the visitor's earlier
+//! choice, or else the browser's. Links keep a language that the address names, so it also lasts
+//! without cookies, and search engines find all languages.
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 
-use agora_api_base::{
-    request::{language::Language, query::Query},
-    web::shop_address,
-};
-use agora_domain::shop::WebLink;
+use agora_api_base::{request::query::Query, web::shop_address};
+use agora_domain::shop::{OfferedLanguages, ShopLanguage, WebLink};
 use http::{HeaderMap, Uri, request::Parts};
+
+use crate::{formats::LocalFormats, language, texts};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
 const PARAMETERS: &[&str] = &["lang", "q", "after", "sku", "picture", "next"];
 
 pub struct Visit {
-    pub language: Language,
+    pub language: ShopLanguage,
+    pub offered: OfferedLanguages,
+    pub formats: LocalFormats,
     /// Whether the address names the language.
     is_language_given: bool,
     /// Scheme and host, such as `https://shop.example`. Empty if the client did not send a valid
@@ -27,15 +29,15 @@ pub struct Visit {
 }
 
 impl Visit {
-    pub fn new(parts: Parts) -> Self {
-        let given = Query::of_probe(parts.uri.query(), PARAMETERS);
-        let given = match given.get("lang") {
-            Some("en") => Some(Language::English),
-            Some("zh") => Some(Language::Chinese),
-            _ => None,
-        };
+    pub fn new(parts: Parts, offered: OfferedLanguages) -> Self {
+        let query = Query::of_probe(parts.uri.query(), PARAMETERS);
+        let given = query.get("lang").and_then(|tag| offered.named(tag)).filter(|_| offered.are_several());
+        let chosen = given.or_else(|| language::remembered(&parts.headers, &offered));
+        let language = chosen.unwrap_or_else(|| language::accepted(&parts.headers, &offered));
         Self {
-            language: given.unwrap_or_else(|| Language::of(&parts.headers)),
+            language,
+            formats: LocalFormats::new(language, &offered.country),
+            offered,
             is_language_given: given.is_some(),
             origin: shop_address(&parts.headers).unwrap_or_default(),
             uri: parts.uri,
@@ -43,17 +45,26 @@ impl Visit {
         }
     }
 
-    /// Returns the text in the language of the page.
-    pub fn say<T>(&self, english: T, chinese: T) -> T {
-        match self.language {
-            Language::English => english,
-            Language::Chinese => chinese,
-        }
+    /// Returns the text in the language of the page. Other languages than these are in [`texts`].
+    pub fn say(&self, english: &'static str, chinese: &'static str) -> &'static str {
+        texts::translated(self.language, english, chinese)
+    }
+
+    /// Returns a text with placeholders in the language of the page.
+    pub fn fill(&self, english: &'static str, chinese: &'static str, values: &[(&str, &dyn Display)]) -> String {
+        texts::filled(self.language, self.say(english, chinese), values)
+    }
+
+    /// Returns the value of `Set-Cookie`, if the address names another language than the cookie.
+    pub fn new_cookie(&self) -> Option<String> {
+        let is_new =
+            self.is_language_given && language::remembered(&self.headers, &self.offered) != Some(self.language);
+        is_new.then(|| language::cookie(self.language))
     }
 
     /// Returns the language in the form of the parameter `lang`, if the address names it.
     pub fn given_language(&self) -> Option<&'static str> {
-        self.is_language_given.then(|| code(self.language))
+        self.is_language_given.then(|| self.language.code())
     }
 
     /// Returns the value of a parameter, unless it is empty.
@@ -78,7 +89,7 @@ impl Visit {
     }
 
     /// Returns the address of this page in another language.
-    pub fn translated(&self, language: Language) -> String {
+    pub fn translated(&self, language: ShopLanguage) -> String {
         let kept: Vec<_> = PARAMETERS[1..].iter().filter_map(|name| Some((*name, self.parameter(name)?))).collect();
         let kept: Vec<_> = kept.iter().map(|(name, value)| (*name, value.as_str())).collect();
         address(self.uri.path(), &kept, Some(language))
@@ -86,22 +97,26 @@ impl Visit {
 
     /// Returns the complete address of a page, for search engines and other sites. `None` leaves the
     /// choice of the language to the browser.
-    pub fn complete(&self, path: &str, parameters: &[(&str, &str)], language: Option<Language>) -> String {
+    pub fn complete(&self, path: &str, parameters: &[(&str, &str)], language: Option<ShopLanguage>) -> String {
         format!("{}{}", self.origin, address(path, parameters, language))
     }
-}
 
-/// Returns the name of a language in addresses.
-fn code(language: Language) -> &'static str {
-    match language {
-        Language::English => "en",
-        Language::Chinese => "zh",
+    /// Returns the address under which search engines list this version of a page. It is one of the
+    /// [`Self::versions`], and does not depend on the browser.
+    pub fn canonical(&self, path: &str, parameters: &[(&str, &str)]) -> String {
+        self.complete(path, parameters, self.is_language_given.then_some(self.language))
+    }
+
+    /// Returns the versions of each page: one that follows the browser and, if the shop has several
+    /// languages, one for each.
+    pub fn versions(&self) -> impl Iterator<Item = Option<ShopLanguage>> {
+        std::iter::once(None).chain(self.offered.all().filter(|_| self.offered.are_several()).map(Some))
     }
 }
 
-fn address(path: &str, parameters: &[(&str, &str)], language: Option<Language>) -> String {
+fn address(path: &str, parameters: &[(&str, &str)], language: Option<ShopLanguage>) -> String {
     let mut address = path.to_owned();
-    let language = language.map(|language| ("lang", code(language)));
+    let language = language.map(|language| ("lang", language.code()));
     for (number, (name, value)) in parameters.iter().copied().chain(language).enumerate() {
         let separator = if number == 0 { '?' } else { '&' };
         // Writing to a string cannot fail.
@@ -134,7 +149,7 @@ mod tests {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
-        Visit::new(request.body(()).unwrap().into_parts().0)
+        Visit::new(request.body(()).unwrap().into_parts().0, OfferedLanguages::new(None, None, "CN"))
     }
 
     #[test]
@@ -145,13 +160,13 @@ mod tests {
         let by_address = visit("/p/x?utm_source=mail&sku=1&lang=zh", &[("accept-language", "en")]);
         assert_eq!(by_address.say("tea", "茶"), "茶");
         assert_eq!(by_address.link("/", &[]), "/?lang=zh");
-        assert_eq!(by_address.translated(Language::English), "/p/x?sku=1&lang=en");
+        assert_eq!(by_address.translated(ShopLanguage::English), "/p/x?sku=1&lang=en");
         assert_eq!(visit("/?lang=fr", &[("accept-language", "en")]).link("/", &[]), "/");
     }
 
     #[test]
     fn complete_addresses_begin_with_the_host_that_the_client_sent() {
-        let home = |headers: &[(&str, &str)]| visit("/", headers).complete("/", &[], Some(Language::English));
+        let home = |headers: &[(&str, &str)]| visit("/", headers).complete("/", &[], Some(ShopLanguage::English));
         assert_eq!(home(&[("host", "shop.example:8081")]), "http://shop.example:8081/?lang=en");
         assert_eq!(home(&[("host", "shop.example"), ("x-forwarded-proto", "https")]), "https://shop.example/?lang=en");
         for host in ["", "a b", "x/<script>", "\u{e9}"] {

@@ -45,6 +45,8 @@ fn general_settings(reader: &mut ConfigReader<'_>) -> Option<GeneralSettings> {
         time_zone: Some(time_zone?),
         rounding: Some(rounding?),
         normal_order_overtime: None,
+        language: None,
+        further_languages: None,
     })
 }
 

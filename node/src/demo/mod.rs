@@ -80,8 +80,8 @@ pub async fn load(dir: &Path, endpoints: Vec<Address>, shop_key: &str) -> anyhow
 }
 
 async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyhow::Result<Demo> {
-    let name = json!({ "name": NAME });
-    client.patch("/api/v2/settings", "demo-name", "*", &name).await?.success()?;
+    let settings = json!({ "name": NAME, "further_languages": ["en", "de", "fr", "es", "ja"] });
+    client.patch("/api/v2/settings", "demo-name", "*", &settings).await?.success()?;
     rules::configure(client).await?;
     let categories = goods::create_categories(client).await?;
     let skus = goods::create(client, &categories).await?;

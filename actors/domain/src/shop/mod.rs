@@ -3,6 +3,7 @@
 mod abandoned;
 mod checkout;
 mod export;
+mod language;
 mod link;
 mod payment_choice;
 mod queue_place;
@@ -14,6 +15,7 @@ mod visitors;
 pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
 pub use checkout::CheckoutSettings;
 pub use export::Export;
+pub use language::{OfferedLanguages, ShopLanguage};
 pub use link::WebLink;
 pub use payment_choice::{MethodObstacle, PaymentCase};
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};

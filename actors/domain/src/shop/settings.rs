@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::language::ShopLanguage;
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     money::Currency,
@@ -59,6 +60,12 @@ pub struct GeneralSettings {
     /// Time after which an unpaid order expires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub normal_order_overtime: Option<TimeSpan>,
+    /// Language of the storefront. The default is that of the shop's country.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<ShopLanguage>,
+    /// Other languages that the storefront offers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub further_languages: Option<Vec<ShopLanguage>>,
     /// Time at which the shop was first set up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub set_up_at: Option<Timestamp>,
@@ -73,6 +80,8 @@ impl GeneralSettings {
             time_zone: self.time_zone.or_else(|| defaults.time_zone.clone()),
             rounding: self.rounding.or(defaults.rounding),
             normal_order_overtime: self.normal_order_overtime.or(defaults.normal_order_overtime),
+            language: self.language,
+            further_languages: self.further_languages,
             set_up_at: self.set_up_at,
         }
     }
@@ -88,7 +97,7 @@ impl DocumentBody for GeneralSettings {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Settings,
         level: DOCUMENTS_LEVEL,
-        additions: &[("set_up_at", AUDIT_LEVEL)],
+        additions: &[("set_up_at", AUDIT_LEVEL), ("language", AUDIT_LEVEL), ("further_languages", AUDIT_LEVEL)],
     };
     type Action = NoAction;
 

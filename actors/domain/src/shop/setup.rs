@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::checkout::CheckoutSettings;
+use super::{checkout::CheckoutSettings, language::ShopLanguage};
 use crate::{
     aftersales::AftersaleSettings,
     document::{DocumentBody, DocumentKind},
@@ -25,6 +25,8 @@ pub struct ShopSetup {
     pub country: String,
     pub currency: Currency,
     pub time_zone: String,
+    /// `None` means that of the country, unless the shop has chosen another than that of its country.
+    pub language: Option<ShopLanguage>,
 }
 
 /// The limits whose defaults depend on the currency, in hundredths of a yuan, a euro or a dollar.

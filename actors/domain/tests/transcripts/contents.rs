@@ -54,6 +54,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"name":"Tea","currency":"CNY","time_zone":"Asia/Shanghai","rounding":"HALF_EVEN","normal_order_overtime":"15m"}"#,
             "{}",
             r#"{"set_up_at":"2026-11-10T16:00:00.000Z"}"#,
+            r#"{"language":"de","further_languages":["en","zh-CN"]}"#,
         ]),
         check::<CheckoutSettings>(&[
             r#"{"payment_methods":["balance","cash_on_delivery","bank_transfer","mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true}"#,

@@ -99,6 +99,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
             country: "CN".into(),
             currency: cny(0).currency,
             time_zone: "Asia/Shanghai".into(),
+            language: Some(agora_domain::shop::ShopLanguage::Chinese),
         })),
         Command::Buyer(BuyerRequest::Register {
             email: "ada@example.com".into(),

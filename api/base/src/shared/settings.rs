@@ -8,7 +8,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::DocumentBody,
     people::Permission,
-    shop::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding},
+    shop::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding, ShopLanguage},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -45,6 +45,8 @@ pub fn schemas() -> Value {
     let rounding = || one_of(&Rounding::ALL.map(Rounding::as_str));
     let currency = || json!({"type": "string", "pattern": "^[A-Z]{3}$"});
     let time_zone = || json!({"type": "string", "examples": ["Asia/Shanghai"], "description": "IANA name."});
+    let language = || one_of(ShopLanguage::TAGS);
+    let languages = || json!({"type": "array", "items": language()});
     let overtime = || {
         json!({
             "type": "string",
@@ -61,6 +63,8 @@ pub fn schemas() -> Value {
         ("time_zone?", or_null(time_zone())),
         ("rounding?", or_null(rounding())),
         ("normal_order_overtime?", or_null(overtime())),
+        ("language?", or_null(language())),
+        ("further_languages?", or_null(languages())),
     ]);
     patch["minProperties"] = 1.into();
     json!({
@@ -70,6 +74,8 @@ pub fn schemas() -> Value {
             ("time_zone", time_zone()),
             ("rounding", rounding()),
             ("normal_order_overtime", overtime()),
+            ("language?", language()),
+            ("further_languages?", languages()),
             ("set_up_at?", time()),
             ("version", count()),
             ("log_index", count()),
@@ -104,6 +110,10 @@ struct SettingsPatch {
     rounding: Option<Option<Rounding>>,
     #[serde(default, deserialize_with = "nullable")]
     normal_order_overtime: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable")]
+    language: Option<Option<ShopLanguage>>,
+    #[serde(default, deserialize_with = "nullable")]
+    further_languages: Option<Option<Vec<ShopLanguage>>>,
 }
 
 impl SettingsPatch {
@@ -132,6 +142,10 @@ impl SettingsPatch {
         set(&mut changes, "normal_order_overtime", self.normal_order_overtime, |overtime| {
             let at = format_args!("/normal_order_overtime");
             check.time_span(at, &overtime, ORDER_OVERTIME_MIN, ORDER_OVERTIME_MAX)
+        });
+        set(&mut changes, "language", self.language, |language| language);
+        set(&mut changes, "further_languages", self.further_languages, |given| {
+            ShopLanguage::ALL.into_iter().filter(|language| given.contains(language)).collect::<Vec<_>>()
         });
         changes.done(check)
     }

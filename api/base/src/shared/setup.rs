@@ -7,7 +7,7 @@ use agora_domain::{
     people::Permission,
     pricing::{TradeSettings, is_known_country},
     rule_request::RuleRequest,
-    shop::{GeneralSettings, PROTECTED, ShopSetup},
+    shop::{GeneralSettings, PROTECTED, ShopLanguage, ShopSetup},
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -38,7 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Setup"),
         Endpoint::write(Method::POST, PATH, "setUpShop", set_up)
             .needs(Permission::SettingsWrite)
-            .about("Sets country, currency and time zone, and turns on all protections that are off.")
+            .about("Sets country, currency, time zone and language, and turns on all protections that are off.")
             .takes("NewSetup")
             .gives("Setup"),
     ]
@@ -50,6 +50,7 @@ fn fields() -> Vec<FormField> {
         required("country", FieldType::Text("DE")),
         required("currency", FieldType::Currency),
         required("time_zone", FieldType::TimeZone),
+        optional("language", FieldType::Choice(ShopLanguage::TAGS)),
     ]
 }
 
@@ -63,6 +64,7 @@ pub fn schemas() -> Value {
             ("country", string()),
             ("currency", string()),
             ("time_zone", string()),
+            ("language", one_of(ShopLanguage::TAGS)),
             ("set_up_at", or_null(time())),
             ("protections", list("Protection")),
         ]),
@@ -78,6 +80,7 @@ fn show(general: &GeneralSettings, country: &str, off: &[String]) -> Reply {
         "country": country,
         "currency": general.currency.map(|currency| currency.to_string()),
         "time_zone": general.time_zone,
+        "language": general.language.unwrap_or_else(|| ShopLanguage::of_country(country)),
         "set_up_at": general.set_up_at,
         "protections": protections.collect::<Value>(),
     });
@@ -108,8 +111,9 @@ fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
         if currency.is_some_and(|currency| !Currency::is_iso(currency)) {
             reader.wrong("/currency", "INVALID", "must be a code of ISO 4217, such as CNY or EUR");
         }
+        let language = given["language"].as_str().and_then(ShopLanguage::of_tag);
         let complete = country.zip(currency).zip(text("time_zone"));
-        Ok(complete.map(|((country, currency), time_zone)| ShopSetup { name, country, currency, time_zone }))
+        Ok(complete.map(|((country, currency), time_zone)| ShopSetup { name, country, currency, time_zone, language }))
     })
 }
 

@@ -534,6 +534,12 @@ export default {
   // Settings
   'Name of the shop': '店铺名称',
   'Time zone': '时区',
+  'Languages of the storefront': '店面语言',
+  'Language of the shop': '店铺语言',
+  'That of the country': '按所在国家或地区',
+  'Further languages': '其他语言',
+  'German, French, Spanish and Japanese were translated by a language model. Your own texts appear as written.':
+    '德语、法语、西班牙语和日语由语言模型翻译。您自己填写的内容按原文显示。',
   Rounding: '舍入方式',
   'Unpaid orders expire after': '未付款订单的有效时间',
   General: '常规',

@@ -3,7 +3,7 @@
 import { send } from '../../lib/api.js';
 import { allCurrencies, CURRENCY_OF } from '../../lib/currencies.js';
 import { home, zone } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { shopLanguages, t } from '../../lib/i18n.js';
 import { countries } from '../../lib/regions.js';
 import { session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
@@ -14,7 +14,7 @@ import { Select, Text } from '../../components/fields.js';
 
 /** @param {import('../../types').NewSetup} values */
 async function setUp(values) {
-  const shop = await send('POST', '/setup', values);
+  const shop = await send('POST', '/setup', { ...values, language: values.language || undefined });
   zone.value = shop.time_zone;
   home.value = shop.currency;
   if (session.value) session.value = { ...session.value, shop };
@@ -60,20 +60,24 @@ function Place({ field }) {
 }
 
 /** @param {{ of: import('../../types').Setup, onClose: () => void }} props */
-export function SetupDialog({ of: { name, country, currency, time_zone }, onClose }) {
+export function SetupDialog({ of: { name, country, currency, time_zone, language, set_up_at }, onClose }) {
   return html`
     <${FormDialog}
       title=${t('Set up shop')}
       note=${t('This turns all protections on and test payments off. You can change each of them in the settings.')}
       verb=${t('Set up shop')}
       done=${t('Your shop is set up')}
-      initial=${{ name, country, currency, time_zone }}
+      initial=${{ name, country, currency, time_zone, language: set_up_at ? language : '' }}
       required=${['name']}
       write=${setUp}
       onClose=${onClose}>
       ${(/** @type {Binder} */ field) => html`
         <${Text} autofocus ...${field('name', t('Name of the shop'))} />
         <${Place} field=${field} />
+        <${Select}
+          ...${field('language', t('Language of the shop'))}
+          options=${[['', t('That of the country')], ...Object.entries(shopLanguages)]}
+        />
       `}
     <//>
   `;

@@ -1,4 +1,5 @@
-// The Chinese texts of cart, checkout, order and account. The English text is the key.
+// The Chinese texts of cart, checkout, order and account. The English text is the key. Those of the
+// server's pages are beside the English ones in `src/`.
 
 export default {
   'Show more': '显示更多',
@@ -246,6 +247,8 @@ export default {
   'Add {n} more for “{name}”': '再买 {n} 件可享“{name}”',
   '“{name}” does not apply: not enough of this offer is left.': '“{name}”剩余名额不足，本订单无法享受。',
   Apply: '使用',
+  'Enter an amount such as 12.50': '请输入金额，例如 12.50',
+  '{currency} allows up to {n} decimals': '{currency} 最多 {n} 位小数',
   Decrease: '减少',
   Increase: '增加',
   'Your cart is too full for the item that you chose before signing in. We’ve kept it: make room, then add it.|Your cart is too full for the {n} items that you chose before signing in. We’ve kept them: make room, then add them.':
