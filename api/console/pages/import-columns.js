@@ -36,7 +36,9 @@ const fields = () => [
  */
 function mapWith(columns, changed, field) {
   const isTaken = (/** @type {string} */ other) => field !== 'option' && other.split('_')[0] === field.split('_')[0];
-  return columns.map((column, at) => `${at + 1}=${at === changed ? field : isTaken(column.field) ? 'ignore' : column.field}`).join(',');
+  return columns
+    .map((column, at) => `${at + 1}=${at === changed ? field : isTaken(column.field) ? 'ignore' : column.field}`)
+    .join(',');
 }
 
 /** @param {{ table: import('../types').ImportedTable, questions: import('../types').ImportQuestion[], busy: boolean, onAnswer: (some: object) => void }} props */

@@ -75,9 +75,7 @@ const effect = issue => (OF_MANY_ROWS.includes(issue.code) ? '' : effects()[issu
 const Words = ({ of }) => html`
   <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
     <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-    <span>
-      ${lang.value === 'en' ? of.message : (causes()[of.code] ?? t('The shop has rejected this row.')) + effect(of)}
-    </span>
+    <span>${lang.value === 'en' ? of.message : (causes()[of.code] ?? t('The shop has rejected this row.')) + effect(of)}</span>
   </span>
   ${lang.value !== 'en' && html`
     <details class="tiny dim">

@@ -279,7 +279,11 @@ const duration = ({ took_ms: ms }) =>
 function Pick({ busy, problem, onPick }) {
   return html`
     <${Card}>
-      <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.xml,.ndjson,.jsonl,.zip,.gz" hint=${t('CSV, Excel or XML. Nothing is saved yet.')} ...${{ busy, onPick }} />
+      <${DropFile}
+        accept=".csv,.tsv,.txt,.xlsx,.xml,.ndjson,.jsonl,.zip,.gz"
+        hint=${t('CSV, Excel or XML. Nothing is saved yet.')}
+        ...${{ busy, onPick }}
+      />
       <${Reason} of=${problem && { words: problem.body?.detail ?? problem.words }} />
     <//>
   `;
@@ -402,7 +406,11 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <${Levels}
         name=${t('On hand')}
         count=${counts.stock}
-        rows=${preview.stock.map((row, at) => [at, [row.sku_code, row.location].filter(Boolean).join(' · '), number(row.quantity)])}
+        rows=${preview.stock.map((row, at) => [
+          at,
+          [row.sku_code, row.location].filter(Boolean).join(' · '),
+          number(row.quantity),
+        ])}
       />
     `}
     ${preview.price_rows.length > 0 && html`

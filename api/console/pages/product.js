@@ -253,12 +253,15 @@ function Edit({ product }) {
             <div class="stack">
               <${Select} ...${field('tax_class', t('Tax class'))} value=${taxClass} options=${taxClasses} />
               <div class="inputs">
-                ${values.variants.map((/** @type {Variant} */ one, /** @type {number} */ at) => one.needs_shipping !== false && html`
-                  <${Count}
-                    unit="g"
-                    ...${field(`variants/${at}/weight_g`, [t('Weight'), ...one.options].filter(Boolean).join(' · '))}
-                  />
-                `)}
+                ${values.variants.map(
+                  (/** @type {Variant} */ one, /** @type {number} */ at) =>
+                    one.needs_shipping !== false && html`
+                      <${Count}
+                        unit="g"
+                        ...${field(`variants/${at}/weight_g`, [t('Weight'), ...one.options].filter(Boolean).join(' · '))}
+                      />
+                    `,
+                )}
               </div>
             </div>
           <//>
@@ -354,7 +357,9 @@ function Handling({ variants, set }) {
   const setter = (at, name) => (/** @type {boolean} */ on) =>
     set({ variants: variants.map((one, n) => (n === at ? { ...one, [name]: on } : one)) });
   return html`
-    <${Card} title=${t('Stock and delivery')} foot=${t('Goods that are not counted can always be ordered. Open orders keep what they hold.')}>
+    <${Card}
+      title=${t('Stock and delivery')}
+      foot=${t('Goods that are not counted can always be ordered. Open orders keep what they hold.')}>
       <div class="stack">
         ${variants.map((one, at) => html`
           <fieldset key=${one.sku_id ?? `new-${at}`} class="stack bare" data-gap="s">

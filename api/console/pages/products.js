@@ -99,18 +99,19 @@ const columns = () => [
     end: true,
     tight: true,
     phone: 'sub',
-    cell: (/** @type {Product} */ { available = 0, variants }) => variants.some(one => one.counts_stock === false) ? html`
-      <span class="dim">${t('Not counted')}</span>
-    ` : html`
-      <span class=${levelTone(available)}>
-        ${available <= 0 ? (
-          t('Sold out')
-        ) : html`
-          <span class="only-phone">${t('{n} available', { n: available })}</span>
-          <span class="not-phone">${number(available)}</span>
-        `}
-      </span>
-    `,
+    cell: (/** @type {Product} */ { available = 0, variants }) =>
+      variants.some(one => one.counts_stock === false) ? html`
+        <span class="dim">${t('Not counted')}</span>
+      ` : html`
+        <span class=${levelTone(available)}>
+          ${available <= 0 ? (
+            t('Sold out')
+          ) : html`
+            <span class="only-phone">${t('{n} available', { n: available })}</span>
+            <span class="not-phone">${number(available)}</span>
+          `}
+        </span>
+      `,
   },
   {
     id: 'variants',

@@ -102,7 +102,9 @@ function General({ settings }) {
             label=${t('Language of the shop')}
             value=${values.language ?? ''}
             fault=${fault('/language')}
-            help=${t('German, French, Spanish and Japanese were translated by a language model. Your own texts appear as written.')}
+            help=${t(
+              'German, French, Spanish and Japanese were translated by a language model. Your own texts appear as written.',
+            )}
             onInput=${(/** @type {string} */ language) => set({ language: language || null })}
             options=${['', ...Object.keys(shopLanguages)].map(code => [code, languageName(code)])}
           />
@@ -110,13 +112,16 @@ function General({ settings }) {
             <span class="label" id="further-languages">
               ${t('Further languages')}
             </span>
-            ${Object.keys(shopLanguages).map(code => code !== values.language && html`
-              <${Check}
-                label=${shopLanguages[code]}
-                value=${further.includes(code)}
-                onInput=${(/** @type {boolean} */ isOn) => offer(code, isOn)}
-              />
-            `)}
+            ${Object.keys(shopLanguages).map(
+              code =>
+                code !== values.language && html`
+                  <${Check}
+                    label=${shopLanguages[code]}
+                    value=${further.includes(code)}
+                    onInput=${(/** @type {boolean} */ isOn) => offer(code, isOn)}
+                  />
+                `,
+            )}
           </div>
         </div>
       <//>

@@ -144,7 +144,8 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
     };
     const no = await checkOutInQueues(details, setAdmittedAt).catch(problem => reopen(form, address, problem));
     // A full address book must not hide the order.
-    if (has_goods_to_ship && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
+    if (has_goods_to_ship && customer.value && !chosen && savesAddress)
+      await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
   };
   const addresses = [
@@ -169,7 +170,9 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
             <legend>${t('Delivery address')}</legend>
             ${saved.length > 0 && html`<${Choices} ...${form.field('address_id')} value=${chosen?.id ?? ''} options=${addresses} />`}
             ${!chosen && html`<${AddressFields} form=${form} regions=${regions} served=${served} home=${home} />`}
-            ${!chosen && customer.value && html`<${Check} label=${t('Save this address')} value=${savesAddress} onInput=${setSavesAddress} />`}
+            ${!chosen && customer.value && html`
+              <${Check} label=${t('Save this address')} value=${savesAddress} onInput=${setSavesAddress} />
+            `}
           </fieldset>
         `}
         ${needs_shipping && html`

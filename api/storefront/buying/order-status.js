@@ -5,7 +5,10 @@ import { t } from '../../console/lib/i18n.js';
 
 /** @param {any} order */
 export const hasNoDelivery = order =>
-  !order.address && !order.shipping_method && !order.parcels?.length && !order.history?.some((/** @type {any} */ step) => step.shipment);
+  !order.address &&
+  !order.shipping_method &&
+  !order.parcels?.length &&
+  !order.history?.some((/** @type {any} */ step) => step.shipment);
 
 /** Returns a label for lists, its tone, and the heading of the order's page. @param {any} order */
 export function statusOf(order) {

@@ -110,6 +110,11 @@ export default {
   'Province or state': 'Bundesland oder Provinz',
   City: 'Ort',
   'Postal code': 'Postleitzahl',
+  Optional: 'Optional',
+  'Enter a postal code such as {example}': 'Geben Sie eine Postleitzahl wie {example} ein',
+  District: 'Ortsteil',
+  'Enter the whole number with its area code. Begin a foreign number with +':
+    'Geben Sie die ganze Nummer mit Vorwahl ein. Ausländische Nummern beginnen mit +',
   'Street address': 'Straße und Hausnummer',
   'Street, number, flat': 'Straße, Hausnummer, Wohnung',
   Free: 'Kostenlos',

@@ -112,6 +112,11 @@ export default {
   'Province or state': 'Provincia o estado',
   City: 'Ciudad',
   'Postal code': 'Código postal',
+  Optional: 'Opcional',
+  'Enter a postal code such as {example}': 'Escribe un código postal como {example}',
+  District: 'Barrio',
+  'Enter the whole number with its area code. Begin a foreign number with +':
+    'Escribe el número completo con su prefijo. Un número extranjero empieza por +',
   'Street address': 'Dirección',
   'Street, number, flat': 'Calle, número, piso',
   Free: 'Gratis',

@@ -112,6 +112,11 @@ export default {
   'Province or state': 'Province ou État',
   City: 'Ville',
   'Postal code': 'Code postal',
+  Optional: 'Facultatif',
+  'Enter a postal code such as {example}': 'Saisissez un code postal comme {example}',
+  District: 'Quartier',
+  'Enter the whole number with its area code. Begin a foreign number with +':
+    'Saisissez le numéro complet avec son indicatif. Un numéro étranger commence par +',
   'Street address': 'Adresse',
   'Street, number, flat': 'Numéro, rue, appartement',
   Free: 'Offert',

@@ -109,6 +109,11 @@ export default {
   'Province or state': '都道府県・州',
   City: '市区町村',
   'Postal code': '郵便番号',
+  Optional: '任意',
+  'Enter a postal code such as {example}': '{example} のような郵便番号を入力してください',
+  District: '地区',
+  'Enter the whole number with its area code. Begin a foreign number with +':
+    '市外局番を含めて入力してください。海外の番号は + から始めます',
   'Street address': '番地・建物名',
   'Street, number, flat': '町名、番地、部屋番号',
   Free: '無料',

@@ -254,7 +254,8 @@ export default {
   'Creates products': '创建商品',
   'Changes stock and prices': '修改库存和价格',
   'The shop has some of these SKUs already, with another stock or price.': '店铺中已有其中部分 SKU，且库存或价格不同。',
-  'Products need a title and a price. Changes need a SKU, and a stock or a price.': '创建商品需要标题和价格；修改需要编码，以及库存或价格。',
+  'Products need a title and a price. Changes need a SKU, and a stock or a price.':
+    '创建商品需要标题和价格；修改需要编码，以及库存或价格。',
   'Confirm the columns': '确认各列',
   'Do not import': '不导入',
   'not imported': '不会导入',

@@ -408,13 +408,15 @@ export default {
   'Not counted': '不计库存',
   'Keep selling when sold out': '售罄后继续销售',
   'Needs shipping': '需要配送',
-  'Goods that are not counted can always be ordered. Open orders keep what they hold.': '不计库存的商品始终可以下单。未完成的订单保留其已占用的库存。',
+  'Goods that are not counted can always be ordered. Open orders keep what they hold.':
+    '不计库存的商品始终可以下单。未完成的订单保留其已占用的库存。',
   'Hide from lists and search': '不在列表和搜索中显示',
   'Buyers who have its address can still order it.': '知道商品网址的买家仍可下单。',
   'As set in the product': '按商品设置',
   'Mark as fulfilled': '标记为已交付',
   'Marked as fulfilled': '已标记为已交付',
-  'Nothing in this order needs a parcel. Do this when the buyer has what was ordered.': '此订单无需寄送包裹。请在买家获得所购内容后操作。',
+  'Nothing in this order needs a parcel. Do this when the buyer has what was ordered.':
+    '此订单无需寄送包裹。请在买家获得所购内容后操作。',
   'Across all orders, from now on.': '从现在起，所有订单累计。',
   Backorders: '缺货可订',
   'Units that can be ordered when the stock has run out.': '库存售完后仍可下单的件数。',
