@@ -2,7 +2,7 @@
 //!
 //! A chargeback is spread over the lines, so later refunds of units pay less by its share of them.
 //! The buyer loses that share with the dispute's money, and gets it from the shop instead. The share of
-//! units that were exchanged since goes to their replacement.
+//! units that were exchanged since goes to their replacement, less what a lower price returns of it.
 
 use std::{iter::successors, sync::Arc};
 
@@ -10,7 +10,7 @@ use super::{
     decide_reduction::advanced,
     decide_refund::{record, refund_of_shares},
     decision::{NO_CHANGE, OrderDecision, amend},
-    goods::{CaseHold, LineUnits, Withdrawn},
+    goods::{CaseHold, CaseUnits, LineUnits, Withdrawn},
     parts::Part,
     payment::OrderRefund,
     refund_shares::{LineShare, RefundShares, Share},
@@ -44,9 +44,14 @@ impl Order {
         refund.shares.lines.iter().map(part).sum()
     }
 
-    /// Returns the position of the first closed hold of a case. A split follows the hold that it comes from,
-    /// and counts from that.
+    /// Returns the position of the first closed hold of a case. A split counts from the hold that it comes from.
     fn settled_at(&self, case: Uid) -> Option<usize> {
+        self.settlements(case).last().copied()
+    }
+
+    /// Returns the position of the first closed hold of a case, and those of the holds that it was split off.
+    /// A split follows the hold that it comes from.
+    fn settlements(&self, case: Uid) -> Vec<usize> {
         let hold_at = |at: usize| if let Part::Case(hold) = &self.parts[at].1 { Some(hold) } else { None };
         let first = |case: Uid, end: usize| {
             (0..end).find(|at| {
@@ -57,7 +62,21 @@ impl Order {
             hold_at(*at).filter(|hold| hold.is_split())?;
             first(hold_at(at.checked_sub(1)?)?.case, *at)
         };
-        successors(first(case, self.parts.len()), source).last()
+        successors(first(case, self.parts.len()), source).collect()
+    }
+
+    /// Returns the part of `minor` that the lower price of the exchange whose hold is at `at` returns: as much
+    /// as it has returned of the line's value. Its refund is made or requested in the same log entry.
+    fn lower_price_minor(&self, at: usize, line_id: u32, minor: i64) -> Option<i64> {
+        let mut parts = self.parts_with_steps().skip(at);
+        let (settled, Part::Case(hold)) = parts.next()? else { return None };
+        let id = parts.take_while(|(step, _)| step.index == settled.index).find_map(|(_, part)| {
+            if let Part::RefundRequested(id) = part { Some(*id) } else { part.as_refund().map(|refund| refund.id) }
+        })?;
+        let refund = self.refunds().find(|refund| refund.id == id)?;
+        let paid = refund.shares.lines.iter().find(|line| line.line_id == line_id && line.quantity == 0)?;
+        let value = hold.lines.iter().find(|units| units.line_id == line_id && units.carried_minor > 0)?;
+        Some(round(minor, paid.share.amount_minor.min(value.carried_minor), value.carried_minor, Rounding::HalfEven))
     }
 
     /// Returns the units of a line that are left of those over which the chargeback at `at` was spread.
@@ -159,27 +178,34 @@ impl<'a> Win<'a> {
         })
     }
 
-    /// Returns the hold of an exchange since the chargeback, with the money that returns for its units.
-    /// `undone` is the order without the chargeback.
-    fn raised(&self, hold: &CaseHold, undone: &Order) -> Option<CaseHold> {
+    /// Returns the hold of an exchange since the chargeback, with the money that returns for its units. The part
+    /// that lower prices return is added to `differences` instead. `undone` is the order without the chargeback.
+    fn raised(&self, hold: &CaseHold, undone: &Order, differences: &mut [i64]) -> Option<CaseHold> {
         self.order.settled_at(hold.case).filter(|at| !hold.is_open && *at > self.first_at)?;
-        let mut raised = hold.clone();
-        for units in raised.lines.iter_mut().filter(|units| units.quantity > 0 && units.carried_minor > 0) {
-            let minor = self.units_minor(units.line_id, units.quantity);
-            let of_line = |line_id: u32| if line_id == units.line_id { minor } else { 0 };
+        let (mut raised, settlements) = (hold.clone(), self.order.settlements(hold.case));
+        for units in raised.lines.iter_mut().filter(|units| units.quantity > 0) {
+            let CaseUnits { line_id, quantity, carried_minor } = *units;
+            let minor = self.units_minor(line_id, quantity);
+            let of_line = |other: u32| if other == line_id { minor } else { 0 };
             let free_minor = undone.refundable().money_of(of_line, 0).amount_minor();
-            units.carried_minor += free_minor;
+            let lowered = |left: i64, at: &usize| left - self.order.lower_price_minor(*at, line_id, left).unwrap_or(0);
+            let left_minor = settlements.iter().rev().fold(free_minor, lowered);
+            differences[line_id as usize - 1] += free_minor - left_minor;
+            if carried_minor > 0 {
+                units.carried_minor += left_minor;
+            }
         }
         (raised != *hold).then_some(raised)
     }
 
-    /// Returns the share that falls on what was refunded since the chargeback, less the gifts that those
-    /// refunds were too small to withhold.
-    fn owed_shares(&self, undone: &Order) -> Option<RefundShares> {
+    /// Returns the share that falls on what was refunded since the chargeback and the `differences` of the
+    /// lines, less the gifts that those refunds were too small to withhold.
+    fn owed_shares(&self, undone: &Order, differences: &[i64]) -> Option<RefundShares> {
         let (order, at) = (self.order, self.first_at);
         let of_line = |line_id: u32| {
             let kept = order.charged_units(line_id, at).saturating_sub(order.unpaid_returns(line_id, at));
             self.units_minor(line_id, self.charged_units(line_id).saturating_sub(kept))
+                + differences[line_id as usize - 1]
         };
         let is_fee_refunded = (at + 1..order.parts.len()).any(|at| order.refunds_fee(at));
         let fee_minor = if is_fee_refunded { self.part_minor(self.first.shares.shipping.amount_minor) } else { 0 };
@@ -200,13 +226,14 @@ pub(super) fn undo(order: &Order, refund: Uid, lost_minor: i64, [withdrawal_id, 
     let (Some(step), Some(win)) = (lost.undoing(refund), Win::of(&lost, refund, lost_minor)) else { return NO_CHANGE };
     events.push(step);
     let mut undone = advanced(order, &events)?;
+    let mut differences = vec![0; order.lines.len()];
     for hold in lost.holds() {
-        if let Some(raised) = win.raised(hold, &undone) {
+        if let Some(raised) = win.raised(hold, &undone, &mut differences) {
             events.extend(amend(&undone, "", vec![Part::Case(Arc::new(raised))]));
             undone = advanced(order, &events)?;
         }
     }
-    if let Some(shares) = win.owed_shares(&undone) {
+    if let Some(shares) = win.owed_shares(&undone, &differences) {
         events.extend(refund_of_shares(&undone, owed_id, shares, "")?);
     }
     Ok(events)

@@ -208,6 +208,49 @@ async fn a_won_dispute_restores_the_value_of_a_replacement_that_was_shipped_sinc
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_pays_the_rest_of_the_difference_of_an_exchange_for_a_cheaper_sku() {
+    for wins in [&[(3_750, 3_000)][..], &[(750, 1_800), (2_250, 2_400), (3_750, 3_000)]] {
+        let bench = Bench::start().await;
+        bench.offer_all_methods().await;
+        let (map, cheaper) = (bench.sku("MAP", 2_500, 9).await, bench.sku("CHEAPER", 500, 9).await);
+        let buyer = bench.account(100_000).await;
+        let order_no = text(&bench.place(&buyer, &[(&map, 3)]).await.expect(201)["order_no"]);
+        let bought = Bought { bench: &bench, sku: map, buyer, order_no };
+        let reversals = bought.pay_online().await;
+        bought.ship().await;
+        bench.write(dispute_of(&reversals, "LOST", 3_750)).await.expect(200);
+        let lines = json!([{"line_id": 1, "quantity": 1, "exchange_sku_id": cheaper}]);
+        let case = bought.open("EXCHANGE", json!({"lines": lines})).await;
+        let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
+        assert_eq!(bought.return_one().await, money(1_250));
+        assert_eq!(bought.held_minor().await, 1_500);
+        for &(won_minor, held_minor) in wins {
+            for _ in 0..2 {
+                bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
+                assert_eq!(bought.held_minor().await, held_minor, "{won_minor}");
+            }
+        }
+        assert_eq!(replacement.return_one().await, money(500));
+        assert_eq!(bought.return_one().await, money(2_500));
+        assert_eq!(bought.held_minor().await, 0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_won_dispute_does_not_raise_the_compensation_for_a_replacement() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = paid_online(&bench).await;
+    bench.write(dispute_of(&reversals, "LOST", 800)).await.expect(200);
+    let case = bought.open("EXCHANGE", json!({})).await;
+    let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
+    let claim = replacement.open("CLAIM", json!({"amount": money(300)})).await;
+    assert_eq!(claim.walk("approve").await["amount"], money(300));
+    assert_eq!(bought.held_minor().await, 900);
+    bench.write(dispute_of(&reversals, "WON", 800)).await.expect(200);
+    assert_eq!(bought.held_minor().await, 1_700);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_part_of_a_won_dispute_pays_its_share_of_the_units_that_were_returned_since() {
     for wins in [&[(800, 400)][..], &[(200, 100), (600, 200), (800, 100)]] {
         let bench = Bench::start().await;
