@@ -47,34 +47,45 @@ pub async fn run(args: &ExportArgs) -> anyhow::Result<()> {
 
 fn format(args: &ExportArgs) -> ExportedFormat {
     let extension = args.output.as_deref().and_then(Path::extension);
-    let is_workbook = extension.is_some_and(|extension| extension.eq_ignore_ascii_case("xlsx"));
-    args.format.unwrap_or(if is_workbook { ExportedFormat::Xlsx } else { ExportedFormat::Csv })
+    args.format.unwrap_or(match extension {
+        Some(ending) if ending.eq_ignore_ascii_case("xlsx") => ExportedFormat::Xlsx,
+        Some(ending) if ending.eq_ignore_ascii_case("ndjson") => ExportedFormat::Ndjson,
+        _ => ExportedFormat::Csv,
+    })
 }
 
 /// Returns the path of the request, with its parameters.
 fn path(args: &ExportArgs, format: ExportedFormat) -> anyhow::Result<String> {
-    let table = match args.table {
-        ExportedTable::Products => "products",
-        ExportedTable::Stock => "stock",
-        ExportedTable::Prices => "prices",
-        ExportedTable::Orders => "orders",
-        ExportedTable::Customers => "customers",
+    let (table, has_dates) = match args.table {
+        ExportedTable::Products => ("products", false),
+        ExportedTable::Stock => ("stock", false),
+        ExportedTable::Prices => ("prices", false),
+        ExportedTable::Orders => ("orders", true),
+        ExportedTable::Customers => ("customers", false),
+        ExportedTable::Payments => ("payments", true),
+        ExportedTable::Refunds => ("refunds", true),
+        ExportedTable::Ledger => ("ledger", true),
     };
     let format = match format {
         ExportedFormat::Csv => "csv",
         ExportedFormat::Xlsx => "xlsx",
+        ExportedFormat::Ndjson => "ndjson",
         ExportedFormat::Shopify => {
             ensure!(args.table == ExportedTable::Products, "--format shopify is for products only");
             "shopify"
         }
     };
     let mut path = format!("/api/v2/exports/{table}?format={format}");
+    if args.table == ExportedTable::Orders {
+        // It implies all other optional columns.
+        path.push_str("&reductions=1");
+    }
     if args.no_bom {
         path.push_str("&bom=0");
     }
     for (option, name, date) in [("--from", "created_gte", &args.from), ("--until", "created_lte", &args.until)] {
         let Some(date) = date else { continue };
-        ensure!(args.table == ExportedTable::Orders, "{option} is for orders only");
+        ensure!(has_dates, "{option} is only for orders, payments, refunds and ledger");
         let is_plain = date.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-:.+".contains(&byte));
         ensure!(is_plain, "{option} {date}: give a date such as 2026-11-01");
         path.push_str(&format!("&{name}={}", date.replace('+', "%2B")));
@@ -133,11 +144,15 @@ mod tests {
             ("products --format shopify", "products?format=shopify"),
             ("stock -o s.XLSX", "stock?format=xlsx"),
             ("customers --no-bom", "customers?format=csv&bom=0"),
-            ("orders --from 2026-11-01", "orders?format=csv&created_gte=2026-11-01"),
+            ("orders --from 2026-11-01", "orders?format=csv&reductions=1&created_gte=2026-11-01"),
+            ("ledger -o l.ndjson --until 2026-11-30", "ledger?format=ndjson&created_lte=2026-11-30"),
         ] {
             assert_eq!(request(line), Ok(format!("/api/v2/exports/{expected}")));
         }
-        assert_eq!(request("stock --from 2026-11-01"), Err("--from is for orders only".to_owned()));
+        assert_eq!(
+            request("stock --from 2026-11-01"),
+            Err("--from is only for orders, payments, refunds and ledger".to_owned())
+        );
         assert!(request("orders --until x&y").unwrap_err().contains("give a date"));
     }
 }

@@ -4,7 +4,8 @@
 //! and decoding rows to methods that are not generic.
 
 use agora_domain::{
-    Claim, Document, Kind, SkuId, Uid,
+    AccountId, Claim, Document, Kind, SkuId, Uid,
+    buyers::Customer,
     catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
     id::PrefixedId,
@@ -40,6 +41,17 @@ impl ReadView {
     pub fn content<T: DocumentBody>(&self, id: Uid) -> Result<Option<T>> {
         let content = self.document::<T>(id.into())?.map(|document| document.read());
         content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+    }
+
+    /// Returns the present name of a customer, or `None` if there is no such account.
+    ///
+    /// # Errors
+    /// Those of [`Self::content`].
+    pub fn customer_name(&self, id: AccountId) -> Result<Option<String>> {
+        match self.content::<Customer>(id.0)?.and_then(|customer| customer.name) {
+            Some(name) => Ok(Some(name)),
+            None => Ok(self.account(id)?.map(|account| account.name)),
+        }
     }
 
     /// Returns whether a key or a session gives the same access as when its client was admitted.

@@ -4,13 +4,21 @@ import { get } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { today } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { route } from '../lib/router.js';
 import { html, useState } from '../lib/ui.js';
 import { Icon } from './basic.js';
 import { toast } from './toast.js';
 
 /**
- * @param {{ table: 'products' | 'stock' | 'orders' | 'customers', query?: () => Record<string, string> }} props
- * `query`: filters, for orders only. All other tables are complete.
+ * Returns the `query` of an export that has the page's dates, and its filters with these names.
+ * @param {string[]} names
+ */
+export const pageFilters = names => () =>
+  Object.fromEntries(Object.entries(route.value.query).filter(([name]) => names.includes(name) || name.startsWith('created_')));
+
+/**
+ * @param {{ table: 'products' | 'stock' | 'orders' | 'customers' | 'payments' | 'refunds' | 'ledger', query?: () => Record<string, string> }} props
+ * `query`: filters, for the tables that have some.
  */
 export function Export({ table, query = () => ({}) }) {
   const [busy, setBusy] = useState(false);

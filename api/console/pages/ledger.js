@@ -7,6 +7,7 @@ import { href, route, setQuery } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Badge, Money } from '../components/basic.js';
+import { Export } from '../components/export.js';
 import { Text } from '../components/fields.js';
 import { AsOfNote, Card, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
@@ -55,6 +56,7 @@ function Totals() {
             value=${as_of ?? today()}
             onInput=${(/** @type {string} */ day) => day && setQuery({ as_of: day === today() ? undefined : day })}
           />
+          <${Export} table="ledger" query=${() => (as_of?.includes('-') ? { created_lte: as_of } : {})} />
           <a class="btn" href=${href('/ledger/entries')}>
             ${t('Postings')}
           </a>

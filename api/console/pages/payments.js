@@ -6,6 +6,7 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Money } from '../components/basic.js';
+import { Export, pageFilters } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { methodFilter, methodName, moneyColumns, pageOfDocument } from '../components/payments.js';
 import { Empty } from '../components/state.js';
@@ -28,10 +29,13 @@ export default function Payments() {
       title=${t('Payments')}
       call=${{ path: '/payments' }}
       actions=${
-        may('settings:read') && html`
-          <a class="btn" href=${href('/settings/payments')}>
-            ${t('Payment providers')}
-          </a>
+        html`
+          <${Export} table="payments" query=${pageFilters(['status_in', 'provider', 'q'])} />
+          ${may('settings:read') && html`
+            <a class="btn" href=${href('/settings/payments')}>
+              ${t('Payment providers')}
+            </a>
+          `}
         `
       }>
       <${DataTable}
@@ -48,7 +52,7 @@ export default function Payments() {
           { label: t('Awaiting payment'), query: { status_in: 'CREATED,PENDING' } },
           { label: t('Failed'), query: { status_in: 'FAILED' } },
         ]}
-        filters=${[methodFilter()]}
+        filters=${[methodFilter(), { id: 'created', label: t('Date'), type: 'date' }]}
         columns=${columns}
         empty=${
           html`<${Empty} icon="credit-card" title=${t('No payments yet')}>

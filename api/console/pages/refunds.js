@@ -4,6 +4,7 @@ import { t } from '../lib/i18n.js';
 import { refundStatuses } from '../lib/payments.js';
 import { html } from '../lib/ui.js';
 import { RefundTabs } from '../components/approval.js';
+import { Export, pageFilters } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { methodFilter, methodName, moneyColumns, pageOfDocument, refundReason } from '../components/payments.js';
 import { Empty } from '../components/state.js';
@@ -18,7 +19,10 @@ export default function Refunds() {
     { id: 'reason', label: t('Reason'), cut: true, width: '45%', cell: refundReason },
   ]);
   return html`
-    <${Page} title=${t('Refunds')} call=${{ path: '/refunds' }}>
+    <${Page}
+      title=${t('Refunds')}
+      call=${{ path: '/refunds' }}
+      actions=${html`<${Export} table="refunds" query=${pageFilters(['status_in', 'provider'])} />`}>
       <${RefundTabs} />
       <${DataTable}
         id="refunds"
@@ -33,7 +37,7 @@ export default function Refunds() {
           { label: t('To pay out'), query: { status_in: 'APPROVED,PROCESSING' } },
           { label: t('Failed'), query: { status_in: 'FAILED' } },
         ]}
-        filters=${[methodFilter()]}
+        filters=${[methodFilter(), { id: 'created', label: t('Date'), type: 'date' }]}
         columns=${columns}
         empty=${
           html`<${Empty} icon="undo-2" title=${t('No refunds yet')}>

@@ -43,6 +43,12 @@ impl Bench {
         assert!(got.header("x-log-index").is_some(), "{what}");
         got
     }
+
+    /// Returns the rows of an export. `query` is empty, or begins with `&`.
+    pub(super) async fn exported_rows(&self, table: &str, query: &str) -> Vec<Value> {
+        let got = self.export(&format!("{table}?format=ndjson{query}")).await;
+        String::from_utf8_lossy(&got.body).lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    }
 }
 
 fn read(file: &Got) -> ReadFile {
@@ -56,9 +62,9 @@ fn read(file: &Got) -> ReadFile {
 #[tokio::test(flavor = "multi_thread")]
 async fn exported_products_are_the_requests_that_made_them() {
     let bench = shop().await;
-    for format in ["csv", "csv&bom=0", "xlsx", "shopify"] {
+    for format in ["csv", "csv&bom=0", "xlsx", "ndjson", "shopify"] {
         let got = bench.export(&format!("products?format={format}")).await;
-        let ending = if format == "xlsx" { "xlsx" } else { "csv" };
+        let ending = if matches!(format, "xlsx" | "ndjson") { format } else { "csv" };
         assert_eq!(got.header("content-disposition"), Some(&*format!("attachment; filename=\"products.{ending}\"")));
         assert_eq!(got.body.starts_with("\u{feff}".as_bytes()), format == "csv");
         let file = read(&got);
@@ -91,7 +97,7 @@ async fn exported_products_are_the_requests_that_made_them() {
 async fn exported_stock_and_prices_change_nothing() {
     let bench = shop().await;
     for (what, rows) in [("stock", 3), ("prices", 4)] {
-        for format in ["csv", "xlsx"] {
+        for format in ["csv", "xlsx", "ndjson"] {
             let file = read(&bench.export(&format!("{what}?format={format}")).await);
             assert_eq!((file.format, file.catalogue.unchanged), (&*format!("agora_{what}"), rows));
             assert!(file.catalogue.stock.is_empty() && file.catalogue.prices.is_empty());
@@ -128,7 +134,9 @@ async fn customers_are_exported_only_for_those_who_may_read_them() {
     assert!(orders.status == 200 && text_of(&orders).contains("CUP-1") && !text_of(&orders).contains("Ada"));
     assert!(text_of(&bench.export("orders").await).contains("Ada"));
     read("customers").await.problem(403, "FORBIDDEN");
-    read("stock").await.problem(403, "FORBIDDEN");
+    for table in ["stock", "payments", "refunds", "ledger"] {
+        read(table).await.problem(403, "FORBIDDEN");
+    }
     // The stock of products is part of what the key may not read.
     let products = read_bytes(&read("products").await.body, &ImportAnswers::default()).unwrap();
     assert_eq!(products.catalogue.products[0].variants[0].on_hand, None);
@@ -138,7 +146,7 @@ async fn customers_are_exported_only_for_those_who_may_read_them() {
 async fn every_export_is_in_the_audit_trail() {
     let bench = shop().await;
     let latest = async || bench.send(get("/api/v2/audit?topic_in=exports")).await.expect(200)["data"][0].take();
-    for table in ["products", "stock", "prices", "orders", "customers", "coupons"] {
+    for table in ["products", "stock", "prices", "orders", "customers", "coupons", "payments", "refunds", "ledger"] {
         bench.export(table).await;
         let record = latest().await;
         assert_eq!((&record["actor"], &record["changes"][0]["name"]), (&json!("shop"), &json!(format!("{table}.csv"))));

@@ -15,16 +15,16 @@ pub struct ExportArgs {
     /// File to write, which is replaced if it exists [default: standard output]
     #[arg(long, short, value_name = "FILE")]
     pub output: Option<PathBuf>,
-    /// Format of the file [default: xlsx if its name ends in .xlsx, otherwise csv]
+    /// Format of the file [default: xlsx or ndjson if its name has that ending, otherwise csv]
     #[arg(long, value_enum)]
     pub format: Option<ExportedFormat>,
     /// Write no byte-order mark at the beginning of CSV; Excel then misreads letters such as ü
     #[arg(long)]
     pub no_bom: bool,
-    /// First day of the orders, such as 2026-11-01
+    /// First day of the orders, payments, refunds or postings, such as 2026-11-01
     #[arg(long, value_name = "DATE")]
     pub from: Option<String>,
-    /// Last day of the orders, such as 2026-11-30
+    /// Last day of the orders, payments, refunds or postings, such as 2026-11-30
     #[arg(long, value_name = "DATE")]
     pub until: Option<String>,
     /// Shop key, keys.shop in the configuration [environment: AGORA_SHOP_KEY]
@@ -46,8 +46,14 @@ pub enum ExportedTable {
     Prices,
     /// Orders, with one row per line item
     Orders,
-    /// Customers, with the number and the value of their orders
+    /// Customers, with their contact data and the value of their orders
     Customers,
+    /// Attempts to pay through a provider
+    Payments,
+    /// Refunds, with their payouts
+    Refunds,
+    /// Postings, with one row per debit or credit
+    Ledger,
 }
 
 /// The formats of exported files.
@@ -55,6 +61,8 @@ pub enum ExportedTable {
 pub enum ExportedFormat {
     Csv,
     Xlsx,
+    /// One JSON object per line
+    Ndjson,
     /// CSV with the columns of Shopify, for products
     Shopify,
 }

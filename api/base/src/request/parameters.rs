@@ -80,7 +80,7 @@ pub fn common_in_query(name: &str) -> Option<Value> {
         "order_no" => about(order_no(), "Selects by the number or the id of an order."),
         "sku_id" => about(id(SkuId::PREFIX), "Selects by SKU."),
         "location_id" => about(location_id(), "Selects by location."),
-        "format" => with_default(about(one_of(&["csv", "xlsx"]), "The format of the file."), "csv"),
+        "format" => with_default(about(one_of(&["csv", "xlsx", "ndjson"]), "The format of the file."), "csv"),
         "bom" => with_default(switch("Whether CSV begins with a byte-order mark, which Excel needs."), "1"),
         _ => return None,
     })

@@ -62,9 +62,10 @@ pub fn table_format(query: &Query<'_>) -> ApiResult<TableFormat> {
         _ => None,
     })?;
     let csv = TableFormat::Csv { has_mark: has_mark.unwrap_or(true) };
-    let format = query.read_given("format", "csv or xlsx", |text| match text {
+    let format = query.read_given("format", "csv, xlsx or ndjson", |text| match text {
         "csv" => Some(csv),
         "xlsx" => Some(TableFormat::Xlsx),
+        "ndjson" => Some(TableFormat::Ndjson),
         _ => None,
     })?;
     Ok(format.unwrap_or(csv))
@@ -162,7 +163,7 @@ pub async fn download(
         let detail = "too many tables are being exported: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5))
     })?;
-    let file_name = format!("{name}.{}", if format == TableFormat::Xlsx { "xlsx" } else { "csv" });
+    let file_name = format!("{name}.{}", format.ending());
     record(call, &rows, file_name.clone()).await?;
     let (parts, received) = mpsc::channel(CHUNKS_MAX);
     let mut output = TableOutput {

@@ -79,9 +79,7 @@ impl<'a> ActorNames<'a> {
                 };
                 key.map(|key| key.name)
             }
-            Actor::Customer(id) if permissions.has(Permission::CustomersRead) => {
-                self.rows.account(id)?.map(|account| account.name)
-            }
+            Actor::Customer(id) if permissions.has(Permission::CustomersRead) => self.rows.customer_name(id)?,
             _ => None,
         })
     }

@@ -6,6 +6,7 @@ import { route } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
 import { actorName } from '../../components/actor.js';
 import { Index, Time } from '../../components/basic.js';
+import { Export, pageFilters } from '../../components/export.js';
 import { Page } from '../../components/page.js';
 import { orderLink, pageOfDocument } from '../../components/payments.js';
 import { DataTable } from '../../components/table.js';
@@ -48,6 +49,7 @@ const columns = () => [
 export default function Entries() {
   const { account, order_no } = route.value.query;
   const filters = [
+    { id: 'created', label: t('Date'), type: 'date' },
     account && { id: 'account', label: accountName(account), type: 'exact' },
     order_no && { id: 'order_no', label: t('One order'), type: 'exact' },
   ];
@@ -56,7 +58,8 @@ export default function Entries() {
       width="narrow"
       title=${t('Postings')}
       back=${['/ledger', t('Ledger')]}
-      call=${{ path: '/ledger/entries', query: { account, order_no } }}>
+      call=${{ path: '/ledger/entries', query: { account, order_no } }}
+      actions=${html`<${Export} table="ledger" query=${pageFilters(['account', 'order_no'])} />`}>
       <${DataTable}
         id="postings"
         label=${t('All postings')}

@@ -15,7 +15,7 @@ pub use lists::{PriceFile, PriceRow, StockFile, StockRow};
 pub use products::{ProductFile, ProductLayout};
 
 use self::workbook::WorkbookWriter;
-use crate::escape::escape_formula;
+use crate::escape::{escape_escaped, escape_formula};
 
 /// What the cells of a column contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,26 +55,39 @@ pub enum TableFormat {
         has_mark: bool,
     },
     Xlsx,
+    /// One flat JSON object per row, whose names are the columns.
+    Ndjson,
 }
 
 impl TableFormat {
+    /// Returns the ending of a file's name.
+    pub fn ending(self) -> &'static str {
+        match self {
+            Self::Csv { .. } => "csv",
+            Self::Xlsx => "xlsx",
+            Self::Ndjson => "ndjson",
+        }
+    }
+
     pub fn content_type(self) -> &'static str {
         match self {
             Self::Csv { .. } => "text/csv; charset=utf-8",
             Self::Xlsx => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+            Self::Ndjson => "application/x-ndjson",
         }
     }
 }
 
 /// Writes a table in one of the formats.
 pub struct TableWriter<W: Write> {
-    columns: &'static [TableColumn],
+    columns: Vec<TableColumn>,
     sink: TableSink<W>,
     line: String,
 }
 
 enum TableSink<W: Write> {
     Text(W),
+    JsonLines(W),
     Workbook(Box<WorkbookWriter<W>>),
 }
 
@@ -83,14 +96,10 @@ impl<W: Write> TableWriter<W> {
     ///
     /// # Errors
     /// When the output cannot be written.
-    pub fn begin(
-        mut output: W,
-        format: TableFormat,
-        title: &'static str,
-        columns: &'static [TableColumn],
-    ) -> io::Result<Self> {
+    pub fn begin(mut output: W, format: TableFormat, title: &'static str, columns: &[TableColumn]) -> io::Result<Self> {
         let sink = match format {
             TableFormat::Xlsx => TableSink::Workbook(Box::new(WorkbookWriter::begin(output, title, columns)?)),
+            TableFormat::Ndjson => TableSink::JsonLines(output),
             TableFormat::Csv { has_mark } => {
                 let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
                 let mark = if has_mark { "\u{feff}" } else { "" };
@@ -98,7 +107,7 @@ impl<W: Write> TableWriter<W> {
                 TableSink::Text(output)
             }
         };
-        Ok(Self { columns, sink, line: String::new() })
+        Ok(Self { columns: columns.to_vec(), sink, line: String::new() })
     }
 
     /// Writes a row with one cell for each column.
@@ -109,9 +118,19 @@ impl<W: Write> TableWriter<W> {
         assert_eq!(cells.len(), self.columns.len(), "a row has one cell for each column");
         match &mut self.sink {
             TableSink::Workbook(workbook) => workbook.row(cells),
+            TableSink::JsonLines(output) => {
+                output.write_all(b"{")?;
+                for (at, (cell, column)) in cells.iter().zip(&self.columns).enumerate() {
+                    if at > 0 {
+                        output.write_all(b",")?;
+                    }
+                    write_member(output, *column, cell.as_ref())?;
+                }
+                output.write_all(b"}\n")
+            }
             TableSink::Text(output) => {
                 self.line.clear();
-                for (at, (cell, column)) in cells.iter().zip(self.columns).enumerate() {
+                for (at, (cell, column)) in cells.iter().zip(&self.columns).enumerate() {
                     if at > 0 {
                         self.line.push(',');
                     }
@@ -130,8 +149,18 @@ impl<W: Write> TableWriter<W> {
     pub fn finish(self) -> io::Result<()> {
         match self.sink {
             TableSink::Workbook(workbook) => workbook.finish(),
-            TableSink::Text(mut output) => output.flush(),
+            TableSink::Text(mut output) | TableSink::JsonLines(mut output) => output.flush(),
         }
+    }
+}
+
+fn write_member(output: &mut impl Write, column: TableColumn, cell: &str) -> io::Result<()> {
+    serde_json::to_writer(&mut *output, column.name)?;
+    output.write_all(b":")?;
+    match column.kind {
+        ColumnKind::Number if cell.is_empty() => output.write_all(b"null"),
+        ColumnKind::Number => output.write_all(cell.as_bytes()),
+        ColumnKind::Text | ColumnKind::Code => Ok(serde_json::to_writer(output, &*escape_escaped(cell))?),
     }
 }
 
@@ -160,6 +189,18 @@ fn push_cell(line: &mut String, cell: &str, kind: ColumnKind) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ndjson_has_one_object_per_row() {
+        let columns = [TableColumn::code("a"), TableColumn::number("b")];
+        let mut bytes = Vec::new();
+        let mut table = TableWriter::begin(&mut bytes, TableFormat::Ndjson, "A", &columns).unwrap();
+        table.row(&["007", "-4.50"]).unwrap();
+        table.row(&["=\"茶\"\n", ""]).unwrap();
+        table.finish().unwrap();
+        let lines = [r#"{"a":"007","b":-4.50}"#, r#"{"a":"=\"茶\"\n","b":null}"#, ""];
+        assert_eq!(String::from_utf8(bytes).unwrap(), lines.join("\n"));
+    }
 
     #[test]
     fn text_stays_text_whatever_it_contains() {

@@ -38,7 +38,7 @@ const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\" standalone=\
 pub struct WorkbookWriter<W> {
     archive: ArchiveWriter<W>,
     title: &'static str,
-    columns: &'static [TableColumn],
+    columns: Vec<TableColumn>,
     sheets: usize,
     /// Rows of the current sheet.
     rows: u32,
@@ -48,8 +48,8 @@ pub struct WorkbookWriter<W> {
 }
 
 impl<W: Write> WorkbookWriter<W> {
-    pub fn begin(output: W, title: &'static str, columns: &'static [TableColumn]) -> io::Result<Self> {
-        let archive = ArchiveWriter::new(output);
+    pub fn begin(output: W, title: &'static str, columns: &[TableColumn]) -> io::Result<Self> {
+        let (archive, columns) = (ArchiveWriter::new(output), columns.to_vec());
         let mut workbook =
             Self { archive, title, columns, sheets: 0, rows: 0, rows_max: SHEET_ROWS_MAX, xml: String::new() };
         workbook.part("[Content_Types].xml", CONTENT_TYPES)?;
@@ -73,7 +73,7 @@ impl<W: Write> WorkbookWriter<W> {
             "<worksheet xmlns=\"{MAIN}\"><sheetViews><sheetView workbookViewId=\"0\"><pane ySplit=\"1\" \
              topLeftCell=\"A2\" activePane=\"bottomLeft\" state=\"frozen\"/></sheetView></sheetViews><cols>"
         );
-        for (at, column) in (1..).zip(self.columns) {
+        for (at, column) in (1..).zip(&self.columns) {
             let (width, style) = match column.kind {
                 ColumnKind::Text => (28, 0),
                 ColumnKind::Code => (18, 1),
@@ -102,7 +102,7 @@ impl<W: Write> WorkbookWriter<W> {
         let xml = &mut self.xml;
         xml.clear();
         let _ = write!(xml, "<row r=\"{}\">", self.rows);
-        for (at, (cell, column)) in cells.iter().zip(self.columns).enumerate() {
+        for (at, (cell, column)) in cells.iter().zip(&self.columns).enumerate() {
             let cell = cell.as_ref();
             if cell.is_empty() {
                 continue;

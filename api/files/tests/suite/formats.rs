@@ -291,7 +291,7 @@ fn a_workbook_is_read_from_its_first_sheet_with_products() {
 
 /// Exports products in every format, and reads them again.
 fn exported(file: &ReadFile, layout: ProductLayout) -> Vec<(TableFormat, Vec<u8>)> {
-    [TableFormat::Csv { has_mark: true }, TableFormat::Csv { has_mark: false }, TableFormat::Xlsx]
+    [TableFormat::Csv { has_mark: true }, TableFormat::Csv { has_mark: false }, TableFormat::Xlsx, TableFormat::Ndjson]
         .map(|format| {
             let mut bytes = Vec::new();
             let mut export = ProductFile::begin(&mut bytes, format, layout).unwrap();
@@ -325,6 +325,7 @@ fn exported_products_come_back_unchanged() {
                 );
             }
             TableFormat::Xlsx => assert!(bytes.starts_with(b"PK")),
+            TableFormat::Ndjson => assert!(text.contains(":\"=Green tea\","), "{text}"),
         }
         let mut again = read(&bytes);
         assert_eq!((again.format, codes(&again), again.has_open_questions()), ("agora_products", vec![], false));
@@ -360,7 +361,7 @@ fn products_in_the_form_of_shopify_have_the_same_variants() {
 
 #[test]
 fn only_edited_rows_of_exported_stock_and_prices_change_something() {
-    for format in [TableFormat::Csv { has_mark: true }, TableFormat::Xlsx] {
+    for format in [TableFormat::Csv { has_mark: true }, TableFormat::Xlsx, TableFormat::Ndjson] {
         let mut bytes = Vec::new();
         let mut export = StockFile::begin(&mut bytes, format).unwrap();
         for sku_code in ["-5", "'0017", "A-1"] {

@@ -4,6 +4,7 @@ mod carts;
 mod checkout;
 mod contact_data;
 mod customers;
+mod exports;
 mod handling;
 mod limits;
 mod printed_codes;

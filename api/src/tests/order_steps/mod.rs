@@ -216,6 +216,7 @@ async fn a_taxed_transfer_is_booked_and_owed_after_a_cancellation() {
     let file = sale.bench.send(get("/api/v2/exports/orders?details=1&status=PAID")).await;
     let file = String::from_utf8_lossy(&file.body);
     assert!(file.contains("0.00,13.00,113.00,0.00,13.00,PAID,bank_transfer,,,CN,,Hangzhou"), "{file}");
+    assert!(file.contains(",13,") && file.contains(",13%: 13.00,"), "{file}");
 
     assert_eq!(statuses(&sale.take(&order, "cancel").await), "REFUNDING PAID UNFULFILLED PENDING");
     assert_eq!(sale.bench.books().await, json!({"bank": 11_300, "refunds_payable": -11_300}));

@@ -167,7 +167,7 @@ async fn refunded_units_are_not_shipped_and_leave_the_reports() {
     assert_eq!(statuses(&shipped), "SHIPPED PAID SHIPPED PARTIAL");
     assert_eq!((&shipped["lines"][0]["refunded_quantity"], &shipped["refunded"]), (&json!(3), &money(3_000)));
     let file = sale.bench.send(get("/api/v2/exports/orders?refunds=1")).await;
-    assert!(String::from_utf8_lossy(&file.body).trim_end().ends_with(",3,30.00,0.00,30.00"));
+    assert!(String::from_utf8_lossy(&file.body).contains(",3,30.00,0.00,30.00,0,"));
     let entry = OrderEntry::from(
         &sale
             .bench

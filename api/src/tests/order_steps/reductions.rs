@@ -75,7 +75,7 @@ async fn a_broken_item_is_removed_and_only_the_rest_is_collected() {
     sale.bench.wait_for_tables();
     assert_eq!(sale.read(&format!("customers/{}", sale.buyer)).await["growth"], 30);
     let file = sale.bench.send(get("/api/v2/exports/orders?reductions=1")).await;
-    assert!(String::from_utf8_lossy(&file.body).trim_end().ends_with(",1,10.00,0.00,10.00"));
+    assert!(String::from_utf8_lossy(&file.body).contains(",1,10.00,0.00,10.00,0,"));
     sale.step(&order, "lines:remove", line(1)).await.problem(409, "INVALID_TRANSITION");
     sale.refund(&order, line(2)).await.problem(409, "REFUND_EXCEEDS_CAPTURED");
     assert_eq!(sale.refund(&order, json!({"all": true})).await.expect(201)["amount"], money(3_000));

@@ -2,6 +2,7 @@
 
 mod amounts;
 mod callbacks;
+mod exports;
 mod faults;
 mod mock;
 mod options;

@@ -3,6 +3,7 @@
 pub mod jobs;
 mod ledger;
 mod payments;
+mod period;
 pub mod reconciliations;
 mod refunds;
 mod reversals;

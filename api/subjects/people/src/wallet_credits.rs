@@ -90,7 +90,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let keys = if statuses.is_empty() { vec![ListKey::ALL] } else { statuses.iter().map(|one| one.list()).collect() };
     documents::merged_page::<WalletCredit, _>(&call, &keys, true, |view, document| {
         let credit: WalletCredit = document.read()?;
-        let account_name = view.account(credit.account_id)?.map(|account| account.name);
+        let account_name = view.customer_name(credit.account_id)?;
         let credit = DocumentView::with(credit, document, document.index);
         Ok(Some(ListedCredit { credit, account_name: account_name.unwrap_or_default() }))
     })

@@ -183,7 +183,7 @@ fn position_after(rows: &ReadView, ranked: &[Candidate], id: OrderId) -> ApiResu
 }
 
 fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<DiscountedOrderView> {
-    let account = if call.may(Permission::CustomersRead) { rows.account(order.account)? } else { None };
+    let customer_name = if call.may(Permission::CustomersRead) { rows.customer_name(order.account)? } else { None };
     let lines = order.bill().into_iter().flat_map(|bill| &bill.lines);
     let mut price_lists = Vec::new();
     for code in lines.filter_map(|line| line.price_list.as_deref()).collect::<BTreeSet<_>>() {
@@ -199,7 +199,7 @@ fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<Discounted
         order_no: order.id.number(),
         created_at: Time(order.created_ms()),
         customer_id: Text(order.account),
-        customer_name: account.map(|account| account.name),
+        customer_name,
         goods: Money::new(savings.goods_minor, order.total.currency).into(),
         saved: Money::new(savings.saved_minor, order.total.currency).into(),
         price_lists,

@@ -126,12 +126,12 @@ impl LossAmountsView {
 }
 
 fn describe(call: &Call, rows: &ReadView, loss: &PurchaseLoss) -> ApiResult<PurchaseLossView> {
-    let account = if call.may(Permission::CustomersRead) { rows.account(loss.account)? } else { None };
+    let customer_name = if call.may(Permission::CustomersRead) { rows.customer_name(loss.account)? } else { None };
     let worth = rows.order(loss.order)?.map(|order| rows.sale_worth(&order)).transpose()?;
     Ok(PurchaseLossView {
         order_no: loss.order.number(),
         customer_id: Text(loss.account),
-        customer_name: account.map(|account| account.name),
+        customer_name,
         changed_at: Time(loss.changed_ms),
         amounts: LossAmountsView::new(&loss.amounts, loss.currency),
         unvalued: UnvaluedGoodsView::new(&worth.map(|worth| worth.unvalued).unwrap_or_default(), loss.currency),

@@ -112,7 +112,7 @@ fn show(call: &Call, view: &ReadView, case: Aftersale, document: &Document) -> A
     let mut shown = CaseView::new(call, view, &approval_rules(call, view)?, case, document, document.index)?;
     shown.expected_by = expected_by;
     if call.may(Permission::CustomersRead) {
-        shown.customer_name = view.account(customer)?.map(|account| account.name);
+        shown.customer_name = view.customer_name(customer)?;
     }
     Ok(shown)
 }

@@ -13,7 +13,7 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::{AccountKind, Currency, Money};
+use agora_domain::{AccountKind, Currency, Money, buyers::Customer};
 use agora_files::export::{TableColumn, TableWriter};
 use agora_views::ShopTables;
 use tokio::runtime::Handle;
@@ -30,6 +30,18 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("wallet"),
     TableColumn::code("currency"),
     TableColumn::code("last_order_at"),
+    TableColumn::text("email"),
+    TableColumn::code("phone"),
+    TableColumn::code("level"),
+    TableColumn::text("recipient"),
+    TableColumn::code("recipient_phone"),
+    TableColumn::code("country"),
+    TableColumn::code("region"),
+    TableColumn::text("city"),
+    TableColumn::text("district"),
+    TableColumn::text("line1"),
+    TableColumn::text("line2"),
+    TableColumn::code("postal_code"),
 ];
 
 /// `GET /exports/customers`
@@ -40,7 +52,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
     let (currency, zone) = (settings.currency.unwrap_or(Currency::CNY), ShopZone::named(settings.time_zone.as_deref()));
     // The figures are there from now on.
     call.tables(rows.index(), |_| ()).await?;
-    let api = call.api.clone();
+    let (api, caller, rules) = (call.api.clone(), call.caller, call.api.shop.rules()?);
     download(&call, rows, "customers", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Customers", COLUMNS)?;
         let mut after = None;
@@ -55,15 +67,31 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
             let figures = figures.ok_or_else(|| io::Error::other("this node prepares its lists again"))?;
             for (account, figures) in customers.zip(figures) {
                 let figures = figures.as_ref();
+                let customer = rows.content::<Customer>(account.id.0).map_err(io::Error::other)?;
+                let customer = customer.unwrap_or_else(|| Customer::of_account(account.id));
+                let address = customer.addresses.into_iter().next().map(|saved| saved.address);
+                let address = caller.shown_address(address.unwrap_or_default());
                 file.row(&[
                     account.id.to_string(),
-                    account.name.clone(),
+                    customer.name.unwrap_or_else(|| account.name.clone()),
                     zone.local_text(account.created_ms),
                     figures.map_or(0, |figures| figures.orders).to_string(),
                     figures.map_or_else(|| "0".to_owned(), |figures| figures.spent(currency).major().to_string()),
                     Money::new(account.wallet(currency).balance_minor, currency).major().to_string(),
                     currency.to_string(),
                     figures.and_then(|figures| figures.last_order_ms).map(|at| zone.local_text(at)).unwrap_or_default(),
+                    caller.shown_email(customer.email.unwrap_or_default()),
+                    caller.shown_phone(customer.phone),
+                    rows.customer_level(&rules, account.id).map_err(io::Error::other)?.unwrap_or_default(),
+                    address.name,
+                    address.phone,
+                    address.country,
+                    address.region.unwrap_or_default(),
+                    address.city,
+                    address.district,
+                    address.line1,
+                    address.line2,
+                    address.postal_code,
                 ])?;
             }
             after = page.items.last().map(|account| account.id);

@@ -1,4 +1,4 @@
-//! `/exports`: products, stock, prices, orders, customers and printed codes as CSV or XLSX.
+//! `/exports`: products, stock, prices, orders, customers and printed codes as CSV, XLSX or NDJSON.
 //!
 //! Each file shows the shop at one log index, which is in `X-Log-Index`. Only the figures of customers
 //! can be newer.
@@ -40,7 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(order_parameter),
         Endpoint::get("/api/v2/exports/customers", Access::Shop, "exportCustomers", customers::export)
             .needs(Permission::CustomersRead)
-            .about("Returns all customers as a file, with the number and the value of their orders.")
+            .about("Returns all customers as a file, with their contact data and the value of their orders.")
             .reads(&["format", "bom"]),
         Endpoint::get("/api/v2/exports/coupons", Access::Shop, "exportCoupons", coupons::export)
             .needs(Permission::PromotionsRead)
@@ -59,7 +59,7 @@ fn coupons_parameter(name: &str) -> Option<Value> {
 fn products_parameter(name: &str) -> Option<Value> {
     (name == "format").then(|| {
         parameters::with_default(
-            about(one_of(&["csv", "xlsx", "shopify"]), "`shopify` is CSV with the columns of Shopify."),
+            about(one_of(&["csv", "xlsx", "ndjson", "shopify"]), "`shopify` is CSV with the columns of Shopify."),
             "csv",
         )
     })

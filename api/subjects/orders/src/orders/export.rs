@@ -1,9 +1,10 @@
 //! Orders as a file for spreadsheets, with one row per line item.
 
-use std::io;
+use std::{collections::BTreeMap, io};
 
+use agora_actors::ReadView;
 use agora_api_base::{
-    access::auth::Caller,
+    access::{auth::Caller, code_masks::CodeMasks},
     endpoint::Call,
     request::headers::Reading,
     response::{
@@ -16,14 +17,19 @@ use agora_api_base::{
 };
 use agora_domain::{
     Money, Order,
-    order::Line,
+    buyers::Customer,
+    fulfilment::Shipment,
+    order::{Line, Part},
     people::Permission,
     pricing::{Bill, BillLine},
 };
 use agora_files::export::{TableColumn, TableWriter};
 use agora_views::{OrderQuery, orders::OrderEntry};
 
-use super::list::{Selection, with_selection};
+use super::{
+    hidden_codes::codes_of,
+    list::{Selection, with_selection},
+};
 
 /// Query parameters of the export: those of the list that select and sort orders, and the format.
 pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<18>(&["format", "bom", "details", "refunds", "reductions"]);
@@ -69,6 +75,21 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("line_reduced_tax"),
     TableColumn::number("order_reduced"),
 ];
+
+/// Further details. They follow whichever [`COLUMNS`] a file has, because programs read those by position.
+const LAST_COLUMNS: &[TableColumn] = &[
+    TableColumn::number("line_tax_percent"),
+    TableColumn::text("customer_email"),
+    TableColumn::code("customer_phone"),
+    TableColumn::text("shipping_method"),
+    TableColumn::code("paid_at"),
+    TableColumn::code("coupons"),
+    TableColumn::text("order_tax_by_rate"),
+    TableColumn::text("carriers"),
+    TableColumn::code("tracking_numbers"),
+];
+/// Separates the values in a cell that has several.
+const SEPARATOR: &str = "; ";
 
 /// Number of [`COLUMNS`] that `details=1` adds, for accounting and shipping labels.
 const DETAIL_COLUMNS: usize = 16;
@@ -130,6 +151,68 @@ fn reductions(order: &Order, line_id: u32) -> [String; REDUCTION_COLUMNS] {
     ]
 }
 
+/// Returns a rate in parts per million as a percentage, such as `8.875`.
+fn percent(ppm: u32) -> String {
+    format!("{}.{:04}", ppm / 10_000, ppm % 10_000).trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// Returns the tax of lines and shipping for each rate, such as `7%: 0.70; 19%: 3.80`.
+fn tax_by_rate(bill: &Bill) -> String {
+    let lines = bill.lines.iter().map(|line| (line.tax_rate_ppm, line.tax_minor));
+    let shipping = bill.shipping.as_ref().map(|shipping| (shipping.tax_rate_ppm, shipping.tax_minor));
+    let mut sums = BTreeMap::<u32, i64>::new();
+    for (rate, minor) in lines.chain(shipping).filter(|(rate, _)| *rate > 0) {
+        *sums.entry(rate).or_default() += minor;
+    }
+    let text = |(rate, minor)| format!("{}%: {}", percent(rate), Money::new(minor, bill.currency).major());
+    sums.into_iter().map(text).collect::<Vec<_>>().join(SEPARATOR)
+}
+
+/// Returns the carrier and the number of each parcel.
+fn tracking(rows: &ReadView, order: &Order) -> ApiResult<Vec<(String, String)>> {
+    let mut parcels = Vec::new();
+    // The number of a shipment can be corrected, so the order's step may have an old one.
+    for parcel in order.parcels() {
+        let Some(Shipment { tracking, .. }) = rows.content::<Shipment>(parcel.shipment)? else { continue };
+        let number = tracking.tracking_no.map(|number| number.to_string());
+        parcels.push((tracking.carrier.to_string(), number.unwrap_or_default()));
+    }
+    let has_no_shipment = |step: &usize| !order.parts_of(*step).any(|part| matches!(part, Part::Parcel(_)));
+    let others = (1..=order.steps.len()).filter(has_no_shipment).filter_map(|step| order.shipping(step));
+    parcels.extend(others.map(|details| (details.carrier.clone(), details.tracking_no.clone())));
+    Ok(parcels)
+}
+
+/// Returns the cells of the [`LAST_COLUMNS`] that all lines share: all but the first.
+fn last_cells(
+    rows: &ReadView,
+    caller: Caller,
+    masks: Option<&CodeMasks>,
+    zone: &ShopZone,
+    order: &Order,
+) -> ApiResult<[String; LAST_COLUMNS.len() - 1]> {
+    let has_contact = caller.permissions.has(Permission::CustomersRead);
+    let customer = if has_contact { rows.content::<Customer>(order.account.0)? } else { None };
+    let customer = customer.unwrap_or_else(|| Customer::of_account(order.account));
+    let mut coupons = Vec::new();
+    for code in codes_of(order) {
+        let mask = masks.map_or(Ok(None), |masks| masks.of_typed(&code))?;
+        coupons.push(mask.unwrap_or(code));
+    }
+    let paid = order.receipts().last().filter(|_| order.is_paid());
+    let (carriers, numbers): (Vec<_>, Vec<_>) = tracking(rows, order)?.into_iter().unzip();
+    Ok([
+        caller.shown_email(customer.email.unwrap_or_default()),
+        caller.shown_phone(customer.phone),
+        order.bill().and_then(|bill| bill.shipping.as_ref()).map(|shipping| shipping.name.clone()).unwrap_or_default(),
+        paid.map(|(step, _)| zone.local_text(step.at_ms)).unwrap_or_default(),
+        coupons.join(SEPARATOR),
+        order.bill().map(tax_by_rate).unwrap_or_default(),
+        carriers.join(SEPARATOR),
+        numbers.join(SEPARATOR),
+    ])
+}
+
 /// `GET /exports/orders`, and `GET /orders/export`, its older name.
 pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
@@ -150,14 +233,20 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
         let omitted = usize::from(!has_details) * DETAIL_COLUMNS
             + usize::from(!has_refunds) * REFUND_COLUMNS
             + usize::from(!has_reductions) * REDUCTION_COLUMNS;
-        let mut file = TableWriter::begin(output, format, "Orders", &COLUMNS[..COLUMNS.len() - omitted])?;
+        let mut columns = COLUMNS[..COLUMNS.len() - omitted].to_vec();
+        if has_details {
+            columns.extend(LAST_COLUMNS);
+        }
+        let mut file = TableWriter::begin(output, format, "Orders", &columns)?;
         let mut after = None;
         loop {
             let OrderQuery { ids, .. } = query.clone().after(after, newest_first);
             let matches = |order: &_| query.matches(&OrderEntry::from(order));
             let (page, last) = rows.find_orders(ids, newest_first, PAGE, matches).map_err(io::Error::other)?;
             for order in &page.items {
-                let customer = if has_names { rows.account(order.account).map_err(io::Error::other)? } else { None };
+                let customer =
+                    if has_names { rows.customer_name(order.account).map_err(io::Error::other)? } else { None };
+                let shared = has_details.then(|| last_cells(rows, caller, masks.as_ref(), &zone, order)).transpose()?;
                 let note = masks.as_ref().map_or(Ok(None), |masks| masks.of_text(&order.note))?;
                 for (at, line) in order.lines.iter().enumerate() {
                     let mut cells = vec![
@@ -165,7 +254,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                         zone.local_text(order.created_ms()),
                         order.status().as_str().to_owned(),
                         order.account.to_string(),
-                        customer.as_ref().map(|customer| customer.name.clone()).unwrap_or_default(),
+                        customer.clone().unwrap_or_default(),
                         line.code.clone(),
                         line.name.clone(),
                         line.quantity.to_string(),
@@ -183,6 +272,11 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
                     }
                     if has_reductions {
                         cells.extend(reductions(order, at as u32 + 1));
+                    }
+                    if let Some(shared) = &shared {
+                        let billed = order.bill().and_then(|bill| bill.lines.get(at));
+                        cells.push(percent(billed.map_or(0, |billed| billed.tax_rate_ppm)));
+                        cells.extend_from_slice(shared);
                     }
                     file.row(&cells)?;
                 }

@@ -107,7 +107,7 @@ pub fn order_parameter(name: &str) -> Option<Value> {
         "sort" => parameters::sorting(&["-created_at", "created_at"]),
         "expand" => about(one_of(&["customer"]), "Adds `customer`, if the client has `customers:read`."),
         "actors" => parameters::switch("1 adds the actors to `history`, which staff always get."),
-        "details" => parameters::switch("1 adds columns for discounts, taxes, shipping, payment and address."),
+        "details" => parameters::switch("1 adds columns for discounts, taxes, shipping, payment and contact data."),
         "refunds" => parameters::switch("1 adds the columns of `details`, and refunded units, amounts and taxes."),
         "reductions" => parameters::switch("1 adds the columns of `refunds`, and removed units and amounts."),
         "key" => about(filled_text(headers::KEY_CHARS_MAX), "The `Idempotency-Key` of the `POST /orders`."),
@@ -133,7 +133,8 @@ struct OrderExtras {
 }
 
 fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<Reply> {
-    if headers::has_already(&call.headers, order.version()) {
+    // The customer's name changes without a new version of the order.
+    if !extras.has_customer && headers::has_already(&call.headers, order.version()) {
         return Ok(Reply::not_modified(order.version()));
     }
     let mut body = OrderView::for_buyer(order, call.language).seen_by(order, call.caller);

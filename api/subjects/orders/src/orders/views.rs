@@ -62,7 +62,7 @@ pub struct OrderView<'a> {
     updated_at: Time,
 }
 
-/// The customer of an order, as named in the customer's account.
+/// The customer of an order, with the present name.
 #[derive(Debug, Serialize)]
 struct OrderCustomerView {
     id: Text<AccountId>,
@@ -213,8 +213,8 @@ impl<'a> OrderView<'a> {
     /// # Errors
     /// Storage errors.
     pub fn add_customer(&mut self, order: &Order, rows: &ReadView) -> ApiResult<()> {
-        let account = rows.account(order.account)?;
-        self.customer = account.map(|account| OrderCustomerView { id: Text(account.id), name: account.name });
+        self.customer =
+            rows.customer_name(order.account)?.map(|name| OrderCustomerView { id: Text(order.account), name });
         Ok(())
     }
 }

@@ -25,9 +25,12 @@ use agora_domain::{
 use serde::Serialize;
 
 use super::chart;
+use crate::period::Period;
 
 /// Number of postings after which a filtered page ends, even if it is not full.
 const PAGE_READS_MAX: usize = 20_000;
+
+type Postings<'a> = Box<dyn Iterator<Item = ApiResult<PlacedPosting>> + 'a>;
 
 #[derive(Serialize)]
 struct PostingView {
@@ -80,24 +83,57 @@ impl From<&Leg> for LegView {
     }
 }
 
+/// The filters of a request.
+pub struct PostingSelection {
+    pub period: Period,
+    order: Option<OrderId>,
+    account: Option<String>,
+}
+
+impl PostingSelection {
+    pub fn read(call: &Call) -> ApiResult<Self> {
+        let query = call.query()?;
+        let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
+        let account = query.read_given("account", "a ledger account such as sales_revenue", |name| {
+            chart::is_account(name).then(|| name.to_owned())
+        })?;
+        Ok(Self { period: Period::of(call)?, order, account })
+    }
+
+    /// Returns the postings that may be selected, newest first. Without an order, they begin at the log index
+    /// `newest`.
+    pub fn candidates<'a>(&self, view: &'a ReadView, newest: u64) -> ApiResult<Postings<'a>> {
+        let Some(id) = self.order else {
+            let start = self.period.times.start;
+            let postings = view.postings(0..=newest).map(|placed| -> ApiResult<_> { Ok(placed?) });
+            return Ok(Box::new(
+                postings.take_while(move |placed| !placed.as_ref().is_ok_and(|(_, posting)| posting.time_ms < start)),
+            ));
+        };
+        let postings = view.order(id)?.map_or(Ok(Vec::new()), |order| view.postings_of(&order))?;
+        Ok(Box::new(postings.into_iter().map(Ok)))
+    }
+
+    /// Returns a candidate with its order, if it is selected.
+    pub fn select(&self, view: &ReadView, (place, mut posting): PlacedPosting) -> ApiResult<Option<PlacedPosting>> {
+        let has_leg = |name: &String| posting.legs.iter().any(|leg| chart::describe(leg.account).0 == *name);
+        if !(self.period.times.contains(&posting.time_ms) && self.account.as_ref().is_none_or(has_leg)) {
+            return Ok(None);
+        }
+        if let (None, Some((_, document))) = (posting.order, posting.documents.first()) {
+            posting.order = order_of(view, *document)?;
+        }
+        Ok(Some((place, posting)))
+    }
+}
+
 pub async fn list(call: Call) -> ApiResult<Reply> {
-    let query = call.query()?;
-    let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
-    let account = query.read_given("account", "a ledger account such as sales_revenue", |name| {
-        chart::is_account(name).then(|| name.to_owned())
-    })?;
-    let (limit, name) = (query.limit()?, format!("ledger entries {order:?} {account:?}"));
+    let (query, selection) = (call.query()?, PostingSelection::read(&call)?);
+    let (limit, name) = (query.limit()?, format!("ledger entries {:?} {:?}", selection.order, selection.account));
     let cursor = call.cursor(&query, &name)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let before = cursor.map_or((u64::MAX, u32::MAX), |cursor| ((cursor.after >> 32) as u64, cursor.after as u32));
-    let postings: Box<dyn Iterator<Item = _>> = match order {
-        None => Box::new(view.postings(0..=before.0)),
-        Some(id) => {
-            let postings =
-                view.order(id).and_then(|order| order.map_or(Ok(Vec::new()), |order| view.postings_of(&order)));
-            Box::new(postings?.into_iter().map(Ok))
-        }
-    };
+    let postings = selection.candidates(&view, before.0)?;
     let mut names = ActorNames::new(&view, call.caller);
     let (mut data, mut last, mut has_more) = (Vec::new(), before, false);
     for (read, posting) in
@@ -107,14 +143,11 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         if has_more {
             break;
         }
-        let (place, mut posting) = posting?;
-        last = place;
-        if account.as_ref().is_none_or(|name| posting.legs.iter().any(|leg| chart::describe(leg.account).0 == *name)) {
-            if let (None, Some((_, document))) = (posting.order, posting.documents.first()) {
-                posting.order = order_of(&view, *document)?;
-            }
-            let actor = names.view(posting.actor)?;
-            data.push(PostingView::new((place, posting), actor));
+        let placed = posting?;
+        last = placed.0;
+        if let Some(placed) = selection.select(&view, placed)? {
+            let actor = names.view(placed.1.actor)?;
+            data.push(PostingView::new(placed, actor));
         }
     }
     let next = Cursor { after: u128::from(last.0) << 32 | u128::from(last.1), index: view.index() };

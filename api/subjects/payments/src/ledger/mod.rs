@@ -2,6 +2,7 @@
 
 mod chart;
 mod entries;
+mod export;
 mod sums;
 
 use agora_api_base::{
@@ -34,9 +35,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/ledger/entries", Access::Shop, "listLedgerEntries", entries::list)
             .needs(Permission::PaymentsRead)
             .about("Lists postings, newest first. The legs of each are balanced.")
-            .reads(&["order_no", "account", "limit", "cursor"])
+            .reads(&["order_no", "account", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
             .describes(parameter)
             .gives("LedgerEntryPage"),
+        Endpoint::get("/api/v2/exports/ledger", Access::Shop, "exportLedger", export::export)
+            .needs(Permission::PaymentsRead)
+            .about("Returns the postings of a list as a file with one row per leg, the newest first.")
+            .reads(&["order_no", "account", "created_gte", "created_lt", "created_lte", "format", "bom"])
+            .describes(parameter),
     ]
 }
 

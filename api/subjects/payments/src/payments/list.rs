@@ -17,36 +17,60 @@ use agora_domain::{
 };
 
 use super::view::{StoredPayment, parse_pay_no};
+use crate::period::Period;
+
+/// The filters of a request.
+pub struct PaymentSelection {
+    /// The shortest list that has all selected attempts.
+    pub key: ListKey,
+    pub period: Period,
+    statuses: Vec<AttemptStatus>,
+    provider: Option<PaymentMethod>,
+    /// The result of [`search`].
+    found: Option<(OrderId, Option<Uid>)>,
+}
+
+impl PaymentSelection {
+    pub async fn read(call: &Call) -> ApiResult<Self> {
+        let query = call.query()?;
+        let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
+        let statuses = query.read_choices("status_in", &AttemptStatus::ALL, AttemptStatus::as_str)?;
+        let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+        match order {
+            Some(order) => call.check_order(order).await?,
+            None if call.caller.account.is_some() => {
+                let message = "order_no is required: you can list only the payments of one of your orders";
+                return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
+            }
+            None => {}
+        }
+        let found = match query.search_text()? {
+            Some(text) => Some(search(call, text.trim()).await?),
+            None => None,
+        };
+        let key = match (order.or(found.map(|(order, _)| order)), statuses.as_slice()) {
+            (Some(order), _) => Payment::of_order(order),
+            (None, [status]) => Payment::with_status(*status),
+            (None, _) => ListKey::ALL,
+        };
+        Ok(Self { key, period: Period::of(call)?, statuses, provider, found })
+    }
+
+    pub fn has(&self, StoredPayment { document, payment }: &StoredPayment) -> bool {
+        (self.statuses.is_empty() || self.statuses.contains(&payment.status))
+            && self.provider.is_none_or(|provider| provider == payment.provider)
+            && self
+                .found
+                .is_none_or(|(order, only)| order == payment.order_id && only.is_none_or(|id| id == document.id))
+            && self.period.times.contains(&document.created_ms)
+    }
+}
 
 pub async fn list(call: Call) -> ApiResult<Reply> {
-    let query = call.query()?;
-    let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
-    let statuses = query.read_choices("status_in", &AttemptStatus::ALL, AttemptStatus::as_str)?;
-    let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
-    match order {
-        Some(order) => call.check_order(order).await?,
-        None if call.caller.account.is_some() => {
-            let message = "order_no is required: you can list only the payments of one of your orders";
-            return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
-        }
-        None => {}
-    }
-    let found = match query.search_text()? {
-        Some(text) => Some(search(&call, text.trim()).await?),
-        None => None,
-    };
-    let key = match (order.or(found.map(|(order, _)| order)), statuses.as_slice()) {
-        (Some(order), _) => Payment::of_order(order),
-        (None, [status]) => Payment::with_status(*status),
-        (None, _) => ListKey::ALL,
-    };
-    sorted_page::<Payment, _>(&call, key, true, |_, document| {
+    let selection = PaymentSelection::read(&call).await?;
+    sorted_page::<Payment, _>(&call, selection.key, true, |_, document| {
         let stored = StoredPayment::of(document.clone())?;
-        let payment = &stored.payment;
-        let is_wanted = (statuses.is_empty() || statuses.contains(&payment.status))
-            && provider.is_none_or(|provider| provider == payment.provider)
-            && found.is_none_or(|(order, only)| order == payment.order_id && only.is_none_or(|id| id == document.id));
-        Ok(is_wanted.then(|| stored.seen_by(call.caller)))
+        Ok(selection.has(&stored).then(|| stored.seen_by(call.caller)))
     })
     .await
 }

@@ -3,6 +3,7 @@
 mod body;
 mod callback_routes;
 mod callbacks;
+mod export;
 mod list;
 mod mock_reversals;
 mod payer_address;

@@ -29,6 +29,7 @@ use serde_json::Value;
 
 use super::{
     body::{NewPaymentBody, complete},
+    export::export,
     list::list,
     view::{StoredPayment, parse_pay_no},
     waiting::wait_for,
@@ -66,9 +67,34 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Lists attempts to pay, the newest first.")
-            .reads(&["order_no", "status_in", "provider", "q", "limit", "cursor"])
+            .reads(&[
+                "order_no",
+                "status_in",
+                "provider",
+                "q",
+                "created_gte",
+                "created_lt",
+                "created_lte",
+                "limit",
+                "cursor",
+            ])
             .describes(parameter)
             .gives("PaymentAttemptPage"),
+        Endpoint::get("/api/v2/exports/payments", Access::Shop, "exportPayments", export)
+            .needs(Permission::PaymentsRead)
+            .about("Returns the attempts to pay of a list as a file, the oldest first.")
+            .reads(&[
+                "order_no",
+                "status_in",
+                "provider",
+                "q",
+                "created_gte",
+                "created_lt",
+                "created_lte",
+                "format",
+                "bom",
+            ])
+            .describes(parameter),
         Endpoint::get("/api/v2/payments/{pay_no}", Access::Shop, "getPayment", read)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)

@@ -1,6 +1,7 @@
 //! `/refunds`: requesting, reviewing and following refunds.
 
 mod bodies;
+mod export;
 mod preview;
 mod reads;
 mod settings;
@@ -52,9 +53,23 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Lists refunds, newest first. Buyers must name one of their orders.")
-            .reads(&["order_no", "status_in", "provider", "limit", "cursor"])
+            .reads(&[
+                "order_no",
+                "status_in",
+                "provider",
+                "created_gte",
+                "created_lt",
+                "created_lte",
+                "limit",
+                "cursor",
+            ])
             .describes(parameter)
             .gives("RefundPage"),
+        Endpoint::get("/api/v2/exports/refunds", Access::Shop, "exportRefunds", export::export)
+            .needs(Permission::PaymentsRead)
+            .about("Returns the refunds of a list as a file, the oldest first.")
+            .reads(&["order_no", "status_in", "provider", "created_gte", "created_lt", "created_lte", "format", "bom"])
+            .describes(parameter),
         Endpoint::get("/api/v2/refunds/{refund_id}", Access::Shop, "getRefund", reads::one)
             .needs(Permission::PaymentsRead)
             .open_to(OpenTo::AlsoOrderToken)

@@ -11,6 +11,7 @@ use agora_api_base::{
     shared::approvals::approval_rules,
 };
 use agora_domain::{
+    Document,
     calls::CallAttempts,
     document::{DocumentBody, ListKey},
     order::PaymentMethod,
@@ -18,6 +19,7 @@ use agora_domain::{
 };
 
 use super::views::RefundView;
+use crate::period::Period;
 
 pub async fn one(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Refund>(&call)?;
@@ -34,26 +36,44 @@ pub async fn one(call: Call) -> ApiResult<Reply> {
     Ok(reply.read(view.index(), view.staleness()))
 }
 
+/// The filters of a request.
+pub struct RefundSelection {
+    /// The shortest list that has all selected refunds.
+    pub key: ListKey,
+    pub period: Period,
+    statuses: Vec<RefundStatus>,
+    provider: Option<PaymentMethod>,
+}
+
+impl RefundSelection {
+    pub fn read(call: &Call) -> ApiResult<Self> {
+        let query = call.query()?;
+        let order = query.order_no()?;
+        let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
+        let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+        let key = match (order, statuses.as_slice()) {
+            (Some(order), _) => Refund::of_order(order),
+            (None, _) if call.caller.account.is_some() => {
+                let message = "order_no must be the number of one of your orders";
+                return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
+            }
+            (None, [status]) => Refund::with_status(*status),
+            (None, _) => ListKey::ALL,
+        };
+        Ok(Self { key, period: Period::of(call)?, statuses, provider })
+    }
+
+    pub fn has(&self, document: &Document, refund: &Refund) -> bool {
+        (self.statuses.is_empty() || self.statuses.contains(&refund.status))
+            && self.provider.is_none_or(|provider| refund.payouts.iter().any(|payout| payout.provider == provider))
+            && self.period.times.contains(&document.created_ms)
+    }
+}
+
 pub async fn list(call: Call) -> ApiResult<Reply> {
-    let query = call.query()?;
-    let order = query.order_no()?;
-    let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
-    let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
-    let key = match (order, statuses.as_slice()) {
-        (Some(order), _) => Refund::of_order(order),
-        (None, _) if call.caller.account.is_some() => {
-            let message = "order_no must be the number of one of your orders";
-            return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
-        }
-        (None, [status]) => Refund::with_status(*status),
-        (None, _) => ListKey::ALL,
-    };
-    let is_selected = |refund: &Refund| {
-        (statuses.is_empty() || statuses.contains(&refund.status))
-            && provider.is_none_or(|provider| refund.payouts.iter().any(|payout| payout.provider == provider))
-    };
-    sorted_page::<Refund, _>(&call, key, true, |view, document| {
-        let refund = visible(&call, document.read()?).filter(is_selected);
+    let selection = RefundSelection::read(&call)?;
+    sorted_page::<Refund, _>(&call, selection.key, true, |view, document| {
+        let refund = visible(&call, document.read()?).filter(|refund| selection.has(document, refund));
         let show =
             |refund| RefundView::new(&call, view, &approval_rules(&call, view)?, refund, document, document.index);
         refund.map(show).transpose()
