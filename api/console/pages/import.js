@@ -86,7 +86,7 @@ function Start() {
       width="narrow"
       back=${/** @type {[string, string]} */ (['/products', t('Products')])}
       title=${t('Import')}
-      note=${file ? file.name : t('From Shopify, WooCommerce, Magento and others, or any spreadsheet.')}
+      note=${file ? file.name : t('From Shopify, WooCommerce, Wix, Etsy, Magento and others, or any spreadsheet.')}
       call=${{ path: '/imports' }}
       actions=${
         file && html`

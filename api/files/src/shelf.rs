@@ -29,7 +29,7 @@ use crate::{
 /// The option that a product gets if only the codes of its variants differ.
 pub const CODE_OPTION: &str = "SKU";
 /// Maximum number of characters of a tag, and of the name or the value of an option or attribute.
-const PROPERTY_CHARS_MAX: usize = 200;
+pub const PROPERTY_CHARS_MAX: usize = 200;
 /// Maximum weight of a unit: one tonne.
 const WEIGHT_G_MAX: u64 = 1_000_000;
 

@@ -218,8 +218,8 @@ export default {
   'Download {n} picture for new products|Download {n} pictures for new products': '为新商品下载 {n} 张图片',
   'This takes longer, and begins after everything else.': '需要更长时间，在其他内容之后开始。',
   'Import {n} change|Import {n} changes': '导入 {n} 项更改',
-  'From Shopify, WooCommerce, Magento and others, or any spreadsheet.':
-    '支持 Shopify、WooCommerce、Magento 等导出的文件，以及任何表格。',
+  'From Shopify, WooCommerce, Wix, Etsy, Magento and others, or any spreadsheet.':
+    '支持 Shopify、WooCommerce、Wix、Etsy、Magento 等导出的文件，以及任何表格。',
   'Another file': '换一个文件',
   'Reading the file …': '正在读取文件…',
   'Choose a file, or drop it here': '选择文件，或拖放到这里',

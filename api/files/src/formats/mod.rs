@@ -4,14 +4,20 @@
 //! prices on the [`Shelf`]. Rows that belong together can be far apart, so readers keep what is
 //! incomplete until the end of the file.
 
+mod bigcommerce;
+mod etsy;
 mod exported_lists;
 mod grouped;
 mod inventory;
+mod listing;
 mod magento;
 mod medusa;
 mod merchant_feed;
+mod prestashop;
 pub mod spreadsheet;
+mod squarespace;
 mod taobao;
+mod wix;
 mod woocommerce;
 
 use agora_domain::Currency;
@@ -89,9 +95,14 @@ type Recognise = fn(&mut Columns) -> Option<Box<dyn RowReader>>;
 
 /// All formats. The first one that accepts a header row reads the file, so a format that needs more
 /// columns comes before one that needs fewer.
-const FORMATS: [Recognise; 10] = [
+const FORMATS: [Recognise; 15] = [
     exported_lists::recognise,
     inventory::recognise,
+    wix::recognise,
+    squarespace::recognise,
+    etsy::recognise,
+    bigcommerce::recognise,
+    prestashop::recognise,
     grouped::recognise,
     medusa::recognise,
     magento::recognise,

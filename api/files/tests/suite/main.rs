@@ -4,4 +4,5 @@ mod cells;
 mod columns;
 mod containers;
 mod formats;
+mod platforms;
 mod shops;
