@@ -140,6 +140,7 @@ async fn serve(
     let https = tls.https.clone().map(|port| port as Arc<dyn Https>);
     let settings = ApiConfig { https, certificates: Some(tls), ..api_config(config)? };
     let state = agora_api::start(shop.clone(), settings);
+    state.tables.prepare();
     let closing = async move {
         // A dropped sender means the same as a message.
         let _ = closed.await;

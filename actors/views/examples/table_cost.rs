@@ -47,13 +47,24 @@ fn sku(number: u64) -> Sku {
     serde_json::from_value(fields).expect("a SKU")
 }
 
+/// Returns one of 50,000 invented words.
+fn rare_word(number: u64) -> String {
+    let digits = (number.wrapping_mul(7_919) % 50_000).to_string();
+    digits
+        .bytes()
+        .map(|digit| ["ba", "de", "fi", "go", "ku", "la", "me", "ni", "po", "ru"][usize::from(digit - b'0')])
+        .collect()
+}
+
 fn product(number: u64) -> Document {
+    let rare: Vec<String> = (0..40).map(|at| rare_word(number * 41 + at)).collect();
+    let description = format!("{} {}", words(number + 1, 20), rare.join(" "));
     let body = json!({
         "title": format!("{} {number}", words(number, 3)), "slug": format!("product-{number}"),
-        "description": words(number + 1, 60), "status": "ACTIVE", "tags": [WORDS[number as usize % WORDS.len()]],
+        "description": description, "status": "ACTIVE", "tags": [WORDS[number as usize % WORDS.len()]],
         "category_ids": [], "options": [], "media": [], "external_id": null,
         "attributes": {"Origin": PLACES[number as usize % PLACES.len()]},
-        "variants": [{"sku_id": SkuId(Uid(number.into())).to_string(), "options": []}],
+        "variants": [{"sku_id": SkuId(Uid(number.into())).to_string(), "options": [], "barcode": format!("2{number:012}")}],
     });
     let body = Arc::from(body.to_string());
     let id = Uid(u128::from(number) + 1);
@@ -112,16 +123,48 @@ fn measure<T>(name: &str, call: impl Fn() -> T) {
     println!("{name:<58} {:>9.2?} median {:>9.2?} longest", times[times.len() / 2], times[times.len() - 1]);
 }
 
+/// Returns the resident memory of this process; 0 on systems other than Linux.
+fn resident_mb() -> u64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let kb =
+        status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.split_whitespace().next()?.parse::<u64>().ok());
+    kb.unwrap_or(0) / 1_024
+}
+
+/// Prints the percentiles of searches of all kinds, including second tries.
+fn measure_search(tables: &ShopTables) {
+    let texts = (0..100).flat_map(|round| {
+        let (number, word) = (round * 997, rare_word(round));
+        let (code, barcode) = (format!("sku{number}"), format!("2{number:012}"));
+        let loose = [format!("{word}x"), format!("green {word} unknown"), "乌龙茶紫砂壶".into(), "gift boxes".into()];
+        [words(number, 1), words(number, 3), "g".into(), code, barcode, word].into_iter().chain(loose)
+    });
+    let time = |text: String| {
+        let query = ProductQuery { text, category: None, price_minor: i64::MIN..=i64::MAX, is_available: false };
+        let began = Instant::now();
+        black_box(tables.products.search(&query, (ProductSorting::Relevance, true), None, 50, &[]));
+        began.elapsed()
+    };
+    let mut times: Vec<Duration> = texts.map(time).collect();
+    times.sort_unstable();
+    let [p50, p95, longest] = [50, 95, 100].map(|percent| times[(times.len() - 1) * percent / 100]);
+    println!("{} searches: p50 {p50:.1?}, p95 {p95:.1?}, longest {longest:.1?}", times.len());
+}
+
 fn main() {
-    let began = Instant::now();
     let mut tables = ShopTables::default();
+    // The times include making the entities, as a node has to read them.
+    let report =
+        |name: &str, began: Instant| println!("{name}: built in {:.1?}, {} MB in all", began.elapsed(), resident_mb());
+    let began = Instant::now();
     (0..OTHERS).for_each(|number| tables.load(StoredEntity::Sku(sku(number))));
-    (0..OTHERS).for_each(|number| tables.load(StoredEntity::Account(account(number))));
-    println!("SKUs and customers after {:.1?}", began.elapsed());
     (0..OTHERS).for_each(|number| tables.load(StoredEntity::Document(product(number))));
-    println!("products after {:.1?}", began.elapsed());
+    report("SKUs and products", began);
+    measure_search(&tables);
+    let began = Instant::now();
+    (0..OTHERS).for_each(|number| tables.load(StoredEntity::Account(account(number))));
     (0..ORDERS).for_each(|number| tables.load(StoredEntity::Order(order(number))));
-    println!("orders after {:.1?}", began.elapsed());
+    report("customers and orders", began);
 
     let all = OrderQuery::default;
     let find = |query: &OrderQuery| (tables.orders.find(query, true, 51), tables.orders.count_matches(query));

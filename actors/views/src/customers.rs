@@ -7,6 +7,7 @@ use agora_domain::{
 };
 
 use crate::{
+    contacts::{ContactEntry, ContactQuery},
     sorting::{SortedPage, sorted_page},
     text::folded,
 };
@@ -28,15 +29,16 @@ pub struct CustomerEntry {
     pub last_order_ms: Option<i64>,
     /// Total of the paid orders that were not cancelled, by currency and without zeros.
     spent_minor: BTreeMap<Currency, i64>,
-    search_text: Box<str>,
-    /// E-mail address and telephone number, [`folded`].
-    contacts: Box<[String]>,
+    /// The name and the telephone number.
+    own: ContactEntry,
+    /// [`folded`].
+    email: Option<Box<str>>,
+    addresses: Box<[ContactEntry]>,
 }
 
 impl CustomerEntry {
     /// Returns an account without orders.
     pub fn new(kind: AccountKind, name: &str) -> Self {
-        let search_text = folded(name).into();
         Self {
             kind,
             name: name.into(),
@@ -44,8 +46,9 @@ impl CustomerEntry {
             orders: 0,
             last_order_ms: None,
             spent_minor: BTreeMap::new(),
-            search_text,
-            contacts: Box::default(),
+            own: ContactEntry::new(name, "", ""),
+            email: None,
+            addresses: Box::default(),
         }
     }
 
@@ -54,10 +57,9 @@ impl CustomerEntry {
         Money::new(self.spent_minor.get(&currency).copied().unwrap_or(0), currency)
     }
 
-    /// Whether a [`folded`] text is a part of the name, or the whole e-mail address or telephone
-    /// number. Searching for parts of those would reveal them to staff who see them masked.
-    pub fn contains(&self, text: &str) -> bool {
-        self.search_text.contains(text) || self.contacts.iter().any(|contact| contact == text)
+    /// Whether a text is a part of the name, or the whole e-mail address or telephone number.
+    pub(crate) fn is_named_by(&self, query: &ContactQuery) -> bool {
+        query.matches(&self.own) || self.email.as_deref() == Some(query.text.as_str())
     }
 
     pub(crate) fn spend(&mut self, amount: Money) {
@@ -67,6 +69,22 @@ impl CustomerEntry {
         } else {
             self.spent_minor.insert(amount.currency, sum);
         }
+    }
+}
+
+/// What a search text for customers stands for.
+#[derive(Debug)]
+pub struct CustomerText {
+    pub(crate) contact: ContactQuery,
+    /// The accounts that are found by their id or by an order, in ascending order.
+    pub(crate) accounts: Vec<AccountId>,
+}
+
+impl CustomerText {
+    pub fn matches(&self, id: AccountId, customer: &CustomerEntry) -> bool {
+        customer.is_named_by(&self.contact)
+            || customer.addresses.iter().any(|address| self.contact.matches(address))
+            || self.accounts.binary_search(&id).is_ok()
     }
 }
 
@@ -102,11 +120,12 @@ impl CustomerTable {
             return;
         };
         if let Some(name) = customer.name {
-            entry.search_text = folded(&name).into();
             entry.name = name.into();
         }
         entry.assigned_level = customer.level.map(String::into_boxed_str);
-        entry.contacts = customer.email.iter().chain([&customer.phone]).map(|text| folded(text)).collect();
+        entry.own = ContactEntry::new(&entry.name, &customer.phone, "");
+        entry.email = customer.email.map(|email| folded(&email).into());
+        entry.addresses = customer.addresses.iter().map(|saved| ContactEntry::from(&saved.address)).collect();
     }
 
     pub(crate) fn get_mut(&mut self, id: AccountId) -> Option<&mut CustomerEntry> {

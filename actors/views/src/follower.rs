@@ -1,9 +1,9 @@
-//! Builds a view from the rows when it is first used, and then follows the change feed.
+//! Builds a view from the rows at the start or when it is first used, and then follows the change feed.
 //!
 //! Each view has a thread of its own, which reads the feed in batches, at most four times per second
 //! unless a request waits for it. After each batch the thread rests four times as long as it has
 //! worked. So under load the view lags behind, and requests that write are not slowed down. A view
-//! that nobody has used for some time is dropped.
+//! that nobody has used for some time is dropped, unless it [is kept](FeedView::is_kept).
 
 use std::{
     sync::{Arc, Weak},
@@ -58,18 +58,24 @@ struct FollowedView<V> {
 struct Activity {
     /// `None` while the view is not followed.
     thread: Option<Thread>,
-    last_use: Instant,
+    /// `None` before the first use.
+    last_use: Option<Instant>,
 }
 
 impl<V: FeedView> Follower<V> {
     /// Creates a follower. The view is built when it is first used.
     pub fn new(shop: Shop) -> Self {
-        let activity = Activity { thread: None, last_use: Instant::now() };
+        let activity = Activity { thread: None, last_use: None };
         let index = watch::Sender::new(0);
         Self {
             shared: Arc::new(FollowerShared { shop, state: RwLock::new(None), index, activity: Mutex::new(activity) }),
             use_now: FollowerShared::use_now,
         }
+    }
+
+    /// Begins to build the view before its first use. It is dropped again unless it is kept.
+    pub fn prepare(&self) {
+        self.shared.run(&mut self.shared.activity.lock(), false);
     }
 
     /// Waits until the view contains all entries up to `index`, at most for `patience`. Returns the
@@ -99,11 +105,18 @@ fn wait_for_index(reached: &mut watch::Receiver<u64>, wanted: u64, patience: Dur
 }
 
 impl<V: FeedView> FollowerShared<V> {
-    /// Notes that the view is in use, and starts its thread if there is none. `at_once` ends the
-    /// current interval.
     fn use_now(self: &Arc<Self>, at_once: bool) {
         let mut activity = self.activity.lock();
-        activity.last_use = Instant::now();
+        activity.last_use = Some(Instant::now());
+        self.run(&mut activity, at_once);
+    }
+
+    fn was_used(&self) -> bool {
+        self.activity.lock().last_use.is_some()
+    }
+
+    /// Starts the thread of the view if there is none. `at_once` ends the current interval.
+    fn run(self: &Arc<Self>, activity: &mut Activity, at_once: bool) {
         match &activity.thread {
             Some(thread) if at_once => thread.unpark(),
             Some(_) => {}
@@ -119,10 +132,11 @@ impl<V: FeedView> FollowerShared<V> {
         }
     }
 
-    /// Drops the view if nobody has used it for [`UNUSED_MAX`].
+    /// Drops the view if it is not kept, and nobody has used it for [`UNUSED_MAX`].
     fn retire(&self) -> bool {
         let mut activity = self.activity.lock();
-        let is_unused = activity.last_use.elapsed() > UNUSED_MAX;
+        let is_unused = activity.last_use.is_none_or(|last| last.elapsed() > UNUSED_MAX)
+            && self.state.read().as_ref().is_some_and(|followed| !followed.view.is_kept());
         if is_unused {
             activity.thread = None;
             self.drop_view();
@@ -154,10 +168,12 @@ impl<V: FeedView> FollowerShared<V> {
     fn build(&self, rows: &ReadView) -> agora_storage::Result<()> {
         let (began, mut worked_from) = (Instant::now(), Instant::now());
         let (mut view, mut loaded) = (V::default(), 0_usize);
+        // A node that has just started builds without rests, so that its first search does not wait.
+        let rests = self.was_used();
         rows.visit_entities(|entity| {
             view.load(entity);
             loaded = loaded.saturating_add(1);
-            if loaded.is_multiple_of(LOADED_PER_REST) {
+            if rests && loaded.is_multiple_of(LOADED_PER_REST) {
                 thread::sleep(worked_from.elapsed().min(REST_MAX));
                 worked_from = Instant::now();
             }
@@ -196,11 +212,11 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
         if let Err(error) = &advanced {
             // A view that has applied only a part of a batch cannot be used.
             shared.drop_view();
-            if !has_failed {
+            if !has_failed && shared.was_used() {
                 tracing::warn!(error, "cannot read the rows for reports and search; trying again every second");
             }
         }
-        has_failed = advanced.is_err();
+        has_failed = advanced.is_err() && shared.was_used();
         drop(shared);
         thread::sleep(worked.saturating_mul(REST_RATIO).min(REST_MAX));
         match advanced {

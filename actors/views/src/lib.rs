@@ -11,25 +11,30 @@
 //! | [`follower`] | builds a view and keeps it up to date |
 //! | [`text`] | how texts are compared in a search |
 //! | [`skus`], [`customers`], [`orders`] | tables with the fields that lists are filtered and sorted by |
-//! | `word_index`, [`products`] | the search for products |
+//! | `spelling`, `phrase`, `word_index`, [`products`] | the search for products |
+//! | [`contacts`], [`order_numbers`] | what else staff find orders and customers by |
 //! | [`sales`] | orders, revenue and best sellers of any period |
 //! | [`tables`] | all tables as one view |
 //!
 //! **Invariants**
 //!
 //! - A view that is built from the rows equals one that has followed the feed from its beginning.
-//! - A view costs the path of an order nothing as long as nobody uses it, and little afterwards: it
+//! - A view costs the path of an order nothing while it is not built, and little afterwards: it
 //!   lags behind instead of using more than a fifth of a processor.
 //! - No code in this crate may panic, because a wrong report must not stop a node.
 
+pub mod contacts;
 pub mod customers;
 pub mod follower;
 mod id_hash;
+pub mod order_numbers;
 pub mod orders;
+mod phrase;
 pub mod products;
 pub mod sales;
 pub mod skus;
 pub mod sorting;
+mod spelling;
 pub mod tables;
 pub mod text;
 pub mod view;
@@ -37,6 +42,7 @@ mod word_index;
 
 pub use follower::Follower;
 pub use orders::{OrderQuery, OrderText};
+pub use phrase::Closeness;
 pub use sorting::SortedPage;
 pub use tables::ShopTables;
 pub use view::FeedView;

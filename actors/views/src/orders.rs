@@ -1,6 +1,6 @@
 //! The newest orders, with the fields that lists are filtered by and reports are made of.
 //!
-//! An order needs about 150 bytes, and a pass over a million of them takes some ten milliseconds. So
+//! An order needs about 230 bytes, and a pass over a million of them takes some ten milliseconds. So
 //! every combination of filters, every count and every report is one pass, and no index has to be
 //! kept for any of them. Orders that are too old for the table are read from the rows.
 
@@ -15,6 +15,12 @@ use agora_domain::{
     pricing::Bill,
 };
 
+use crate::{
+    contacts::{ContactEntry, ContactQuery},
+    order_numbers::NumberHash,
+    text::{compact, folded},
+};
+
 /// Maximum number of orders in the table.
 const ORDERS_MAX: usize = 1_000_000;
 /// Maximum number of lines of all orders in the table together.
@@ -23,6 +29,10 @@ const LINES_MAX: usize = 4_000_000;
 const NUMBER_PART_CHARS_MIN: usize = 4;
 /// Length of an order number.
 const NUMBER_CHARS: usize = 26;
+/// Number of characters for the time at the beginning of an order number.
+const TIME_CHARS: usize = 10;
+/// Number of characters for the sequence number at the end of an order number.
+const SEQUENCE_CHARS: usize = 8;
 
 /// One line of an order, less its reductions and refunds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +43,7 @@ pub struct OrderedUnits {
     pub total_minor: i64,
 }
 
-/// An order without its texts.
+/// An order with the few texts by which it is found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrderEntry {
     pub id: OrderId,
@@ -60,6 +70,9 @@ pub struct OrderEntry {
     pub changed_ms: i64,
     pub lines: Box<[OrderedUnits]>,
     pub tags: Box<[String]>,
+    pub recipient: ContactEntry,
+    /// The tracking number of the last step that has one.
+    pub tracking_no: Option<NumberHash>,
 }
 
 impl OrderEntry {
@@ -89,6 +102,8 @@ impl OrderEntry {
             changed_ms: 0,
             lines: lines.collect(),
             tags: Box::default(),
+            recipient: ContactEntry::default(),
+            tracking_no: None,
         }
     }
 
@@ -98,20 +113,36 @@ impl OrderEntry {
         Self { saved_minor: Savings::in_parts(parts).saved_minor, needs_valuation, ..self }
     }
 
+    /// Takes the recipient or the tracking number from a part.
+    pub(crate) fn with_delivery(mut self, part: &Part) -> Self {
+        if let Part::Address(address) = part {
+            self.recipient = ContactEntry::from(&**address);
+        } else if let Part::ShippingDetails(details) = part {
+            self.tracking_no = NumberHash::of(&details.tracking_no).or(self.tracking_no);
+        }
+        self
+    }
+
     /// Returns the order after an event that follows its placement.
     fn after(&self, event: &OrderEvent, at_ms: i64) -> Self {
         if let OrderEvent::Edited { lines, total, parts } = event {
-            return Self {
+            let edited = Self {
+                recipient: self.recipient.clone(),
+                tracking_no: self.tracking_no,
                 tags: self.tags.clone(),
                 changed_ms: self.changed_ms,
                 has_reversal: self.has_reversal,
                 ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts)).with_savings(parts)
             };
+            return parts.iter().fold(edited, Self::with_delivery);
         }
         let mut after =
             Self { status: event.status(), was_paid: self.was_paid || event.completes_payment(), ..self.clone() };
         if let [Part::Tags(tags)] = event.parts() {
             after.tags = tags.as_ref().into();
+        }
+        if let OrderEvent::Shipped(details) = event {
+            after.tracking_no = NumberHash::of(&details.tracking_no).or(after.tracking_no);
         }
         after.is_test |= event.parts().iter().any(Part::is_test_money);
         after.was_shipped |= after.status.is_shipped() || after.status == OrderStatus::PartiallyShipped;
@@ -122,6 +153,7 @@ impl OrderEntry {
     }
 
     fn with_part(mut self, part: &Part) -> Self {
+        self = self.with_delivery(part);
         self.has_reversal |= matches!(part, Part::Reversal(_));
         if let Part::RefundUndone(refund) = part {
             return self.less(&refund.shares, -1);
@@ -179,21 +211,23 @@ pub fn first_id_at(time_ms: i64) -> u128 {
     Uid::new(time_ms.clamp(0, (1 << 48) - 1), 0, 0).0
 }
 
-/// The beginning or the end of an order number.
+/// The beginning or the end of an order number, or its short form in the console.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NumberPart {
     /// All ids that begin with the text.
     start: RangeInclusive<u128>,
     /// The last bits of all ids that end with the text, and a mask for them.
     end: (u128, u128),
+    /// The bits and masks of the short forms `7ftyx·75` and `01maq 7ftyx·75`.
+    short: [Option<(u128, u128)>; 2],
 }
 
 impl NumberPart {
     /// Parses at least four characters of an order number or id. Returns `None` for a text that is
     /// no part of any.
     pub fn parse(text: &str) -> Option<Self> {
-        let text = text.trim().to_ascii_lowercase();
-        let text = text.strip_prefix("ord_").unwrap_or(&text);
+        let text = folded(text);
+        let text = compact(text.strip_prefix("ord_").unwrap_or(&text));
         if !text.is_ascii() || !(NUMBER_PART_CHARS_MIN..=NUMBER_CHARS).contains(&text.len()) {
             return None;
         }
@@ -205,11 +239,23 @@ impl NumberPart {
         let mask = if text.len() == NUMBER_CHARS { u128::MAX } else { mask };
         let start = id(format!("{text:0<NUMBER_CHARS$}")).zip(id(format!("{text:z<NUMBER_CHARS$}")));
         let start = start.map_or(RangeInclusive::new(1, 0), |(first, last)| first..=last);
-        Some(Self { start, end: (value, mask) })
+        // A short form has the time or its second half, then the sequence number without zeros.
+        let short = [TIME_CHARS / 2, TIME_CHARS].map(|time_chars| {
+            let (time, sequence) =
+                text.split_at_checked(time_chars).filter(|(_, rest)| rest.len() <= SEQUENCE_CHARS)?;
+            let rest_chars = NUMBER_CHARS - TIME_CHARS;
+            let bits = id(format!("{time:0>TIME_CHARS$}{sequence:0>rest_chars$}"))?;
+            let of_time = ((1_u128 << (5 * time_chars)) - 1) << (5 * rest_chars);
+            let of_sequence = if sequence.is_empty() { 0 } else { (1_u128 << (5 * SEQUENCE_CHARS)) - 1 };
+            Some((bits, of_time | of_sequence))
+        });
+        Some(Self { start, end: (value, mask), short })
     }
 
     fn matches(&self, id: OrderId) -> bool {
-        self.start.contains(&id.0.0) || id.0.0 & self.end.1 == self.end.0
+        self.start.contains(&id.0.0)
+            || id.0.0 & self.end.1 == self.end.0
+            || self.short.iter().flatten().any(|(bits, mask)| id.0.0 & mask == *bits)
     }
 }
 
@@ -217,6 +263,10 @@ impl NumberPart {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderText {
     pub number: Option<NumberPart>,
+    pub recipient: Option<ContactQuery>,
+    pub tracking_no: Option<NumberHash>,
+    /// In ascending order.
+    pub orders: Vec<OrderId>,
     /// In ascending order.
     pub accounts: Vec<AccountId>,
     /// In ascending order.
@@ -224,8 +274,11 @@ pub struct OrderText {
 }
 
 impl OrderText {
-    fn matches(&self, order: &OrderEntry) -> bool {
+    pub(crate) fn matches(&self, order: &OrderEntry) -> bool {
         self.number.as_ref().is_some_and(|number| number.matches(order.id))
+            || self.recipient.as_ref().is_some_and(|query| query.matches(&order.recipient))
+            || (self.tracking_no.is_some() && self.tracking_no == order.tracking_no)
+            || self.orders.binary_search(&order.id).is_ok()
             || (!self.accounts.is_empty() && self.accounts.binary_search(&order.account).is_ok())
             || (!self.skus.is_empty() && order.lines.iter().any(|line| self.skus.binary_search(&line.sku).is_ok()))
     }
@@ -466,6 +519,8 @@ mod tests {
             was_shipped: false,
             changed_ms: 0,
             lines: Box::new([line]),
+            recipient: ContactEntry::default(),
+            tracking_no: None,
             tags: Box::default(),
         }
     }
@@ -499,7 +554,7 @@ mod tests {
         check(&OrderQuery { account: Some(AccountId(Uid(1))), ..all.clone() }, &[10, 20]);
         check(&OrderQuery { sku: Some(SkuId(Uid(8))), account: Some(AccountId(Uid(1))), ..all.clone() }, &[20]);
         check(&OrderQuery { statuses: vec![OrderStatus::Paid], ..all.clone() }, &[]);
-        let text = OrderText { accounts: vec![AccountId(Uid(3))], skus: vec![SkuId(Uid(7))], number: None };
+        let text = OrderText { accounts: vec![AccountId(Uid(3))], skus: vec![SkuId(Uid(7))], ..OrderText::default() };
         check(&OrderQuery { text: Some(text), ..all }, &[10, 40]);
     }
 
@@ -523,6 +578,19 @@ mod tests {
         for text in
             ["", "ord_", &number[23..], "zzzz", "Li Lei", "龙井茶龙", &number[1..5], "00000000000000000000000000"]
         {
+            assert!(!matches(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_order_is_found_by_the_short_number_that_the_console_shows() {
+        let id = OrderId("01maq7ftyx0000000100000075".parse().unwrap());
+        let matches = |text: &str| NumberPart::parse(text).is_some_and(|part| part.matches(id));
+        for text in ["7ftyx·75", "7ftyx75", "7FTYX 75", "7ftyx", "01maq 7ftyx·75", "#0075", "７ｆｔｙｘ・７５"]
+        {
+            assert!(matches(text), "{text}");
+        }
+        for text in ["7ftyx·76", "7ftyx·175", "7ftyy·75", "01mar 7ftyx·75"] {
             assert!(!matches(text), "{text}");
         }
     }

@@ -7,35 +7,34 @@ use std::{
 
 use agora_domain::{
     Money, SkuId, Uid,
-    catalogue::{Category, Handling, Product, ProductStatus},
+    catalogue::{Category, CategoryStatus, Handling, Product, ProductStatus},
     document::{DocumentId, state::parse_body},
     id::PrefixedId,
     money::comparable_prices,
 };
 
 use crate::{
-    id_hash::IdMap,
+    id_hash::{IdMap, IdSet},
+    phrase::{Closeness, SearchPhrase, WORD_SHARE},
     skus::{LOW_STOCK_UNITS, SkuTable},
     sorting::{SortedPage, sorted_page},
-    text::{folded, index_terms, query_terms},
-    word_index::WordIndex,
+    text::{compact, folded, pieces},
+    word_index::{IN_DESCRIPTION, IN_LABEL, IN_TITLE, WordIndex},
 };
 
 /// Maximum number of products in the table. Later ones are left out, which limits the table to about
 /// 2 GB.
 const PRODUCTS_MAX: usize = 1_000_000;
-/// Number of characters of a description that are searched.
-const DESCRIPTION_CHARS_MAX: usize = 1_000;
 /// Maximum number of values of one facet.
 const FACET_VALUES_MAX: usize = 50;
-/// How much a term counts in the title, in tags, attributes and SKU codes, and in the description.
-const WEIGHTS: [u8; 3] = [8, 3, 1];
 
 /// A SKU of a product.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VariantEntry {
     pub sku: SkuId,
     pub options: Vec<String>,
+    /// Folded and without separators.
+    barcode: Option<Box<str>>,
     /// Hash of the picture that shows this variant.
     pub picture: Option<String>,
     pub handling: Handling,
@@ -65,7 +64,8 @@ pub struct ProductEntry {
     pub hidden: bool,
     /// Index of the log entry that last changed the product.
     pub index: u64,
-    description: String,
+    /// Length of the title in words or Chinese characters.
+    title_pieces: u8,
     /// The title and the tags in the form in which they are sorted and searched, one a line.
     search_text: Box<str>,
 }
@@ -76,8 +76,10 @@ impl ProductEntry {
             sku: variant.sku_id,
             handling: variant.handling(),
             options: variant.options,
+            barcode: variant.barcode.as_deref().map(|barcode| compact(barcode).into()),
             picture: variant.picture,
         });
+        let title_pieces = u8::try_from(pieces(&folded(&product.title)).len()).unwrap_or(u8::MAX);
         let texts = [&product.title].into_iter().chain(&product.tags).map(|text| folded(text));
         Self {
             id,
@@ -97,7 +99,7 @@ impl ProductEntry {
             available_units: 0,
             is_always_available: false,
             hidden: product.hidden,
-            description: product.description.chars().take(DESCRIPTION_CHARS_MAX).collect(),
+            title_pieces,
         }
     }
 
@@ -129,7 +131,7 @@ impl ProductEntry {
     }
 
     /// The number decides, then the text, then the age.
-    fn sort_key(&self, score: u16, (sorting, descending): (ProductSorting, bool)) -> (i64, &str) {
+    fn sort_key(&self, score: u32, (sorting, descending): (ProductSorting, bool)) -> (i64, &str) {
         match sorting {
             ProductSorting::Relevance => (score.into(), ""),
             // Products without a price come last.
@@ -141,23 +143,23 @@ impl ProductEntry {
         }
     }
 
-    /// Returns all terms of the product, each with its highest weight.
-    fn terms(&self, skus: &SkuTable) -> BTreeMap<String, u8> {
-        let codes = self.variants.iter().filter_map(|variant| skus.get(variant.sku)).map(|sku| sku.terms.code.as_str());
-        let options = self.variants.iter().flat_map(|variant| &variant.options).map(String::as_str);
-        let labels = self.tags.iter().chain(self.attributes.values()).map(String::as_str).chain(codes).chain(options);
-        let mut terms = BTreeMap::new();
-        let mut add = |text: &str, weight: u8| {
-            index_terms(text, |term| {
-                let known = terms.entry(term).or_insert(weight);
-                *known = weight.max(*known);
-            });
-        };
-        let [of_title, of_label, of_description] = WEIGHTS;
-        add(&self.title, of_title);
-        labels.for_each(|label| add(label, of_label));
-        add(&self.description, of_description);
-        terms
+    /// Of products with equal points, the one with the shortest title is the closest.
+    fn score(&self, points: &[u8]) -> u32 {
+        (points.iter().copied().map(u32::from).sum::<u32>() << 8) | u32::from(u8::MAX - self.title_pieces)
+    }
+}
+
+fn add_to_index(index: &mut WordIndex, row: u32, product: &Product, skus: &SkuTable) {
+    index.add_text(row, &product.title, IN_TITLE);
+    index.add_text(row, &product.description, IN_DESCRIPTION);
+    let options = product.variants.iter().flat_map(|variant| &variant.options);
+    for label in product.tags.iter().chain(product.attributes.values()).chain(options) {
+        index.add_text(row, label, IN_LABEL);
+    }
+    for variant in &product.variants {
+        for code in skus.get(variant.sku_id).map(|sku| &sku.terms.code).into_iter().chain(&variant.barcode) {
+            index.add_code(row, code);
+        }
     }
 }
 
@@ -181,7 +183,8 @@ pub struct ProductFilter {
     /// Includes the products of all categories below it.
     pub category: Option<DocumentId<Category>>,
     pub sku: Option<SkuId>,
-    /// A part of the title, of a tag or of a SKU code. Must be [`folded`].
+    /// A part of the title, of a tag or of a SKU code, or a barcode. If no product has that, words as
+    /// in the search. Must be [`folded`].
     pub text: Option<String>,
     /// Whether only a few units may be available.
     pub is_low: bool,
@@ -228,6 +231,9 @@ pub struct ProductTable {
     /// The category above each category.
     parents: BTreeMap<Uid, Option<Uid>>,
     index: WordIndex,
+    /// The row of each category in `category_index`. It stays reserved when the category is deleted.
+    category_rows: BTreeMap<Uid, u32>,
+    category_index: WordIndex,
 }
 
 impl PartialEq for ProductTable {
@@ -251,15 +257,15 @@ impl ProductTable {
                 return;
             }
         };
-        self.remove(id, skus);
+        self.remove(id);
         let row = match self.rows.get(&id) {
             Some(row) => *row,
             None if self.products.len() < PRODUCTS_MAX => u32::try_from(self.products.len()).unwrap_or(u32::MAX),
             None => return,
         };
+        add_to_index(&mut self.index, row, &product, skus);
         let mut entry = ProductEntry::new(id, product, index);
         entry.add_up(skus);
-        self.index.insert(row, entry.terms(skus).iter().map(|(term, weight)| (term.as_str(), *weight)));
         self.rows_by_sku.extend(entry.variants.iter().map(|variant| (variant.sku, row)));
         self.rows.insert(id, row);
         match self.products.get_mut(row as usize) {
@@ -269,12 +275,12 @@ impl ProductTable {
     }
 
     /// Removes a product from the index. Its row stays reserved for it.
-    fn remove(&mut self, id: Uid, skus: &SkuTable) {
+    fn remove(&mut self, id: Uid) {
         let Some((row, entry)) = self.rows.get(&id).and_then(|row| Some((*row, self.products.get_mut(*row as usize)?)))
         else {
             return;
         };
-        self.index.remove(row, entry.terms(skus).keys().map(String::as_str));
+        self.index.clear(row);
         for variant in &entry.variants {
             self.rows_by_sku.remove(&variant.sku);
         }
@@ -282,19 +288,28 @@ impl ProductTable {
     }
 
     /// Deletes a product.
-    pub(crate) fn delete(&mut self, id: Uid, skus: &SkuTable) {
-        self.remove(id, skus);
+    pub(crate) fn delete(&mut self, id: Uid) {
+        self.remove(id);
         self.rows.remove(&id);
     }
 
     pub(crate) fn write_category(&mut self, id: Uid, body: &str) {
         if let Ok(category) = parse_body::<Category>(id, body) {
             self.parents.insert(id, category.parent_id.map(|parent| parent.uid()));
+            let next = u32::try_from(self.category_rows.len()).unwrap_or(u32::MAX);
+            let row = *self.category_rows.entry(id).or_insert(next);
+            self.category_index.clear(row);
+            if category.status == CategoryStatus::Active {
+                self.category_index.add_text(row, &category.name, IN_LABEL);
+            }
         }
     }
 
     pub(crate) fn delete_category(&mut self, id: Uid) {
         self.parents.remove(&id);
+        if let Some(row) = self.category_rows.get(&id) {
+            self.category_index.clear(*row);
+        }
     }
 
     /// Updates the product that a SKU belongs to, after its terms changed.
@@ -327,24 +342,95 @@ impl ProductTable {
         Some((product, product.variants.iter().find(|variant| variant.sku == sku)?))
     }
 
+    /// Returns the SKUs that have a barcode.
+    pub fn skus_with_barcode(&self, barcode: &str) -> BTreeSet<SkuId> {
+        let barcode = compact(barcode);
+        let variants = self.iter().flat_map(|product| &product.variants);
+        let found =
+            variants.filter(|variant| !barcode.is_empty() && variant.barcode.as_deref() == Some(barcode.as_str()));
+        found.map(|variant| variant.sku).collect()
+    }
+
+    /// Returns [`WordIndex::points`] of all products, with those of their categories and the categories
+    /// above these.
+    fn points(&self, phrase: &SearchPhrase, forgives: bool) -> Vec<u8> {
+        let mut points = self.index.points(phrase, forgives, self.products.len());
+        let of_names = self.category_index.points(phrase, forgives, self.category_rows.len());
+        let of_name = |id: Uid| of_names.chunks_exact(phrase.piece_count).nth(*self.category_rows.get(&id)? as usize);
+        let mut of_categories: IdMap<Uid, Vec<&[u8]>> = IdMap::default();
+        for id in self.parents.keys() {
+            for found in self.with_ancestors(*id).filter_map(of_name).filter(|found| found.iter().any(|one| *one > 0)) {
+                of_categories.entry(*id).or_default().push(found);
+            }
+        }
+        if !of_categories.is_empty() {
+            for (product, own) in self.products.iter().zip(points.chunks_exact_mut(phrase.piece_count)) {
+                for found in product.category_ids.iter().filter_map(|id| of_categories.get(id)).flatten() {
+                    own.iter_mut().zip(found.iter()).for_each(|(own, found)| *own = (*own).max(*found));
+                }
+            }
+        }
+        points
+    }
+
+    /// Returns the score of each product; 0 unless it has points for all pieces.
+    fn scores(&self, phrase: &SearchPhrase, points: &[u8]) -> Vec<u32> {
+        let rows = self.products.iter().zip(points.chunks_exact(phrase.piece_count));
+        rows.map(|(product, points)| if points.contains(&0) { 0 } else { product.score(points) }).collect()
+    }
+
+    /// Returns the products that match a text exactly, with their scores.
+    fn matching(&self, text: &str) -> impl Iterator<Item = (&ProductEntry, u32)> {
+        let scores = SearchPhrase::parse(text).map(|phrase| self.scores(&phrase, &self.points(&phrase, false)));
+        self.products.iter().zip(scores.unwrap_or_default()).filter(|(_, score)| *score > 0)
+    }
+
+    /// Returns the score of each product in the first try that finds a wanted one.
+    fn closest(&self, text: &str, is_wanted: impl Fn(&ProductEntry) -> bool) -> (Vec<u32>, Closeness) {
+        let Some(phrase) = SearchPhrase::parse(text) else {
+            return (vec![u32::from(text.trim().is_empty()); self.products.len()], Closeness::Exact);
+        };
+        let mut points = Vec::new();
+        for closeness in [Closeness::Exact, Closeness::Corrected] {
+            points = self.points(&phrase, closeness == Closeness::Corrected);
+            let scores = self.scores(&phrase, &points);
+            if self.products.iter().zip(&scores).any(|(product, score)| *score > 0 && is_wanted(product)) {
+                return (scores, closeness);
+            }
+        }
+        let rows = || self.products.iter().zip(points.chunks_exact(phrase.piece_count));
+        let shares = rows().filter(|&(product, _)| is_wanted(product)).map(|(_, points)| phrase.share(points));
+        let Some(most) = shares.max().filter(|most| *most >= WORD_SHARE) else { return (Vec::new(), Closeness::Exact) };
+        let scores =
+            rows().map(|(product, points)| if phrase.share(points) == most { product.score(points) } else { 0 });
+        (scores.collect(), Closeness::Partial)
+    }
+
     /// Returns up to `limit` products whose texts match, also those that customers cannot see, the
     /// best first.
     pub fn find(&self, text: &str, limit: usize) -> impl Iterator<Item = &ProductEntry> {
-        let terms = query_terms(text);
-        let scores = self.index.scores(&terms, self.products.len());
-        // A text without letters and digits is part of no title.
-        let found = self.products.iter().zip(&scores).filter(|(_, score)| **score > 0 && !terms.is_empty());
-        let page = sorted_page(found.map(|(product, score)| (*score, product.id.0)), true, None, limit);
+        let page = sorted_page(self.matching(text).map(|(product, score)| (score, product.id.0)), true, None, limit);
         page.ids.into_iter().filter_map(move |id| self.get(Uid(id)))
+    }
+
+    /// Returns a category and all categories above it.
+    fn with_ancestors(&self, category: Uid) -> impl Iterator<Item = Uid> {
+        let above = std::iter::successors(Some(category), move |id| self.parents.get(id).copied().flatten());
+        // The limit is only reached if the tree is damaged.
+        above.take(agora_domain::document::state::TREE_LEVELS_MAX)
+    }
+
+    /// Returns the products that [`ProductFilter::text`] selects.
+    fn with_text(&self, text: &str, skus: &SkuTable) -> IdSet<Uid> {
+        let scanned = self.skus_with_barcode(text).into_iter().filter_map(|sku| Some(self.of_sku(sku)?.0));
+        let found = self.iter().filter(|product| product.contains(text, skus)).chain(scanned);
+        let found: IdSet<Uid> = found.map(|product| product.id).collect();
+        if found.is_empty() { self.matching(text).map(|(product, _)| product.id).collect() } else { found }
     }
 
     /// Returns a category and all categories below it.
     fn with_descendants(&self, category: Uid) -> BTreeSet<Uid> {
-        let is_below = |id: &Uid| {
-            let above = std::iter::successors(Some(*id), |id| self.parents.get(id).copied().flatten());
-            // The limit is only reached if the tree is damaged.
-            above.take(agora_domain::document::state::TREE_LEVELS_MAX).any(|id| id == category)
-        };
+        let is_below = |id: &Uid| self.with_ancestors(*id).any(|id| id == category);
         self.parents.keys().copied().filter(is_below).chain([category]).collect()
     }
 
@@ -358,13 +444,14 @@ impl ProductTable {
         skus: &SkuTable,
     ) -> SortedPage {
         let categories = filter.category.map(|category| self.with_descendants(category.uid()));
+        let with_text = filter.text.as_deref().map(|text| self.with_text(text, skus));
         let of_sku = filter.sku.map(|sku| self.of_sku(sku).map(|(product, _)| product.id));
         let matches = |product: &ProductEntry| {
             (filter.statuses.is_empty() || filter.statuses.contains(&product.status))
                 && of_sku.is_none_or(|id| id == Some(product.id))
                 && (!filter.is_low || product.is_low())
                 && categories.as_ref().is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))
-                && filter.text.as_ref().is_none_or(|text| product.contains(text, skus))
+                && with_text.as_ref().is_none_or(|found| found.contains(&product.id))
         };
         // Deleted products are in `products` as well.
         let rows = self.rows.keys().filter_map(|id| self.get(*id)).filter(|product| matches(product));
@@ -375,8 +462,8 @@ impl ProductTable {
         sorted_page(rows.map(|product| (product.sort_key(0, sorting), product.id.0)), descending, after, limit)
     }
 
-    /// Returns a page of products after the product `after`, and the counts of `facets` over all
-    /// pages.
+    /// Returns a page of products after the product `after`, the counts of `facets` over all pages,
+    /// and how closely the products match the text.
     pub fn search(
         &self,
         query: &ProductQuery,
@@ -384,8 +471,7 @@ impl ProductTable {
         after: Option<Uid>,
         limit: usize,
         facets: &[Facet],
-    ) -> (SortedPage, Vec<FacetCounts>) {
-        let scores = self.index.scores(&query_terms(&query.text), self.products.len());
+    ) -> (SortedPage, Vec<FacetCounts>, Closeness) {
         let categories = query.category.map(|category| self.with_descendants(category));
         let matches = |product: &ProductEntry| {
             product.status == ProductStatus::Active
@@ -395,7 +481,8 @@ impl ProductTable {
                     || product.price.is_some_and(|price| query.price_minor.contains(&price.minor)))
                 && categories.as_ref().is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))
         };
-        let found: Vec<(&ProductEntry, u16)> = self
+        let (scores, closeness) = self.closest(&query.text, matches);
+        let found: Vec<(&ProductEntry, u32)> = self
             .products
             .iter()
             .zip(scores.iter().copied())
@@ -410,12 +497,12 @@ impl ProductTable {
         });
         let rows = found.iter().map(|(product, score)| (product.sort_key(*score, sorting), product.id.0));
         let page = sorted_page(rows, descending, after, limit);
-        (page, facets.iter().flat_map(|facet| count(*facet, &found)).collect())
+        (page, facets.iter().flat_map(|facet| count(*facet, &found)).collect(), closeness)
     }
 }
 
 /// Counts the values of a facet.
-fn count(facet: Facet, found: &[(&ProductEntry, u16)]) -> Vec<FacetCounts> {
+fn count(facet: Facet, found: &[(&ProductEntry, u32)]) -> Vec<FacetCounts> {
     let products = || found.iter().map(|(product, _)| *product);
     if facet == Facet::Category {
         let mut counts: IdMap<Uid, u64> = IdMap::default();
@@ -520,7 +607,7 @@ mod tests {
 
     #[track_caller]
     fn check(query: &ProductQuery, sorting: ProductSorting, descending: bool, expected: &[u128]) {
-        let (page, _) = table().search(query, (sorting, descending), None, 10, &[]);
+        let (page, ..) = table().search(query, (sorting, descending), None, 10, &[]);
         assert_eq!(page.ids, expected, "{query:?}");
     }
 
@@ -572,13 +659,13 @@ mod tests {
             assert_eq!(seen, expected, "{filter:?} {sorting:?}");
         }
         let (mut table, deleted) = (table, Uid(22));
-        table.delete(deleted, &skus);
+        table.delete(deleted);
         assert_eq!(table.page(&all(), created, Some(deleted), 9, &skus).ids, [23], "after a deleted product");
     }
 
     #[test]
     fn facets_count_all_found_products() {
-        let (page, facets) = table().search(
+        let (page, facets, _) = table().search(
             &all(),
             (ProductSorting::Created, true),
             None,
@@ -616,7 +703,7 @@ mod tests {
         sku_event(&mut skus, 1, SkuEvent::Changed { terms: Arc::new(terms) }, 7);
         table.change_terms(SkuId(Uid(1)), &skus);
         assert_eq!(table.get(Uid(21)).and_then(|one| one.price), Some(Money::new(1, Currency::CNY)));
-        table.delete(Uid(21), &skus);
+        table.delete(Uid(21));
         assert!(found(&table, "bilu").is_empty() && table.get(Uid(21)).is_none());
     }
 }

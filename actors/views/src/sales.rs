@@ -147,6 +147,8 @@ mod tests {
                 total_minor,
                 net_minor: total_minor,
                 saved_minor: 0,
+                recipient: crate::contacts::ContactEntry::default(),
+                tracking_no: None,
                 has_reversal: false,
                 needs_valuation: false,
                 currency: Currency::CNY,

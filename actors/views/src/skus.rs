@@ -7,7 +7,7 @@ use agora_domain::{Entity, Sku, SkuEvent, SkuId, SkuTerms, sku::SkuLocations};
 
 use crate::{
     sorting::{SortedPage, sorted_page},
-    text::folded,
+    text::{folded, has_code_part},
 };
 
 /// A SKU is low in stock when at most this many units are available.
@@ -64,12 +64,17 @@ impl SkuEntry {
 
     /// Whether the code or the name contains a text, which must be [`folded`].
     pub fn contains(&self, text: &str) -> bool {
-        self.search_text.contains(text)
+        self.search_text.contains(text) || has_code_part(self.code(), text)
     }
 
     /// Whether the code contains a text, which must be [`folded`].
     pub fn code_contains(&self, text: &str) -> bool {
-        self.search_text.split_once('\n').is_some_and(|(code, _)| code.contains(text))
+        self.code().contains(text) || has_code_part(self.code(), text)
+    }
+
+    /// Returns the code, [`folded`].
+    pub fn code(&self) -> &str {
+        self.search_text.split_once('\n').unwrap_or_default().0
     }
 
     /// The number decides for [`SkuSorting::Available`], the text for the others.

@@ -12,7 +12,9 @@ use agora_domain::{
 use agora_storage::Result;
 
 use crate::{
-    customers::CustomerTable,
+    contacts::ContactQuery,
+    customers::{CustomerTable, CustomerText},
+    order_numbers::{NumberHash, OrderNumbers},
     orders::{NumberPart, OrderEntry, OrderTable, OrderText},
     products::ProductTable,
     skus::{LOW_STOCK_UNITS, SkuEntry, SkuTable},
@@ -27,6 +29,7 @@ pub struct ShopTables {
     pub products: ProductTable,
     pub customers: CustomerTable,
     pub orders: OrderTable,
+    numbers: OrderNumbers,
 }
 
 /// Numbers of the kinds of documents in the tables.
@@ -37,19 +40,46 @@ const CATEGORIES: u16 = Category::KIND.number;
 const TEXT_MATCHES_MAX: usize = 10_000;
 
 impl ShopTables {
-    /// Returns what a search text for orders stands for: a part of an order number, the id or, with
-    /// `has_names`, a part of the name of customers, and a part of the code or the name of SKUs.
+    /// Returns what a search text stands for in orders themselves: a part of their number, a number of
+    /// one of their documents and, with `has_names`, their recipient.
+    pub fn own_order_text(&self, text: &str, has_names: bool) -> OrderText {
+        OrderText {
+            number: NumberPart::parse(text),
+            recipient: has_names.then(|| ContactQuery::new(text)),
+            tracking_no: NumberHash::of(text),
+            orders: self.numbers.orders(text),
+            ..OrderText::default()
+        }
+    }
+
+    /// Returns what a search text for orders stands for: [`Self::own_order_text`], the id of a customer
+    /// or, with `has_names`, who the customer is, and a part of the code or the name of SKUs.
     pub fn order_text(&self, text: &str, has_names: bool) -> OrderText {
         let account = AccountId::parse_prefixed(text.trim()).ok();
-        let folded = folded(text);
-        let customers = self.customers.newest_first().filter(|(_, customer)| has_names && customer.contains(&folded));
+        let (folded, contact) = (folded(text), ContactQuery::new(text));
+        let customers =
+            self.customers.newest_first().filter(|(_, customer)| has_names && customer.is_named_by(&contact));
         let mut accounts: Vec<AccountId> = customers.map(|(id, _)| id).take(TEXT_MATCHES_MAX).chain(account).collect();
         accounts.sort_unstable();
         let skus = self.skus.iter().filter(|(_, sku)| sku.contains(&folded)).map(|(id, _)| id);
         let variants = self.products.find(text, TEXT_MATCHES_MAX).flat_map(|product| &product.variants);
         let mut skus: Vec<SkuId> = skus.chain(variants.map(|variant| variant.sku)).take(TEXT_MATCHES_MAX).collect();
         skus.sort_unstable();
-        OrderText { number: NumberPart::parse(text), accounts, skus }
+        OrderText { accounts, skus, ..self.own_order_text(text, has_names) }
+    }
+
+    /// Returns what a search text for customers stands for. They are also found by the recipients of
+    /// their orders and, with `has_numbers`, by the numbers of these.
+    pub fn customer_text(&self, text: &str, has_numbers: bool) -> CustomerText {
+        let contact = ContactQuery::new(text);
+        let numbers = if has_numbers { self.own_order_text(text, false) } else { OrderText::default() };
+        let of_orders = OrderText { recipient: Some(contact.clone()), ..numbers };
+        let orders = self.orders.with_ids(0..u128::MAX).rev().filter(|order| of_orders.matches(order));
+        let given = AccountId::parse_prefixed(text.trim()).ok();
+        let mut accounts: Vec<AccountId> =
+            orders.map(|order| order.account).take(TEXT_MATCHES_MAX).chain(given).collect();
+        accounts.sort_unstable();
+        CustomerText { contact, accounts }
     }
 
     /// Whether a SKU is counted, and only a few units are available.
@@ -78,7 +108,7 @@ impl ShopTables {
             PRODUCTS => self.products.write(id, body, index, &self.skus),
             CUSTOMERS => self.customers.write(id, body),
             CATEGORIES => self.products.write_category(id, body),
-            _ => {}
+            _ => self.numbers.write(kind, id, body),
         }
     }
 
@@ -124,6 +154,11 @@ impl FeedView for ShopTables {
         }
     }
 
+    /// A visitor must not wait for the search of the storefront.
+    fn is_kept(&self) -> bool {
+        self.products.iter().next().is_some()
+    }
+
     fn fold(&mut self, item: &FeedItem, rows: &ReadView) -> Result<()> {
         match &item.fact.change {
             Change::Sku(id, event) => self.change_sku(*id, event, item),
@@ -135,6 +170,7 @@ impl FeedView for ShopTables {
                     let bill = Part::bill_in(event.parts());
                     let is_replacement = event.parts().iter().any(|part| matches!(part, Part::Replaces(_)));
                     let entry = OrderEntry { is_replacement, ..OrderEntry::placed(*id, *account, *total, lines, bill) };
+                    let entry = event.parts().iter().fold(entry, OrderEntry::with_delivery);
                     self.place(entry.with_savings(event.parts()), item.time_ms);
                 }
                 _ => self.change_order(*id, event, item, rows)?,
@@ -142,9 +178,9 @@ impl FeedView for ShopTables {
             Change::Document(id, event) => match event.as_ref() {
                 DocumentEvent::Written { kind, body, .. } => self.write_document(*kind, *id, body, item.index),
                 DocumentEvent::Removed { kind, .. } => match *kind {
-                    PRODUCTS => self.products.delete(*id, &self.skus),
+                    PRODUCTS => self.products.delete(*id),
                     CATEGORIES => self.products.delete_category(*id),
-                    _ => {}
+                    _ => self.numbers.delete(*kind, *id),
                 },
             },
             Change::Account(..) | Change::Claim(..) | Change::Quota(..) => {}

@@ -1,76 +1,210 @@
 //! How texts are compared in a search, and the terms by which they are found in an index.
 
-/// Maximum number of terms in a search. Further ones are ignored.
-const QUERY_TERMS_MAX: usize = 16;
+use std::{ops::Range, sync::LazyLock};
+
+use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
+
 /// Maximum length of a term, in characters. The rest of a longer word is ignored.
 const TERM_CHARS_MAX: usize = 40;
 
-/// Returns a text in the form in which texts are compared: in lower case, with the ASCII form of
-/// full-width characters.
+/// Traditional and Japanese characters with their simplified ones, sorted.
+static SIMPLIFIED: LazyLock<Vec<(char, char)>> = LazyLock::new(|| {
+    let lines = include_str!("simplified.txt").lines().filter(|line| !line.starts_with('#'));
+    lines.flat_map(str::split_whitespace).filter_map(|pair| pair.chars().next().zip(pair.chars().nth(1))).collect()
+});
+
+/// Returns a text in the form in which texts are compared and sorted: in lower case, without accents
+/// and invisible characters, in the usual width, in simplified Chinese and in hiragana.
 pub fn folded(text: &str) -> String {
-    let narrow = text.trim().chars().map(|letter| match letter {
-        '\u{3000}' => ' ',
-        // Full-width letters and digits are the ASCII ones, moved by a fixed distance.
-        '\u{ff01}'..='\u{ff5e}' => char::from_u32(letter as u32 - 0xfee0).unwrap_or(letter),
-        _ => letter,
-    });
-    narrow.flat_map(char::to_lowercase).collect()
-}
-
-/// One condition of a search.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum QueryTerm {
-    /// A word begins with this text.
-    Beginning(String),
-    /// These two Chinese characters follow each other.
-    Pair(String),
-}
-
-/// Whether texts in this script have no spaces between words: Chinese characters and Japanese
-/// syllables.
-fn is_unspaced(letter: char) -> bool {
-    matches!(letter, '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{4dbf}' | '\u{4e00}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{323af}')
-}
-
-/// Splits a folded text into words, and into runs of characters of a script without spaces.
-fn runs(folded: &str) -> impl Iterator<Item = (bool, Vec<char>)> {
-    folded.split(|letter: char| !letter.is_alphanumeric()).flat_map(|part| {
-        let mut runs: Vec<(bool, Vec<char>)> = Vec::new();
-        for letter in part.chars() {
-            match runs.last_mut() {
-                Some((unspaced, run)) if *unspaced == is_unspaced(letter) => run.push(letter),
-                _ => runs.push((is_unspaced(letter), vec![letter])),
-            }
+    if text.is_ascii() {
+        return text.trim().to_ascii_lowercase();
+    }
+    // Decomposition would join "tm" to a word, and make a space of the accent.
+    let letters = text.chars().filter(|letter| *letter != '™').map(|letter| if letter == '´' { '\'' } else { letter });
+    let mut plain = String::with_capacity(text.len());
+    for letter in DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(letters).flat_map(char::to_lowercase) {
+        match replacement(letter) {
+            Some(other) => plain.push_str(other),
+            None => plain.push(in_one_script(letter)),
         }
-        runs
+    }
+    // Korean syllables and voiced kana are single characters again.
+    ComposingNormalizerBorrowed::new_nfc().normalize_iter(plain.trim().chars()).collect()
+}
+
+/// Returns what people type for a character that has no decomposition.
+fn replacement(letter: char) -> Option<&'static str> {
+    Some(match letter {
+        // Accents, and the optional vowels of Hebrew and Arabic.
+        '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5bd}' | '\u{5c1}' | '\u{5c2}' | '\u{640}' | '\u{64b}'..='\u{65f}'
+        // Invisible characters.
+        | '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}'
+        | '\u{fe00}'..='\u{fe0f}' | '\u{feff}' | '\u{e0100}'..='\u{e01ef}' => "",
+        '‘' | '’' | 'ʼ' => "'",
+        '\u{2010}'..='\u{2015}' | '\u{2212}' => "-",
+        'ß' => "ss",
+        'æ' => "ae",
+        'œ' => "oe",
+        'þ' => "th",
+        'đ' | 'ð' => "d",
+        'ħ' => "h",
+        'ı' => "i",
+        'ł' => "l",
+        'ø' => "o",
+        'ς' => "σ",
+        _ => return None,
     })
 }
 
-/// Calls `add` with each term under which a text is found: its words, all pairs of adjacent Chinese
-/// characters, and the last character of each run of them, so that single characters are found
-/// everywhere.
-pub fn index_terms(text: &str, mut add: impl FnMut(String)) {
-    for (unspaced, run) in runs(&folded(text)) {
-        if unspaced {
-            run.windows(2).for_each(|pair| add(pair.iter().collect()));
-            run.last().into_iter().for_each(|last| add(last.to_string()));
-        } else {
-            add(run.into_iter().take(TERM_CHARS_MAX).collect());
+fn in_one_script(letter: char) -> char {
+    match letter {
+        // Katakana are the hiragana, moved by a fixed distance.
+        '\u{30a1}'..='\u{30f6}' => char::from_u32(u32::from(letter) - 0x60).unwrap_or(letter),
+        '\u{3400}'.. => {
+            let at = SIMPLIFIED.binary_search_by_key(&letter, |(from, _)| *from).ok();
+            at.and_then(|at| SIMPLIFIED.get(at)).map_or(letter, |(_, to)| *to)
         }
+        _ => letter,
     }
 }
 
-/// Returns the conditions of a search text. All of them must be met.
-pub fn query_terms(text: &str) -> Vec<QueryTerm> {
-    let folded = folded(text);
-    let terms = runs(&folded).flat_map(|(unspaced, run)| {
-        if unspaced && run.len() > 1 {
-            run.windows(2).map(|pair| QueryTerm::Pair(pair.iter().collect())).collect()
-        } else {
-            vec![QueryTerm::Beginning(run.into_iter().take(TERM_CHARS_MAX).collect())]
+fn letters_and_digits(text: &str) -> impl Iterator<Item = char> {
+    text.chars().filter(|letter| letter.is_alphanumeric())
+}
+
+/// Returns a code or a number [`folded`] and without separators.
+pub(crate) fn compact(text: &str) -> String {
+    letters_and_digits(&folded(text)).collect()
+}
+
+/// Whether a code, or its rest after a separator, begins with a text if separators are ignored.
+pub(crate) fn has_code_part(code: &str, text: &str) -> bool {
+    let begins = |rest: &str| {
+        let mut rest = letters_and_digits(rest);
+        letters_and_digits(text).all(|letter| rest.next() == Some(letter))
+    };
+    let mut rests = code.match_indices(|letter: char| !letter.is_alphanumeric()).filter_map(|(at, _)| code.get(at..));
+    letters_and_digits(text).next().is_some() && (begins(code) || rests.any(begins))
+}
+
+/// Returns the part of a word that is indexed.
+pub(crate) fn shortened(term: &str) -> &str {
+    term.char_indices().nth(TERM_CHARS_MAX).and_then(|(end, _)| term.get(..end)).unwrap_or(term)
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Script {
+    Letters,
+    Digits,
+    /// Chinese characters, each of which has a meaning.
+    Han,
+    /// Other scripts without spaces between words: kana, Thai, Lao, Burmese and Khmer.
+    Syllables,
+}
+
+impl Script {
+    /// Returns `None` for a separator.
+    pub fn of(letter: char) -> Option<Self> {
+        match letter {
+            '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{323af}' | '々' => Some(Self::Han),
+            '・' => None,
+            '\u{3041}'..='\u{30ff}' | '\u{e01}'..='\u{eff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{17ff}' => {
+                Some(Self::Syllables)
+            }
+            _ if letter.is_numeric() => Some(Self::Digits),
+            _ => letter.is_alphabetic().then_some(Self::Letters),
         }
+    }
+
+    pub fn has_spaces(self) -> bool {
+        matches!(self, Self::Letters | Self::Digits)
+    }
+}
+
+/// The distance of a piece from the one before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Gap {
+    Touching,
+    Separator,
+    Space,
+}
+
+/// A run of letters, a run of digits, or one character of a script without spaces.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TextPiece<'a> {
+    pub text: &'a str,
+    pub script: Script,
+    pub gap: Gap,
+}
+
+impl TextPiece<'_> {
+    /// Whether both are adjacent characters of a text without spaces.
+    pub fn pairs_with(&self, next: &Self) -> bool {
+        !self.script.has_spaces() && !next.script.has_spaces() && next.gap == Gap::Touching
+    }
+}
+
+/// Splits a [`folded`] text.
+pub(crate) fn pieces(text: &str) -> Vec<TextPiece<'_>> {
+    let mut pieces: Vec<TextPiece<'_>> = Vec::new();
+    let (mut start, mut gap) = (0, Gap::Space);
+    for (at, letter) in text.char_indices() {
+        let Some(script) = Script::of(letter) else {
+            // 1.5 is not 15.
+            let is_decimal =
+                matches!(letter, '.' | ',') && pieces.last().is_some_and(|last| last.script == Script::Digits);
+            gap = gap.max(if is_decimal || letter.is_whitespace() { Gap::Space } else { Gap::Separator });
+            continue;
+        };
+        let end = at + letter.len_utf8();
+        match pieces.last_mut() {
+            Some(last) if gap == Gap::Touching && last.script == script && script.has_spaces() => {
+                last.text = text.get(start..end).unwrap_or_default();
+            }
+            _ => {
+                start = at;
+                pieces.push(TextPiece { text: text.get(at..end).unwrap_or_default(), script, gap });
+            }
+        }
+        gap = Gap::Touching;
+    }
+    pieces
+}
+
+/// Returns the ranges of letters and digits with no wider gap in them than `widest`. Each other
+/// character is a range of its own.
+pub(crate) fn groups(pieces: &[TextPiece<'_>], widest: Gap) -> Vec<Range<usize>> {
+    let groups = pieces.chunk_by(|one, next| one.script.has_spaces() && next.script.has_spaces() && next.gap <= widest);
+    let mut end = 0;
+    let ranges = groups.map(|group| {
+        end += group.len();
+        end - group.len()..end
     });
-    terms.take(QUERY_TERMS_MAX).collect()
+    ranges.collect()
+}
+
+pub(crate) fn joined(pieces: &[TextPiece<'_>], range: Range<usize>) -> String {
+    pieces.get(range).unwrap_or_default().iter().map(|piece| piece.text).collect()
+}
+
+/// Calls `add` with each term under which a text is found. `HP-400X` has `hp`, `400`, `x`, `400x` and
+/// `hp400x`. A text without spaces has all pairs of adjacent characters and its last character, so
+/// that each character begins a term.
+pub(crate) fn index_terms(text: &str, mut add: impl FnMut(&str)) {
+    let text = folded(text);
+    let pieces = pieces(&text);
+    for (at, piece) in pieces.iter().enumerate() {
+        if pieces.get(at + 1).is_some_and(|next| piece.pairs_with(next)) {
+            add(&joined(&pieces, at..at + 2));
+        } else {
+            add(shortened(piece.text));
+        }
+    }
+    for widest in [Gap::Touching, Gap::Separator] {
+        for group in groups(&pieces, widest).into_iter().filter(|group| group.len() > 1) {
+            add(shortened(&joined(&pieces, group)));
+        }
+    }
 }
 
 #[cfg(test)]
@@ -78,33 +212,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn case_width_and_surrounding_spaces_do_not_matter() {
+    fn case_width_accents_and_script_do_not_matter() {
         for (text, expected) in [
             (" Green Tea ", "green tea"),
             ("ＡＢ－１２", "ab-12"),
-            ("龙井　茶", "龙井 茶"),
-            ("ÄRMEL", "ärmel"),
+            ("烏龍　茶", "乌龙 茶"),
+            ("ÄRMEL Weiß", "armel weiss"),
+            ("Cre\u{300}\u{200b}me™", "creme"),
+            ("İncir Łyżka đậu", "incir lyzka dau"),
+            ("Καφές Ёлка", "καφεσ елка"),
+            ("ﾏｸﾞ マグ 녹차", "まぐ まぐ 녹차"),
             ("", ""),
         ] {
             assert_eq!(folded(text), expected);
         }
+        assert!(SIMPLIFIED.is_sorted());
     }
 
     #[test]
-    fn chinese_text_is_found_by_pairs_and_single_characters() {
+    fn texts_are_found_by_words_joined_models_and_pairs_of_characters() {
         let terms = |text| {
             let mut terms = Vec::new();
-            index_terms(text, |term| terms.push(term));
+            index_terms(text, |term| terms.push(term.to_owned()));
             terms
         };
-        assert_eq!(terms("西湖龙井 100g"), ["西湖", "湖龙", "龙井", "井", "100g"]);
-        assert_eq!(terms("Green-Tea（新茶）"), ["green", "tea", "新茶", "茶"]);
+        assert_eq!(terms("西湖龙井 1.5"), ["西湖", "湖龙", "龙井", "井", "1", "5"]);
+        assert_eq!(terms("HP-400X（新茶）"), ["hp", "400", "x", "新茶", "茶", "400x", "hp400x"]);
         assert_eq!(terms("T恤"), ["t", "恤"]);
         assert_eq!(terms("— !"), [""; 0]);
-
-        let (word, pair) = (|text: &str| QueryTerm::Beginning(text.into()), |text: &str| QueryTerm::Pair(text.into()));
-        assert_eq!(query_terms("龙井茶 gr"), [pair("龙井"), pair("井茶"), word("gr")]);
-        assert_eq!(query_terms("茶"), [word("茶")]);
-        assert_eq!(query_terms(&"a ".repeat(100)).len(), QUERY_TERMS_MAX);
     }
 }

@@ -15,4 +15,9 @@ pub trait FeedView: Default + Send + Sync + 'static {
     /// # Errors
     /// Storage errors. The view is then dropped and built again.
     fn fold(&mut self, event: &FeedItem, rows: &ReadView) -> Result<()>;
+
+    /// Whether the view stays in memory although nobody uses it.
+    fn is_kept(&self) -> bool {
+        false
+    }
 }

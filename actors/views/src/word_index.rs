@@ -2,125 +2,254 @@
 //!
 //! It was chosen over a search engine such as Tantivy for these reasons:
 //!
-//! - *Size.* 100,000 products with 30 terms each are 3,000,000 references of 8 bytes, and fewer than
-//!   200,000 different terms: about 50 MB. That fits into the memory of every node.
+//! - *Size.* 100,000 products with 30 terms each are 3,000,000 references of 4 bytes, and some
+//!   400,000 different terms: about 50 MB. That fits into the memory of every node.
 //! - *Freshness.* A change is visible as soon as it is applied. An engine with segments on disk has
 //!   to commit for that, which costs files, syncs and merges several times per second.
 //! - *Cost.* Tantivy adds some 80 crates, two thirds as much as this workspace has in total.
 //! - *Need.* Titles, tags and codes are short. They need word beginnings and pairs of Chinese
 //!   characters, but neither phrases nor rankings by the frequency of terms.
+//!
+//! The texts are not kept. A changed row gets a new generation, which outdates its references, and
+//! these are swept out from time to time.
 
 use std::{collections::BTreeMap, ops::Bound};
 
-use crate::text::QueryTerm;
+use crate::{
+    phrase::{PhraseSpan, SearchPhrase, SpanKind},
+    spelling::{is_one_error_apart, other_forms},
+    text::{Script, compact, index_terms, shortened},
+};
 
-/// A row that contains a term, and how much this counts.
-type Reference = (u32, u8);
+/// Maximum number of rows, by the bits of a [`TermReference`].
+const ROWS_MAX: usize = 1 << 20;
+/// Minimum number of outdated rows that are swept out together.
+const SWEPT_ROWS_MIN: usize = 1_000;
+/// Minimum length of a word that is found as the end of a compound, or with an error, in characters.
+const LOOSE_WORD_CHARS_MIN: usize = 4;
+/// Minimum length of the first part of a compound, in bytes.
+const HEAD_BYTES_MIN: usize = 3;
+
+// How much a term counts, by where a row has it.
+pub const IN_TITLE: u8 = 7;
+pub const IN_LABEL: u8 = 4;
+pub const IN_DESCRIPTION: u8 = 1;
+/// Added to the weight of a term that is a whole code.
+const IS_CODE: u8 = 8;
+
+// The factors of the weight, by how a term fits.
+const WHOLE: u8 = 8;
+const OTHER_FORM: u8 = 6;
+const BEGINNING: u8 = 4;
+const COMPOUND: u8 = 3;
+const CORRECTED: u8 = 2;
+
+/// A row that contains a term: 20 bits for the row, 8 for its generation, and 4 for the weight.
+#[derive(Clone, Copy, Debug)]
+struct TermReference(u32);
+
+impl TermReference {
+    fn row(self) -> usize {
+        (self.0 >> 12) as usize
+    }
+
+    fn is_current(self, generations: &[u8]) -> bool {
+        generations.get(self.row()) == Some(&((self.0 >> 4) as u8))
+    }
+
+    fn weight(self) -> u8 {
+        self.0 as u8 & !IS_CODE & 0xf
+    }
+
+    fn is_code(self) -> bool {
+        self.0 as u8 & IS_CODE != 0
+    }
+}
+
+type TermMap = BTreeMap<Box<str>, Vec<TermReference>>;
 
 /// The terms of all rows.
 #[derive(Debug, Default)]
 pub struct WordIndex {
-    /// For each term the rows that contain it, sorted by number.
-    terms: BTreeMap<Box<str>, Vec<Reference>>,
+    /// Terms of letters alone. Only these are scanned for compounds and typing errors.
+    words: TermMap,
+    others: TermMap,
+    generations: Vec<u8>,
+    /// Number of rows that were cleared since the last sweep.
+    outdated: usize,
+}
+
+fn is_word(term: &str) -> bool {
+    term.chars().all(|letter| Script::of(letter) == Some(Script::Letters))
 }
 
 impl WordIndex {
-    /// Adds a row, with its terms and their weights.
-    pub fn insert<'a>(&mut self, row: u32, terms: impl Iterator<Item = (&'a str, u8)>) {
-        for (term, weight) in terms {
-            if let Some(rows) = self.terms.get_mut(term) {
-                if let Err(at) = rows.binary_search_by_key(&row, |(row, _)| *row) {
-                    rows.insert(at, (row, weight));
-                }
-            } else {
-                self.terms.insert(term.into(), vec![(row, weight)]);
+    /// Adds a text to a row. All texts of a row are added one after the other.
+    pub fn add_text(&mut self, row: u32, text: &str, weight: u8) {
+        index_terms(text, |term| self.add_term(row, term, weight));
+    }
+
+    /// Adds a SKU code or a barcode. The row comes first in a search for exactly this code.
+    pub fn add_code(&mut self, row: u32, code: &str) {
+        self.add_text(row, code, IN_LABEL);
+        self.add_term(row, shortened(&compact(code)), IN_LABEL | IS_CODE);
+    }
+
+    fn add_term(&mut self, row: u32, term: &str, weight: u8) {
+        if self.generations.len() <= row as usize && (row as usize) < ROWS_MAX {
+            self.generations.resize(row as usize + 1, 0);
+        }
+        let Some(generation) = self.generations.get(row as usize) else { return };
+        let new = TermReference((row << 12) | (u32::from(*generation) << 4) | u32::from(weight));
+        let terms = if is_word(term) { &mut self.words } else { &mut self.others };
+        let Some(references) = terms.get_mut(term) else {
+            terms.insert(term.into(), vec![new]);
+            return;
+        };
+        match references.last_mut() {
+            Some(last) if last.0 >> 4 == new.0 >> 4 => {
+                last.0 = ((last.0 | new.0) & !u32::from(IS_CODE - 1)) | u32::from(last.weight().max(new.weight()));
+            }
+            _ => references.push(new),
+        }
+    }
+
+    /// Removes all texts of a row.
+    pub fn clear(&mut self, row: u32) {
+        let Some(generation) = self.generations.get_mut(row as usize) else { return };
+        *generation = generation.wrapping_add(1);
+        // A generation must be swept out before its number is used again.
+        let is_half_way = generation.is_multiple_of(128);
+        self.outdated += 1;
+        if is_half_way || self.outdated > SWEPT_ROWS_MIN.max(self.generations.len() / 4) {
+            self.outdated = 0;
+            let generations = &self.generations;
+            for terms in [&mut self.words, &mut self.others] {
+                terms.retain(|_, references| {
+                    references.retain(|reference| reference.is_current(generations));
+                    !references.is_empty()
+                });
             }
         }
     }
 
-    /// Removes a row from its terms.
-    pub fn remove<'a>(&mut self, row: u32, terms: impl Iterator<Item = &'a str>) {
-        for term in terms {
-            let Some(rows) = self.terms.get_mut(term) else { continue };
-            if let Ok(at) = rows.binary_search_by_key(&row, |(row, _)| *row) {
-                rows.remove(at);
-            }
-            if rows.is_empty() {
-                self.terms.remove(term);
+    /// Returns, for each of `rows` rows in turn, its points for each piece of the phrase: 0 if it does
+    /// not have the piece.
+    pub fn points(&self, phrase: &SearchPhrase, forgives: bool, rows: usize) -> Vec<u8> {
+        let mut points = vec![0_u8; rows * phrase.piece_count];
+        for span in &phrase.spans {
+            self.find(span, forgives, &mut |row, found| {
+                let first = row * phrase.piece_count;
+                let covered = points.get_mut(first + span.pieces.start..first + span.pieces.end);
+                covered.into_iter().flatten().for_each(|best| *best = found.max(*best));
+            });
+        }
+        points
+    }
+
+    fn terms_like(&self, term: &str) -> &TermMap {
+        if is_word(term) { &self.words } else { &self.others }
+    }
+
+    fn references(&self, term: &str) -> &[TermReference] {
+        self.terms_like(term).get(term).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    fn current(&self, references: &[TermReference], weight_min: u8, mut visit: impl FnMut(TermReference)) {
+        for reference in references {
+            if reference.weight() >= weight_min && reference.is_current(&self.generations) {
+                visit(*reference);
             }
         }
     }
 
-    /// Returns the score of each of `rows` rows; 0 for those that do not meet all conditions. A whole
-    /// word scores twice as much as the beginning of one.
-    pub fn scores(&self, query: &[QueryTerm], rows: usize) -> Vec<u16> {
-        let mut scores = vec![1_u16; rows];
-        let mut best = vec![0_u16; rows];
-        for term in query {
-            best.fill(0);
-            let mut score = |rows: &[Reference], factor: u16| {
-                for (row, weight) in rows {
-                    if let Some(best) = best.get_mut(*row as usize) {
-                        *best = (*best).max(u16::from(*weight).saturating_mul(factor));
+    /// Calls `found` with the rows that have a span, and their points.
+    fn find(&self, span: &PhraseSpan, forgives: bool, found: &mut dyn FnMut(usize, u8)) {
+        let term = span.term.as_str();
+        let (weight_min, whole, beginning) = match span.kind {
+            SpanKind::Code => {
+                return self.current(self.references(term), IN_LABEL, |reference| {
+                    if reference.is_code() {
+                        found(reference.row(), u8::MAX);
                     }
-                }
-            };
-            match term {
-                QueryTerm::Pair(pair) => self.terms.get(pair.as_str()).into_iter().for_each(|rows| score(rows, 2)),
-                QueryTerm::Beginning(beginning) => {
-                    let from = (Bound::Included(beginning.as_str()), Bound::Unbounded);
-                    for (word, rows) in self.terms.range::<str, _>(from) {
-                        if !word.starts_with(beginning.as_str()) {
-                            break;
-                        }
-                        score(rows, if word.len() == beginning.len() { 2 } else { 1 });
-                    }
-                }
+                });
             }
-            for (score, best) in scores.iter_mut().zip(&best) {
-                *score = if *best == 0 || *score == 0 { 0 } else { score.saturating_add(*best) };
+            SpanKind::LooseCharacter if !forgives => return,
+            SpanKind::LooseCharacter => (IN_LABEL, CORRECTED, CORRECTED),
+            SpanKind::Fragment => (IN_LABEL, WHOLE, 0),
+            // Pieces that a row has together count more than scattered ones.
+            SpanKind::Word | SpanKind::Joined | SpanKind::Characters => {
+                (IN_DESCRIPTION, WHOLE + u8::from(span.pieces.len() > 1), BEGINNING)
+            }
+        };
+        let mut count = |references: &[TermReference], weight_min: u8, factor: u8| {
+            self.current(references, weight_min, |reference| found(reference.row(), reference.weight() * factor));
+        };
+        count(self.references(term), weight_min, whole);
+        if beginning > 0 {
+            let longer = self.terms_like(term).range::<str, _>((Bound::Excluded(term), Bound::Unbounded));
+            for (_, references) in longer.take_while(|(known, _)| known.starts_with(term)) {
+                count(references, weight_min, beginning);
             }
         }
-        scores
+        if !matches!(span.kind, SpanKind::Word | SpanKind::Joined) || !is_word(term) {
+            return;
+        }
+        let mut forms = other_forms(term);
+        forms.iter().for_each(|form| count(self.references(form), IN_DESCRIPTION, OTHER_FORM));
+        if span.kind == SpanKind::Joined || term.chars().count() < LOOSE_WORD_CHARS_MIN {
+            return;
+        }
+        forms.retain(|form| form.chars().count() >= LOOSE_WORD_CHARS_MIN);
+        forms.push(term.to_owned());
+        for (word, references) in &self.words {
+            if forms.iter().any(|form| word.len() >= form.len() + HEAD_BYTES_MIN && word.ends_with(form.as_str())) {
+                count(references, IN_LABEL, COMPOUND);
+            } else if forgives && is_one_error_apart(term, word) {
+                count(references, IN_DESCRIPTION, CORRECTED);
+            }
+        }
+        self.find_halves(term, found);
+    }
+
+    /// Finds the rows that have a word as two: "Air Max" for "airmax".
+    fn find_halves(&self, word: &str, found: &mut dyn FnMut(usize, u8)) {
+        // Single letters are sizes.
+        for (head, tail) in word.char_indices().skip(2).filter_map(|(at, _)| word.split_at_checked(at)) {
+            let (heads, tails) = (self.references(head), self.references(tail));
+            if heads.is_empty() || tails.is_empty() || tail.chars().count() < 2 {
+                continue;
+            }
+            let mut weights = BTreeMap::new();
+            self.current(heads, IN_LABEL, |head| {
+                weights.insert(head.row(), head.weight());
+            });
+            self.current(tails, IN_LABEL, |tail| {
+                if let Some(weight) = weights.get(&tail.row()) {
+                    found(tail.row(), tail.weight().min(*weight) * COMPOUND);
+                }
+            });
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text::{index_terms, query_terms};
-
-    fn terms(text: &str) -> Vec<String> {
-        let mut terms = Vec::new();
-        index_terms(text, |term| terms.push(term));
-        terms
-    }
-
-    #[track_caller]
-    fn check(index: &WordIndex, query: &str, expected: &[usize]) {
-        let scores = index.scores(&query_terms(query), 4);
-        let mut found: Vec<usize> = (0..4).filter(|row| scores[*row] > 0).collect();
-        found.sort_by_key(|row| std::cmp::Reverse(scores[*row]));
-        assert_eq!(found, expected, "{query}: {scores:?}");
-    }
 
     #[test]
-    fn rows_are_found_by_word_beginnings_and_pairs_of_characters() {
+    fn a_row_has_only_its_last_text_however_often_it_has_changed() {
         let mut index = WordIndex::default();
-        let texts = ["Green tea 西湖龙井", "Green teapot", "龙井茶叶 blue", "Blue cup"];
-        for (row, text) in (0..).zip(texts) {
-            index.insert(row, terms(text).iter().map(|term| (term.as_str(), 1)));
+        let has = |index: &WordIndex, text: &str| index.points(&SearchPhrase::parse(text).unwrap(), false, 2);
+        index.add_text(0, "first", IN_TITLE);
+        index.add_text(1, "first", IN_TITLE);
+        for _ in 0..600 {
+            index.clear(0);
+            index.add_text(0, "later", IN_DESCRIPTION);
+            index.add_text(0, "later", IN_LABEL);
+            assert_eq!(has(&index, "first"), [0, IN_TITLE * WHOLE]);
+            assert_eq!(has(&index, "later"), [IN_LABEL * WHOLE, 0]);
         }
-        check(&index, "", &[0, 1, 2, 3]);
-        check(&index, "gre", &[0, 1]);
-        check(&index, "TEA", &[0, 1]);
-        check(&index, "green teap", &[1]);
-        check(&index, "龙井", &[0, 2]);
-        check(&index, "井", &[0, 2]);
-        check(&index, "龙茶", &[]);
-        check(&index, "blue 茶", &[2]);
-        index.remove(0, terms(texts[0]).iter().map(String::as_str));
-        check(&index, "tea", &[1]);
-        check(&index, "西湖", &[]);
+        assert!(index.references("later").len() <= 128);
     }
 }

@@ -50,6 +50,7 @@ mod revocation;
 mod rules;
 #[path = "../../../actors/media/src/samples.rs"]
 mod samples;
+mod search;
 mod setup;
 mod sign_in;
 mod sockets;

@@ -324,6 +324,8 @@ async fn products_are_found_by_their_words() {
     );
     assert!(!page(&open(&bench, "/search?q=%E9%BE%99%E4%BA%95").await, 200).contains(">Cup<"));
     contains(&page(&open(&bench, "/search?q=").await, 200), &["2 products", "All products"]);
+    contains(&page(&open(&bench, "/search?q=lonjing").await, 200), &["1 product", "Nothing matches exactly"]);
+    contains(&page(&open(&bench, "/search?q=%3F%3F%3F").await, 200), &["No products found"]);
     contains(&page(&open(&bench, "/search?q=coffee").await, 200), &["No products found"]);
     page(&open(&bench, &format!("/search?q={}", "a".repeat(3_000))).await, 200);
     contains(

@@ -48,7 +48,10 @@ use agora_api_base::{
     web,
 };
 use agora_domain::{Uid, catalogue::slug_of, id::PrefixedId};
-use agora_views::products::{ProductQuery, ProductSorting};
+use agora_views::{
+    Closeness,
+    products::{ProductQuery, ProductSorting},
+};
 use axum::{
     Router,
     body::Body,
@@ -347,13 +350,13 @@ fn search(
     let query =
         ProductQuery { text: text.clone(), category: None, price_minor: i64::MIN..=i64::MAX, is_available: false };
     let (sorting, after_id) = ((ProductSorting::Relevance, true), after.map(PrefixedId::uid));
-    let found = api.tables.read(|tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]).0);
-    let Some(found) = found else {
+    let found = api.tables.read(|tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]));
+    let Some((found, _, closeness)) = found else {
         return Err(Problem::new(Code::Syncing, "the search is still being prepared"));
     };
     let tiles = rows.tiles(found.ids.into_iter().map(Uid))?;
     let tiles = TilePage { tiles, has_more: found.more, is_continued: after.is_some() };
-    Ok(page(lists::search(visit, shop, &text, found.count, &tiles)))
+    Ok(page(lists::search(visit, shop, &text, found.count, closeness == Closeness::Exact, &tiles)))
 }
 
 /// `name` is the last part of the address.

@@ -115,7 +115,14 @@ pub fn category(
 }
 
 /// `count` is the number of all products that were found.
-pub fn search(visit: &Visit, shop: &ShopFrame, text: &str, count: usize, page: &TilePage) -> (PageHead, Markup) {
+pub fn search(
+    visit: &Visit,
+    shop: &ShopFrame,
+    text: &str,
+    count: usize,
+    is_exact: bool,
+    page: &TilePage,
+) -> (PageHead, Markup) {
     let counted = visit.fill("{n} product|{n} products", "{n} 件商品", &[("n", &count)]);
     let heading = if text.is_empty() {
         visit.say("All products", "全部商品").to_owned()
@@ -127,6 +134,9 @@ pub fn search(visit: &Visit, shop: &ShopFrame, text: &str, count: usize, page: &
             div.shelf-head {
                 h1 dir="auto" { (heading) }
                 span.faint { (counted) }
+            }
+            @if !is_exact {
+                p { (visit.say("Nothing matches exactly. These products come closest.", "没有完全匹配的商品，以下是最接近的结果。")) }
             }
             @if page.tiles.is_empty() {
                 div.empty {

@@ -10,6 +10,7 @@ export default {
   Account: 'Konto',
   Language: 'Sprache',
   'All products': 'Alle Produkte',
+  'Nothing matches exactly. These products come closest.': 'Kein genauer Treffer. Diese Produkte kommen der Suche am nächsten.',
   'This address is too long': 'Diese Adresse ist zu lang',
   'Search for fewer words.': 'Suchen Sie mit weniger Wörtern.',
   'Too many pages in a short time': 'Zu viele Aufrufe in kurzer Zeit',

@@ -10,6 +10,7 @@ export default {
   Account: 'Cuenta',
   Language: 'Idioma',
   'All products': 'Todos los productos',
+  'Nothing matches exactly. These products come closest.': 'No hay resultados exactos. Estos son los productos más parecidos.',
   'This address is too long': 'Esta dirección es demasiado larga',
   'Search for fewer words.': 'Busca con menos palabras.',
   'Too many pages in a short time': 'Demasiadas páginas en poco tiempo',

@@ -10,6 +10,7 @@ export default {
   Account: 'Compte',
   Language: 'Langue',
   'All products': 'Tous les produits',
+  'Nothing matches exactly. These products come closest.': 'Aucun résultat exact. Voici les produits les plus proches.',
   'This address is too long': 'Cette adresse est trop longue',
   'Search for fewer words.': 'Utilisez moins de mots.',
   'Too many pages in a short time': 'Trop de pages en peu de temps',

@@ -10,6 +10,7 @@ export default {
   Account: 'アカウント',
   Language: '言語',
   'All products': 'すべての商品',
+  'Nothing matches exactly. These products come closest.': '完全に一致する商品はありません。近い商品を表示しています。',
   'This address is too long': 'URLが長すぎます',
   'Search for fewer words.': 'キーワードを減らして検索してください。',
   'Too many pages in a short time': '短時間のアクセスが多すぎます',

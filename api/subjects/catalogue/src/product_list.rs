@@ -58,7 +58,7 @@ fn parameter(name: &str) -> Option<Value> {
         "status" => about(of("ProductStatus"), "Selects by status."),
         "status_in" => parameters::statuses(&STATUSES.map(|(name, _)| name)),
         "category_id" => about(id(Category::KIND.id_prefix), "Selects a category with all below it."),
-        "q" => parameters::search("A part of a title, a tag or a SKU code."),
+        "q" => parameters::search("A part of a title, a tag or a SKU code, or a barcode."),
         "low" => parameters::switch(&format!("1 selects products with at most {LOW_STOCK_UNITS} available units.")),
         "sort" => parameters::sorting(&["created_at", "-created_at", "-updated_at", "title"]),
         _ => return None,

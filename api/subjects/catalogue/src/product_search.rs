@@ -26,7 +26,7 @@ use agora_domain::{
     people::Permission,
 };
 use agora_views::{
-    ShopTables,
+    Closeness, ShopTables,
     products::{Facet, FacetCounts, ProductEntry, ProductQuery, ProductSorting},
 };
 use serde::Serialize;
@@ -40,7 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/search/products", Access::Shop, "searchProducts", search)
             .needs(Permission::CatalogRead)
             .for_one_account()
-            .about("Finds active products by the beginnings of words, or by Chinese text, the best matches first.")
+            .about("Finds active products by words, codes or barcodes, the best matches first.")
             .reads(&[
                 "q",
                 "category",
@@ -60,7 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
-        "q" => parameters::search("Beginnings of words, or Chinese text."),
+        "q" => parameters::search("Words or their beginnings, a SKU code or a barcode."),
         "category" => about(id(Category::KIND.id_prefix), "Selects a category with all below it."),
         "price_gte" => parameters::amount("Minimum price, in minor units."),
         "price_lte" => parameters::amount("Maximum price, in minor units."),
@@ -74,6 +74,7 @@ fn parameter(name: &str) -> Option<Value> {
 pub fn schemas() -> Value {
     let mut found = page::counted_schema("FoundProduct");
     found["properties"]["facets"] = list("Facet");
+    found["properties"]["match"] = one_of(&["corrected", "partial"]);
     json!({
         "FoundProducts": found,
         "FoundProduct": object([
@@ -102,6 +103,8 @@ struct FoundProductsView {
     page: CountedPageView<FoundProductView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     facets: Option<Vec<FacetView>>,
+    #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
+    second_try: Option<&'static str>,
 }
 
 #[derive(Serialize)]
@@ -195,13 +198,13 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let after = cursor.map(|cursor| Uid(cursor.after));
     let has_facets = !facets.is_empty();
     let read = move |tables: &ShopTables| {
-        let (page, facets) = tables.products.search(&selection, sorting, after, limit, &facets);
+        let (page, facets, closeness) = tables.products.search(&selection, sorting, after, limit, &facets);
         let products = page.ids.iter().filter_map(|id| tables.products.get(Uid(*id)));
         let data: Vec<FoundProductView> = products.map(FoundProductView::from).collect();
         let facets: Vec<FacetView> = facets.into_iter().map(FacetView::from).collect();
-        (data, facets, page.ids.last().copied().filter(|_| page.more), page.count)
+        (data, facets, page.ids.last().copied().filter(|_| page.more), page.count, closeness)
     };
-    let ((data, facets, next, count), index) = call.tables(0, read).await?;
+    let ((data, facets, next, count, closeness), index) = call.tables(0, read).await?;
     let page = PageView {
         data,
         has_more: next.is_some(),
@@ -209,6 +212,15 @@ async fn search(call: Call) -> ApiResult<Reply> {
         as_of_index: index,
     };
     let count = is_counted.then_some(CountView { value: count as u64, exact: true });
-    let body = FoundProductsView { page: CountedPageView { page, count }, facets: Some(facets).filter(|_| has_facets) };
+    let second_try = match closeness {
+        Closeness::Exact => None,
+        Closeness::Corrected => Some("corrected"),
+        Closeness::Partial => Some("partial"),
+    };
+    let body = FoundProductsView {
+        page: CountedPageView { page, count },
+        facets: Some(facets).filter(|_| has_facets),
+        second_try,
+    };
     Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
 }

@@ -6,17 +6,16 @@ use agora_api_base::{
     endpoint::Call,
     response::{page::CountView, problem::ApiResult},
 };
-use agora_domain::{Account, AccountId, AccountKind, Uid, id::PrefixedId};
+use agora_domain::{Account, AccountId, AccountKind, Uid, people::Permission};
 use agora_views::{
     ShopTables,
     customers::{CustomerEntry, CustomerSorting},
-    text::folded,
 };
 
 /// Selects accounts.
 #[derive(Clone, Debug)]
 pub struct AccountSelection {
-    /// The id or a part of the name.
+    /// See [`ShopTables::customer_text`].
     pub text: Option<String>,
     pub kind: Option<AccountKind>,
     pub sorting: CustomerSorting,
@@ -46,12 +45,12 @@ impl AccountSelection {
         limit: usize,
     ) -> ApiResult<SelectedAccounts> {
         let selection = Arc::clone(self);
+        let has_numbers = call.may(Permission::OrdersRead);
         let read = move |tables: &ShopTables| {
-            let text = selection.text.as_deref().map(folded);
-            let given_id = selection.text.as_deref().and_then(|text| AccountId::parse_prefixed(text.trim()).ok());
+            let text = selection.text.as_deref().map(|text| tables.customer_text(text, has_numbers));
             let matches = |id: AccountId, customer: &CustomerEntry| {
-                let has_text = |text: &String| customer.contains(text) || given_id == Some(id);
-                selection.kind.is_none_or(|kind| kind == customer.kind) && text.as_ref().is_none_or(has_text)
+                selection.kind.is_none_or(|kind| kind == customer.kind)
+                    && text.as_ref().is_none_or(|text| text.matches(id, customer))
             };
             let sorting = (selection.sorting, selection.descending);
             let page = tables.customers.page(matches, sorting, after, limit);

@@ -90,7 +90,9 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
-        "q" => parameters::search("An id, a part of a name, or a whole e-mail address or telephone number."),
+        "q" => {
+            parameters::search("An id, a part of a name, or a whole e-mail address, telephone number or postal code.")
+        }
         "kind" => about(one_of(&["customer", "house"]), "Selects by kind."),
         "sort" => parameters::sorting(&["-created_at", "created_at", "-last_order_at", "-spent"]),
         _ => return None,

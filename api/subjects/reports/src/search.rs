@@ -12,8 +12,7 @@ use agora_api_base::{
 };
 use agora_domain::{AccountId, OrderId, SkuId, people::Permission};
 use agora_views::{
-    OrderQuery, OrderText, ShopTables, customers::CustomerEntry, orders::NumberPart, products::ProductEntry,
-    skus::SkuEntry, text::folded,
+    OrderQuery, ShopTables, customers::CustomerEntry, products::ProductEntry, skus::SkuEntry, text::folded,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -65,8 +64,7 @@ struct SearchResultView {
 }
 
 fn orders(tables: &ShopTables, text: &str, limit: usize, has_names: bool) -> Vec<SearchResultView> {
-    let Some(number) = NumberPart::parse(text) else { return Vec::new() };
-    let text = OrderText { number: Some(number), ..OrderText::default() };
+    let text = tables.own_order_text(text, has_names);
     let found = tables.orders.find(&OrderQuery { text: Some(text), ..OrderQuery::default() }, true, limit);
     let customer = |id: OrderId| {
         let order = tables.orders.get(id).filter(|_| has_names)?;
@@ -92,12 +90,15 @@ fn products(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultVi
     tables.products.find(text, limit).map(view).collect()
 }
 
-/// Finds SKUs. Those of a product are only found by their code, because the product has their name.
+/// Finds SKUs, first those with exactly this code or barcode. Those of a product are not found by their
+/// name, because the product has it.
 fn skus(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
-    let found = tables
-        .skus
-        .iter()
-        .filter(|(id, sku)| sku.contains(text) && (tables.products.of_sku(*id).is_none() || sku.code_contains(text)));
+    let scanned = tables.products.skus_with_barcode(text);
+    let is_exact = |id: SkuId, sku: &SkuEntry| sku.code() == text || scanned.contains(&id);
+    let others = tables.skus.iter().filter(|&(id, sku)| {
+        sku.contains(text) && !is_exact(id, sku) && (tables.products.of_sku(id).is_none() || sku.code_contains(text))
+    });
+    let found = tables.skus.iter().filter(|&(id, sku)| is_exact(id, sku)).chain(others);
     let view = |(id, sku): (SkuId, &SkuEntry)| SearchResultView {
         kind: "sku",
         id: id.to_string(),
@@ -108,7 +109,9 @@ fn skus(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> 
 }
 
 fn customers(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
-    let found = tables.customers.newest_first().filter(|(_, customer)| customer.contains(text));
+    // A number finds the order itself, which names its customer.
+    let text = tables.customer_text(text, false);
+    let found = tables.customers.newest_first().filter(|&(id, customer)| text.matches(id, customer));
     let view = |(id, customer): (AccountId, &CustomerEntry)| SearchResultView {
         kind: "customer",
         id: id.to_string(),

@@ -98,7 +98,8 @@ pub fn order_parameter(name: &str) -> Option<Value> {
         "status" => about(of("OrderStatus"), "Selects by status."),
         "status_in" => parameters::statuses(&OrderStatus::ALL.map(OrderStatus::as_str)),
         "q" => parameters::search(
-            "The beginning or the end of an order number, or a part of a customer's name, a SKU code or a SKU name.",
+            "The beginning, the end or the short form of an order number; a part of a customer's or recipient's name, a \
+             SKU code or a SKU name; or a whole telephone number, postal code, tracking number or payment number.",
         ),
         "tag" => parameters::like("vip", "Selects by one of the `tags`. Not for buyers."),
         "uncollected" => parameters::switch("1 selects shipped orders that wait for their cash."),

@@ -54,7 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
-        "q" => parameters::search("A part of a SKU code or a SKU name."),
+        "q" => parameters::search("A part of a SKU code or a SKU name, or a barcode."),
         "sku_id_in" => about(string(), "Ids of up to 200 SKUs, separated by commas."),
         "product_id" => about(id("prd_"), "Selects the SKUs of one product."),
         "location_id" => about(location_id(), "Adds `location`, the figures there."),
@@ -179,12 +179,13 @@ async fn list(call: Call) -> ApiResult<Reply> {
     }
     let after = cursor.map(|cursor| SkuId(Uid(cursor.after)));
     let read = move |tables: &ShopTables| {
+        let scanned = text.as_deref().map(|text| tables.products.skus_with_barcode(text)).unwrap_or_default();
         let matches = |id: SkuId, sku: &SkuEntry| {
             (!is_low || tables.is_low(id, sku))
                 && (ids.is_empty() || ids.binary_search(&id).is_ok())
                 && product
                     .is_none_or(|wanted| tables.products.of_sku(id).is_some_and(|(product, _)| product.id == wanted))
-                && text.as_ref().is_none_or(|text| sku.contains(text))
+                && text.as_ref().is_none_or(|text| sku.contains(text) || scanned.contains(&id))
                 && stocked_at.is_none_or(|location| sku.locations().at(location).version > 0)
         };
         let page = tables.skus.page(matches, sorting, after, limit);

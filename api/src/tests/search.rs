@@ -1,0 +1,62 @@
+//! Search as people type: second tries, barcodes, and orders by recipient and number. The ranking of
+//! products is tested in `agora-views`.
+
+use super::*;
+
+/// Reads a list that contains all earlier writes.
+async fn search(bench: &Bench, list: &str, typed: &str) -> Value {
+    let typed = typed.bytes().map(|byte| format!("%{byte:02X}")).collect::<Vec<_>>().concat();
+    let written = bench.state.shop.cluster().applied_index().to_string();
+    bench.send(get(&format!("/api/v2/{list}?q={typed}")).header("min-index", &written)).await.expect(200)
+}
+
+async fn found(bench: &Bench, list: &str, typed: &str, field: &str) -> Vec<String> {
+    search(bench, list, typed).await["data"].as_array().unwrap().iter().map(|one| text(&one[field])).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn products_are_found_by_barcodes_and_plain_spellings_and_second_tries_are_marked() {
+    let bench = Bench::start().await;
+    for (title, code, barcode) in [("Zimt", "Z-1", "2000000000022"), ("Éclair", "HP-400X", "2000000000015")] {
+        let variant = json!({"code": code, "price": money(100), "barcode": barcode});
+        let product = json!({"title": title, "status": "ACTIVE", "variants": [variant]});
+        bench.write(post("/api/v2/products", product)).await.expect(201);
+    }
+    for typed in ["eclair", "hp400x", "2000000000015"] {
+        assert_eq!(found(&bench, "products", typed, "title").await, ["Éclair"], "{typed}");
+        assert_eq!(found(&bench, "stock", typed, "sku_code").await, ["HP-400X"], "{typed}");
+        assert_eq!(found(&bench, "search", typed, "title").await[0], "Éclair", "{typed}");
+    }
+    let sorted = bench.send(get("/api/v2/products?sort=title")).await.expect(200);
+    assert_eq!(sorted["data"][0]["title"], "Éclair");
+    for (typed, mark) in [("eclairs", None), ("eclari", Some("corrected")), ("vanilla eclair", Some("partial"))] {
+        let page = search(&bench, "search/products", typed).await;
+        assert_eq!((page["data"][0]["title"].as_str(), page["match"].as_str()), (Some("Éclair"), mark), "{typed}");
+    }
+    assert_eq!(search(&bench, "search/products", "???").await["data"], json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_find_an_order_and_its_customer_by_the_recipient_and_by_its_numbers() {
+    let bench = Bench::start().await;
+    let (sku, buyer) = (bench.sku("A", 100, 9).await, bench.account(1_000).await);
+    let other = bench.account(1_000).await;
+    bench.place(&other, &[(&sku, 1)]).await.expect(201);
+    let mut request = order(&buyer, &[(&sku, 1)]);
+    request["address"] = json!({
+        "name": "Zoë Müller", "phone": "030 000 0003", "country": "DE", "city": "Berlin", "line1": "Weg 1", "postal_code": "10115",
+    });
+    let number = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+    bench.write(post(&format!("/api/v2/orders/{number}/pay"), json!({"provider": "balance"}))).await.expect(200);
+    let parcel = json!({"carrier": "manual", "tracking_no": "JD0146000123"});
+    bench.write(post(&format!("/api/v2/orders/{number}/ship"), parcel)).await.expect(200);
+    let short = format!("{}·{}", &number[5..10], &number[22..]);
+    for typed in ["muller zoe", "0300000003", "+49 30 0000003", "10115", "jd 0146 000 123", short.as_str()] {
+        assert_eq!(found(&bench, "orders", typed, "order_no").await, [number.as_str()], "{typed}");
+        assert_eq!(found(&bench, "search", typed, "title").await[0], number, "{typed}");
+        assert_eq!(found(&bench, "accounts", typed, "id").await, [buyer.as_str()], "{typed}");
+    }
+    for part in ["030 000", "1011", "JD0146"] {
+        assert!(found(&bench, "orders", part, "order_no").await.is_empty(), "{part}");
+    }
+}
