@@ -190,11 +190,12 @@ fn accepts_page(request: &Request) -> bool {
     request.headers().get(ACCEPT).and_then(|types| types.to_str().ok()).is_some_and(|types| types.contains("text/html"))
 }
 
-/// Crawlers do not always ask for HTML, so every read without a key counts, too.
+/// Crawlers do not always ask for HTML, so every read without a key counts too, except a monitor's.
 fn is_of_visitor(request: &Request) -> bool {
     let is_read =
         matches!(*request.method(), Method::GET | Method::HEAD) && !request.headers().contains_key(AUTHORIZATION);
-    !request.uri().path().starts_with("/api/") && (is_read || accepts_page(request))
+    let path = request.uri().path();
+    !path.starts_with("/api/") && ((is_read && !path.starts_with("/metrics/")) || accepts_page(request))
 }
 
 /// What a request leads to.
