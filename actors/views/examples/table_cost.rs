@@ -168,7 +168,7 @@ fn main() {
 
     let all = OrderQuery::default;
     let find = |query: &OrderQuery| (tables.orders.find(query, true, 51), tables.orders.count_matches(query));
-    let text = |text: &str| OrderQuery { text: Some(tables.order_text(text, true)), ..all() };
+    let text = |text: &str| OrderQuery { text: Some(tables.order_text(text, true, true)), ..all() };
     let number = order(77).id.number();
     measure("orders: status and amount, with count", || {
         find(&OrderQuery { statuses: vec![OrderStatus::Paid], total_minor: 49_000..=60_000, ..all() })

@@ -1,7 +1,7 @@
 //! Recipients, telephone numbers and postal codes, by which staff find orders and customers.
 //!
 //! Numbers and codes are only found whole. Searching for parts of them would reveal them to staff who
-//! see them masked.
+//! see them masked. Postal codes are so few that these staff do not find them at all.
 
 use agora_domain::address::Address;
 
@@ -42,10 +42,11 @@ pub struct ContactQuery {
 }
 
 impl ContactQuery {
-    pub(crate) fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str, has_postal_codes: bool) -> Self {
         let text = folded(text);
         let words = text.split([' ', ',']).filter(|word| !word.is_empty()).map(str::to_owned).collect();
-        Self { words, phone: dialled(&text), code: compact(&text), text }
+        let code = if has_postal_codes { compact(&text) } else { String::new() };
+        Self { words, phone: dialled(&text), code, text }
     }
 
     /// Whether the text is the telephone number or the postal code, or the name has all its words.
@@ -91,7 +92,8 @@ mod tests {
 
     #[test]
     fn a_telephone_number_is_found_in_every_spelling_but_not_by_a_part() {
-        let finds = |typed: &str, known: &str| ContactQuery::new(typed).matches(&ContactEntry::new("", known, ""));
+        let finds =
+            |typed: &str, known: &str| ContactQuery::new(typed, true).matches(&ContactEntry::new("", known, ""));
         for spellings in [
             ["030 000 0003", "0300000003", "+49 (0)30 000-0003", "0049 30 0000003"],
             ["138 0013 8000", "１３８００１３８０００", "+86 138-0013-8000", "8613800138000"],

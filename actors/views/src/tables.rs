@@ -42,10 +42,10 @@ const TEXT_MATCHES_MAX: usize = 10_000;
 impl ShopTables {
     /// Returns what a search text stands for in orders themselves: a part of their number, a number of
     /// one of their documents and, with `has_names`, their recipient.
-    pub fn own_order_text(&self, text: &str, has_names: bool) -> OrderText {
+    pub fn own_order_text(&self, text: &str, has_names: bool, has_postal_codes: bool) -> OrderText {
         OrderText {
             number: NumberPart::parse(text),
-            recipient: has_names.then(|| ContactQuery::new(text)),
+            recipient: has_names.then(|| ContactQuery::new(text, has_postal_codes)),
             tracking_no: NumberHash::of(text),
             orders: self.numbers.orders(text),
             ..OrderText::default()
@@ -54,9 +54,9 @@ impl ShopTables {
 
     /// Returns what a search text for orders stands for: [`Self::own_order_text`], the id of a customer
     /// or, with `has_names`, who the customer is, and a part of the code or the name of SKUs.
-    pub fn order_text(&self, text: &str, has_names: bool) -> OrderText {
+    pub fn order_text(&self, text: &str, has_names: bool, has_postal_codes: bool) -> OrderText {
         let account = AccountId::parse_prefixed(text.trim()).ok();
-        let (folded, contact) = (folded(text), ContactQuery::new(text));
+        let (folded, contact) = (folded(text), ContactQuery::new(text, has_postal_codes));
         let customers =
             self.customers.newest_first().filter(|(_, customer)| has_names && customer.is_named_by(&contact));
         let mut accounts: Vec<AccountId> = customers.map(|(id, _)| id).take(TEXT_MATCHES_MAX).chain(account).collect();
@@ -65,14 +65,14 @@ impl ShopTables {
         let variants = self.products.find(text, TEXT_MATCHES_MAX).flat_map(|product| &product.variants);
         let mut skus: Vec<SkuId> = skus.chain(variants.map(|variant| variant.sku)).take(TEXT_MATCHES_MAX).collect();
         skus.sort_unstable();
-        OrderText { accounts, skus, ..self.own_order_text(text, has_names) }
+        OrderText { accounts, skus, ..self.own_order_text(text, has_names, has_postal_codes) }
     }
 
     /// Returns what a search text for customers stands for. They are also found by the recipients of
     /// their orders and, with `has_numbers`, by the numbers of these.
-    pub fn customer_text(&self, text: &str, has_numbers: bool) -> CustomerText {
-        let contact = ContactQuery::new(text);
-        let numbers = if has_numbers { self.own_order_text(text, false) } else { OrderText::default() };
+    pub fn customer_text(&self, text: &str, has_numbers: bool, has_postal_codes: bool) -> CustomerText {
+        let contact = ContactQuery::new(text, has_postal_codes);
+        let numbers = if has_numbers { self.own_order_text(text, false, false) } else { OrderText::default() };
         let of_orders = OrderText { recipient: Some(contact.clone()), ..numbers };
         let orders = self.orders.with_ids(0..u128::MAX).rev().filter(|order| of_orders.matches(order));
         let given = AccountId::parse_prefixed(text.trim()).ok();

@@ -40,7 +40,7 @@ const causes = () => ({
   OPTIONS_DIFFER: t('The product exists with other options. Add its new variants on its page.'),
   ORPHAN_ROW: t('The row belongs to no product.'),
   PICTURE_MISSING: t('The picture could not be downloaded.'),
-  ROUNDED_BY_FORMAT: t('Numbers in this column are rounded as their cells show them.'),
+  ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
   SHEET_JOINED: t('This sheet is imported too. Its rows are counted from this number.'),
   SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),

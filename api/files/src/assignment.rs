@@ -25,6 +25,8 @@ const SAMPLE_CHARS_MAX: usize = 60;
 const SAMPLE_ROWS: usize = 1_000;
 /// Maximum number of rows that are compared. A file with more is refused later.
 const ROWS_MAX: usize = 2_000_000;
+/// Beginnings of the names of columns that replace another one, such as `New stock`.
+const NEW: [&str; 5] = ["new ", "neuer ", "nouveau ", "nuevo ", "新"];
 
 /// How a plain table is read.
 #[derive(Clone, Debug, Serialize)]
@@ -38,6 +40,9 @@ pub struct PlainTable {
     pub header: u128,
     #[serde(skip)]
     pub(crate) hints: NumberHints,
+    /// Whether a proposal is a guess, or probably wrong.
+    #[serde(skip)]
+    pub(crate) is_doubtful: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -147,6 +152,7 @@ pub fn assign(
         columns: survey.samples.into_iter().enumerate().map(column).collect(),
         header: xxh3_128(keys.join("\n").as_bytes()),
         hints: NumberHints { stock: survey.stock, has_cents },
+        is_doubtful: plan.is_doubtful,
     }))
 }
 
@@ -158,12 +164,19 @@ struct Assignment {
     rivals: Vec<(ColumnIndex, ColumnIndex)>,
     /// A column that is the key of products only if its rows have the same name.
     model: Option<ColumnIndex>,
+    is_doubtful: bool,
 }
 
 impl Assignment {
     fn given(columns: &Columns, map: Option<&ColumnMap>) -> Result<Self, FileError> {
         let count = columns.len();
-        let mut plan = Self { fields: vec![None; count], is_open: vec![false; count], rivals: Vec::new(), model: None };
+        let mut plan = Self {
+            fields: vec![None; count],
+            is_open: vec![false; count],
+            rivals: Vec::new(),
+            model: None,
+            is_doubtful: false,
+        };
         for (name, field) in map.into_iter().flat_map(|map| &map.0) {
             let wrong = |cause: &str| FileError::BadAssignment(format!("{} {cause}", shorten(name, SAMPLE_CHARS_MAX)));
             let (position, wanted) = (name.parse::<usize>().ok().filter(|at| (1..=count).contains(at)), key(name));
@@ -219,7 +232,7 @@ impl Assignment {
                         self.model = Some(at);
                     }
                 }
-                None => self.is_open[at] = true,
+                None => (self.is_open[at], self.is_doubtful) = (true, true),
                 Some(chosen) if is_given[chosen] || !is_for_buyers => {}
                 Some(chosen) => {
                     let other = columns.key(chosen);
@@ -242,6 +255,7 @@ impl Assignment {
                 && self.find(field).is_none()
             {
                 (self.fields[at], self.is_open[at]) = (Some(field), true);
+                self.is_doubtful = true;
             }
         }
     }
@@ -279,6 +293,7 @@ impl Survey {
             let text = cells.text(Some(rival));
             if !plan.is_open[rival] && text != cells.text(Some(chosen)) && is_number(text) {
                 (plan.is_open[rival], plan.is_open[chosen]) = (true, true);
+                plan.is_doubtful |= NEW.iter().any(|word| cells.columns.key(rival).starts_with(word));
             }
         }
         let (model, title) = (cells.text(plan.model), cells.text(plan.find(ColumnField::Title)));

@@ -93,7 +93,7 @@ impl JoinedSheets {
                 }
                 let what = match (remark.code, remark.column) {
                     (ProblemCode::RoundedByFormat, _) => {
-                        "the number is imported as its cell shows it, which is rounded"
+                        "the cell shows a rounded number: it is imported so only if it has more than two decimals"
                     }
                     (ProblemCode::MergedNumber, _) => {
                         "the number in merged cells counts in full for each of their rows"

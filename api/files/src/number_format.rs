@@ -9,6 +9,8 @@ use agora_domain::time::Timestamp;
 const CODE_BYTES_MAX: usize = 255;
 /// Number of digits that a spreadsheet keeps.
 const DIGITS: usize = 15;
+/// A number with at most this many decimals was typed, so its format does not round it.
+const TYPED_DECIMALS_MAX: usize = 2;
 const DAY_MS: i64 = 86_400_000;
 /// Words after a number that change its meaning. Others, such as `pcs`, are left out.
 const UNITS: [&str; 13] = ["g", "kg", "mg", "lb", "lbs", "oz", "克", "千克", "公斤", "斤", "元", "円", "원"];
@@ -37,6 +39,7 @@ pub struct Digits {
 /// The text of a cell.
 pub struct ShownNumber {
     pub text: String,
+    /// Whether the cell shows fewer decimals than it stores.
     pub is_rounded: bool,
 }
 
@@ -130,7 +133,7 @@ impl NumberFormat {
             Self::Day => moment(number, if is_1904 { 24_107 } else { 25_569 })
                 .map(|moment| exact(moment.trim_end_matches(" 00:00:00").to_owned())),
             Self::Time => moment(number, 0).and_then(|moment| Some(exact(moment.split_once(' ')?.1.to_owned()))),
-            Self::Digits(digits) => digits.show(&scientific),
+            Self::Digits(digits) => digits.read(&scientific),
         };
         shown.unwrap_or_else(|| exact(scientific.parse().unwrap_or(number).to_string()))
     }
@@ -146,6 +149,15 @@ fn moment(days: f64, days_before_1970: i64) -> Option<String> {
 }
 
 impl Digits {
+    fn read(&self, scientific: &str) -> Option<ShownNumber> {
+        let shown = self.show(scientific)?;
+        if !shown.is_rounded {
+            return Some(shown);
+        }
+        let typed = Self { decimals: TYPED_DECIMALS_MAX, decimals_min: 0, ..self.clone() }.show(scientific)?;
+        Some(if typed.is_rounded { shown } else { ShownNumber { is_rounded: true, ..typed } })
+    }
+
     /// Rounds decimal digits, as a spreadsheet does: as a binary number, 1.005 is nearer to 1.00.
     fn show(&self, scientific: &str) -> Option<ShownNumber> {
         let (mantissa, exponent) = scientific.split_once('e')?;
@@ -190,6 +202,10 @@ mod tests {
             (r#""A-"0000"x""#, "7", "A-0007x"),
             ("0.000", "90.75", "90.750"),
             ("0.000", "2", "2"),
+            ("#,##0", "19.989999999999998", "19.99"),
+            ("0.0", "-0.25", "-0.25"),
+            ("0", "19.8968", "20"),
+            ("0.00", "9.9008", "9.90"),
             ("0.00", "1.005", "1.01"),
             ("0.00", "-9.999", "-10"),
             ("0.00", "1e-300", "0"),
@@ -210,6 +226,7 @@ mod tests {
         ] {
             assert_eq!(NumberFormat::parse(code).show(stored, false).text, shown, "{stored} as {code}");
         }
+        assert!(NumberFormat::built_in(3).show("19.99", false).is_rounded);
         assert_eq!(NumberFormat::built_in(14).show("44925", true).text, "2026-12-31");
     }
 }

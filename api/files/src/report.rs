@@ -160,8 +160,19 @@ impl ReadFile {
     }
 
     /// Makes the import wait until the user has chosen between products and changes.
-    pub fn ask_for_mode(&mut self) {
-        self.questions.push(about_mode(TableMode::Products, true));
+    pub fn ask_for_mode(&mut self, is_open: bool) {
+        self.questions.push(about_mode(TableMode::Products, is_open));
+    }
+
+    /// Answers the question about the columns with its proposal, if it only chooses among usual names.
+    pub fn accept_usual_columns(&mut self) {
+        let Some(table) = self.table.as_mut().filter(|table| !table.is_doubtful && table.allows(table.mode)) else {
+            return;
+        };
+        table.columns.iter_mut().for_each(|column| column.is_open = false);
+        for question in self.questions.iter_mut().filter(|question| question.id.name() == "map") {
+            question.is_open = false;
+        }
     }
 
     /// Warns once of each location in the file for which `problem` returns a message.

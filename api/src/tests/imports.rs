@@ -174,6 +174,16 @@ async fn stock_and_prices_are_imported_for_the_skus_of_the_shop() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_code_without_its_zeros_is_suggested_and_not_changed() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("6791", 500, 3).await;
+    let import = bench.import("", "SKU,Stock\n06791,12\n").await;
+    let problem = &bench.problems(&import).await[0];
+    assert!(text(&problem["message"]).contains("it has 6791"), "{problem}");
+    assert_eq!(bench.stock(&sku).await.0, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_total_is_not_imported_for_a_sku_at_several_locations() {
     let bench = Bench::start().await;
     let sku = bench.sku("T-1", 500, 3).await;
@@ -209,6 +219,18 @@ async fn the_merchant_chooses_whether_a_table_with_known_skus_changes_them() {
     let first = "SKU,Name,Stock,Price\nCUP-1,Cup,3,9.00\n";
     bench.import("?currency=CNY", first).await;
     let second = "SKU,Name,Stock,Price\nCUP-1,Cup,40,8.50\nCUP-9,Jug,1,1.00\n";
+    let answers = async |query: &str| {
+        let shown = bench.send(preview(query, second)).await.expect(200);
+        let mode = shown["questions"].as_array().unwrap().iter().find(|question| question["id"] == "mode").unwrap();
+        assert_eq!((&mode["answer"], &mode["is_open"]), (&json!("products"), &json!(false)), "{query}");
+    };
+    answers("?currency=CNY").await;
+    let rivals = "SKU,Name,Price,Retail price\nPOT-1,Pot,5.00,6.00\n";
+    assert_eq!(counts(&bench.import("?currency=CNY", rivals).await), [1, 0, 0, 0]);
+    bench.set_up().await;
+    bench.write(start("?currency=CNY", rivals)).await.problem(400, "VALIDATION_FAILED");
+    answers("?currency=CNY&update_prices=true").await;
+    answers("?currency=CNY&update_prices=false").await;
     let problem = bench.write(start("?currency=CNY", second)).await.problem(400, "VALIDATION_FAILED");
     assert!(problem.to_string().contains("mode=products"), "{problem}");
     assert_eq!(counts(&bench.import("?currency=CNY&mode=changes", second).await), [0, 2, 0, 2]);

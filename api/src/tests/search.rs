@@ -56,6 +56,13 @@ async fn staff_find_an_order_and_its_customer_by_the_recipient_and_by_its_number
         assert_eq!(found(&bench, "search", typed, "title").await[0], number, "{typed}");
         assert_eq!(found(&bench, "accounts", typed, "id").await, [buyer.as_str()], "{typed}");
     }
+    let support = bench.signed_in_as("SUPPORT").await;
+    for list in ["orders", "search", "accounts"] {
+        for (typed, is_found) in [("muller", true), ("10115", false)] {
+            let page = bench.send(with(get(&format!("/api/v2/{list}?q={typed}")), &support)).await.expect(200);
+            assert_eq!(page["data"] != json!([]), is_found, "{typed} in {list}");
+        }
+    }
     for part in ["030 000", "1011", "JD0146"] {
         assert!(found(&bench, "orders", part, "order_no").await.is_empty(), "{part}");
     }

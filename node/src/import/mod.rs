@@ -66,7 +66,7 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
             file.table.iter_mut().for_each(|table| table.is_remembered = true);
         }
         if list(&preview, "questions").iter().any(|question| question["id"] == "mode" && question["is_open"] == true) {
-            file.ask_for_mode();
+            file.ask_for_mode(true);
         }
     }
     let name = args.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();

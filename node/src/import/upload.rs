@@ -144,7 +144,9 @@ pub async fn preview(args: &ImportArgs, endpoints: &[HttpPort], key: &str) -> an
         ("unit", args.unit.map(|unit| if unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned())),
     ];
     let answers = query(answers.into_iter().chain(table_answers(args)));
-    let path = format!("/api/v2/imports/preview?products=0&update_prices={}{answers}", args.update_prices);
+    // With this parameter, whatever its value, the shop does not ask for the mode.
+    let prices = if args.update_prices { "&update_prices=true" } else { "" };
+    let path = format!("/api/v2/imports/preview?products=0{prices}{answers}");
     Ok(send(endpoints, key, &path, std::fs::read(&args.file)?).await?.body)
 }
 

@@ -630,7 +630,7 @@ export default {
   'Only the table in the archive is imported.': '只导入压缩包中的表格。',
   'Hidden rows and columns are imported too.': '隐藏的行和列也会导入。',
   'A number in merged cells counts in full for each of their rows.': '合并单元格中的数字会完整计入其中的每一行。',
-  'Numbers in this column are rounded as their cells show them.': '此列的数字按单元格的显示四舍五入。',
+  'Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.': '此列的单元格显示的是四舍五入后的数字。只有超过两位小数的数字才按显示导入。',
   'This sheet is imported too. Its rows are counted from this number.': '此工作表也会导入，其行号从此行起接续计算。',
   'This sheet is hidden or has other columns, and is not imported.': '此工作表已隐藏或列不同，不会导入。',
   'The text is too long.': '文字过长。',

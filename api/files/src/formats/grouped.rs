@@ -205,7 +205,7 @@ impl Grouped {
         let (sku_code, price) = (code?, price?);
         let compare_at = shelf.optional_price(cells, self.compare_at).filter(|compare| *compare > price);
         let on_hand = shelf.stock(cells, self.quantity);
-        let is_tracked = self.is_own || !cells.text(self.tracker.or(self.quantity)).is_empty();
+        let is_tracked = self.is_own || self.tracker.is_none() || !cells.text(self.tracker).is_empty();
         let variant = ImportedVariant {
             options,
             on_hand,

@@ -108,9 +108,9 @@ impl MerchantFeed {
         let (from, until) = dates.split_once('/').unwrap_or((dates, ""));
         let sale = shelf.sale(cells, self.sale_price, [from, until], price);
         let availability = cells.text(self.availability).to_lowercase().replace(' ', "_");
-        let is_tracked = !matches!(availability.as_str(), "" | "in_stock");
+        let is_tracked = availability != "in_stock";
         let can_backorder = matches!(availability.as_str(), "preorder" | "backorder");
-        if is_tracked && !can_backorder && availability != "out_of_stock" {
+        if is_tracked && !can_backorder && !matches!(availability.as_str(), "" | "out_of_stock") {
             let message = "the availability is not known: the variant is sold out";
             shelf.problems.change(&cells.place(self.availability), ProblemCode::UnknownWord, message);
         }

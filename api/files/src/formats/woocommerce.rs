@@ -93,6 +93,8 @@ const NAMES: &[&str] = &["name", "nom", "名", "имя", "назван"];
 
 /// Maximum number of variants that are made for the variations of a file that stand for several values.
 const SPREAD_VARIANTS_MAX: usize = 100_000;
+/// Maximum size of the texts that are copied for these variants, in bytes.
+const SPREAD_BYTES_MAX: usize = 64 << 20;
 
 const SHARED_STOCK: &str = "the variant shares the stock of its product: set its own stock after the import";
 
@@ -142,6 +144,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         variations: Vec::new(),
         inherited: HashMap::new(),
         spread_room: SPREAD_VARIANTS_MAX,
+        spread_bytes: SPREAD_BYTES_MAX,
     }))
 }
 
@@ -189,6 +192,8 @@ struct Woocommerce {
     inherited: HashMap<usize, Inherited>,
     /// The part of [`SPREAD_VARIANTS_MAX`] that is left.
     spread_room: usize,
+    /// The part of [`SPREAD_BYTES_MAX`] that is left.
+    spread_bytes: usize,
 }
 
 /// The values of a variable product that count for variations without their own.
@@ -345,6 +350,8 @@ impl Woocommerce {
                 .flag_or(cells, self.in_stock, &[("instock", true), ("outofstock", false)])
                 .unwrap_or(cells.text(self.in_stock).is_empty());
         let has_stock = !cells.text(self.stock).is_empty();
+        // A column that is missing, or whose name is not known, could have limited the stock.
+        let is_unlimited = self.stock.is_some() && self.in_stock.is_some() && is_in_stock && !has_stock;
         let allows_backorders = shelf.flag_or(cells, self.backorders, &[("notify", true)]) == Some(true);
         let weight_g = self.weight_g(cells, shelf);
         let is_download = self.has_type(cells, "downloadable");
@@ -357,7 +364,7 @@ impl Woocommerce {
         }
         Ok(ImportedVariant {
             on_hand,
-            is_tracked: has_stock || !is_in_stock,
+            is_tracked: !is_unlimited,
             can_backorder: is_awaited || has_stock && allows_backorders,
             needs_shipping,
             barcode: shelf.barcode(cells, self.barcode),
@@ -383,8 +390,8 @@ impl Woocommerce {
     }
 
     /// Returns the options for which a variation stands, with each value of its product for an empty one.
-    /// `None` if they are too many, or would have to share their stock.
-    fn spread(&self, at: usize, variation: &Variation) -> Option<Vec<Vec<(String, String)>>> {
+    /// `None` if they are too many or too long, or would have to share their stock.
+    fn spread(&mut self, at: usize, variation: &Variation) -> Option<Vec<Vec<(String, String)>>> {
         let inherited = self.inherited.get(&at)?;
         let ImportedVariant { is_tracked, on_hand, .. } = variation.variant;
         if is_tracked && on_hand.is_none()
@@ -394,12 +401,22 @@ impl Woocommerce {
             return None;
         }
         let room = VARIANTS_MAX.saturating_sub(self.products[at].variants.len()).min(self.spread_room);
-        let mut all = vec![variation.options.clone()];
+        let own = variation.options.iter().map(|(name, value)| name.len() + value.len() + 2 * size_of::<String>());
+        let mut bytes = own.sum::<usize>() + variation.variant.picture.as_ref().map_or(0, String::len);
+        let (mut count, mut open) = (1, Vec::new());
         for (position, (name, _)) in variation.options.iter().enumerate().filter(|(_, (_, value))| value.is_empty()) {
             let (_, values) = inherited.values.iter().find(|(known, _)| known == name)?;
-            if !(1..=room).contains(&(all.len() * values.len())) {
+            count *= values.len();
+            if !(1..=room).contains(&count) {
                 return None;
             }
+            bytes += values.iter().map(String::len).max()?;
+            open.push((position, values));
+        }
+        self.spread_bytes = self.spread_bytes.checked_sub(count * bytes)?;
+        self.spread_room -= count;
+        let mut all = vec![variation.options.clone()];
+        for (position, values) in open {
             let with = |options: &Vec<(String, String)>, value: &String| {
                 let mut options = options.clone();
                 options[position].1.clone_from(value);
@@ -433,7 +450,6 @@ impl Woocommerce {
             Self::attach(&mut self.products[at], variation.variant, &variation.options, shelf);
             return;
         };
-        self.spread_room -= all.len();
         let place = CellPlace { row, line, column: "SKU", value: &variation.variant.sku_code };
         let message =
             format!("the variation stands for {} variants: each gets a SKU that begins with this one", all.len());

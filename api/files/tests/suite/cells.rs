@@ -229,3 +229,34 @@ fn variants_with_like_codes_get_different_ones() {
     assert_eq!(found, ["battery-a", "battery-a-a87e05", "TEE", "TEE-235475"]);
     assert_eq!((file.problems.errors, file.problems.warnings), (0, 3));
 }
+
+#[test]
+fn stock_is_counted_unless_a_column_says_otherwise() {
+    for table in [
+        "Handle,Title,Variant SKU,Variant Price\na,A,A,5\n",
+        "Handle,Title,Variant SKU,Variant Price,Variant Inventory Qty\na,A,A,5,\n",
+        "Type,SKU,Name,Regular price\nsimple,A,A,5\n",
+        "Type,SKU,Name,In stock?,Estoque,Regular price\nsimple,A,A,1,3,5\n",
+        "Type,SKU,Name,Em estoque?,Stock,Regular price\nsimple,A,A,0,,5\n",
+        "id,title,price,item_group_id\nA,A,5 CNY,\n",
+        "id,title,price,availability\nA,A,5 CNY,\n",
+    ] {
+        let file = read(table);
+        assert_eq!((variants(&file, "counts_stock"), codes(&file)), (json!([null]), vec![]), "{table}");
+    }
+}
+
+#[test]
+fn long_options_are_not_copied_without_bound() {
+    let sizes: Vec<String> = (0..50).map(|size| size.to_string()).collect();
+    let (sizes, long) = (sizes.join(","), "x".repeat(30_000));
+    let mut table = "Type,SKU,Name,In stock?,Stock,Regular price,Parent,Attribute 1 name,Attribute 1 value(s),\
+                     Attribute 2 name,Attribute 2 value(s)\n"
+        .to_owned();
+    table.extend((0..50).map(|at| {
+        format!("variable,P{at},P,1,,,,Size,\"{sizes}\",,\nvariation,V{at},,1,,5,P{at},Size,,Text,{long}\n")
+    }));
+    let file = read(table);
+    let sizes = [0, 49].map(|at| file.catalogue.products[at].variants.len());
+    assert_eq!(sizes, [50, 1]);
+}

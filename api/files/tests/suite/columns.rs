@@ -125,3 +125,18 @@ fn a_mode_names_the_columns_that_it_does_not_import() {
     assert_eq!(open(&read_bytes(b"Name,Price\nCup,8\n", &changes).unwrap()).len(), 1, "changes need a SKU");
     assert!(read_bytes(b"Handle,Title,Variant SKU,Variant Price\ntea,Tea,T-1,9.90\n", &changes).is_err());
 }
+
+#[test]
+fn only_a_choice_among_usual_columns_is_accepted_without_an_answer() {
+    for (header, questions) in [
+        ("Name,SKU,Price,Retail price", 0),
+        ("SKU,Price,Stock,Qty", 0),
+        ("SKU,Price,Stock,New stock", 1),
+        ("SKU,Name,Preis (EK),Stock", 1),
+        ("name,default_code,list_price,x", 1),
+    ] {
+        let mut file = read(&format!("{header}\nA,1,2,3\n"), "");
+        file.accept_usual_columns();
+        assert_eq!(open(&file).iter().filter(|question| question.starts_with("map")).count(), questions, "{header}");
+    }
+}

@@ -61,3 +61,10 @@ async fn a_dispute_is_booked_when_its_callback_is_repeated_after_the_upgrade() {
     sale.deliver(&opened).await;
     assert_eq!(sale.state().await, "ON_HOLD 0");
 }
+
+#[tokio::test]
+async fn no_import_starts_during_an_upgrade() {
+    let shop = upgrading_shop(Brand::Stripe).await;
+    let start = ask(Method::POST, "/api/v2/imports?currency=CNY").bytes("SKU,Name,Price\nT-1,Tea,9.90\n");
+    shop.write(start).await.problem(503, "UPGRADING");
+}

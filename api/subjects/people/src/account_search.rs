@@ -45,9 +45,9 @@ impl AccountSelection {
         limit: usize,
     ) -> ApiResult<SelectedAccounts> {
         let selection = Arc::clone(self);
-        let has_numbers = call.may(Permission::OrdersRead);
+        let (has_numbers, sees_contacts) = (call.may(Permission::OrdersRead), call.caller.sees_contacts);
         let read = move |tables: &ShopTables| {
-            let text = selection.text.as_deref().map(|text| tables.customer_text(text, has_numbers));
+            let text = selection.text.as_deref().map(|text| tables.customer_text(text, has_numbers, sees_contacts));
             let matches = |id: AccountId, customer: &CustomerEntry| {
                 selection.kind.is_none_or(|kind| kind == customer.kind)
                     && text.as_ref().is_none_or(|text| text.matches(id, customer))

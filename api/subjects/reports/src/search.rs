@@ -63,8 +63,14 @@ struct SearchResultView {
     note: Option<String>,
 }
 
-fn orders(tables: &ShopTables, text: &str, limit: usize, has_names: bool) -> Vec<SearchResultView> {
-    let text = tables.own_order_text(text, has_names);
+fn orders(
+    tables: &ShopTables,
+    text: &str,
+    limit: usize,
+    has_names: bool,
+    sees_contacts: bool,
+) -> Vec<SearchResultView> {
+    let text = tables.own_order_text(text, has_names, sees_contacts);
     let found = tables.orders.find(&OrderQuery { text: Some(text), ..OrderQuery::default() }, true, limit);
     let customer = |id: OrderId| {
         let order = tables.orders.get(id).filter(|_| has_names)?;
@@ -108,9 +114,9 @@ fn skus(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> 
     found.take(limit).map(view).collect()
 }
 
-fn customers(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
+fn customers(tables: &ShopTables, text: &str, limit: usize, sees_contacts: bool) -> Vec<SearchResultView> {
     // A number finds the order itself, which names its customer.
-    let text = tables.customer_text(text, false);
+    let text = tables.customer_text(text, false, sees_contacts);
     let found = tables.customers.newest_first().filter(|&(id, customer)| text.matches(id, customer));
     let view = |(id, customer): (AccountId, &CustomerEntry)| SearchResultView {
         kind: "customer",
@@ -144,19 +150,23 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let (limit, text) = (query.limit()?, query.search_text()?);
     let rows = call.view(Reading::Many).await?;
-    let permissions = call.caller.permissions;
+    let (permissions, sees_contacts) = (call.caller.permissions, call.caller.sees_contacts);
     let read = move |tables: &ShopTables| {
         let Some(text) = text else { return Vec::new() };
         let folded = folded(&text);
         let groups = [
             if permissions.has(Permission::OrdersRead) {
-                orders(tables, &text, limit, permissions.has(Permission::CustomersRead))
+                orders(tables, &text, limit, permissions.has(Permission::CustomersRead), sees_contacts)
             } else {
                 Vec::new()
             },
             if permissions.has(Permission::CatalogRead) { products(tables, &text, limit) } else { Vec::new() },
             if permissions.has(Permission::CatalogRead) { skus(tables, &folded, limit) } else { Vec::new() },
-            if permissions.has(Permission::CustomersRead) { customers(tables, &folded, limit) } else { Vec::new() },
+            if permissions.has(Permission::CustomersRead) {
+                customers(tables, &folded, limit, sees_contacts)
+            } else {
+                Vec::new()
+            },
         ];
         share(groups, limit)
     };

@@ -20,8 +20,15 @@ use super::{
 const REASON: &str = "import";
 const NO_LOCATION: &str = "not the code or the name of exactly one location of the shop: its stock is left out";
 
-pub fn unknown() -> RowIssue {
-    RowIssue::of("UNKNOWN_SKU", "the shop has no SKU with this code")
+/// Reports a code that the shop lacks. The format of a cell can have added zeros to it.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn unknown(view: &ReadView, code: &str) -> ApiResult<RowIssue> {
+    let bare = code.trim_start_matches('0');
+    let has_bare = bare != code && !bare.is_empty() && view.sku_by_code(bare)?.is_some();
+    let hint = if has_bare { format!(", but it has {bare}, without the leading zeros") } else { String::new() };
+    Ok(RowIssue::of("UNKNOWN_SKU", format!("the shop has no SKU with this code{hint}")))
 }
 
 fn changed(expected: u64, on_hand: u64) -> RowIssue {
@@ -111,7 +118,7 @@ fn stock_at(
     location: LocationId,
     actor: &str,
 ) -> ApiResult<Result<StepPlan, RowIssue>> {
-    let Some(sku) = view.sku_by_code(&row.sku_code)? else { return Ok(Err(unknown())) };
+    let Some(sku) = view.sku_by_code(&row.sku_code)? else { return Ok(Err(unknown(view, &row.sku_code)?)) };
     let on_hand = sku.locations().at(location).on_hand;
     if on_hand == row.quantity {
         return Ok(Ok(StepPlan::Nothing));
@@ -130,7 +137,7 @@ fn stock_at(
 /// sold since then, and nothing is changed.
 pub fn stock(view: &ReadView, target: &StockTarget<'_>) -> ApiResult<Result<StepPlan, RowIssue>> {
     let code = &target.first.sku_code;
-    let Some(sku) = view.sku_by_code(code)? else { return Ok(Err(unknown())) };
+    let Some(sku) = view.sku_by_code(code)? else { return Ok(Err(unknown(view, code)?)) };
     let on_hand = sku.on_hand_units;
     if on_hand == target.quantity {
         return Ok(Ok(StepPlan::Nothing));
@@ -155,7 +162,7 @@ pub fn stock(view: &ReadView, target: &StockTarget<'_>) -> ApiResult<Result<Step
 
 /// Sets the price of a SKU.
 pub fn price(view: &ReadView, price: &ImportedPrice) -> ApiResult<Result<StepPlan, RowIssue>> {
-    let Some(sku) = view.sku_by_code(&price.sku_code)? else { return Ok(Err(unknown())) };
+    let Some(sku) = view.sku_by_code(&price.sku_code)? else { return Ok(Err(unknown(view, &price.sku_code)?)) };
     if sku.terms.price == price.price.0 {
         return Ok(Ok(StepPlan::Nothing));
     }

@@ -75,13 +75,12 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
     })
 }
 
-/// Returns a parameter that is false unless it is given.
+/// Returns a parameter that is true or false, if it is given.
 ///
 /// # Errors
 /// 400 for another value than true or false.
-pub fn switch(query: &Query<'_>, name: &'static str) -> ApiResult<bool> {
-    let given = query.read_given(name, "true or false", |text| text.parse().ok())?;
-    Ok(given.unwrap_or(false))
+pub fn switch(query: &Query<'_>, name: &'static str) -> ApiResult<Option<bool>> {
+    query.read_given(name, "true or false", |text| text.parse().ok())
 }
 
 /// Returns the currency of the shop, as far as this node knows it.

@@ -106,7 +106,8 @@ fn plan(
                 skus.insert(&price.sku_code, sku.id);
             }
             None if rules.needs_skus => {
-                plan.issues.push(unknown().at(price.row, price.line).for_value("SKU", &price.sku_code));
+                plan.issues
+                    .push(unknown(&view, &price.sku_code)?.at(price.row, price.line).for_value("SKU", &price.sku_code));
             }
             Some(_) | None => {}
         }

@@ -96,7 +96,7 @@ impl FilePlan {
 pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let mut answers = preview::answers(&query)?;
-    let (update_prices, pictures) = (switch(&query, "update_prices")?, switch(&query, "pictures")?);
+    let (update_prices, pictures) = (switch(&query, "update_prices")?, switch(&query, "pictures")?.unwrap_or(false));
     let file_name: String = query.get("name").unwrap_or_default().trim().chars().take(FILE_NAME_CHARS_MAX).collect();
     let _permit = packed::permit()?;
     if call.api.shop.read_local()?.document_ids::<Import>(Import::OPEN, None, false).take(OPEN_MAX).count() == OPEN_MAX
@@ -112,11 +112,8 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     if let Some(written) = sent.answer()? {
         return show(&written);
     }
-    // Until an upgrade is finished, a table is imported as before and not remembered.
-    let can_store_table = match call.require_level(AUDIT_LEVEL) {
-        Err(problem) if answers.map.is_some() || answers.mode.is_some() => return Err(problem),
-        level => level.is_ok(),
-    };
+    // A leader of an older release would read the file differently, and cannot store all its goods.
+    call.require_level(AUDIT_LEVEL)?;
     let (shop, given) = (call.api.shop.clone(), answers.clone());
     let planned =
         file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
@@ -144,8 +141,8 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
         kind: plan.kind,
         format_name: plan.format_name,
         answers: plan.answers,
-        table: table.filter(|_| can_store_table),
-        update_prices,
+        table,
+        update_prices: update_prices.unwrap_or(false),
         pictures,
         created_by: match call.principal() {
             Principal::Staff(id) => Some(id.into()),

@@ -20,7 +20,7 @@ pub fn complete(
     packed: &PackedFile,
     mut file: ReadFile,
     mut answers: ImportAnswers,
-    update_prices: bool,
+    update_prices: Option<bool>,
 ) -> ApiResult<(ReadFile, Option<ImportTable>)> {
     let Some(header) = file.table.as_ref().map(|table| table.header) else { return Ok((file, None)) };
     let view = shop.read_local()?;
@@ -43,8 +43,14 @@ pub fn complete(
     let has_both_modes = table.mode == TableMode::Products && table.allows(TableMode::Changes);
     // Repeating an import changes nothing, whatever was sold since.
     let is_repeated = earlier.iter().any(|table| table.file == stored.file && table.mode == stored.mode);
+    // Programs from before these questions cannot answer them.
+    let may_wait = update_prices.is_none() && view.is_set_up()?;
+    if !may_wait {
+        file.accept_usual_columns();
+    }
+    let update_prices = update_prices.unwrap_or(false);
     if answers.mode.is_none() && has_both_modes && !is_repeated && has_unused_values(&view, &file, update_prices)? {
-        file.ask_for_mode();
+        file.ask_for_mode(may_wait);
     }
     Ok((file, Some(stored)))
 }

@@ -117,6 +117,11 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
     writer.is_resumed |= import.done > 0;
     let mut progress = ImportProgress::after(&import, IssueLog::resume(&writer, import.done).await?);
     let result = match load(api, &import).await {
+        // Steps are known by their numbers, so others would be skipped in place of those that were done.
+        Ok(file) if writer.is_resumed && steps(&file.catalogue, import.pictures) != import.total => {
+            let message = "the import was begun by a release that reads the file differently: start it again";
+            Err(StoppedImport::Failed(message.to_owned()))
+        }
         Ok(file) => steps_of(&writer, &mut progress, &file, &import).await,
         Err(halt) => Err(halt),
     };

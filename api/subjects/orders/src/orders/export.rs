@@ -226,7 +226,9 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     let has_names = call.may(Permission::CustomersRead);
     let Selection { mut query, text, newest_first, .. } = Selection::read(&query, &settings, call.caller)?;
     if let Some(text) = text {
-        query.text = Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names)).await?.0);
+        let sees_contacts = call.caller.sees_contacts;
+        query.text =
+            Some(call.tables(rows.index(), move |tables| tables.order_text(&text, has_names, sees_contacts)).await?.0);
     }
     let (caller, masks) = (call.caller, call.code_masks()?);
     download(&call, rows, "orders", format, move |rows, output| {

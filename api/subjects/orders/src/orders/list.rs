@@ -69,6 +69,7 @@ pub struct Selection {
     pub text: Option<String>,
     /// Whether the caller may read the names of customers.
     has_names: bool,
+    sees_contacts: bool,
     pub newest_first: bool,
     /// Identifies the list in its cursors.
     name: String,
@@ -143,7 +144,7 @@ impl Selection {
                 format!("{query:?}").replace(", is_uncollected: false }", " }").replace(", tag: None }", " }");
             name = format!("{name} {filters} {text:?}");
         }
-        Ok(Self { query, text, has_names, newest_first, name })
+        Ok(Self { query, text, has_names, sees_contacts: caller.sees_contacts, newest_first, name })
     }
 
     /// Whether an index of the rows lists exactly these orders.
@@ -165,7 +166,10 @@ impl Selection {
         }
         let selection = Arc::clone(self);
         let selected = call.tables(rows.index(), move |tables| {
-            let text = selection.text.as_ref().map(|text| tables.order_text(text, selection.has_names));
+            let text = selection
+                .text
+                .as_ref()
+                .map(|text| tables.order_text(text, selection.has_names, selection.sees_contacts));
             let query = OrderQuery { text, ..selection.query.clone() }.after(after, selection.newest_first);
             let ids = tables.orders.find(&query, selection.newest_first, limit.saturating_add(1));
             (query, ids, tables.orders.complete_from())
@@ -259,7 +263,10 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let count = if is_counted {
         let selection = Arc::clone(&selection);
         let counted = call.tables(index, move |tables| {
-            let text = selection.text.as_ref().map(|text| tables.order_text(text, selection.has_names));
+            let text = selection
+                .text
+                .as_ref()
+                .map(|text| tables.order_text(text, selection.has_names, selection.sees_contacts));
             tables.orders.count_matches(&OrderQuery { text, ..selection.query.clone() })
         });
         Some(counted.await?.0.into())
