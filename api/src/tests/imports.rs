@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
+use agora_api_base::documents::{json_text, own_writes::write_once};
 use agora_domain::{
-    catalogue::{Import, ImportPart},
-    document::ListKey,
+    catalogue::{Import, ImportPart, ImportStatus},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
 };
 use agora_media::download::DownloadRules;
 use image::ImageFormat;
@@ -432,6 +433,28 @@ async fn an_import_needs_answers_and_can_be_cancelled() {
     assert_eq!(bench.import("?currency=CNY&decimal=point", TABLE).await["status"], "COMPLETED");
     assert_eq!(bench.send(get(&path(&import))).await.expect(200)["done"], 0);
     bench.send(get("/api/v2/imports/imp_00000000000000000000000009/problems")).await.problem(404, "NOT_FOUND");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_that_was_begun_with_other_steps_fails() {
+    let bench = Bench::without_jobs().await;
+    let first = bench.write(start("?currency=CNY&decimal=point", TABLE)).await.expect(202);
+    let stored: Import = {
+        let view = bench.state.shop.read_local().unwrap();
+        let id = view.document_ids::<Import>(ListKey::ALL, None, true).next().unwrap().unwrap();
+        view.document(id).unwrap().unwrap().read().unwrap()
+    };
+    bench.write(post(&format!("{}/cancel", path(&first)), json!({}))).await.expect(200);
+    let begun = Import { status: ImportStatus::Running, total: stored.total + 1, ..stored };
+    let operation = DocumentOperation::Create(json_text(&begun));
+    let create = DocumentRequest { kind: Import::KIND.number, id: None, if_version: None, operation };
+    let request = write_once(&bench.state, agora_domain::Command::Document(create));
+    bench.state.shop.submit(request, Instant::now() + Duration::from_secs(10)).await.unwrap();
+    (agora_api_imports::SUBJECT.start)(&bench.state);
+    let listed = bench.send(get("/api/v2/imports?limit=1")).await.expect(200);
+    let import = bench.ended(&listed["data"][0]).await;
+    assert_eq!((&import["status"], counts(&import)), (&json!("FAILED"), [0; 4]), "{import}");
+    assert!(text(&import["error"]).contains("reads the file differently"), "{import}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,7 +1,7 @@
 //! Search as people type: second tries, barcodes, and orders by recipient and number. The ranking of
 //! products is tested in `agora-views`.
 
-use super::*;
+use super::{sign_in::with, *};
 
 /// Reads a list that contains all earlier writes.
 async fn search(bench: &Bench, list: &str, typed: &str) -> Value {

@@ -212,6 +212,7 @@ struct Variation {
     options: Vec<(String, String)>,
     /// Whether it is exported as a draft, as are all variations of a product that is one.
     is_draft: bool,
+    has_own_stock: bool,
     has_own_tax_class: bool,
     tax_class: Option<String>,
 }
@@ -384,6 +385,7 @@ impl Woocommerce {
             variant,
             options: self.values(cells).into_iter().map(|(name, values)| (name, values.join(", "))).collect(),
             is_draft,
+            has_own_stock: !cells.text(self.stock).is_empty(),
             has_own_tax_class: !matches!(cells.text(self.tax_class), "" | "parent"),
             tax_class: self.tax_class(cells, shelf),
         }
@@ -437,7 +439,7 @@ impl Woocommerce {
         }
         if let Some(inherited) = self.inherited.get(&at) {
             variant.weight_g = variant.weight_g.or(inherited.weight_g.filter(|_| variant.needs_shipping));
-            if inherited.has_stock && !variant.is_tracked {
+            if inherited.has_stock && !variation.has_own_stock && (!variant.is_tracked || self.in_stock.is_none()) {
                 variant.is_tracked = true;
                 shelf.problems.change(
                     &CellPlace { row, line, column: "Stock", value: "" },
