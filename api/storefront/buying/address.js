@@ -31,14 +31,13 @@ export const Address = ({ of }) => html`
 `;
 
 /**
- * `regions` has the codes that tax rates and shipping zones name. In their countries, a region is required.
+ * Country and region. `regions` has the codes that tax rates and shipping zones name. In their countries, a region is required.
  * `served` has the countries to which the shop sells, or is empty for all. `home` is listed first.
- * @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string }} props
+ * @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string, isPostal?: boolean }} props
  */
-export function AddressFields({ form, regions, served = [], home }) {
-  const { country, district, postal_code } = form.values;
-  const { fields = '', required = '', postal_example: example } = formatOf(country);
-  const need = (/** @type {boolean} */ isRequired) => (isRequired ? { required: true } : { placeholder: t('Optional') });
+export function PlaceFields({ form, regions, served = [], home, isPostal = false }) {
+  const { country } = form.values;
+  const { fields = '', required = '' } = formatOf(country);
   const known = countries().map(([code]) => code);
   const offered = [...new Set([home ?? country, ...known, ...served, country])].filter(
     code => !served.length || served.includes(code) || code === country,
@@ -48,10 +47,6 @@ export function AddressFields({ form, regions, served = [], home }) {
   const unnamed = regions.split(' ').filter(code => code.startsWith(`${country}-`) && !named.some(([one]) => one === code));
   const options = [['', t('Please choose')], ...named, ...unnamed.map(code => [code, code])];
   return html`
-    <div class="grid-2">
-      <${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />
-      <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${need(country === 'CN')} ...${form.field('phone')} />
-    </div>
     <div class="grid-2">
       <${Select}
         label=${t('Country or region')}
@@ -69,7 +64,7 @@ export function AddressFields({ form, regions, served = [], home }) {
           onInput=${(/** @type {string} */ code) => form.set({ region: code.toUpperCase() })}
         />
       `}
-      ${named.length > 0 && (fields.includes('S') || hasRules) && html`
+      ${named.length > 0 && ((isPostal && fields.includes('S')) || hasRules) && html`
         <${Select}
           label=${t('Province or state')}
           autocomplete="address-level1"
@@ -79,6 +74,20 @@ export function AddressFields({ form, regions, served = [], home }) {
         />
       `}
     </div>
+  `;
+}
+
+/** @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string }} props */
+export function AddressFields({ form, regions, served, home }) {
+  const { country, district, postal_code } = form.values;
+  const { fields = '', required = '', postal_example: example } = formatOf(country);
+  const need = (/** @type {boolean} */ isRequired) => (isRequired ? { required: true } : { placeholder: t('Optional') });
+  return html`
+    <div class="grid-2">
+      <${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />
+      <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${need(country === 'CN')} ...${form.field('phone')} />
+    </div>
+    <${PlaceFields} form=${form} regions=${regions} served=${served} home=${home} isPostal />
     <div class="grid-2">
       <${Text} label=${t('City')} autocomplete="address-level2" ...${need(required.includes('C'))} ...${form.field('city')} />
       ${Boolean(fields.includes('Z') || postal_code) && html`

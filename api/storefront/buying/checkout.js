@@ -6,7 +6,7 @@ import { clock, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useLayoutEffect, useState } from '../../console/lib/ui.js';
-import { AddressFields, addressIn, reopen } from './address.js';
+import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
 import { customer, get, send, sleep } from './api.js';
 import { Items, feeText } from './bill.js';
 import { cart, changeCart, checkOut, couponRejection, loadCart, recoverOrder } from './cart.js';
@@ -65,7 +65,7 @@ async function deliverTo(country, region) {
   if (ids.length && !ids.includes(cart.value.shipping_method_id)) await changeCart({ shipping_method_id: ids[0] });
 }
 
-/** Without goods to ship, the buyer could not correct an earlier destination. */
+/** Without fields for a place, the buyer could not correct an earlier destination. */
 async function deliverNowhere() {
   if (cart.value.destination) await changeCart({ destination: null });
 }
@@ -110,14 +110,15 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
   const served = (cart.value.needs_shipping ? destinations : countries).split(' ').filter(Boolean);
   const country = served.length && !served.includes(home) ? served[0] : home;
   const { quote, payment_methods: methods, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
+  const hasPlace = has_goods_to_ship || cart.value.needs_country;
   const { name, phone } = customer.value ?? {};
   const form = useForm({ name, phone, country, ...cart.value.destination, ...memory.draft.get() });
   const { values } = form;
   const pricing = useAction();
   const [savesAddress, setSavesAddress] = useState(true);
   const [admittedAt, setAdmittedAt] = useState(0);
-  const chosen = saved.find(({ id }) => id === (values.address_id ?? saved[0].id));
-  const address = chosen?.address ?? addressIn(values);
+  const chosen = has_goods_to_ship ? saved.find(({ id }) => id === (values.address_id ?? saved[0].id)) : undefined;
+  const address = chosen?.address ?? addressIn(has_goods_to_ship ? values : { country: values.country, region: values.region });
   /** @type {ReturnType<typeof paymentMethod>[]} */
   const payments = methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote));
   const isFree = quote?.totals.grand_total.amount === 0;
@@ -127,16 +128,16 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
   const unavailable = isFree ? [] : cart.value.unavailable_payment_methods;
   // The buyer may still be typing the code.
   const region = new RegExp(`^${address.country}-[A-Z0-9]{1,3}$`).test(address.region) ? address.region : null;
-  const price = () => pricing.run(() => (has_goods_to_ship ? deliverTo(address.country, region) : deliverNowhere()));
+  const price = () => pricing.run(() => (hasPlace ? deliverTo(address.country, region) : deliverNowhere()));
   useEffect(() => memory.draft.set(values), [values]);
-  useLayoutEffect(() => void price(), [address.country, region, cart.value.id, has_goods_to_ship]);
+  useLayoutEffect(() => void price(), [address.country, region, cart.value.id, has_goods_to_ship, hasPlace]);
 
   const place = async () => {
     // The total does not include these coupons, and the summary says why.
     if (coupon_codes.some(couponRejection))
       await changeCart({ coupon_codes: coupon_codes.filter((/** @type {string} */ code) => !couponRejection(code)) });
     const details = {
-      address: has_goods_to_ship ? address : undefined,
+      address: hasPlace ? address : undefined,
       email: customer.value ? undefined : values.email,
       payment_provider: isFree ? undefined : payment.id,
       note: values.note?.trim() || undefined,
@@ -175,6 +176,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
             `}
           </fieldset>
         `}
+        ${hasPlace && !has_goods_to_ship && html`<${PlaceFields} form=${form} regions=${regions} served=${served} home=${home} />`}
         ${needs_shipping && html`
           <fieldset>
             <legend>${t('Delivery method')}</legend>

@@ -3,9 +3,12 @@
 import { lostLines } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 
+/** Without a recipient, an address only selects the tax. @param {any} order */
+export const hasRecipient = order => Boolean(order.address?.name || order.address?.line1);
+
 /** @param {any} order */
 export const hasNoDelivery = order =>
-  !order.address &&
+  !hasRecipient(order) &&
   !order.shipping_method &&
   !order.parcels?.length &&
   !order.history?.some((/** @type {any} */ step) => step.shipment);

@@ -12,7 +12,7 @@ import { Items, Totals } from './bill.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
 import { load, path, stepTo, token, useLiveOrder } from './live-order.js';
-import { hasNoDelivery, statusOf } from './order-status.js';
+import { hasNoDelivery, hasRecipient, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels } from './parcels.js';
 import { Due } from './pay.js';
@@ -168,7 +168,7 @@ function Order({ first, bank, transfers, methods, regions, country, destinations
               <p class="dim">${shipment}</p>
             </div>
           `}
-          ${order.address && html`
+          ${hasRecipient(order) && html`
             <div>
               <h2>${t('Delivery address')}</h2>
               ${isMoving && canMove ? html`
@@ -208,7 +208,7 @@ function Order({ first, bank, transfers, methods, regions, country, destinations
                 ${requestLabel}
               </button>
             `}
-            ${canMove && order.address && !isMoving && html`
+            ${canMove && hasRecipient(order) && !isMoving && html`
               <button class="btn" onClick=${() => setMoving(true)}>
                 ${t('Change address')}
               </button>

@@ -88,11 +88,23 @@ impl VisitorRules<'_> {
                 || rates.any(|rate| rate.country.is_some() || rate.region.is_some()))
     }
 
+    /// Whether visitors must say where they are, even if nothing is sent there.
+    pub fn needs_country(self) -> bool {
+        let home = iso_code(&self.set.trade.country);
+        let is_abroad = |country: &str| iso_code(country) != home;
+        let mut rates = self.set.tax.classes.iter().flat_map(|class| &class.rates);
+        self.needs_address()
+            || !self.settings.countries.is_empty()
+            || rates.any(|rate| rate.region.is_some() || rate.country.as_deref().is_some_and(is_abroad))
+    }
+
     /// Returns what an order omits, and could thus avoid the shipping fee or a tax.
     pub fn delivery_gaps(self, has_shipping_method: bool, address: Option<&Address>) -> Vec<DeliveryGap> {
         let mut gaps = address.map_or_else(|| vec![DeliveryGap::Address], |address| self.address_gaps(address));
-        if !self.needs_address() {
+        if !self.needs_country() {
             gaps.retain(|gap| *gap == DeliveryGap::Country);
+        } else if !self.needs_address() {
+            gaps.retain(|gap| !matches!(gap, DeliveryGap::Name | DeliveryGap::Line1));
         } else if !has_shipping_method && self.needs_shipping() {
             gaps.insert(0, DeliveryGap::ShippingMethod);
         }
@@ -146,7 +158,8 @@ impl VisitorRules<'_> {
 
     /// Whether tax or shipping fees differ between the regions of a country.
     fn has_regional_rules(self, country: &str) -> bool {
-        let zones = self.set.shipping_templates.values().flat_map(|template| &template.zones);
+        let templates = self.set.shipping_templates.values().filter(|_| self.shipped != ShippedGoods::Nothing);
+        let zones = templates.flat_map(|template| &template.zones);
         let rates = self.set.tax.classes.iter().flat_map(|class| &class.rates).filter_map(|rate| rate.region.as_ref());
         let mut places = zones.flat_map(|zone| &zone.regions).chain(rates);
         places.any(|place| place.split_once('-').is_some_and(|(of, _)| of == country))

@@ -186,6 +186,46 @@ async fn goods_without_shipping_need_no_address_fee_or_parcel() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn goods_without_shipping_need_the_place_that_decides_their_tax() {
+    let (bench, _) = open_shop().await;
+    let lesson = Offered::new(&bench, "lesson", json!({"counts_stock": false, "needs_shipping": false})).await;
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&lesson.sku, 1).await;
+    for (rate, needs_country) in [
+        (json!({"country": "CN", "rate_ppm": 100_000}), false),
+        (json!({"country": "DE", "rate_ppm": 100_000}), true),
+        (json!({"country": "CN", "region": "CN-33", "rate_ppm": 100_000}), true),
+    ] {
+        let tax = json!({"classes": [{"code": "standard", "rates": [rate]}]});
+        bench.write(ask(Method::PUT, "/api/v2/config/tax").json(&tax).header("if-match", "*")).await.expect(200);
+        let cart = guest.read().await;
+        assert_eq!(json!([cart["needs_country"], cart["needs_address"]]), json!([needs_country, false]), "{tax}");
+    }
+    let mut body = as_guest();
+    guest.check_out(body.clone()).await.problem(400, "VALIDATION_FAILED");
+    body["address"] = json!({"country": "CN"});
+    guest.check_out(body.clone()).await.problem(400, "VALIDATION_FAILED");
+    body["address"]["region"] = json!("CN-33");
+    assert_ne!(guest.check_out(body).await.expect(201)["totals"]["tax"], money(0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn goods_without_shipping_are_sold_only_to_the_listed_countries() {
+    let (bench, _) = open_shop().await;
+    let listed = change("/api/v2/config/checkout", json!({"countries": ["CN"]}));
+    bench.write(listed.header("if-match", "*")).await.expect(200);
+    let lesson = Offered::new(&bench, "lesson", json!({"counts_stock": false, "needs_shipping": false})).await;
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&lesson.sku, 1).await;
+    let mut body = as_guest();
+    guest.check_out(body.clone()).await.problem(400, "VALIDATION_FAILED");
+    body["address"] = json!({"country": "DE"});
+    guest.check_out(body.clone()).await.problem(409, "NOT_DELIVERABLE");
+    body["address"] = json!({"country": "CN"});
+    guest.check_out(body).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_hidden_product_is_sold_only_by_its_address() {
     let bench = Bench::start().await;
     Offered::new(&bench, "cup", json!({"on_hand": 9})).await;
