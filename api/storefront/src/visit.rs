@@ -92,7 +92,7 @@ impl Visit {
     pub fn translated(&self, language: ShopLanguage) -> String {
         let kept: Vec<_> = PARAMETERS[1..].iter().filter_map(|name| Some((*name, self.parameter(name)?))).collect();
         let kept: Vec<_> = kept.iter().map(|(name, value)| (*name, value.as_str())).collect();
-        address(self.uri.path(), &kept, Some(language))
+        address(&WebLink::local(self.uri.path(), "").encoded(), &kept, Some(language))
     }
 
     /// Returns the complete address of a page, for search engines and other sites. `None` leaves the
@@ -162,6 +162,15 @@ mod tests {
         assert_eq!(by_address.link("/", &[]), "/?lang=zh");
         assert_eq!(by_address.translated(ShopLanguage::English), "/p/x?sku=1&lang=en");
         assert_eq!(visit("/?lang=fr", &[("accept-language", "en")]).link("/", &[]), "/");
+    }
+
+    #[test]
+    fn a_link_to_another_language_stays_in_the_shop() {
+        for path in ["//other.example/x", "///other.example/x"] {
+            let page = visit(&format!("https://shop.example{path}"), &[]);
+            assert_eq!(page.translated(ShopLanguage::English), "/other.example/x?lang=en");
+        }
+        assert_eq!(visit("/p/%E8%8C%B6", &[]).translated(ShopLanguage::English), "/p/%E8%8C%B6?lang=en");
     }
 
     #[test]
