@@ -19,6 +19,7 @@ use agora_domain::{
     },
     claim::SKU_CODES,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    quota::QuotaKey,
     transaction::Outcome,
 };
 use serde_json::json;
@@ -34,6 +35,7 @@ use crate::{
         stock,
     },
     ids::claim_id,
+    read::ReadView,
     refusals,
 };
 
@@ -73,6 +75,9 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
         after.check_options(before.as_ref()).map_err(refuse)?;
     }
     after.paused_variants = change_skus(checkout, id, before.as_ref(), &after, skus, &mut decided).await?;
+    if let Some(before) = &before {
+        check_not_awaited(checkout, before, &after).await?;
+    }
     let slug = claim_id(&Product::KIND.code_realm(), &after.slug);
     let operation = after.operation(before.as_ref(), &request.operation);
     let request = DocumentRequest { operation, ..request.clone() };
@@ -203,6 +208,31 @@ async fn change_skus(
     }
     change_terms(checkout, commands, decided).await?;
     Ok(paused)
+}
+
+/// Refuses to remove a variant that orders wait for. Without a policy, only the variant tells later
+/// purchases to leave them their units.
+async fn check_not_awaited(checkout: &Checkout<'_>, before: &Product, after: &Product) -> FlowResult<()> {
+    let backordered = before.variants.iter().filter(|variant| variant.can_backorder.is_some());
+    let mut removed: Vec<SkuId> = backordered.map(|variant| variant.sku_id).collect();
+    removed.retain(|sku| after.variants.iter().all(|variant| variant.sku_id != *sku));
+    if removed.is_empty() {
+        return Ok(());
+    }
+    journal_applied(checkout).await?;
+    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    for sku in removed {
+        let units = view.quota_used(QuotaKey::Awaited(sku))?;
+        if units > 0 && !rules.policies.contains_key(&sku) {
+            let detail = format!(
+                "orders wait for {units} units of {sku}: ship or cancel them before you remove this variant, or set sellable to false"
+            );
+            let details = json!({"reason": "BACKORDERS", "sku_id": sku.to_string(), "awaited": units});
+            let refusal = CodedRefusal::new(RefusalCode::InUse, detail, &details);
+            return Err(Halt::Refuse(refusal.into(), checkout.rows.applied()));
+        }
+    }
+    Ok(())
 }
 
 /// Loads the SKUs that a request names or removes.

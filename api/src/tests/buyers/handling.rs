@@ -139,6 +139,21 @@ async fn a_backorder_keeps_its_delivery_after_backorders_have_ended() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_variant_stays_while_orders_wait_for_it() {
+    let bench = Bench::start().await;
+    let tea = Offered::new(&bench, "tea", json!({"can_backorder": true})).await;
+    let order = tea.order(2).await.expect(201);
+    walk(&bench, &order, "pay").await;
+    tea.set("can_backorder", false).await;
+    bench.receive(&[(&tea.sku, 2)]).await.expect(200);
+    let replaced = json!({"variants": [{"code": "cup", "price": money(1_000)}]});
+    bench.write(change(&tea.path, replaced.clone()).header("if-match", "*")).await.problem(409, "IN_USE");
+    tea.order(1).await.problem(409, "INVENTORY_SHORTAGE");
+    walk(&bench, &order, "ship").await;
+    tea.patch(replaced).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn uncounted_goods_never_look_sold_out_or_low() {
     let bench = Bench::start().await;
     let meal = Offered::new(&bench, "meal", json!({"on_hand": 1})).await;
