@@ -127,6 +127,26 @@ impl ShownVariant {
     }
 }
 
+/// The hidden products, newest first. They are read once, and only as far as a page needs them.
+struct HiddenIds<'a> {
+    read: Vec<Uid>,
+    unread: Box<dyn Iterator<Item = ApiResult<Uid>> + 'a>,
+}
+
+impl<'a> HiddenIds<'a> {
+    fn new(ids: impl Iterator<Item = ApiResult<Uid>> + 'a) -> Self {
+        Self { read: Vec::new(), unread: Box::new(ids.fuse()) }
+    }
+
+    fn contains(&mut self, id: Uid) -> ApiResult<bool> {
+        while self.read.last().is_none_or(|last| *last > id) {
+            let Some(next) = self.unread.next() else { break };
+            self.read.push(next?);
+        }
+        Ok(self.read.binary_search_by(|other| id.cmp(other)).is_ok())
+    }
+}
+
 /// Returns the path of a product.
 pub fn product_path(slug: &str) -> String {
     format!("/p/{}", encoded(slug))
@@ -226,9 +246,9 @@ impl StoreRows {
             Some(category) => self.subtree(category)?.into_iter().map(Some).collect(),
             None => vec![None],
         };
-        let mut ids = BTreeSet::new();
+        let (mut ids, mut hidden) = (BTreeSet::new(), self.hidden_ids(after));
         for category in lists {
-            ids.extend(self.listed_ids(category, after, limit + 1)?.into_iter().map(PrefixedId::uid));
+            ids.extend(self.listed_ids(category, after, limit + 1, &mut hidden)?.into_iter().map(PrefixedId::uid));
             while ids.len() > limit + 1 {
                 ids.pop_first();
             }
@@ -237,25 +257,29 @@ impl StoreRows {
         Ok((self.tiles(ids.into_iter().rev().take(limit))?, has_more))
     }
 
+    fn hidden_ids(&self, after: Option<ProductId>) -> HiddenIds<'_> {
+        let ids = self.rows.document_ids::<Product>(Product::HIDDEN, after, true).take(HIDDEN_MAX);
+        HiddenIds::new(ids.map(|id| -> ApiResult<Uid> { Ok(id?.uid()) }))
+    }
+
     /// Returns the ids of active products that are not hidden, newest first.
     fn listed_ids(
         &self,
         category: Option<CategoryId>,
         after: Option<ProductId>,
         limit: usize,
+        hidden: &mut HiddenIds<'_>,
     ) -> ApiResult<Vec<ProductId>> {
-        let mut hidden = self.rows.document_ids::<Product>(Product::HIDDEN, after, true).take(HIDDEN_MAX);
-        let (mut ids, mut next_hidden) = (Vec::new(), hidden.next().transpose()?);
+        let mut ids = Vec::new();
         let key = Product::listed(Some(ProductStatus::Active), category);
         for id in self.rows.document_ids::<Product>(key, after, true) {
             let id = id?;
             if ids.len() == limit {
                 break;
             }
-            while next_hidden.is_some_and(|next| next.uid() > id.uid()) {
-                next_hidden = hidden.next().transpose()?;
+            if !hidden.contains(id.uid())? {
+                ids.push(id);
             }
-            ids.extend((next_hidden != Some(id)).then_some(id));
         }
         Ok(ids)
     }
@@ -325,7 +349,7 @@ impl StoreRows {
 
     /// Returns the ids of listed products after the product `after`, newest first.
     pub fn product_ids(&self, after: Option<ProductId>, limit: usize) -> ApiResult<Vec<ProductId>> {
-        self.listed_ids(None, after, limit)
+        self.listed_ids(None, after, limit, &mut self.hidden_ids(after))
     }
 
     /// Returns the path of a product, and the time of its last change in milliseconds since the Unix
@@ -371,6 +395,15 @@ impl ProductTile {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn hidden_products_are_read_once_and_only_as_far_as_needed() {
+        let id = |number: u8| Uid(number.into());
+        let mut hidden = HiddenIds::new([8, 6, 4, 2].into_iter().map(id).map(Ok));
+        for (number, is_hidden, read) in [(9, false, 1), (6, true, 2), (8, true, 2), (5, false, 3), (1, false, 4)] {
+            assert_eq!((hidden.contains(id(number)).ok(), hidden.read.len()), (Some(is_hidden), read), "{number}");
+        }
+    }
 
     #[test]
     fn a_category_is_found_by_the_end_of_its_path_whatever_its_name_is() {
