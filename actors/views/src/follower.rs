@@ -73,7 +73,7 @@ impl<V: FeedView> Follower<V> {
         }
     }
 
-    /// Begins to build the view before its first use. It is dropped again unless it is kept.
+    /// Begins to build the view before its first use, if it is kept.
     pub fn prepare(&self) {
         self.shared.run(&mut self.shared.activity.lock(), false);
     }
@@ -136,7 +136,7 @@ impl<V: FeedView> FollowerShared<V> {
     fn retire(&self) -> bool {
         let mut activity = self.activity.lock();
         let is_unused = activity.last_use.is_none_or(|last| last.elapsed() > UNUSED_MAX)
-            && self.state.read().as_ref().is_some_and(|followed| !followed.view.is_kept());
+            && self.shop.read_local().is_ok_and(|rows| !V::is_kept(&rows));
         if is_unused {
             activity.thread = None;
             self.drop_view();

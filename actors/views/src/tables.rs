@@ -5,7 +5,7 @@ use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
     buyers::Customer,
     catalogue::{Category, Product},
-    document::DocumentBody,
+    document::{DocumentBody, ListKey},
     id::PrefixedId,
     order::Part,
 };
@@ -155,8 +155,8 @@ impl FeedView for ShopTables {
     }
 
     /// A visitor must not wait for the search of the storefront.
-    fn is_kept(&self) -> bool {
-        self.products.iter().next().is_some()
+    fn is_kept(rows: &ReadView) -> bool {
+        rows.document_ids::<Product>(ListKey::ALL, None, false).next().is_some()
     }
 
     fn fold(&mut self, item: &FeedItem, rows: &ReadView) -> Result<()> {

@@ -16,8 +16,8 @@ pub trait FeedView: Default + Send + Sync + 'static {
     /// Storage errors. The view is then dropped and built again.
     fn fold(&mut self, event: &FeedItem, rows: &ReadView) -> Result<()>;
 
-    /// Whether the view stays in memory although nobody uses it.
-    fn is_kept(&self) -> bool {
+    /// Whether the view is in memory although nobody uses it.
+    fn is_kept(_rows: &ReadView) -> bool {
         false
     }
 }
