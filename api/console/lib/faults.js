@@ -179,6 +179,8 @@ export function rejection({ code, details = {} }) {
     return t('The stock has changed to {n} in the meantime. Count again.', { n: details.current_quantity });
   if (code === 'INVALID_TRANSITION' && details.allowed_actions) return t('Somebody else has changed this case in the meantime');
   if (code === 'FORBIDDEN') return t('You are not allowed to do this. Ask a manager or the shop owner.');
+  if (code === 'IN_USE' && details.reason === 'BACKORDERS')
+    return t('Backorders wait for a variant. Ship or cancel them before you remove it.');
   if (code === 'IN_USE' && details.id) return inUse(details.id);
   if (details.repaired_check_id) return t('Another repair has changed the stock. Start a new check.');
   if (code === 'INVALID_TRANSITION' && details.product_id) return t('Publish the product first');

@@ -28,7 +28,7 @@ const causes = () => ({
   INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
   INVALID_NUMBER: t('This is not a valid quantity or weight.'),
   INVALID_PRODUCT: t('The shop cannot store this product.'),
-  IN_USE: t('The SKU belongs to another product.'),
+  IN_USE: t('Another product or an order uses a SKU or another value of this product.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
   MERGED_NUMBER: t('A number in merged cells counts in full for each of their rows.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
@@ -58,6 +58,14 @@ const causes = () => ({
   UNKNOWN_WORD: t('This word is not known.'),
 });
 
+/** Some codes have several causes, which only the message tells apart. @param {Issue} issue */
+function cause({ code, message }) {
+  const bare = code === 'UNKNOWN_SKU' && message.match(/it has (.+), without the leading zeros/)?.[1];
+  if (bare) return t('There is no such SKU, but there is {code}, without the leading zeros.', { code: bare });
+  if (code === 'IN_USE' && message.includes('belongs to another product')) return t('The SKU belongs to another product.');
+  return causes()[code] ?? t('The shop has rejected this row.');
+}
+
 /** @returns {Record<string, string>} */
 const effects = () => ({
   SKIPPED: t('The row is left out.'),
@@ -75,7 +83,7 @@ const effect = issue => (OF_MANY_ROWS.includes(issue.code) ? '' : effects()[issu
 const Words = ({ of }) => html`
   <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
     <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-    <span>${lang.value === 'en' ? of.message : (causes()[of.code] ?? t('The shop has rejected this row.')) + effect(of)}</span>
+    <span>${lang.value === 'en' ? of.message : cause(of) + effect(of)}</span>
   </span>
   ${lang.value !== 'en' && html`
     <details class="tiny dim">

@@ -14,7 +14,7 @@ import { Badge, Icon, Money, Time } from '../components/basic.js';
 import { DropFile } from '../components/drop-file.js';
 import { Check, Select } from '../components/fields.js';
 import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
-import { Empty, Fault, Reason } from '../components/state.js';
+import { Banner, Empty, Fault, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
 import { TableColumns } from './import-columns.js';
@@ -255,6 +255,7 @@ function Progress({ id }) {
             note=${one.errors ? t('these rows are left out') : t('none')}
           />
         </div>
+        ${!open && one.results.products.created > 0 && html`<${DraftsInShop} />`}
         ${one.errors + one.warnings > 0 && html`
           <${DataTable}
             id="import-problems"
@@ -267,6 +268,31 @@ function Progress({ id }) {
       `}
     <//>
   `;
+}
+
+/** An import does not count its drafts, so this names all that the shop has. */
+function DraftsInShop() {
+  const n = useResource('/products', { status_in: 'DRAFT', limit: 1, count: 'estimated' }).data?.count?.value;
+  const text = t('The shop has {n} draft, which buyers do not see.|The shop has {n} drafts, which buyers do not see.', { n });
+  return n > 0 && html`
+    <${Banner} text=${`${text} ${t('Open a draft and choose “Publish”.')}`}>
+      <a href=${href('/products', { status_in: 'DRAFT' })}>${t('Drafts')}</a>
+    <//>
+  `;
+}
+
+/** A preview has the status of the first products only. @param {{ preview: Preview }} props */
+function DraftsInFile({ preview: { table, counts, products } }) {
+  const lacksStatus = !!table && !table.columns.some(column => column.field === 'status');
+  const n = lacksStatus ? counts.products : products.filter(product => product.status === 'DRAFT').length;
+  const text =
+    lacksStatus || products.length === counts.products
+      ? t('The file has {n} draft, which buyers will not see.|The file has {n} drafts, which buyers will not see.', { n })
+      : t('The first {all} products include drafts ({n}), which buyers will not see.', { n, all: products.length });
+  const advice = lacksStatus
+    ? t('To publish new products at once, add a column “Status” with the value “active”.')
+    : t('Open a draft and choose “Publish”.');
+  return n > 0 && html`<${Banner} text=${`${text} ${advice}`} />`;
 }
 
 /** How long an import has taken. @param {Import} one */
@@ -359,6 +385,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <//>
     `}
 
+    ${isProducts && html`<${DraftsInFile} preview=${preview} />`}
     <${Run} file=${file} preview=${preview} answers=${answers} total=${total} blocked=${busy || isWaiting || !total} />
 
     ${issues.length > 0 && html`
@@ -526,7 +553,9 @@ function Run({ file, preview, answers, total, blocked }) {
             ? t('Import {n} product|Import {n} products', { n: preview.counts.products })
             : t('Import {n} change|Import {n} changes', { n: total })}
         </button>
-        <span class="small dim">${t('Repeating an import changes nothing: products that exist are left as they are.')}</span>
+        ${isProducts && !withPrices && html`
+          <span class="small dim">${t('Repeating an import changes nothing: products that exist are left as they are.')}</span>
+        `}
       </div>
     </section>
   `;

@@ -85,10 +85,22 @@ async fn former_addresses_lead_to_their_pages_with_all_parameters() {
         ("/my-account/orders/", "/account"),
         ("/product-category/men/t-shirts/", pages[0].as_str()),
         ("/product-category/women/tshirts/page/2/", pages[1].as_str()),
+        ("/produkt/shirt/", "/p/linen-shirt"),
+        ("/fr/produit/shirt/", "/p/linen-shirt"),
+        ("/producto/shirt/", "/p/linen-shirt"),
+        ("/produkt-kategorie/men/t-shirts/", pages[0].as_str()),
+        ("/categorie-produit/women/t-shirts/", pages[1].as_str()),
+        ("/categoria-producto/women/t-shirts/", pages[1].as_str()),
+        ("/tienda/", "/"),
+        ("/warenkorb/", "/cart"),
+        ("/kasse/", "/checkout"),
+        ("/mein-konto/orders/", "/account"),
+        ("/linen-shirt.html", "/p/linen-shirt"),
+        ("/women/t-shirts.html", pages[1].as_str()),
     ];
     check_moves(&bench, &moves).await;
     assert!(open(&bench, "/collections/women").await.header("location").unwrap().starts_with("/c/women-"));
-    check_missing(&bench, &["/products/none", "/collections/none"]).await;
+    check_missing(&bench, &["/products/none", "/collections/none", "/produkt/none", "/none.html"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -31,84 +31,110 @@ export const Address = ({ of }) => html`
 `;
 
 /**
- * Country and region. `regions` has the codes that tax rates and shipping zones name. In their countries, a region is required.
+ * `regions` has the codes that tax rates and shipping zones name. In their countries, a region is required.
  * `served` has the countries to which the shop sells, or is empty for all. `home` is listed first.
- * @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string, isPostal?: boolean }} props
+ * @typedef {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string }} PlaceProps
  */
-export function PlaceFields({ form, regions, served = [], home, isPostal = false }) {
+
+/** @param {Omit<PlaceProps, 'regions'>} props */
+function CountryField({ form, served = [], home }) {
   const { country } = form.values;
-  const { fields = '', required = '' } = formatOf(country);
   const known = countries().map(([code]) => code);
   const offered = [...new Set([home ?? country, ...known, ...served, country])].filter(
     code => !served.length || served.includes(code) || code === country,
   );
+  return html`
+    <${Select}
+      label=${t('Country or region')}
+      autocomplete="country"
+      options=${offered.map(code => [code, placeName(code)])}
+      ...${form.field('country')}
+      onInput=${(/** @type {string} */ code) => form.set({ country: code, region: '' })}
+    />
+  `;
+}
+
+/** @param {PlaceProps & { isPostal?: boolean }} props */
+function RegionField({ form, regions, isPostal = false }) {
+  const { country } = form.values;
+  const { fields = '', required = '' } = formatOf(country);
   const hasRules = regions.split(' ').some(code => code.startsWith(`${country}-`));
   const named = regionsOf(country);
   const unnamed = regions.split(' ').filter(code => code.startsWith(`${country}-`) && !named.some(([one]) => one === code));
   const options = [['', t('Please choose')], ...named, ...unnamed.map(code => [code, code])];
   return html`
-    <div class="grid-2">
-      <${Select}
-        label=${t('Country or region')}
-        autocomplete="country"
-        options=${offered.map(code => [code, placeName(code)])}
-        ...${form.field('country')}
-        onInput=${(/** @type {string} */ code) => form.set({ country: code, region: '' })}
+    ${!named.length && unnamed.length > 0 && html`
+      <${Text}
+        label=${t('Province or state')}
+        help=${t('Its code, such as {code}', { code: unnamed[0] })}
+        required
+        ...${form.field('region')}
+        onInput=${(/** @type {string} */ code) => form.set({ region: code.toUpperCase() })}
       />
-      ${!named.length && unnamed.length > 0 && html`
-        <${Text}
-          label=${t('Province or state')}
-          help=${t('Its code, such as {code}', { code: unnamed[0] })}
-          required
-          ...${form.field('region')}
-          onInput=${(/** @type {string} */ code) => form.set({ region: code.toUpperCase() })}
-        />
-      `}
-      ${named.length > 0 && ((isPostal && fields.includes('S')) || hasRules) && html`
-        <${Select}
-          label=${t('Province or state')}
-          autocomplete="address-level1"
-          required=${required.includes('S') || hasRules}
-          options=${options}
-          ...${form.field('region')}
-        />
-      `}
-    </div>
+    `}
+    ${named.length > 0 && ((isPostal && fields.includes('S')) || hasRules) && html`
+      <${Select}
+        label=${t('Province or state')}
+        autocomplete="address-level1"
+        required=${required.includes('S') || hasRules}
+        options=${options}
+        ...${form.field('region')}
+      />
+    `}
   `;
 }
 
-/** @param {{ form: ReturnType<typeof useForm>, regions: string, served?: string[], home?: string }} props */
+/** Country and region. @param {PlaceProps} props */
+export const PlaceFields = ({ form, regions, served, home }) => html`
+  <div class="grid-2">
+    <${CountryField} form=${form} served=${served} home=${home} />
+    <${RegionField} form=${form} regions=${regions} />
+  </div>
+`;
+
+/** The country, the recipient, and then the fields in the order in which the country writes them. @param {PlaceProps} props */
 export function AddressFields({ form, regions, served, home }) {
   const { country, district, postal_code } = form.values;
-  const { fields = '', required = '', postal_example: example } = formatOf(country);
+  const { fields = '', required = '', layout, postal_example: example } = formatOf(country);
   const need = (/** @type {boolean} */ isRequired) => (isRequired ? { required: true } : { placeholder: t('Optional') });
+  /** By their signs in a layout. Keys keep the inputs while autofill changes the country. @type {Record<string, any>} */
+  const inputs = {
+    '%1': html`
+      <div key="street" style=${{ gridColumn: '1 / -1' }}>
+        <${Text}
+          label=${t('Street address')}
+          autocomplete="street-address"
+          placeholder=${t('Street, number, flat')}
+          required
+          ...${form.field('line1')}
+        />
+      </div>
+    `,
+    '%D': Boolean(fields.includes('D') || district) && html`
+      <${Text} key="district" label=${t('District')} autocomplete="address-level3" ...${need(false)} ...${form.field('district')} />
+    `,
+    '%C': html`
+      <${Text} key="city" label=${t('City')} autocomplete="address-level2" ...${need(required.includes('C'))} ...${form.field('city')} />
+    `,
+    '%S': html`<${RegionField} key="region" form=${form} regions=${regions} isPostal />`,
+    '%Z': Boolean(fields.includes('Z') || postal_code) && html`
+      <${Text}
+        key="postal"
+        label=${t('Postal code')}
+        autocomplete="postal-code"
+        ...${need(required.includes('Z'))}
+        ...${form.field('postal_code', t('Enter a postal code such as {example}', { example: example ?? '' }))}
+      />
+    `,
+  };
+  const order = new Set([...(layout.match(/%[1DCSZ]/g) ?? []), ...Object.keys(inputs)]);
   return html`
+    <${CountryField} form=${form} served=${served} home=${home} />
     <div class="grid-2">
       <${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />
       <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${need(country === 'CN')} ...${form.field('phone')} />
     </div>
-    <${PlaceFields} form=${form} regions=${regions} served=${served} home=${home} isPostal />
-    <div class="grid-2">
-      <${Text} label=${t('City')} autocomplete="address-level2" ...${need(required.includes('C'))} ...${form.field('city')} />
-      ${Boolean(fields.includes('Z') || postal_code) && html`
-        <${Text}
-          label=${t('Postal code')}
-          autocomplete="postal-code"
-          ...${need(required.includes('Z'))}
-          ...${form.field('postal_code', t('Enter a postal code such as {example}', { example: example ?? '' }))}
-        />
-      `}
-    </div>
-    ${Boolean(fields.includes('D') || district) && html`
-      <${Text} label=${t('District')} autocomplete="address-level3" ...${need(false)} ...${form.field('district')} />
-    `}
-    <${Text}
-      label=${t('Street address')}
-      autocomplete="street-address"
-      placeholder=${t('Street, number, flat')}
-      required
-      ...${form.field('line1')}
-    />
+    <div class="grid-2">${[...order].map(sign => inputs[sign])}</div>
   `;
 }
 

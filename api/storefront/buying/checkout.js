@@ -120,7 +120,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
   const chosen = has_goods_to_ship ? saved.find(({ id }) => id === (values.address_id ?? saved[0].id)) : undefined;
   const address = chosen?.address ?? addressIn(has_goods_to_ship ? values : { country: values.country, region: values.region });
   /** @type {ReturnType<typeof paymentMethod>[]} */
-  const payments = methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote));
+  const payments = methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote, has_goods_to_ship));
   const isFree = quote?.totals.grand_total.amount === 0;
   const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
   const obstacle = warnings().find(one => isObstacle(one) || one.reason === 'COUNTRY');

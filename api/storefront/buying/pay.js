@@ -1,5 +1,6 @@
 // What is due for an order, until when, and the ways to pay it.
 
+import { copyText } from '../../console/lib/browser.js';
 import { clock, money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { isUnpaid } from '../../console/lib/orders.js';
@@ -59,6 +60,7 @@ export function Due({ bank, transfers, ...props }) {
       <b>${t('Transfer {amount}', { amount })}</b>
       <p class="as-typed">${bank}</p>
       <p>${t('Reference: {no}', { no: order.order_no })}</p>
+      <${CopyReference} text=${order.order_no} />
     </div>
   `;
   return html`
@@ -86,6 +88,16 @@ export function Due({ bank, transfers, ...props }) {
         ${mayTransfer && html`<div class="stack ways">${transfer}</div>`}
       `}
     </section>
+  `;
+}
+
+/** @param {{ text: string }} props */
+function CopyReference({ text }) {
+  const [isCopied, setCopied] = useState(false);
+  return html`
+    <button type="button" class="btn" aria-live="polite" onClick=${() => copyText(text).then(() => setCopied(true))}>
+      ${isCopied ? t('Copied') : t('Copy the reference')}
+    </button>
   `;
 }
 

@@ -13,14 +13,14 @@ export const walletBalance = (currency = home.value) =>
   };
 
 /** Describes a method, and whether the wallet is short of the first payment. @param {string} id @param {any} bill */
-export function paymentMethod(id, bill) {
+export function paymentMethod(id, bill, isShipped = true) {
   const deposit = bill?.payments?.[0]?.amount;
   const due = deposit ?? bill?.totals.grand_total;
   const balance = walletBalance(due?.currency);
   const [icon, title, note] = {
     balance: ['wallet', t('Wallet'), t('balance {amount}', { amount: money(balance) })],
     cash_on_delivery: ['banknote', t('Cash on delivery'), t('pay when your parcel arrives')],
-    bank_transfer: ['landmark', t('Bank transfer'), t('we ship when the money has arrived')],
+    bank_transfer: ['landmark', t('Bank transfer'), isShipped ? t('we ship when the money has arrived') : ''],
     wechat: ['qr-code', t('WeChat Pay'), t('confirm in WeChat')],
     alipay: [
       'smartphone',

@@ -1,5 +1,5 @@
 //! Finds the page that a link from outside means: another spelling of an address, a redirect of the
-//! merchant, or an address of Shopify or WooCommerce, in this order.
+//! merchant, or an address of Shopify, WooCommerce or Magento, in this order.
 //!
 //! **Invariants.** A chain is followed here, so a browser is redirected once, and a loop is a missing
 //! page. Only the merchant's redirects name another host; a visitor supplies nothing but parameters.
@@ -67,7 +67,7 @@ fn next_link(rows: &StoreRows, link: &WebLink) -> ApiResult<Option<WebLink>> {
     Ok(former_page(rows, &parts)?.map(|path| link.at_path(&path)))
 }
 
-/// Returns the path for an address of Shopify or WooCommerce.
+/// Returns the path for an address of Shopify, WooCommerce or Magento.
 fn former_page(rows: &StoreRows, parts: &[&str]) -> ApiResult<Option<String>> {
     let parts = match parts {
         [first, rest @ ..] if is_locale(first) => rest,
@@ -77,18 +77,45 @@ fn former_page(rows: &StoreRows, parts: &[&str]) -> ApiResult<Option<String>> {
         [list @ .., "page", _] => list,
         _ => parts,
     };
-    match parts {
+    let mut parts = parts.to_vec();
+    if let Some(&base) = parts.first() {
+        parts[0] = english_base(base);
+    }
+    match &parts[..] {
+        ["cart"] => Ok(Some("/cart".to_owned())),
+        ["checkout"] => Ok(Some("/checkout".to_owned())),
         ["collections" | "products" | "shop"] | ["collections", "all"] => Ok(Some("/".to_owned())),
         ["account" | "my-account", ..] => Ok(Some("/account".to_owned())),
         ["products" | "product", .., name] | ["collections", _, "products", name] => product(rows, name),
         // A tag may follow.
         ["collections", name, ..] => category(rows, None, name),
         ["product-category", above @ .., name] => category(rows, above.last().copied(), name),
-        ["shop", above @ .., name] => match product(rows, name)? {
-            Some(path) => Ok(Some(path)),
-            None => category(rows, above.last().copied(), name),
+        ["shop", above @ .., name] => product_or_category(rows, above.last().copied(), name),
+        [above @ .., file] => match file.strip_suffix(".html") {
+            Some(name) if !name.is_empty() => product_or_category(rows, above.last().copied(), name),
+            _ => Ok(None),
         },
-        _ => Ok(None),
+        [] => Ok(None),
+    }
+}
+
+/// Translates the first part of a path of WooCommerce in German, French or Spanish.
+fn english_base(base: &str) -> &str {
+    match base {
+        "produkt" | "produit" | "producto" => "product",
+        "produkt-kategorie" | "categorie-produit" | "categoria-producto" => "product-category",
+        "boutique" | "tienda" => "shop",
+        "warenkorb" | "panier" | "carrito" => "cart",
+        "kasse" | "commander" | "finalizar-compra" => "checkout",
+        "mein-konto" | "mon-compte" | "mi-cuenta" => "my-account",
+        other => other,
+    }
+}
+
+fn product_or_category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Option<String>> {
+    match product(rows, name)? {
+        Some(path) => Ok(Some(path)),
+        None => category(rows, parent, name),
     }
 }
 

@@ -206,6 +206,8 @@ export default {
   'Pay by {time}': 'Zahlen Sie bis {time}',
   'We’ll hold your items until then.': 'Bis dahin reservieren wir Ihre Artikel.',
   'Transfer {amount}': 'Überweisen Sie {amount}',
+  'Copy the reference': 'Verwendungszweck kopieren',
+  Copied: 'Kopiert',
   'Reference: {no}': 'Verwendungszweck: {no}',
   'We’ll pay {amount} back to you.': 'Wir zahlen Ihnen {amount} zurück.',
   'The deposit is not refunded.': 'Die Anzahlung wird nicht erstattet.',

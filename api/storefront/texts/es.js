@@ -207,6 +207,8 @@ export default {
   'Pay by {time}': 'Paga antes del {time}',
   'We’ll hold your items until then.': 'Reservamos tus artículos hasta entonces.',
   'Transfer {amount}': 'Transfiere {amount}',
+  'Copy the reference': 'Copiar el concepto',
+  Copied: 'Copiado',
   'Reference: {no}': 'Concepto: {no}',
   'We’ll pay {amount} back to you.': 'Te devolveremos {amount}.',
   'The deposit is not refunded.': 'El anticipo no se reembolsa.',

@@ -208,6 +208,8 @@ export default {
   'Pay by {time}': 'À régler avant le {time}',
   'We’ll hold your items until then.': 'Nous réservons vos articles jusque-là.',
   'Transfer {amount}': 'Effectuez un virement de {amount}',
+  'Copy the reference': 'Copier la référence',
+  Copied: 'Copié',
   'Reference: {no}': 'Référence : {no}',
   'We’ll pay {amount} back to you.': 'Nous vous rembourserons {amount}.',
   'The deposit is not refunded.': 'L’acompte n’est pas remboursé.',

@@ -204,6 +204,8 @@ export default {
   'Pay by {time}': '{time}までにお支払いください',
   'We’ll hold your items until then.': 'それまで商品をお取り置きします。',
   'Transfer {amount}': '{amount}をお振り込みください',
+  'Copy the reference': '参照番号をコピー',
+  Copied: 'コピーしました',
   'Reference: {no}': '振込時の参照番号：{no}',
   'We’ll pay {amount} back to you.': '{amount}を返金いたします。',
   'The deposit is not refunded.': '内金は返金されません。',

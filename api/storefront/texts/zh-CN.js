@@ -141,6 +141,8 @@ export default {
   'Pay by {time}': '请于 {time} 前付款',
   'We’ll hold your items until then.': '在此之前，我们会为您保留商品。',
   'Transfer {amount}': '请转账 {amount}',
+  'Copy the reference': '复制转账附言',
+  Copied: '已复制',
   'Reference: {no}': '转账附言：{no}',
   'We’ll pay {amount} back to you.': '我们将退还您 {amount}。',
   'The deposit is not refunded.': '定金不予退还。',

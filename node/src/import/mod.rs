@@ -65,7 +65,13 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
             file = read(&args.file, &answers)?;
             file.table.iter_mut().for_each(|table| table.is_remembered = true);
         }
-        if list(&preview, "questions").iter().any(|question| question["id"] == "mode" && question["is_open"] == true) {
+        let questions = list(&preview, "questions");
+        let asks = |id: &str| questions.iter().any(|question| question["id"] == id && question["is_open"] == true);
+        // The shop decides, because scripts from before these questions cannot answer them.
+        if !asks("map") {
+            file.accept_usual_columns();
+        }
+        if asks("mode") {
             file.ask_for_mode(true);
         }
     }

@@ -267,6 +267,14 @@ export default {
   Progress: '进度',
   'Import {n} product|Import {n} products': '导入 {n} 件商品',
   'Show products': '查看商品',
+  'The shop has {n} draft, which buyers do not see.|The shop has {n} drafts, which buyers do not see.':
+    '店铺中有 {n} 件草稿商品，买家看不到。',
+  'The file has {n} draft, which buyers will not see.|The file has {n} drafts, which buyers will not see.':
+    '文件中有 {n} 件草稿商品，买家将看不到。',
+  'The first {all} products include drafts ({n}), which buyers will not see.': '前 {all} 件商品中有 {n} 件是草稿，买家将看不到。',
+  'Open a draft and choose “Publish”.': '打开草稿并点击“发布”即可上架。',
+  'To publish new products at once, add a column “Status” with the value “active”.':
+    '如需直接发布新商品，请添加“Status”列并填写“active”。',
   'Repeating an import changes nothing: products that exist are left as they are.':
     '重复导入不会改变任何内容：已有的商品保持不变。',
 
@@ -599,6 +607,7 @@ export default {
   'This is not a picture that browsers can show. Save it as JPEG or PNG.': '浏览器无法显示此图片，请另存为 JPEG 或 PNG。',
   '“{code}” is already in use': '“{code}”已被使用',
   'The wallet has only {amount}': '余额仅有 {amount}',
+  'Backorders wait for a variant. Ship or cancel them before you remove it.': '有缺货订单在等待某个规格。请先发货或取消订单，再移除该规格。',
   'Publish the product first': '请先发布商品',
   'The price has more decimals than its currency.': '价格的小数位数超过了该币种的精度。',
   'Each value of an option needs its own SKU.': '每个规格值都需要单独的 SKU。',
@@ -612,6 +621,7 @@ export default {
   'This is not a valid price.': '这不是有效的价格。',
   'Write days as 2026-12-31, with the end after the start.': '日期请写成 2026-12-31，且结束须晚于开始。',
   'This is not a valid quantity or weight.': '这不是有效的数量或重量。',
+  'Another product or an order uses a SKU or another value of this product.': '此商品的 SKU 或其他值已被其他商品或订单使用。',
   'The SKU belongs to another product.': '此 SKU 属于其他商品。',
   'A limit would be exceeded.': '超出了上限。',
   'The price has no currency. Choose one for the import.': '价格缺少币种，请为本次导入选择币种。',
@@ -643,6 +653,7 @@ export default {
   'The shop has no tax class of this name. Add it before you sell the product.': '商店没有此名称的税类。请在销售该商品前添加。',
   'This word is not known.': '无法识别此词。',
   'The product of this variant is not in the file.': '文件中找不到此规格所属的商品。',
+  'There is no such SKU, but there is {code}, without the leading zeros.': '找不到此 SKU，但存在不带前导零的 {code}。',
   'There is no such SKU.': '找不到此 SKU。',
   'The row is left out.': '此行不会导入。',
   'The value is corrected or left out.': '该内容将被修正或忽略。',

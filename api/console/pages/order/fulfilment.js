@@ -10,6 +10,7 @@ import { html } from '../../lib/ui.js';
 import { Badge, Copy, Icon, statusBadge } from '../../components/basic.js';
 import { Card } from '../../components/page.js';
 import { PrintButtons } from '../../components/shipping.js';
+import { useSkus } from '../../components/skus.js';
 import { Banner, Reason } from '../../components/state.js';
 import { caseBadge, pageOfCase } from '../aftersales/words.js';
 
@@ -50,7 +51,16 @@ export function Parcels({ order }) {
   /** @type {import('../../lib/fulfilment.js').Shipment[]} */
   const parcels = data?.data.toReversed() ?? [];
   const whole = wholeShipment(order);
+  const ids = order.lines.map(line => line.sku_id);
+  const isUntracked = !!whole && !whole.carrier && !whole.tracking_no;
+  const skus = useSkus(isUntracked && may('stock:read') ? ids : []);
   const status = order.fulfilment_status;
+  if (isUntracked && ids.every(id => skus[id]?.needs_shipping === false))
+    return html`
+      <${Card} title=${t('No shipping')}>
+        <p>${t('Marked as fulfilled')}</p>
+      <//>
+    `;
   const method = order.shipping_method && `${t('Shipping method')}: ${order.shipping_method.name}`;
   return html`
     <${Card}
