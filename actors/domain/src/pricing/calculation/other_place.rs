@@ -3,7 +3,7 @@
 //! Both places are judged by the same rules, so a fee or a rate that has changed since the order
 //! was placed does not count as a difference between them.
 
-use super::shipping::{fee, size};
+use super::shipping::{PricedPlace, fee, size};
 use crate::{
     id::PrefixedId,
     pricing::{
@@ -18,9 +18,6 @@ use crate::{
         },
     },
 };
-
-/// A country, and optionally one of its regions.
-pub type PricedPlace<'a> = (&'a str, Option<&'a str>);
 
 /// The purchased lines of an order, and its bill if it has one.
 pub struct PlacedGoods<'a> {

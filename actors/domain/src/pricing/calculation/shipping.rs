@@ -2,10 +2,7 @@
 
 use serde_json::json;
 
-use super::{
-    other_place::PricedPlace,
-    worksheet::{Worksheet, check_total, line_id},
-};
+use super::worksheet::{Worksheet, check_total, line_id};
 use crate::{
     document::{CodedRefusal, DocumentBody, DocumentId, RefusalCode},
     id::{PrefixedId, Uid},
@@ -23,6 +20,9 @@ use crate::{
     },
     rejection::Rejection,
 };
+
+/// A country, and optionally one of its regions.
+pub type PricedPlace<'a> = (&'a str, Option<&'a str>);
 
 impl Worksheet<'_> {
     pub fn add_shipping(&mut self) -> Result<(), Rejection> {
