@@ -274,11 +274,13 @@ function Progress({ id }) {
 function DraftsInShop() {
   const n = useResource('/products', { status_in: 'DRAFT', limit: 1, count: 'estimated' }).data?.count?.value;
   const text = t('The shop has {n} draft, which buyers do not see.|The shop has {n} drafts, which buyers do not see.', { n });
-  return n > 0 && html`
-    <${Banner} text=${`${text} ${t('Open a draft and choose “Publish”.')}`}>
-      <a href=${href('/products', { status_in: 'DRAFT' })}>${t('Drafts')}</a>
-    <//>
-  `;
+  return (
+    n > 0 && html`
+      <${Banner} text=${`${text} ${t('Open a draft and choose “Publish”.')}`}>
+        <a href=${href('/products', { status_in: 'DRAFT' })}>${t('Drafts')}</a>
+      <//>
+    `
+  );
 }
 
 /** A preview has the status of the first products only. @param {{ preview: Preview }} props */

@@ -114,7 +114,13 @@ export function AddressFields({ form, regions, served, home }) {
       <${Text} key="district" label=${t('District')} autocomplete="address-level3" ...${need(false)} ...${form.field('district')} />
     `,
     '%C': html`
-      <${Text} key="city" label=${t('City')} autocomplete="address-level2" ...${need(required.includes('C'))} ...${form.field('city')} />
+      <${Text}
+        key="city"
+        label=${t('City')}
+        autocomplete="address-level2"
+        ...${need(required.includes('C'))}
+        ...${form.field('city')}
+      />
     `,
     '%S': html`<${RegionField} key="region" form=${form} regions=${regions} isPostal />`,
     '%Z': Boolean(fields.includes('Z') || postal_code) && html`

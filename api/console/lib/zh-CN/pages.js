@@ -607,7 +607,8 @@ export default {
   'This is not a picture that browsers can show. Save it as JPEG or PNG.': '浏览器无法显示此图片，请另存为 JPEG 或 PNG。',
   '“{code}” is already in use': '“{code}”已被使用',
   'The wallet has only {amount}': '余额仅有 {amount}',
-  'Backorders wait for a variant. Ship or cancel them before you remove it.': '有缺货订单在等待某个规格。请先发货或取消订单，再移除该规格。',
+  'Backorders wait for a variant. Ship or cancel them before you remove it.':
+    '有缺货订单在等待某个规格。请先发货或取消订单，再移除该规格。',
   'Publish the product first': '请先发布商品',
   'The price has more decimals than its currency.': '价格的小数位数超过了该币种的精度。',
   'Each value of an option needs its own SKU.': '每个规格值都需要单独的 SKU。',
@@ -640,7 +641,8 @@ export default {
   'Only the table in the archive is imported.': '只导入压缩包中的表格。',
   'Hidden rows and columns are imported too.': '隐藏的行和列也会导入。',
   'A number in merged cells counts in full for each of their rows.': '合并单元格中的数字会完整计入其中的每一行。',
-  'Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.': '此列的单元格显示的是四舍五入后的数字。只有超过两位小数的数字才按显示导入。',
+  'Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.':
+    '此列的单元格显示的是四舍五入后的数字。只有超过两位小数的数字才按显示导入。',
   'This sheet is imported too. Its rows are counted from this number.': '此工作表也会导入，其行号从此行起接续计算。',
   'This sheet is hidden or has other columns, and is not imported.': '此工作表已隐藏或列不同，不会导入。',
   'The text is too long.': '文字过长。',

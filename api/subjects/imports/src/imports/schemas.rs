@@ -89,7 +89,7 @@ pub fn schemas() -> Value {
             ("hidden", boolean()),
             ("tax_class", optional_string()),
             ("categories", strings()),
-            ("hidden_categories", strings()),
+            ("hidden_categories", json!({"type": "array", "items": {"type": "string", "examples": ["Outlet"]}})),
             ("tags", strings()),
             ("attributes", json!({"type": "object", "additionalProperties": string()})),
             ("options", strings()),
