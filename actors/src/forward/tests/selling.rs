@@ -9,7 +9,7 @@ use agora_domain::{
     order::{Instalment, OrderAction, PaymentMethod, PaymentRequest, StaffNote, StaffOrderAction},
     purchase::{Destination, OrderEdit, Purchase, PurchaseRequest, QueuePass},
     rule_request::RuleRequest,
-    shop::ShopSetup,
+    shop::{ShopLanguage, ShopSetup},
 };
 
 use super::{ACCOUNT, AT, DOCUMENT, ORDER, SKU, cny};
@@ -94,13 +94,6 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         Command::Coupon(CouponRequest::Revoke { coupon: DOCUMENT, reason: "misprinted".into() }),
         Command::Rule(RuleRequest::ChangeTrade { trade: put(16), general: put(2) }),
         Command::Rule(RuleRequest::JoinQueue { flash_sale: DOCUMENT, customer: ACCOUNT }),
-        Command::Rule(RuleRequest::SetUp(ShopSetup {
-            name: Some("茶".into()),
-            country: "CN".into(),
-            currency: cny(0).currency,
-            time_zone: "Asia/Shanghai".into(),
-            language: Some(agora_domain::shop::ShopLanguage::Chinese),
-        })),
         Command::Buyer(BuyerRequest::Register {
             email: "ada@example.com".into(),
             name: "Ada".into(),
@@ -110,5 +103,17 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         Command::Buyer(BuyerRequest::MergeCarts { from: DOCUMENT, into: Uid(6) }),
         Command::Buyer(BuyerRequest::CheckOut { cart: DOCUMENT, version: 3, purchase: Box::new(purchase()) }),
     ];
-    commands.into_iter().chain(order_actions().map(|action| Command::OrderAction { order: ORDER, action }))
+    let setups = ShopLanguage::ALL.map(|language| {
+        Command::Rule(RuleRequest::SetUp(ShopSetup {
+            name: Some("茶".into()),
+            country: "CN".into(),
+            currency: cny(0).currency,
+            time_zone: "Asia/Shanghai".into(),
+            language: Some(language),
+        }))
+    });
+    commands
+        .into_iter()
+        .chain(setups)
+        .chain(order_actions().map(|action| Command::OrderAction { order: ORDER, action }))
 }
