@@ -127,8 +127,10 @@ export function valueText(value, path) {
   if (isMoney(value)) return money(/** @type {import('../../types').Money} */ (value));
   if (Array.isArray(value)) return value.map(item => valueText(item, path)).join(', ');
   if (typeof value === 'boolean') return value ? t('Yes') : t('No');
-  if (typeof value === 'number')
-    return path.at(-1)?.endsWith('_bps') ? number(value / 10_000, { style: 'percent', maximumFractionDigits: 2 }) : number(value);
+  if (typeof value === 'number') {
+    const whole = { _bps: 10_000, _ppm: 1_000_000 }[path.at(-1)?.slice(-4) ?? ''];
+    return whole ? number(value / whole, { style: 'percent', maximumFractionDigits: 4 }) : number(value);
+  }
   const text = String(value);
   return /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(text) && Date.parse(text)
     ? time(text, { dateStyle: 'medium', timeStyle: 'short' })
