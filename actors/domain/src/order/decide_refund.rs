@@ -80,8 +80,11 @@ impl Order {
     }
 
     /// Whether a refund exceeds the limit. Earlier ones count too, so that splitting does not help.
+    /// One that only takes back the units of an ended order has nothing to approve.
     pub fn needs_approval(&self, refund: &OrderRefund, approval_above_minor: Option<i64>) -> bool {
-        approval_above_minor.is_some_and(|limit| self.refunded_minor() + refund.amount_minor() > limit)
+        let has_only_units = self.status().is_cancelled() && refund.amount_minor() == 0;
+        !has_only_units
+            && approval_above_minor.is_some_and(|limit| self.refunded_minor() + refund.amount_minor() > limit)
     }
 }
 

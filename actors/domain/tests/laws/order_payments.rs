@@ -189,6 +189,15 @@ fn a_shipped_order_is_refunded_when_its_last_payout_arrives() {
 }
 
 #[test]
+fn units_of_an_order_whose_money_is_refunded_return_without_approval() {
+    let mut books = Books::new(None, false);
+    check(&mut books, &[(pay(Balance), "PAID"), (ship(), "SHIPPED"), (goodwill(1, 150), "REFUNDED")]);
+    let units = refund(2, RefundScope::Rest, false, Some(100));
+    check(&mut books, &[(units.clone(), "REFUNDED"), (units, "-")]);
+    assert_eq!(books.order.refunded_quantity(1), books.order.lines[0].quantity);
+}
+
+#[test]
 fn an_order_at_its_limits_is_still_paid_and_refunded_in_full() {
     let mut books = Books::new(None, false);
     assert_eq!((0..99).filter(|id| books.run(open(*id, Wechat))).count(), ATTEMPTS_MAX);
