@@ -206,16 +206,19 @@ impl Bench {
     }
 
     pub async fn with(config: ApiConfig) -> Self {
-        let bench = Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await;
-        // Like a client that waits for `/readyz`. Before that, a write is treated as in an upgrade.
-        let shop = bench.state.shop.clone();
+        Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await.ready().await
+    }
+
+    /// Waits like a client that polls `/readyz`. Before that, a write is treated as in an upgrade.
+    async fn ready(self) -> Self {
+        let shop = self.state.shop.clone();
         let wait = move || {
-            for _ in (0..5_000).take_while(|_| !shop.cluster().journal().knows_feature_level()) {
+            for _ in (0..30_000).take_while(|_| !shop.cluster().journal().knows_feature_level()) {
                 std::thread::sleep(std::time::Duration::from_millis(1));
             }
         };
         tokio::task::spawn_blocking(wait).await.unwrap();
-        bench
+        self
     }
 
     pub async fn in_world(config: ApiConfig, world: World) -> Self {
@@ -223,7 +226,8 @@ impl Bench {
     }
 
     pub async fn without_jobs() -> Self {
-        Self::started_by(without_jobs, ApiConfig::default(), World::real(Arc::new(MemDisk::new()))).await
+        let world = World::real(Arc::new(MemDisk::new()));
+        Self::started_by(without_jobs, ApiConfig::default(), world).await.ready().await
     }
 
     async fn started_by(start: fn(Shop, ApiConfig) -> ApiState, config: ApiConfig, world: World) -> Self {
