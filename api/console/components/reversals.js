@@ -16,7 +16,15 @@ export function reversalTitle({ kind, amount }) {
 }
 
 /** Returns the tone of a reversal, and what staff have to do about it. @param {Reversal} reversal @returns {[string | undefined, string]} */
-export function reversalAdvice({ status, respond_by, refund_nos }) {
+export function reversalAdvice({ status, respond_by, refund_nos, amount, unsettled_minor, review }) {
+  if (amount && unsettled_minor && !review)
+    return [
+      'bad',
+      t(
+        '{amount} of this lost dispute has come back, and the buyer may be owed a part of it. Compare what the buyer has paid and got back with the goods that they keep, including replacements. Decide open cases and refunds first. Pay the rest by a refund or a credit to the wallet, then mark this as reviewed.',
+        { amount: money({ ...amount, amount: unsettled_minor }) },
+      ),
+    ];
   const deadline = respond_by ? ` ${t('Respond by {time}.', { time: time(respond_by) })}` : '';
   /** @type {Record<Reversal['status'], [string | undefined, string]>} */
   const advice = {

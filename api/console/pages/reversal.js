@@ -5,6 +5,7 @@ import { useChangesOf } from '../lib/feed.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { REVERSAL_EVENTS, reversalStatuses } from '../lib/payments.js';
+import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
@@ -37,7 +38,7 @@ export default function ReversalPage({ id }) {
 
   /** @type {import('../types').Reversal} */
   const reversal = data;
-  const { review, amount, excess_minor } = reversal;
+  const { review, amount, excess_minor, unsettled_minor } = reversal;
   const [tone, text] = reversalAdvice(reversal);
   /** @type {import('../components/actions.js').Action} */
   const markReviewed = {
@@ -64,7 +65,11 @@ export default function ReversalPage({ id }) {
       badge=${statusBadge(reversalStatuses(), reversal.status)}
       note=${time(reversal.created_at)}
       actions=${html`<${ActionButtons} of=${[markReviewed]} path=${path} needs="payments:write" />`}>
-      <${Banner} tone=${tone} text=${text} />
+      <${Banner} tone=${tone} text=${text}>
+        ${order && !!unsettled_minor && !review && may('wallets:write') && html`
+          <a href=${href(`/customers/${order.user_id}`)}>${t('Wallet')}</a>
+        `}
+      <//>
       <div class="beside">
         <${Card} title=${t('Details')}>
           <${Pairs}
@@ -77,6 +82,7 @@ export default function ReversalPage({ id }) {
               reversal.refund_id && [t('Booked as'), link(reversal.refund_id, t('Refund'))],
               amount && !!reversal.won_minor && [t('Returned to you'), money({ ...amount, amount: reversal.won_minor })],
               amount && excess_minor > 0 && [t('Beyond what was left of the order'), money({ ...amount, amount: excess_minor })],
+              amount && !!unsettled_minor && [t('May be owed in part'), money({ ...amount, amount: unsettled_minor })],
               review?.note && [t('Explanation'), review.note],
             ]}
           />

@@ -15,11 +15,13 @@ import { DataTable } from '../components/table.js';
 
 export default function Reversals() {
   const amount = (/** @type {Reversal} */ one) => html`<b class="strong">${one.amount ? money(one.amount) : '–'}</b>`;
-  const nextStep = (/** @type {Reversal} */ { review, respond_by }) =>
+  const nextStep = (/** @type {Reversal} */ { review, respond_by, unsettled_minor }) =>
     respond_by ? html`
       ${t('Respond by')} <${Time} at=${respond_by} exact />
     ` : review ? (
       t('Reviewed')
+    ) : unsettled_minor ? (
+      t('Check what the buyer is owed')
     ) : (
       t('To review')
     );

@@ -44,6 +44,19 @@ impl Order {
         refund.shares.lines.iter().map(part).sum()
     }
 
+    /// Whether the order is sure to settle the returning money of a reversal with the buyer. Its shares do
+    /// not cover a requested refund or a case of unshipped units, and it does not see what became of a replacement.
+    pub(crate) fn settles_win(&self, reversal: Uid) -> bool {
+        let is_mark = |part: &Part| matches!(part, Part::Reversal(mark) if mark.reversal == reversal);
+        let is_doubtful = |part: &Part| {
+            matches!(part, Part::RefundRequested(_))
+                || matches!(part, Part::Case(hold) if !hold.is_shipped || self.settled_at(hold.case).is_some())
+        };
+        self.undecided_refund().is_none()
+            && self.holds().iter().all(|hold| hold.is_shipped || !hold.is_open)
+            && !self.parts.iter().map(|(_, part)| part).skip_while(|part| !is_mark(part)).any(is_doubtful)
+    }
+
     /// Returns the position of the first closed hold of a case. A split counts from the hold that it comes from.
     fn settled_at(&self, case: Uid) -> Option<usize> {
         self.settlements(case).last().copied()

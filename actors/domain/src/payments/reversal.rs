@@ -212,6 +212,10 @@ pub struct Reversal {
     /// The provider's fee for a dispute. The day's reconciliation posts it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub fee_minor: i64,
+    /// The returned money of a lost dispute of which the order may still owe the buyer a part. After a
+    /// review, the next report counts from 0.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub unsettled_minor: i64,
     /// Every new status removes it, so that the reversal is a task again.
     pub review: Option<SignOff>,
 }

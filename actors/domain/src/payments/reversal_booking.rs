@@ -135,6 +135,12 @@ impl PaymentBooks<'_> {
             owed_minor: 0,
             legs: Vec::new(),
         };
+        if let Some((id, lost)) = known.filter(|(_, known)| known.status == ReversalStatus::Lost) {
+            let returned_minor = if status == ReversalStatus::Won { amount.minor } else { won_minor } - lost.won_minor;
+            let earlier_minor = if lost.review.is_none() { lost.unsettled_minor } else { 0 };
+            let new_minor = if self.order.settles_win(*id) { 0 } else { returned_minor };
+            booking.reversal.unsettled_minor = earlier_minor + new_minor;
+        }
         if let Some(lost) = before.filter(|known| known.status == status) {
             self.win_part(&mut booking, lost);
             return Ok(Some(booking));
@@ -195,6 +201,7 @@ impl PaymentBooks<'_> {
             excess_minor: 0,
             won_minor,
             fee_minor: report.fee_minor.or(before.map(|known| known.fee_minor)).unwrap_or(0),
+            unsettled_minor: 0,
             review: None,
         }
     }

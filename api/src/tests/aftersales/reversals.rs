@@ -364,7 +364,87 @@ async fn an_ended_order_restocks_its_shipped_units_first_and_the_others_not_agai
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_win_after_a_case_for_unshipped_units_is_a_task_until_staff_have_paid_and_reviewed() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = unshipped_online(&bench).await;
+    bought.ship_one().await;
+    bought.open("REFUND_ONLY", json!({})).await;
+    for status in ["LOST", "WON"] {
+        bench.write(dispute(&reversals, status)).await.expect(200);
+    }
+    assert_eq!(bought.task().await["unsettled_minor"], 2_000);
+    let credit = json!({"amount": money(1_000), "reason": "won dispute"});
+    bench.write(post(&format!("/api/v2/wallets/{}/adjust", bought.buyer), credit)).await.expect(200);
+    bought.review().await;
+    assert_eq!(bought.task().await, Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn wins_while_a_refund_awaits_approval_add_up_until_their_review() {
+    let bench = Bench::start().await;
+    configure(&bench, "refunds", json!({"approval_above_minor": 0})).await;
+    let (bought, reversals) = paid_online(&bench).await;
+    assert_eq!(bought.refund(json!({"lines": units(1)})).await.expect(201)["status"], "REQUESTED");
+    bench.write(dispute_of(&reversals, "LOST", 800)).await.expect(200);
+    assert_eq!(bought.task().await["unsettled_minor"], Value::Null);
+    for won_minor in [200, 500, 500] {
+        bench.write(dispute_of(&reversals, "WON", won_minor)).await.expect(200);
+        assert_eq!(bought.task().await["unsettled_minor"], won_minor);
+    }
+    bought.review().await;
+    bench.write(dispute_of(&reversals, "WON", 800)).await.expect(200);
+    assert_eq!(bought.task().await["unsettled_minor"], 300);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_win_after_a_replacement_was_exchanged_or_returned_is_a_task_with_its_amount() {
+    for is_returned in [false, true] {
+        let bench = Bench::start().await;
+        let (bought, reversals) = paid_online(&bench).await;
+        bench.write(dispute_of(&reversals, "LOST", 800)).await.expect(200);
+        let case = bought.open("EXCHANGE", json!({})).await;
+        let replacement = bought.replacement(&case.walk("approve receive inspect ship-replacement").await);
+        if is_returned {
+            replacement.return_one().await;
+        } else {
+            replacement.open("EXCHANGE", json!({})).await.walk("approve receive inspect ship-replacement").await;
+        }
+        bench.write(dispute_of(&reversals, "WON", 800)).await.expect(200);
+        assert_eq!(bought.task().await["unsettled_minor"], 800);
+        bought.refund(json!({"amount": money(400)})).await.expect(201);
+        bought.review().await;
+        assert_eq!(bought.task().await, Value::Null);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ordinary_win_leaves_nothing_to_settle_by_hand() {
+    for is_returned in [false, true] {
+        let bench = Bench::start().await;
+        let (bought, reversals) = paid_online(&bench).await;
+        bench.write(dispute_of(&reversals, "LOST", 800)).await.expect(200);
+        if is_returned {
+            bought.return_one().await;
+        }
+        bench.write(dispute_of(&reversals, "WON", 800)).await.expect(200);
+        let task = bought.task().await;
+        assert!(task["status"] == "WON" && task["unsettled_minor"].is_null(), "{task}");
+    }
+}
+
 impl Bought<'_> {
+    /// Returns the order's reversal that waits for a review, or null.
+    async fn task(&self) -> Value {
+        let path = format!("/api/v2/reversals?order_no={}&flagged=1", self.order_no);
+        self.bench.send(get(&path)).await.expect(200)["data"][0].clone()
+    }
+
+    async fn review(&self) {
+        let path = format!("/api/v2/reversals/{}/review", text(&self.task().await["id"]));
+        self.bench.write(post(&path, json!({}))).await.expect(200);
+    }
+
     /// Returns the path of the payment's reversals.
     async fn pay_online(&self) -> String {
         let payment = post("/api/v2/payments", json!({"order_no": self.order_no, "provider": "mock"}));

@@ -80,6 +80,7 @@ pub fn schemas() -> Value {
             ("excess_minor", integer()),
             ("won_minor?", integer()),
             ("fee_minor?", integer()),
+            ("unsettled_minor?", integer()),
             ("review", or_null(of("SignOff"))),
             ("blocks_refunds", boolean()),
         ])),
