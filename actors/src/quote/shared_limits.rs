@@ -1,5 +1,5 @@
 //! The limits per customer that the guest and the registered customer with one e-mail address share. In a
-//! shop that is set up, so do the accounts whose addresses differ only in a tag.
+//! shop that is set up, so do the accounts with one [`Customer::mailbox`].
 //!
 //! Each account has its own quotas, and the orders of the others are added when a purchase is priced. An
 //! unpaid order counts until it ends, that of an unproven account for an hour at most. Orders of these

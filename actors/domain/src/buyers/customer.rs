@@ -157,12 +157,16 @@ impl Customer {
         }
     }
 
-    /// Returns an e-mail address without its tag: `eve@example.com` for `eve+1@example.com`.
+    /// Returns an e-mail address without its tag: `eve@example.com` for `eve+1@example.com`. Gmail also
+    /// ignores dots, and has a second domain.
     pub fn mailbox(email: &str) -> String {
-        let parts = email.rsplit_once('@').and_then(|(local, domain)| Some((local.split_once('+')?.0, domain)));
-        parts
-            .filter(|(name, _)| !name.is_empty())
-            .map_or_else(|| email.to_owned(), |(name, domain)| format!("{name}@{domain}"))
+        let Some((local, domain)) = email.rsplit_once('@') else { return email.to_owned() };
+        let name = local.split_once('+').map(|(name, _)| name).filter(|name| !name.is_empty()).unwrap_or(local);
+        if matches!(domain, "gmail.com" | "googlemail.com") {
+            format!("{}@gmail.com", name.replace('.', ""))
+        } else {
+            format!("{name}@{domain}")
+        }
     }
 
     /// Returns the id that all addresses with one [`Self::mailbox`] have in common.
@@ -170,7 +174,8 @@ impl Customer {
         Uid::hash_of(Self::mailbox(email).as_bytes())
     }
 
-    /// Returns the list of the guests and registered customers that have this mailbox and a tag.
+    /// Returns the list of the guests and registered customers that have this mailbox in another spelling,
+    /// which counts as a tag.
     pub fn tagged_like(email: &str) -> ListKey {
         ListKey { list: BY_MAILBOX, value: Self::mailbox_id(email).0 }
     }

@@ -103,6 +103,31 @@ async fn addresses_that_differ_in_a_tag_share_one_use_once_the_shop_is_set_up() 
 }
 
 #[tokio::test]
+async fn dots_make_another_buyer_except_at_gmail() {
+    for (promotion, batch) in limits_of_one() {
+        let (bench, _) = open_shop().await;
+        let sku = bench.sku("CUP", 1_000, 30).await;
+        public_code(&bench, promotion, batch).await;
+        for email in ["l.ea@gmail.com", "l.ea@example.com"] {
+            pay(&bench, &order_as_guest(&bench, &sku, &["TEN"], email).await.expect(201)).await;
+        }
+        let mut requests = Vec::new();
+        for email in ["lea@gmail.com", "Le.a+1@GoogleMail.com", "lea@example.com"] {
+            let (_, id) = Shopper::customer(&bench, email).await;
+            let credit = json!({"amount": money(1_000), "reason": "top up"});
+            bench.write(post(&format!("/api/v2/wallets/{id}/adjust"), credit)).await.expect(200);
+            let order = json!({"user_id": id, "items": items(&[(&sku, 1)]), "coupon_codes": ["TEN"]});
+            requests.push(post("/api/v2/orders", order));
+        }
+        bench.set_up().await;
+        bench.write(requests.pop().unwrap()).await.expect(201);
+        for request in requests {
+            check_refused(&bench.write(request).await, "CUSTOMER_LIMIT");
+        }
+    }
+}
+
+#[tokio::test]
 async fn tagged_accounts_that_have_used_nothing_neither_use_up_a_limit_nor_hide_its_use() {
     for (promotion, batch) in limits_of_one() {
         let (bench, _) = open_shop().await;
