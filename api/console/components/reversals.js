@@ -21,7 +21,7 @@ export function reversalAdvice({ status, respond_by, refund_nos, amount, unsettl
     return [
       'bad',
       t(
-        '{amount} of this lost dispute has come back, and the buyer may be owed a part of it. Compare what the buyer has paid and got back with the goods that they keep, including replacements. Decide open cases and refunds first. Pay the rest by a refund or a credit to the wallet, then mark this as reviewed.',
+        '{amount} of this lost dispute has come back, and the buyer may be owed a part of it. Compare what the buyer has paid and got back with the goods that they keep, including replacements. Decide open cases and refunds first. Pay the rest by a refund, a credit to the wallet or a transfer, then mark this as reviewed.',
         { amount: money({ ...amount, amount: unsettled_minor }) },
       ),
     ];

@@ -136,9 +136,9 @@ impl PaymentBooks<'_> {
             legs: Vec::new(),
         };
         if let Some((id, lost)) = known.filter(|(_, known)| known.status == ReversalStatus::Lost) {
-            let returned_minor = if status == ReversalStatus::Won { amount.minor } else { won_minor } - lost.won_minor;
+            let returned_minor = if status == ReversalStatus::Won { amount.minor } else { won_minor };
             let earlier_minor = if lost.review.is_none() { lost.unsettled_minor } else { 0 };
-            let new_minor = if self.order.settles_win(*id) { 0 } else { returned_minor };
+            let new_minor = if self.order.settles_win(*id) { 0 } else { returned_minor - lost.won_minor };
             booking.reversal.unsettled_minor = earlier_minor + new_minor;
         }
         if let Some(lost) = before.filter(|known| known.status == status) {

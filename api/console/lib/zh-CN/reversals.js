@@ -43,8 +43,8 @@ export default {
   'The bank has revised its decision, and the money is back. If you never shipped the order, ship or repay it.':
     '银行已改判，款项已退回。如订单从未发货，请补发或退款。',
   'The money is back. If the order is on hold, you can release it.': '款项已退回。如订单已挂起，现在可以恢复。',
-  '{amount} of this lost dispute has come back, and the buyer may be owed a part of it. Compare what the buyer has paid and got back with the goods that they keep, including replacements. Decide open cases and refunds first. Pay the rest by a refund or a credit to the wallet, then mark this as reviewed.':
-    '这笔败诉争议已退回 {amount}，其中可能有一部分应退给买家。请将买家的已付和已退金额与其保留的商品（含换货）核对。先处理未结的售后和退款，再通过退款或钱包入账补足差额，然后标记为已审核。',
+  '{amount} of this lost dispute has come back, and the buyer may be owed a part of it. Compare what the buyer has paid and got back with the goods that they keep, including replacements. Decide open cases and refunds first. Pay the rest by a refund, a credit to the wallet or a transfer, then mark this as reviewed.':
+    '这笔败诉争议已退回 {amount}，其中可能有一部分应退给买家。请将买家的已付和已退金额与其保留的商品（含换货）核对。先处理未结的售后和退款，再通过退款、钱包入账或转账补足差额，然后标记为已审核。',
   'Check what the buyer is owed': '核对应退买家的金额',
   'May be owed in part': '可能需部分退给买家',
   'Test payment: no real money was collected.': '测试付款：未收取真实款项。',
