@@ -13,7 +13,7 @@ import { Optional } from './inputs.js';
 /** @typedef {import('../types').Coupon} Coupon */
 /** @typedef {import('./form.js').Binder} Binder */
 
-/** Label, tone and glyph of each status. */
+/** Label, tone and glyph of each status. @returns {import('../lib/payments.js').Statuses} */
 export const couponStates = () => ({
   AVAILABLE: [t('Unused'), 'info', 'wait'],
   LOCKED: [t('In an unpaid order'), 'warn', 'half'],

@@ -143,14 +143,19 @@ function eventName({ type, amounts, data, before }) {
 
 /** @param {Change} change */
 function objectName({ aggregate, aggregate_id: id, name }) {
-  if (aggregate === 'transfer' && may('stock:read')) return html`<${TransferRoute} id=${id} />`;
+  if (aggregate === 'transfer' && may('stock:read')) return html`<${TransferName} id=${id} />`;
   return NAMED_BY_ORDER.includes(aggregate) && name ? html`<${OrderNo} short of=${name} />` : name;
 }
 
 /** @param {{ id: string }} props */
-function TransferRoute({ id }) {
+function TransferName({ id }) {
   const [locations, { data: transfer }] = [useLocations(), useResource(`/stock/transfers/${id}`)];
-  return transfer ? routeOf(locations, transfer) : '…';
+  if (!transfer) return '…';
+  const [first, ...others] = transfer.lines;
+  return html`
+    <${SkuName} id=${first.sku_id} />
+    ${`${others.length ? ` +${others.length}` : ''} · ${routeOf(locations, transfer)}`}
+  `;
 }
 
 /** @param {{ id: string }} props */
@@ -169,7 +174,7 @@ function SkuName({ id }) {
 const ActorName = ({ id }) => usePeople().find(([known]) => known === id)?.[1] ?? actorName({ actor: id });
 
 /** @param {unknown} value @param {string[]} path */
-const isActor = (value, path) => /(^|_)by$/.test(path.at(-1) ?? '') && /^(stf|key)_/.test(String(value));
+const isActor = (value, path) => /(^|_)by$/.test(path.at(-1) ?? '') && /^(stf_|key_|shop$)/.test(String(value));
 
 /** @param {unknown} value @param {string[]} path */
 const isLocation = (value, path) => !!value && /(^|_)location_id$/.test(path.at(-1) ?? '');
@@ -190,7 +195,7 @@ function Value({ value, path }) {
 
 /** @param {unknown} value @param {string[]} path */
 const shortValue = (value, path) =>
-  isActor(value, path) || isLocation(value, path) || ['category_ids', 'parent_id'].includes(path.at(-1) ?? '') ? html`
+  isActor(value, path) || isLocation(value, path) || /^(category_ids|parent_id|sku_id)$/.test(path.at(-1) ?? '') ? html`
     <${Value} value=${value} path=${path} />
   ` : (
     shortText(value, path)

@@ -1,19 +1,28 @@
 // Turns the two sides of a change into rows: a field, its value before and its value after.
 
-import { home, money, number, time } from '../../lib/format.js';
+import { home, money, number, period, time } from '../../lib/format.js';
 import { trackingStatuses } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
 import { paymentStatuses, reconciliationStatuses, refundStatuses, reversalStatuses } from '../../lib/payments.js';
+import { placeName } from '../../lib/regions.js';
 import { checkStatuses } from '../../lib/stock-control.js';
 import { states } from '../../components/basic.js';
-import { methodName } from '../../components/payments.js';
+import { couponStates } from '../../components/coupons.js';
 import { caseStatuses } from '../aftersales/words.js';
 import { roleName } from '../staff.js';
 import { reservationStatuses, transferStatuses } from '../stock/statuses.js';
+import { choiceName } from './choices.js';
 import { otherFields, tellingFields } from './fields.js';
 
 /** @typedef {import('../../types').AuditChange} Change */
 /** @typedef {{ path: string[], before: unknown, after: unknown, rank: number }} Difference */
+
+/** Fields that are nobody's decision and tell people nothing, such as log indexes and the schedule of calls to a provider. */
+const INTERNAL = new Set(
+  `action addresses_added as_of_index calls generation is_subscribed keep keeps_number lacks_callbacks next_at next_call_at
+  no_change payer pinned refreshed_at return_url routing_code sign_in_epoch stock_index suggested_action took_ms unsettled
+  void_successes`.split(/\s+/),
+);
 
 const isMoney = (/** @type {any} */ value) =>
   Number.isInteger(value?.amount) && typeof value.currency === 'string' && Object.keys(value).length === 2;
@@ -49,6 +58,7 @@ function statusName(status, aggregate) {
     transfer: transferStatuses,
     reservation: reservationStatuses,
     stock_check: checkStatuses,
+    coupon: couponStates,
     payment: paymentStatuses,
     reversal: reversalStatuses,
     reconciliation: () => reconciliationStatuses({ provisional: true }),
@@ -56,17 +66,18 @@ function statusName(status, aggregate) {
   return own?.()[status]?.[0] ?? t(states[status]?.[0] ?? status);
 }
 
-/** The values of an order's other statuses. @returns {Record<string, Record<string, string>>} */
-const progressNames = () => ({
-  payment_status: { UNPAID: t('Unpaid'), PARTIALLY_PAID: t('Partly paid'), PAID: t('Paid'), REFUNDED: t('Refunded') },
-  fulfilment_status: {
-    UNFULFILLED: t('Not shipped'),
-    PARTIALLY_SHIPPED: t('Partly shipped'),
-    SHIPPED: t('Shipped'),
-    DELIVERED: t('Delivered'),
-  },
-  refund_status: { NONE: t('None'), PARTIAL: t('Partly refunded'), PENDING: t('To refund'), FULL: t('Refunded') },
-});
+/** Returns a text of the API in words. @param {string} value @param {string[]} path @param {string} aggregate */
+function inWords(value, path, aggregate) {
+  const field = path.at(-1) ?? '';
+  if (field === 'status' && path[0] === 'tracking') return trackingStatuses()[value]?.[0] ?? value;
+  if (field === 'status') return statusName(value, aggregate);
+  if (path.join() === 'role') return roleName(value);
+  if (/_(overtime|within)$|^(close_after|return_window|valid_for)$/.test(field)) return period(value);
+  return /^(country|countries|regions?|serves)$/.test(field) ? placeName(value) : choiceName(field, value);
+}
+
+/** Whether the user has chosen the last name of a path. @param {string[]} path */
+const isNamedByUser = path => path.at(-2) === 'attributes' || (path.at(-2) === 'options' && path[0] === 'variants');
 
 /** Returns the fields that differ, the most telling first. @param {Change} change @returns {Difference[]} */
 export function differences({ aggregate, before, after }) {
@@ -78,23 +89,16 @@ export function differences({ aggregate, before, after }) {
   const { currency, amount } = /** @type {any} */ (after ?? before ?? {});
   /** @param {any} value @param {string[]} path @param {any} side The currency of a price list can change. */
   const typed = (value, path, side) => {
-    // Users choose the names of a product's attributes.
-    if (path[0] === 'attributes') return value;
-    const field = path.at(-1) ?? '';
-    if (value && field === 'status' && path[0] === 'tracking') return trackingStatuses()[value]?.[0] ?? value;
-    if (value && field === 'status') return statusName(value, aggregate);
-    if (value && field.endsWith('_status')) return progressNames()[field]?.[value] ?? value;
-    if (value && ['provider', 'payment_provider'].includes(field)) return methodName(value);
-    if (value && path.join() === 'role') return roleName(value);
+    if (isNamedByUser(path)) return value;
+    if (value && typeof value === 'string') return inWords(value, path, aggregate);
+    if (Array.isArray(value)) return value.map(item => (typeof item === 'string' ? inWords(item, path, aggregate) : item));
     const isAmount = Number.isInteger(value) && path.at(-1)?.endsWith('_minor');
     return isAmount ? { amount: value, currency: side?.currency ?? currency ?? amount?.currency ?? home.value } : value;
   };
-  // The schedule of calls to a provider is nobody's decision, and a history repeats the audit trail,
-  // except for its notes. A log index tells people nothing.
+  // A history repeats the audit trail, except for its notes, and the scope of a refund repeats its lines.
   const rows = compare(before, after, [])
-    .filter(
-      ({ path }) => !path.includes('calls') && path[0] !== 'as_of_index' && (path[0] !== 'history' || path.at(-1) === 'note'),
-    )
+    .filter(({ path }) => isNamedByUser(path) || !path.some(name => INTERNAL.has(name)))
+    .filter(({ path }) => (path[0] !== 'history' || path.at(-1) === 'note') && (aggregate !== 'refund' || path[0] !== 'scope'))
     .map(({ path, ...row }) => {
       const at =
         path.length === 1 ||
@@ -112,11 +116,12 @@ export function fieldName(path) {
   const labels = { ...otherFields(), ...tellingFields() };
   const label = (/** @type {string} */ name) =>
     Object.hasOwn(labels, name) ? labels[name] : name.replace(/_(minor|bps)$/, '').replaceAll('_', ' ');
+  if (path.join() === 'by') return t('Charge by');
   if (/^receipts\.\d+\.amount$/.test(path.join('.'))) return labels.receipts;
   return path.join('.') === 'totals.grand_total'
     ? labels.grand_total
     : path
-        .map(label)
+        .map((name, at) => (isNamedByUser(path.slice(0, at + 1)) ? name : label(name)))
         .join(' › ')
         .replace(/ › (\d+)(?= ›|$)/g, ' $1');
 }
@@ -128,6 +133,8 @@ export function valueText(value, path) {
   if (Array.isArray(value)) return value.map(item => valueText(item, path)).join(', ');
   if (typeof value === 'boolean') return value ? t('Yes') : t('No');
   if (typeof value === 'number') {
+    const unit = { bytes: 'byte', weight_g: 'gram' }[path.at(-1) ?? ''];
+    if (unit) return number(value, { style: 'unit', unit });
     const whole = { _bps: 10_000, _ppm: 1_000_000 }[path.at(-1)?.slice(-4) ?? ''];
     return whole ? number(value / whole, { style: 'percent', maximumFractionDigits: 4 }) : number(value);
   }
