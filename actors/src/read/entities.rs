@@ -3,7 +3,11 @@
 use std::ops::{Bound, Range};
 
 use agora_apply::schema;
-use agora_domain::{Account, Document, Entity, Kind, Order, OrderId, Sku, Uid};
+use agora_domain::{
+    Account, Document, Entity, Kind, Order, OrderId, Sku, Uid,
+    catalogue::{Category, Product},
+    document::{DocumentBody, ListKey},
+};
 use agora_storage::{Error, Keyspace, Result, key};
 
 use super::{PAGE_MAX, Page, ReadView, SCAN_MAX};
@@ -18,21 +22,49 @@ pub enum StoredEntity {
 }
 
 impl ReadView {
-    /// Calls `visit` with every SKU, account, document and order, in this order of kinds, and
-    /// within a kind by age. Takes about a second per 500,000 entities, so the caller must run on a
-    /// thread of its own.
+    /// Calls `visit` with every entity of [`Self::visit_catalogue`], and then of [`Self::visit_trade`].
+    /// Takes about a second per 500,000 entities, so the caller must run on a thread of its own.
     ///
     /// # Errors
     /// Storage errors.
     pub fn visit_entities(&self, mut visit: impl FnMut(StoredEntity)) -> Result<()> {
-        self.visit_all(&mut visit)
+        self.visit_catalogue(&mut visit)?;
+        self.visit_trade(&mut visit)
     }
 
-    fn visit_all(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {
+    /// Calls `visit` with every SKU, category and product, in this order of kinds, and within a kind
+    /// by age. Reads no other rows.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn visit_catalogue(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {
         self.visit(|sku| visit(StoredEntity::Sku(sku)))?;
+        self.visit_listed::<Category>(visit)?;
+        self.visit_listed::<Product>(visit)
+    }
+
+    /// Calls `visit` with every account, document outside the catalogue and order, in this order of
+    /// kinds, and within a kind by age.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn visit_trade(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {
         self.visit(|account| visit(StoredEntity::Account(account)))?;
-        self.visit(|document| visit(StoredEntity::Document(document)))?;
+        self.visit(|document: Document| {
+            if ![Category::KIND.number, Product::KIND.number].contains(&document.kind) {
+                visit(StoredEntity::Document(document));
+            }
+        })?;
         self.visit(|order| visit(StoredEntity::Order(order)))
+    }
+
+    fn visit_listed<T: DocumentBody>(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {
+        for id in self.document_ids::<T>(ListKey::ALL, None, false) {
+            if let Some(document) = self.document(id?)? {
+                visit(StoredEntity::Document(document));
+            }
+        }
+        Ok(())
     }
 
     fn visit<T: Entity>(&self, mut visit: impl FnMut(T)) -> Result<()> {

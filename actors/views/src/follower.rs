@@ -4,6 +4,9 @@
 //! unless a request waits for it. After each batch the thread rests four times as long as it has
 //! worked. So under load the view lags behind, and requests that write are not slowed down. A view
 //! that nobody has used for some time is dropped, unless it [is kept](FeedView::is_kept).
+//!
+//! The catalogue is loaded first and can be read at once, so that buyers do not wait for the orders.
+//! A view that has missed events, as when a snapshot was installed, is read until it is replaced.
 
 use std::{
     sync::{Arc, Weak},
@@ -11,7 +14,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use agora_actors::{BoxFuture, ReadView, Shop};
+use agora_actors::{BoxFuture, ReadView, Shop, StoredEntity};
+use agora_storage::Result;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 
@@ -30,8 +34,18 @@ const REST_RATIO: u32 = 4;
 const REST_MAX: Duration = Duration::from_millis(200);
 /// Number of entities that are loaded between two rests, which are as long as the work.
 const LOADED_PER_REST: usize = 1_000;
-/// Pause after an error, such as a node that is still joining.
+/// Interval between two checks whether a dropped view is to be kept.
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
+/// Pause after a storage error.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
+
+/// The part of a view that a reader needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ViewExtent {
+    /// The entities of [`ReadView::visit_catalogue`].
+    Catalogue,
+    Whole,
+}
 
 /// A view, and the thread that keeps it up to date.
 pub struct Follower<V: FeedView> {
@@ -44,19 +58,35 @@ pub struct Follower<V: FeedView> {
 struct FollowerShared<V> {
     shop: Shop,
     state: RwLock<Option<FollowedView<V>>>,
-    /// Log index of the view; 0 while there is none.
-    index: watch::Sender<u64>,
+    progress: watch::Sender<ViewProgress>,
     activity: Mutex<Activity>,
 }
 
 struct FollowedView<V> {
     view: V,
-    /// The view contains all entries up to this index.
+    progress: ViewProgress,
+}
+
+#[derive(Clone, Copy, Default)]
+struct ViewProgress {
+    /// The view contains all entries up to this index; 0 while there is no view.
     index: u64,
+    /// False while only the catalogue is complete.
+    is_whole: bool,
+}
+
+impl ViewProgress {
+    fn has(self, extent: ViewExtent) -> bool {
+        self.is_whole || extent == ViewExtent::Catalogue
+    }
+
+    fn index_of(self, extent: ViewExtent) -> u64 {
+        if self.has(extent) { self.index } else { 0 }
+    }
 }
 
 struct Activity {
-    /// `None` while the view is not followed.
+    /// `None` until the view is prepared or used.
     thread: Option<Thread>,
     /// `None` before the first use.
     last_use: Option<Instant>,
@@ -66,41 +96,63 @@ impl<V: FeedView> Follower<V> {
     /// Creates a follower. The view is built when it is first used.
     pub fn new(shop: Shop) -> Self {
         let activity = Activity { thread: None, last_use: None };
-        let index = watch::Sender::new(0);
+        let progress = watch::Sender::new(ViewProgress::default());
         Self {
-            shared: Arc::new(FollowerShared { shop, state: RwLock::new(None), index, activity: Mutex::new(activity) }),
+            shared: Arc::new(FollowerShared {
+                shop,
+                state: RwLock::new(None),
+                progress,
+                activity: Mutex::new(activity),
+            }),
             use_now: FollowerShared::use_now,
         }
     }
 
-    /// Begins to build the view before its first use, if it is kept.
+    /// Builds the view before its first use, as soon as it is kept.
     pub fn prepare(&self) {
         self.shared.run(&mut self.shared.activity.lock(), false);
     }
 
-    /// Waits until the view contains all entries up to `index`, at most for `patience`. Returns the
-    /// index that it has reached, or 0 if it is still being built.
+    /// Calls [`Self::reach_in`] for the whole view.
     pub async fn reach(&self, index: u64, patience: Duration) -> u64 {
-        let mut reached = self.shared.index.subscribe();
-        let wanted = index.max(1);
-        let is_behind = *reached.borrow_and_update() < wanted;
-        (self.use_now)(&self.shared, is_behind);
-        if is_behind {
-            wait_for_index(&mut reached, wanted, patience).await;
-        }
-        *reached.borrow()
+        self.reach_in(ViewExtent::Whole, index, patience).await
     }
 
-    /// Calls `read` with the view and its log index. Returns `None` while there is no view.
+    /// Waits until a part of the view contains all entries up to `index`, at most for `patience`.
+    /// Returns the index that it has reached, or 0 if it is still being built.
+    pub async fn reach_in(&self, extent: ViewExtent, index: u64, patience: Duration) -> u64 {
+        let mut reached = self.shared.progress.subscribe();
+        let wanted = index.max(1);
+        let is_behind = reached.borrow_and_update().index_of(extent) < wanted;
+        (self.use_now)(&self.shared, is_behind);
+        if is_behind {
+            wait_for_index(&mut reached, extent, wanted, patience).await;
+        }
+        reached.borrow().index_of(extent)
+    }
+
+    /// Calls [`Self::read_in`] for the whole view.
     pub fn read<R>(&self, read: impl FnOnce(&V, u64) -> R) -> Option<R> {
-        self.shared.state.read().as_ref().map(|followed| read(&followed.view, followed.index))
+        self.read_in(ViewExtent::Whole, read)
+    }
+
+    /// Calls `read` with the view and its log index. Returns `None` until this part of it is built.
+    pub fn read_in<R>(&self, extent: ViewExtent, read: impl FnOnce(&V, u64) -> R) -> Option<R> {
+        let state = self.shared.state.read();
+        let followed = state.as_ref().filter(|followed| followed.progress.has(extent))?;
+        Some(read(&followed.view, followed.progress.index))
     }
 }
 
-fn wait_for_index(reached: &mut watch::Receiver<u64>, wanted: u64, patience: Duration) -> BoxFuture<'_, ()> {
+fn wait_for_index(
+    reached: &mut watch::Receiver<ViewProgress>,
+    extent: ViewExtent,
+    wanted: u64,
+    patience: Duration,
+) -> BoxFuture<'_, ()> {
     Box::pin(async move {
         // A timeout is no error: the caller decides what to do with an older view.
-        let _ = tokio::time::timeout(patience, reached.wait_for(|at| *at >= wanted)).await;
+        let _ = tokio::time::timeout(patience, reached.wait_for(|at| at.index_of(extent) >= wanted)).await;
     })
 }
 
@@ -134,11 +186,10 @@ impl<V: FeedView> FollowerShared<V> {
 
     /// Drops the view if it is not kept, and nobody has used it for [`UNUSED_MAX`].
     fn retire(&self) -> bool {
-        let mut activity = self.activity.lock();
+        let activity = self.activity.lock();
         let is_unused = activity.last_use.is_none_or(|last| last.elapsed() > UNUSED_MAX)
             && self.shop.read_local().is_ok_and(|rows| !V::is_kept(&rows));
         if is_unused {
-            activity.thread = None;
             self.drop_view();
         }
         is_unused
@@ -146,57 +197,96 @@ impl<V: FeedView> FollowerShared<V> {
 
     fn drop_view(&self) {
         *self.state.write() = None;
-        self.index.send_replace(0);
+        self.progress.send_replace(ViewProgress::default());
     }
 
-    /// Builds the view, or applies the next batch of events. Returns true if nothing is left to do.
-    fn advance(&self) -> Result<bool, String> {
-        let rows = self.shop.read_local().map_err(|error| error.to_string())?;
-        let at = self.state.read().as_ref().map(|followed| followed.index);
-        let oldest = rows.feed_oldest().map_err(|error| error.to_string())?;
-        match at {
-            Some(at) if rows.index() <= at => Ok(true),
-            Some(at) if oldest <= at.saturating_add(1) => self.fold(at, &rows).map_err(|error| error.to_string()),
-            // The view is not built yet, or the events after it were deleted.
-            _ => {
-                self.build(&rows).map_err(|error| error.to_string())?;
-                Ok(false)
-            }
+    fn publish(&self, view: V, progress: ViewProgress) {
+        let replaced = self.state.write().replace(FollowedView { view, progress });
+        self.progress.send_replace(progress);
+        // Freeing a large view takes long, so it happens outside the lock.
+        drop(replaced);
+    }
+
+    /// Changes the view, which then has reached `progress`.
+    fn change(&self, progress: ViewProgress, change: impl FnOnce(&mut V) -> Result<()>) -> Result<()> {
+        if let Some(followed) = self.state.write().as_mut() {
+            change(&mut followed.view)?;
+            followed.progress = progress;
         }
-    }
-
-    fn build(&self, rows: &ReadView) -> agora_storage::Result<()> {
-        let (began, mut worked_from) = (Instant::now(), Instant::now());
-        let (mut view, mut loaded) = (V::default(), 0_usize);
-        // A node that has just started builds without rests, so that its first search does not wait.
-        let rests = self.was_used();
-        rows.visit_entities(|entity| {
-            view.load(entity);
-            loaded = loaded.saturating_add(1);
-            if rests && loaded.is_multiple_of(LOADED_PER_REST) {
-                thread::sleep(worked_from.elapsed().min(REST_MAX));
-                worked_from = Instant::now();
-            }
-        })?;
-        tracing::debug!(loaded, index = rows.index(), ms = began.elapsed().as_millis(), "view built from the rows");
-        *self.state.write() = Some(FollowedView { view, index: rows.index() });
-        self.index.send_replace(rows.index());
+        self.progress.send_replace(progress);
         Ok(())
     }
 
-    fn fold(&self, at: u64, rows: &ReadView) -> agora_storage::Result<bool> {
+    /// Builds the view, or applies the next batch of events. Returns true if nothing is left to do.
+    fn advance(&self) -> Result<bool> {
+        // While the node joins or receives a snapshot, the view stays as it is.
+        let Ok(rows) = self.shop.read_local() else { return Ok(true) };
+        let at = self.state.read().as_ref().map(|followed| followed.progress.index);
+        let oldest = rows.feed_oldest()?;
+        match at {
+            Some(at) if rows.index() <= at => Ok(true),
+            Some(at) if oldest <= at.saturating_add(1) => self.fold(at, &rows),
+            // The events after the view were deleted.
+            Some(_) => self.rebuild(&rows).map(|()| false),
+            None => self.build(&rows).map(|()| false),
+        }
+    }
+
+    fn build(&self, rows: &ReadView) -> Result<()> {
+        // A node that has just started builds without rests.
+        let (began, rests, index) = (Instant::now(), self.was_used(), rows.index());
+        let mut view = V::default();
+        rows.visit_catalogue(&mut |entity| view.load(entity))?;
+        self.publish(view, ViewProgress { index, is_whole: false });
+        let catalogue_ms = began.elapsed().as_millis();
+        let load = |batch: &mut Vec<StoredEntity>| {
+            if let Some(followed) = self.state.write().as_mut() {
+                for entity in batch.drain(..) {
+                    followed.view.load(entity);
+                }
+            }
+        };
+        let (mut batch, mut worked_from) = (Vec::new(), Instant::now());
+        rows.visit_trade(&mut |entity| {
+            batch.push(entity);
+            if batch.len() == LOADED_PER_REST {
+                load(&mut batch);
+                if rests {
+                    rest(&mut worked_from);
+                }
+            }
+        })?;
+        load(&mut batch);
+        tracing::debug!(index, catalogue_ms, ms = began.elapsed().as_millis(), "view built from the rows");
+        self.change(ViewProgress { index, is_whole: true }, |_| Ok(()))
+    }
+
+    fn rebuild(&self, rows: &ReadView) -> Result<()> {
+        let (mut view, mut loaded, mut worked_from) = (V::default(), 0_usize, Instant::now());
+        rows.visit_entities(|entity| {
+            view.load(entity);
+            loaded = loaded.saturating_add(1);
+            if loaded.is_multiple_of(LOADED_PER_REST) {
+                rest(&mut worked_from);
+            }
+        })?;
+        self.publish(view, ViewProgress { index: rows.index(), is_whole: true });
+        Ok(())
+    }
+
+    fn fold(&self, at: u64, rows: &ReadView) -> Result<bool> {
         let events = rows.feed(at, EVENTS_MAX)?;
         let is_last = events.len() < EVENTS_MAX;
         let index = events.last().filter(|_| !is_last).map_or(rows.index(), |last| last.index);
-        if let Some(followed) = self.state.write().as_mut() {
-            for event in &events {
-                followed.view.fold(event, rows)?;
-            }
-            followed.index = index;
-        }
-        self.index.send_replace(index);
+        let progress = ViewProgress { index, is_whole: true };
+        self.change(progress, |view| events.iter().try_for_each(|event| view.fold(event, rows)))?;
         Ok(is_last)
     }
+}
+
+fn rest(worked_from: &mut Instant) {
+    thread::sleep(worked_from.elapsed().min(REST_MAX));
+    *worked_from = Instant::now();
 }
 
 fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
@@ -204,7 +294,9 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
     // The node keeps the other reference: when it stops, the thread ends.
     while let Some(shared) = shared.upgrade() {
         if shared.retire() {
-            return;
+            drop(shared);
+            thread::park_timeout(IDLE_INTERVAL);
+            continue;
         }
         let began = Instant::now();
         let advanced = shared.advance();
@@ -213,7 +305,7 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
             // A view that has applied only a part of a batch cannot be used.
             shared.drop_view();
             if !has_failed && shared.was_used() {
-                tracing::warn!(error, "cannot read the rows for reports and search; trying again every second");
+                tracing::warn!(%error, "cannot read the rows for reports and search; trying again every second");
             }
         }
         has_failed = advanced.is_err() && shared.was_used();

@@ -40,7 +40,7 @@ pub mod text;
 pub mod view;
 mod word_index;
 
-pub use follower::Follower;
+pub use follower::{Follower, ViewExtent};
 pub use orders::{OrderQuery, OrderText};
 pub use phrase::Closeness;
 pub use sorting::SortedPage;

@@ -2,13 +2,13 @@
 
 use std::{
     sync::{
-        Arc,
+        Arc, Barrier,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
-use agora_actors::{Consistency, RaftConfig, ReadView, Shop, ShopConfig, World, WriteRequest};
+use agora_actors::{Consistency, FeedItem, RaftConfig, ReadView, Shop, ShopConfig, StoredEntity, World, WriteRequest};
 use agora_domain::{
     AccountId, AccountKind, Answer, Command, Currency, KeyRef, Money, OrderId, OrderStatus, PlaceOrder,
     ShippingDetails, SkuId,
@@ -18,7 +18,7 @@ use agora_domain::{
 };
 use agora_raft::{Boot, Member};
 use agora_storage::MemDisk;
-use agora_views::{FeedView, Follower, ShopTables};
+use agora_views::{FeedView, Follower, ShopTables, ViewExtent};
 use tokio::time::Instant;
 
 static KEYS: AtomicU64 = AtomicU64::new(1);
@@ -174,5 +174,43 @@ async fn an_unreachable_index_is_not_waited_for_longer_than_allowed() {
     follower.reach(rows(&shop).await.index(), Duration::from_secs(30)).await;
     let reached = follower.reach(u64::MAX, Duration::from_millis(400)).await;
     assert!(reached > 0 && reached <= rows(&shop).await.index(), "{reached}");
+    shop.shutdown().await;
+}
+
+static GATE: Barrier = Barrier::new(2);
+
+/// Tables whose first account is loaded only when the test has reached [`GATE`].
+#[derive(Default)]
+struct GatedTables {
+    tables: ShopTables,
+    has_passed: bool,
+}
+
+impl FeedView for GatedTables {
+    fn load(&mut self, entity: StoredEntity) {
+        if matches!(entity, StoredEntity::Account(_)) && !self.has_passed {
+            GATE.wait();
+            self.has_passed = true;
+        }
+        self.tables.load(entity);
+    }
+
+    fn fold(&mut self, event: &FeedItem, rows: &ReadView) -> agora_storage::Result<()> {
+        self.tables.fold(event, rows)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_catalogue_is_ready_before_customers_and_orders_are_loaded() {
+    let shop = shop().await;
+    trade(&shop, &goods(&shop).await, 0..10).await;
+    let (rows, patience) = (rows(&shop).await, Duration::from_secs(30));
+    let follower = Follower::<GatedTables>::new(shop.clone());
+    assert!(follower.reach_in(ViewExtent::Catalogue, rows.index(), patience).await >= rows.index());
+    assert_eq!(follower.reach(0, Duration::ZERO).await, 0);
+    GATE.wait();
+    assert!(follower.reach(rows.index(), patience).await >= rows.index());
+    follower.read(|gated, _| assert_eq!(gated.tables, from_feed(&rows))).unwrap();
+    drop(rows);
     shop.shutdown().await;
 }

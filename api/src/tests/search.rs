@@ -10,7 +10,7 @@ async fn search(bench: &Bench, list: &str, typed: &str) -> Value {
     bench.send(get(&format!("/api/v2/{list}?q={typed}")).header("min-index", &written)).await.expect(200)
 }
 
-async fn found(bench: &Bench, list: &str, typed: &str, field: &str) -> Vec<String> {
+pub(super) async fn found(bench: &Bench, list: &str, typed: &str, field: &str) -> Vec<String> {
     search(bench, list, typed).await["data"].as_array().unwrap().iter().map(|one| text(&one[field])).collect()
 }
 
@@ -34,6 +34,23 @@ async fn products_are_found_by_barcodes_and_plain_spellings_and_second_tries_are
         assert_eq!((page["data"][0]["title"].as_str(), page["match"].as_str()), (Some("Éclair"), mark), "{typed}");
     }
     assert_eq!(search(&bench, "search/products", "???").await["data"], json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_started_without_products_prepares_its_search_when_it_gets_some() {
+    let bench = Bench::start().await;
+    bench.state.tables.prepare();
+    for (title, status) in [("Mug", "ACTIVE"), ("Plate", "DRAFT")] {
+        let product = json!({"title": title, "status": status, "variants": [{"code": title, "price": money(100)}]});
+        bench.write(post("/api/v2/products", product)).await.expect(201);
+    }
+    // Reading alone does not count as a use, which would build the tables.
+    let begun = std::time::Instant::now();
+    while bench.state.tables.read(|tables, _| tables.products.iter().count()) != Some(2) {
+        assert!(begun.elapsed().as_secs() < 60, "the tables are not built");
+        tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+    }
+    assert_eq!(found(&bench, "search/products", "mugs", "title").await, ["Mug"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

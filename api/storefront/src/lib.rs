@@ -49,7 +49,7 @@ use agora_api_base::{
 };
 use agora_domain::{Uid, catalogue::slug_of, id::PrefixedId};
 use agora_views::{
-    Closeness,
+    Closeness, ViewExtent,
     products::{ProductQuery, ProductSorting},
 };
 use axum::{
@@ -239,7 +239,7 @@ async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, reques
         return failed(api, &visit, &problem);
     }
     if kind == StorePage::Search {
-        catch_up(api, api.status().applied, 0).await;
+        catch_up(api, ViewExtent::Catalogue, api.status().applied, 0).await;
     }
     let Ok(Ok(permit)) = tokio::time::timeout(PATIENCE, at_once.acquire_owned()).await else {
         return failed(api, &visit, &Problem::new(Code::Overloaded, "too many pages are being made"));
@@ -351,7 +351,9 @@ fn search(
     let query =
         ProductQuery { text: text.clone(), category: None, price_minor: i64::MIN..=i64::MAX, is_available: false };
     let (sorting, after_id) = ((ProductSorting::Relevance, true), after.map(PrefixedId::uid));
-    let found = api.tables.read(|tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]));
+    let found = api
+        .tables
+        .read_in(ViewExtent::Catalogue, |tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]));
     let Some((found, _, closeness)) = found else {
         return Err(Problem::new(Code::Syncing, "the search is still being prepared"));
     };

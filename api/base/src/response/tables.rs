@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use agora_actors::ReadError;
-use agora_views::ShopTables;
+use agora_views::{ShopTables, ViewExtent};
 use tokio::sync::Semaphore;
 
 use crate::{
@@ -18,6 +18,9 @@ use crate::{
 
 /// Maximum time that a request waits for the first tables.
 const BUILD_PATIENCE: Duration = Duration::from_secs(2);
+/// Maximum time that a search for products waits for the first catalogue. A buyer's browser does not
+/// repeat the request.
+const CATALOGUE_PATIENCE: Duration = Duration::from_secs(20);
 /// Maximum time that a request waits for recent changes. Under load the tables lag behind, and then
 /// an older list is better than a late one.
 const CATCH_UP_PATIENCE: Duration = Duration::from_millis(300);
@@ -31,10 +34,14 @@ static READERS: Semaphore = Semaphore::const_new(2);
 
 /// Waits until the tables contain everything up to `index`, unless that takes too long. Returns the
 /// index that they have reached, or 0 if they are still being built.
-pub async fn catch_up(api: &ApiState, index: u64, min_index: u64) -> u64 {
+pub async fn catch_up(api: &ApiState, extent: ViewExtent, index: u64, min_index: u64) -> u64 {
     let patience = if min_index > 0 { MIN_INDEX_PATIENCE } else { CATCH_UP_PATIENCE };
-    match api.tables.reach(index.max(min_index), patience).await {
-        0 => api.tables.reach(min_index, BUILD_PATIENCE).await,
+    let build_patience = match extent {
+        ViewExtent::Catalogue => CATALOGUE_PATIENCE,
+        ViewExtent::Whole => BUILD_PATIENCE,
+    };
+    match api.tables.reach_in(extent, index.max(min_index), patience).await {
+        0 => api.tables.reach_in(extent, min_index, build_patience).await,
         reached => reached,
     }
 }
@@ -51,8 +58,21 @@ impl Call {
         index: u64,
         read: impl FnOnce(&ShopTables) -> R + Send + 'static,
     ) -> ApiResult<(R, u64)> {
+        self.tables_in(ViewExtent::Whole, index, read).await
+    }
+
+    /// Reads like [`Self::tables`], but waits only for the part that `read` uses.
+    ///
+    /// # Errors
+    /// 503 while this part is being built, and if it does not reach `Min-Index` in time.
+    pub async fn tables_in<R: Send + 'static>(
+        &self,
+        extent: ViewExtent,
+        index: u64,
+        read: impl FnOnce(&ShopTables) -> R + Send + 'static,
+    ) -> ApiResult<(R, u64)> {
         let min_index = headers::freshness(&self.headers, Reading::Many)?.min_index.unwrap_or(0);
-        let reached = catch_up(&self.api, index, min_index).await;
+        let reached = catch_up(&self.api, extent, index, min_index).await;
         if reached > 0 && reached < min_index {
             return Err(ReadError::MinIndexNotReached { applied: reached }.into());
         }
@@ -60,7 +80,7 @@ impl Call {
         let permit = READERS.acquire().await.map_err(Problem::storage)?;
         let result = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            api.tables.read(|tables, index| (read(tables), index))
+            api.tables.read_in(extent, |tables, index| (read(tables), index))
         });
         let result = result.await;
         let result = result.map_err(|error| Problem::new(Code::Internal, format!("a report failed: {error}")))?;

@@ -26,7 +26,7 @@ use agora_domain::{
     people::Permission,
 };
 use agora_views::{
-    Closeness, ShopTables,
+    Closeness, ShopTables, ViewExtent,
     products::{Facet, FacetCounts, ProductEntry, ProductQuery, ProductSorting},
 };
 use serde::Serialize;
@@ -204,7 +204,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
         let facets: Vec<FacetView> = facets.into_iter().map(FacetView::from).collect();
         (data, facets, page.ids.last().copied().filter(|_| page.more), page.count, closeness)
     };
-    let ((data, facets, next, count, closeness), index) = call.tables(0, read).await?;
+    let ((data, facets, next, count, closeness), index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
     let page = PageView {
         data,
         has_more: next.is_some(),
