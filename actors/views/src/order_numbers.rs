@@ -1,4 +1,4 @@
-//! The numbers of parcels, payments, refunds and after-sales cases, by which staff find their order.
+//! The numbers of parcels, payments, refunds, reversals and after-sales cases, by which staff find their order.
 
 use std::{
     collections::BTreeMap,
@@ -11,7 +11,7 @@ use agora_domain::{
     aftersales::Aftersale,
     document::{DocumentBody, state::parse_body},
     fulfilment::Shipment,
-    payments::{Payment, Refund},
+    payments::{Payment, Refund, Reversal},
 };
 
 use crate::text::compact;
@@ -23,6 +23,7 @@ const DOCUMENTS_MAX: usize = 1_000_000;
 const SHIPMENTS: u16 = Shipment::KIND.number;
 const PAYMENTS: u16 = Payment::KIND.number;
 const REFUNDS: u16 = Refund::KIND.number;
+const REVERSALS: u16 = Reversal::KIND.number;
 const CASES: u16 = Aftersale::KIND.number;
 
 /// Stands for a number, whatever its case and separators, in 8 bytes.
@@ -51,8 +52,14 @@ impl OrderNumbers {
             }),
             PAYMENTS => parse_body::<Payment>(id, body)
                 .map(|payment| (payment.order_id, payment.transaction_id.into_iter().collect())),
-            REFUNDS => parse_body::<Refund>(id, body)
-                .map(|refund| (refund.order_id, refund.payouts.into_iter().map(|payout| payout.refund_no).collect())),
+            REFUNDS => parse_body::<Refund>(id, body).map(|refund| {
+                let numbers =
+                    refund.payouts.into_iter().flat_map(|payout| [Some(payout.refund_no), payout.provider_ref]);
+                (refund.order_id, numbers.flatten().collect())
+            }),
+            REVERSALS => {
+                parse_body::<Reversal>(id, body).map(|reversal| (reversal.order_id, vec![reversal.provider_ref]))
+            }
             CASES => parse_body::<Aftersale>(id, body).map(|case| {
                 (
                     case.order_id,
@@ -69,7 +76,7 @@ impl OrderNumbers {
     }
 
     pub fn delete(&mut self, kind: u16, id: Uid) {
-        if [SHIPMENTS, PAYMENTS, REFUNDS, CASES].contains(&kind) {
+        if [SHIPMENTS, PAYMENTS, REFUNDS, REVERSALS, CASES].contains(&kind) {
             self.0.remove(&id);
         }
     }

@@ -211,7 +211,7 @@ pub fn first_id_at(time_ms: i64) -> u128 {
     Uid::new(time_ms.clamp(0, (1 << 48) - 1), 0, 0).0
 }
 
-/// The beginning or the end of an order number, or its short form in the console.
+/// The beginning or the end of an order number, or the short form that pages show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NumberPart {
     /// All ids that begin with the text.
@@ -228,6 +228,9 @@ impl NumberPart {
     pub fn parse(text: &str) -> Option<Self> {
         let text = folded(text);
         let text = compact(text.strip_prefix("ord_").unwrap_or(&text));
+        // Numbers lack the letters that look like digits. A text without digits is more likely a name.
+        let has_digit = text.bytes().any(|sign| sign.is_ascii_digit());
+        let text = if has_digit { text.replace('o', "0").replace(['i', 'l'], "1") } else { text };
         if !text.is_ascii() || !(NUMBER_PART_CHARS_MIN..=NUMBER_CHARS).contains(&text.len()) {
             return None;
         }
@@ -588,6 +591,9 @@ mod tests {
         let matches = |text: &str| NumberPart::parse(text).is_some_and(|part| part.matches(id));
         for text in ["7ftyx·75", "7ftyx75", "7FTYX 75", "7ftyx", "01maq 7ftyx·75", "#0075", "７ｆｔｙｘ・７５"]
         {
+            assert!(matches(text), "{text}");
+        }
+        for text in ["7ftyx.75", "7ftyx-75", "Olmaq 7ftyx 75", "oo75"] {
             assert!(matches(text), "{text}");
         }
         for text in ["7ftyx·76", "7ftyx·175", "7ftyy·75", "01mar 7ftyx·75"] {

@@ -38,6 +38,19 @@ async fn no_replacement_is_shipped_for_goods_whose_payment_is_disputed_or_lost()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn staff_find_an_order_by_the_numbers_of_its_payment_case_and_dispute() {
+    let bench = Bench::start().await;
+    let (bought, reversals) = paid_online(&bench).await;
+    let case = bought.open("EXCHANGE", json!({"lines": units(2)})).await.read().await;
+    bench.write(post(&reversals, json!({"provider_ref": "dp_1Abc", "status": "OPEN"}))).await.expect(200);
+    let (pay_no, case_id) = (reversals.rsplit('/').nth(1).unwrap(), text(&case["id"]));
+    for typed in [pay_no, case_id.as_str(), "dp_1Abc"] {
+        let orders = crate::tests::search::found(&bench, "orders", typed, "order_no").await;
+        assert_eq!(orders, [text(&case["order_no"])], "{typed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_case_of_a_replacement_is_flagged_after_a_chargeback_of_the_original() {
     let bench = Bench::start().await;
     configure(&bench, "aftersales", json!({"auto_approve_types": ["CLAIM"]})).await;

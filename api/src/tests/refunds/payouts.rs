@@ -106,6 +106,10 @@ async fn cash_is_owed_until_staff_confirm_how_they_paid_it() {
         |provider| post(&format!("{}/confirm", path_of(&refund)), json!({"provider": provider, "reference": "B-7"}));
     bench.write(confirm("balance")).await.problem(409, "INVALID_TRANSITION");
     assert_eq!(bench.write(confirm("bank_transfer")).await.expect(200)["payouts"][0]["provider_ref"], "B-7");
+    for typed in ["b-7".to_owned(), text(&refund["id"]), text(&refund["payouts"][0]["refund_no"])] {
+        let orders = crate::tests::search::found(&bench, "orders", &typed, "order_no").await;
+        assert_eq!(orders, [sold.order_no.as_str()], "{typed}");
+    }
     assert_eq!(bench.books().await, json!({"cash": 2_000, "bank": -2_000}));
 }
 
