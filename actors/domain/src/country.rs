@@ -19,7 +19,8 @@ static COUNTRIES: LazyLock<BTreeMap<String, Country>> = LazyLock::new(|| {
 });
 
 /// Fields have letters: `1` and `2` for the lines of the street, `D` for the district, `C` for the
-/// city, `S` for the region and `Z` for the postal code.
+/// city, `S` for the region and `Z` for the postal code. Only the pages read `region_kind`, which
+/// says what the country calls its regions, unless they are provinces.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Country {
@@ -132,12 +133,37 @@ mod tests {
             ("NL", "1234 ab"),
             ("JP", "〒154-0023"),
             ("HK", "000000"),
+            // woocommerce/woocommerce#29212, #19745, #23834 and #67459, woocommerce/woocommerce-blocks#8987
+            ("AT", "A-6020"),
+            ("DE", "DE-10115"),
+            ("LT", "LT-10309"),
+            ("LT", "10309"),
+            ("IE", "D6W Y271"),
+            ("IE", "d02x285"),
+            ("NL", "3852GC"),
+            ("LV", "LV-1050"),
+            ("AL", "1001"),
+            ("AF", "1001"),
+            // Cimpress-MCP/postal-codes-js#60, saleor/saleor#4714
+            ("LU", "L-4545"),
+            ("US", "90001"),
         ] {
             assert!(allows(case), "{case:?}");
         }
-        for case in [("US", "Albany"), ("DE", "1011"), ("DE", "101155"), ("GB", "12345"), ("NL", "1234")] {
+        for case in
+            [("US", "Albany"), ("DE", "1011"), ("DE", "101155"), ("GB", "12345"), ("NL", "1234"), ("LV", "ZZZZ")]
+        {
             assert!(!allows(case), "{case:?}");
         }
+    }
+
+    /// btcpayserver/btcpayserver#5401, woocommerce/woocommerce#7859 and #19745
+    #[test]
+    fn region_and_postal_code_are_required_only_where_the_post_needs_them() {
+        for (code, required) in [("US", "CSZ"), ("GB", "CZ"), ("IE", "C"), ("BE", "CZ"), ("SG", "Z")] {
+            assert_eq!(Country::of(code).unwrap().required, required, "{code}");
+        }
+        assert!(!Country::of("HK").unwrap().required.contains('Z'));
     }
 
     #[test]

@@ -212,6 +212,11 @@ async fn pages_are_in_the_language_of_the_browser_or_of_the_address() {
         (Some("zh-CN"), Some("accept-encoding, accept-language, cookie"))
     );
     contains(&page(&chinese, 200), &["<html lang=\"zh-CN\">", "已售罄", "href=\"/?lang=en\"", "href=\"/p/cup\""]);
+    // A change of the language stays on the page: magento/magento2#11963, PrestaShop/PrestaShop#34483.
+    for (path, link) in [("/search?q=cup", "/search?q=cup&amp;lang=en"), ("/p/cup", "/p/cup?lang=en")] {
+        let traditional = load(&bench, Method::GET, path, &[("accept-language", "zh-TW,en;q=0.9")]).await;
+        contains(&page(&traditional, 200), &["<html lang=\"zh-CN\">", &format!("href=\"{link}\"")]);
+    }
     let english = load(&bench, Method::GET, "/?lang=en", &[("accept-language", "zh-CN")]).await;
     contains(
         &page(&english, 200),

@@ -62,6 +62,15 @@ mod tests {
             ("zh;q=0.1,en;q=0.9", "en"),
             ("en-US,en;q=0.9,zh-TW;q=0.8,zh;q=0.7", "en"),
             ("zh-Hans-CN", "zh-CN"),
+            // Adyen/adyen-web#4050, falling-fruit/falling-fruit-web#753, mozilla/sumo#1820
+            ("zh-TW,en;q=0.9", "zh-CN"),
+            ("zh-HK,en-GB;q=0.9,en;q=0.8", "zh-CN"),
+            ("zh-Hant", "zh-CN"),
+            ("zh-Hant-MO, en", "zh-CN"),
+            // Multibit-Legacy/multibit-website-legacy#33, cmintey/wishlist#450, PrestaShop/PrestaShop#17258
+            ("es,es-419;q=0.8,en;q=0.6,en-US;q=0.4", "en"),
+            ("fr-FR", "fr"),
+            ("pl,fr;q=0.5", "fr"),
             ("ja, FR-ca ; Q=0.8, en;q=0.8", "fr"),
             ("fr_FR", "fr"),
             ("en;q=0", "de"),
