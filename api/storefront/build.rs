@@ -18,6 +18,7 @@ const MODULES: &[&str] = &[
     "console/lib/orders.js",
     "console/lib/regions.js",
     "console/lib/ui.js",
+    "console/lib/zh-CN/parcels.js",
     "console/vendor/countries.js",
     "console/vendor/htm.js",
     "console/vendor/icons.js",

@@ -70,6 +70,10 @@ export function time(at, options = { day: 'numeric', month: 'short', hour: '2-di
   return formatter('DateTimeFormat', { hourCycle: 'h23', timeZone: zone.value, ...options }).format(new Date(at));
 }
 
+/** Returns a time with its zone, for readers who may be in another one. @param {string | number} at */
+export const deadline = at =>
+  time(at, { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', timeZoneName: 'short' });
+
 /** Returns the current date in the shop's time zone, such as 2026-11-20. */
 export const today = () => new Date(clock()).toLocaleDateString('sv', { timeZone: zone.value });
 

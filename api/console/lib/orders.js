@@ -12,6 +12,12 @@ export const NOT_CANCELLED = `${UNPAID},CONFIRMED,${IN_PRESALE},${AFTER_PAYMENT}
 /** Whether an order waits for its first payment. @param {{ status: string }} order */
 export const isUnpaid = ({ status }) => UNPAID.split(',').includes(status);
 
+/** Returns the number by which people name an order, such as `7ftyx·75`, as `OrderNo` shows it. @param {string} no */
+export const shortNumber = no => no.replace(/^.{5}(.{5}).{8}0{0,6}(.+)$/, '$1·$2');
+
+/** Without a recipient, an address only selects the tax. @param {Pick<Order, 'address'>} order */
+export const hasRecipient = order => Boolean(order.address?.name || order.address?.line1);
+
 /** Lines of plain orders have no ids, and count from 1. @param {Order} order @param {number} id */
 export const lineOf = (order, id) => order.lines.find((line, at) => (line.line_id ?? at + 1) === id);
 

@@ -15,6 +15,7 @@ import { Figure, Page, UnloadedCard } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { Coupons, Manage, Profile } from './customer/profile.js';
+import { ListedBadge } from './order/status.js';
 
 /** @typedef {import('../types').Order} Order */
 
@@ -141,7 +142,7 @@ const columns = () => [
     label: t('Status'),
     tight: true,
     phone: 'state',
-    cell: (/** @type {Order} */ order) => html`<${Badge} of=${order.status} />`,
+    cell: (/** @type {Order} */ order) => html`<${ListedBadge} order=${order} />`,
   },
   {
     id: 'total',

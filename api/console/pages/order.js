@@ -5,14 +5,14 @@ import { useChangesOf } from '../lib/feed.js';
 import { money, split } from '../lib/format.js';
 import { unitsOf } from '../lib/fulfilment.js';
 import { t } from '../lib/i18n.js';
-import { isUnpaid, ORDER_EVENTS, unshippedUnits } from '../lib/orders.js';
+import { hasRecipient, isUnpaid, ORDER_EVENTS, unshippedUnits } from '../lib/orders.js';
 import { PAYMENT_EVENTS, REFUND_EVENTS } from '../lib/payments.js';
 import { addressText } from '../lib/regions.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { AddressLines } from '../components/address.js';
-import { Badge, Copy, Icon, Index, Money, OrderNo, Thumb, Time, Tool } from '../components/basic.js';
+import { Copy, Icon, Index, Money, OrderNo, Thumb, Time, Tool } from '../components/basic.js';
 import { Applied, Totals } from '../components/bill.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Text } from '../components/fields.js';
@@ -26,6 +26,7 @@ import { Cases, Parcels, ReplacementNotice } from './order/fulfilment.js';
 import { Deadlines, History, Progress } from './order/history.js';
 import { Payment } from './order/payment.js';
 import { isReducible, RemoveItems } from './order/remove.js';
+import { OrderBadge, useNeedsNoParcel } from './order/status.js';
 
 /** @typedef {import('../types').Order} Order */
 
@@ -33,6 +34,7 @@ import { isReducible, RemoveItems } from './order/remove.js';
 export default function OrderPage({ no }) {
   const { data: order, error } = useResource(`/orders/${no}`, { expand: 'customer' });
   const [editing, setEditing] = useState(/** @type {'edit' | 'remove' | null} */ (null));
+  const needsNoParcel = useNeedsNoParcel(order);
   const back = /** @type {[string, string]} */ (['/orders', t('Orders')]);
   useChangesOf(order?.id, [...ORDER_EVENTS, ...PAYMENT_EVENTS, ...REFUND_EVENTS, ...SHIPMENT_EVENTS]);
   if (error)
@@ -65,27 +67,32 @@ export default function OrderPage({ no }) {
       title=${html`<${OrderNo} of=${no} />`}
       badge=${
         html`
-          <${Badge} of=${order.status} />
+          <${OrderBadge} order=${order} needsNoParcel=${needsNoParcel} />
           <${Copy} text=${no} label=${t('Copy order number')} />
         `
       }
       note=${html`<${Time} at=${order.created_at} exact />`}
-      actions=${html`<${Actions} order=${order} />`}>
+      actions=${html`<${Actions} order=${order} needsNoParcel=${needsNoParcel} />`}>
       <${ReplacementNotice} order=${order} />
       <${TestNotice} of=${order} />
       <${ReversalNotices} orderNo=${order.reversal_ids && order.order_no} />
-      <${Progress} order=${order} />
+      <${Progress} order=${order} needsNoParcel=${needsNoParcel} />
       <div class="beside">
         <div class="stack">
           <${Lines} order=${order} onEdit=${() => setEditing(isReducible(order) ? 'remove' : 'edit')} />
-          <${Parcels} order=${order} />
+          <${Parcels} order=${order} needsNoParcel=${needsNoParcel} />
           <${Cases} order=${order} />
           <${Payment} order=${order} />
-          <${History} order=${order} />
+          <${History} order=${order} needsNoParcel=${needsNoParcel} />
         </div>
         <aside class="stack">
           <${Customer} order=${order} />
-          ${order.address && html`
+          ${order.address && !hasRecipient(order) && html`
+            <${Card} title=${t('Place for tax')}>
+              <p class="small">${addressText(order.address)}</p>
+            <//>
+          `}
+          ${order.address && hasRecipient(order) && html`
             <${Card}
               title=${t('Delivery address')}
               end=${html`<${Copy} text=${[order.address.name, order.address.phone, addressText(order.address)].join('\n')} />`}>

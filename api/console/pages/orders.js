@@ -11,6 +11,7 @@ import { Page } from '../components/page.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { WithProposals } from './order/ship.js';
+import { ListedBadge } from './order/status.js';
 import { BatchDialog } from './shipments/batch.js';
 
 /** @typedef {import('../types').Order} Order */
@@ -139,7 +140,7 @@ const columns = () => [
   {
     id: 'status',
     label: t('Status'),
-    cell: (/** @type {Order} */ order) => html`<${Badge} of=${order.status} />`,
+    cell: (/** @type {Order} */ order) => html`<${ListedBadge} order=${order} />`,
     tight: true,
     phone: 'state',
   },

@@ -124,6 +124,7 @@ def country(code: str, source: dict[str, str], phones: Any) -> dict[str, object]
         "calling_code": str(phone.country_code) if phone else "",
         "phone_digits_min": min((n for n in lengths if n > 0), default=0),
         "abbreviates": code in ABBREVIATING,
+        "region_kind": source["state_name_type"] if listed and source["state_name_type"] != "province" else "",
         "regions": listed,
     }
     return {name: value for name, value in entry.items() if value}

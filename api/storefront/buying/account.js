@@ -4,6 +4,7 @@ import { Badge, Icon, Thumb } from '../../console/components/basic.js';
 import { Text } from '../../console/components/fields.js';
 import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
+import { shortNumber } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { AddressBook } from './address-book.js';
 import { begin, customer, get, resume, send } from './api.js';
@@ -51,7 +52,9 @@ const Orders = () => html`
       <${Thumb} of=${order.lines[0].picture} name=${order.lines[0].name} size="l" />
       <a class="two-lines" href=${link(`/o/${order.order_no}`)}>
         <b>${order.lines.map((/** @type {any} */ line) => line.name).join(' · ')}</b>
-        <small class="faint">${dateText(order.created_at)}</small>
+        <small class="faint">
+          ${shortNumber(order.order_no)} · ${dateText(order.created_at)}
+        </small>
       </a>
       <span class="line push">
         <${Badge} tone=${statusOf(order).tone}>${statusOf(order).label}<//>

@@ -54,6 +54,22 @@ function CountryField({ form, served = [], home }) {
   `;
 }
 
+/** Returns what a country calls its regions. @param {string} country */
+function regionLabel(country) {
+  const kind = formatOf(country).region_kind;
+  if (!kind) return t('Province or state');
+  /** @type {Record<string, string>} */
+  const labels = {
+    state: t('State'),
+    prefecture: t('Prefecture'),
+    emirate: t('Emirate'),
+    department: t('Department'),
+    county: t('County'),
+    island: t('Island'),
+  };
+  return labels[kind] ?? t('Region');
+}
+
 /** @param {PlaceProps & { isPostal?: boolean }} props */
 function RegionField({ form, regions, isPostal = false }) {
   const { country } = form.values;
@@ -74,7 +90,7 @@ function RegionField({ form, regions, isPostal = false }) {
     `}
     ${named.length > 0 && ((isPostal && fields.includes('S')) || hasRules) && html`
       <${Select}
-        label=${t('Province or state')}
+        label=${regionLabel(country)}
         autocomplete="address-level1"
         required=${required.includes('S') || hasRules}
         options=${options}

@@ -1,7 +1,7 @@
 // Lines and totals of a quote or an order. Every discount is shown under the name of its promotion.
 
 import { Thumb } from '../../console/components/basic.js';
-import { money, time } from '../../console/lib/format.js';
+import { deadline, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html } from '../../console/lib/ui.js';
 
@@ -64,7 +64,10 @@ export function Totals({ bill, needsShipping }) {
       ]}
       ${deposit && row(t('Deposit'), money(deposit.amount), 'strong')}
       ${balance &&
-        row(t('Balance, due {from} to {until}', { from: time(balance.from), until: time(balance.until) }), money(balance.amount))}
+        row(
+          t('Balance, due {from} to {until}', { from: deadline(balance.from), until: deadline(balance.until) }),
+          money(balance.amount),
+        )}
     </dl>
   `;
 }

@@ -2,7 +2,7 @@
 
 import { Badge } from '../../console/components/basic.js';
 import { Text } from '../../console/components/fields.js';
-import { money, time } from '../../console/lib/format.js';
+import { deadline, money, time } from '../../console/lib/format.js';
 import { kindOf, outcomeOf, REASON_CHARS_MAX } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
@@ -24,7 +24,7 @@ function standingOf(one) {
       'good',
       t('Your items are back with us. You don’t have to pay {amount} for them.', { amount: money(one.waived) }),
     ];
-  const values = { amount: money(one.amount), time: one.deadline && time(one.deadline) };
+  const values = { amount: money(one.amount), time: one.deadline && deadline(one.deadline) };
   const checking = [t('Received'), 'info', t('Your items have arrived. We’re checking them.')];
   const refunding = [t('Refund pending'), 'info', `${t('We’ll pay {amount} back to you.', values)} ${giftNoteOf(one)}`];
   /** @type {Record<string, string[]>} */

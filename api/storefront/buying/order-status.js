@@ -2,9 +2,7 @@
 
 import { lostLines } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
-
-/** Without a recipient, an address only selects the tax. @param {any} order */
-export const hasRecipient = order => Boolean(order.address?.name || order.address?.line1);
+import { hasRecipient } from '../../console/lib/orders.js';
 
 /** @param {any} order */
 export const hasNoDelivery = order =>
@@ -40,7 +38,9 @@ export function statusOf(order) {
   if (hasNoDelivery(order)) {
     texts.CONFIRMED = [t('Confirmed'), 'info', t('Confirmed')];
     if (texts.PAID === packing) texts.PAID = [t('Paid'), 'info', t('Paid')];
-    texts.SHIPPED = [t('Delivered'), 'good', t('Delivered')];
+    texts.SHIPPED = texts.DELIVERED = [t('Fulfilled'), 'good', t('We have fulfilled your order.')];
+    texts.COMPLETED = [t('Completed'), 'good', t('Your order is complete.')];
+    if (texts.CLOSED === arrived) texts.CLOSED = texts.COMPLETED;
   }
   if (order.replaces) texts.PAID = [t('Reserved'), 'info', t('Your replacement is reserved.')];
   if (lostLines(order.parcels).length)

@@ -1,10 +1,10 @@
 // `/o/{order_no}`: progress, payment, parcels, returns and contents of an order. The page updates itself.
 
 import { Icon } from '../../console/components/basic.js';
-import { money, time } from '../../console/lib/format.js';
+import { deadline, money, time } from '../../console/lib/format.js';
 import { kindsFor, unitsOf } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
-import { hasOpenCase, wholeShipment } from '../../console/lib/orders.js';
+import { hasOpenCase, hasRecipient, shortNumber, wholeShipment } from '../../console/lib/orders.js';
 import { html, useRef, useState } from '../../console/lib/ui.js';
 import { Address, AddressEditor, addressIn } from './address.js';
 import { send } from './api.js';
@@ -12,7 +12,7 @@ import { Items, Totals } from './bill.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
 import { load, path, stepTo, token, useLiveOrder } from './live-order.js';
-import { hasNoDelivery, hasRecipient, statusOf } from './order-status.js';
+import { hasNoDelivery, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels } from './parcels.js';
 import { Due } from './pay.js';
@@ -96,7 +96,7 @@ function Order({ first, bank, transfers, methods, regions, country, destinations
   const requestLabel = isUnshipped ? t('Cancel items') : t('Return or exchange');
   const header = html`
     <header>
-      <p class="dim">${t('Order {no}', { no: order.order_no })}</p>
+      <p class="dim">${t('Order {no}', { no: shortNumber(order.order_no) })}</p>
       <h1 class="big" aria-live="polite" tabindex="-1" ref=${heading}>
         ${requesting ? requestLabel : statusOf(order).heading}
       </h1>
@@ -223,7 +223,7 @@ function Order({ first, bank, transfers, methods, regions, country, destinations
             </a>
           </div>
           ${canRequest && returnable.until && html`
-            <p class="small dim">${t('You can return items until {time}.', { time: time(returnable.until) })}</p>
+            <p class="small dim">${t('You can return items until {time}.', { time: deadline(returnable.until) })}</p>
           `}
           ${returnable?.obstacle === 'WINDOW_CLOSED' && html`<p class="small dim">${t('The return period has ended.')}</p>`}
           ${!isFinal &&
@@ -251,7 +251,7 @@ const Returned = () => html`
     <p>
       ${t('Go back to the browser or app in which you ordered. It shows whether your payment has arrived, so don’t pay again.')}
     </p>
-    <p class="dim">${t('Order {no}', { no: location.pathname.split('/')[2] })}</p>
+    <p class="dim">${t('Order {no}', { no: shortNumber(location.pathname.split('/')[2]) })}</p>
     <div class="btn-row">
       <a class="btn" href=${link('/account')}>
         ${t('Your account')}

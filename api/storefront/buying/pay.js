@@ -1,7 +1,7 @@
 // What is due for an order, until when, and the ways to pay it.
 
 import { copyText } from '../../console/lib/browser.js';
-import { clock, money, time } from '../../console/lib/format.js';
+import { clock, deadline, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { isUnpaid } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -35,7 +35,7 @@ export function Due({ bank, transfers, ...props }) {
     const { amount: balance, from, until } = order.payments[1];
     return html`
       <${Notice}
-        text=${`${t('Pay the balance of {amount} here between {from} and {until}.', { amount: money(balance), from: time(from), until: time(until) })} ${terms}`}
+        text=${`${t('Pay the balance of {amount} here between {from} and {until}.', { amount: money(balance), from: deadline(from), until: deadline(until) })} ${terms}`}
       />
     `;
   }
@@ -56,7 +56,7 @@ export function Due({ bank, transfers, ...props }) {
   // A replacement has had no checkout in which the buyer could choose a transfer.
   const mayTransfer = !!order.replaces && transfers !== undefined;
   const transfer = html`
-    <div>
+    <div class="transfer">
       <b>${t('Transfer {amount}', { amount })}</b>
       <p class="as-typed">${bank}</p>
       <p>${t('Reference: {no}', { no: order.order_no })}</p>
@@ -72,7 +72,7 @@ export function Due({ bank, transfers, ...props }) {
           <b>${t('Pay within')}</b>
           <${Countdown} until=${until} />
         ` : html`
-          <b>${t('Pay by {time}', { time: time(until) })}</b>
+          <b>${t('Pay by {time}', { time: deadline(until) })}</b>
         `}
         ${!kind && order.payment_status === 'PARTIALLY_PAID' && html`
           <p class="small">${t('We have received part of the total. Please pay the rest.')}</p>

@@ -2,6 +2,7 @@
 
 import { Text } from '../../console/components/fields.js';
 import { t } from '../../console/lib/i18n.js';
+import { shortNumber } from '../../console/lib/orders.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { begin, ignore, send } from './api.js';
 import { loadCart } from './cart.js';
@@ -83,7 +84,7 @@ export const GuestOrders = () =>
       <ul class="records">
         ${guestOrders().map(({ no }) => html`
           <li>
-            <a href=${link(`/o/${no}`)}>${t('Order {no}', { no })}</a>
+            <a href=${link(`/o/${no}`)}>${t('Order {no}', { no: shortNumber(no) })}</a>
           </li>
         `)}
       </ul>

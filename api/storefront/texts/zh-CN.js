@@ -1,7 +1,10 @@
 // The Chinese texts of cart, checkout, order and account. The English text is the key. Those of the
 // server's pages are beside the English ones in `src/`.
 
+import parcels from '../../console/lib/zh-CN/parcels.js';
+
 export default {
+  ...parcels,
   'Show more': '显示更多',
   'You have no orders yet.': '您还没有订单。',
   'In an unpaid order': '已用于待付款订单',
@@ -48,6 +51,13 @@ export default {
   'Its code, such as {code}': '请填写代码，例如 {code}',
   'Country or region': '国家或地区',
   'Province or state': '省份或州',
+  State: '州',
+  Prefecture: '都道府县',
+  Emirate: '酋长国',
+  Department: '省',
+  County: '郡或县',
+  Island: '岛屿',
+  Region: '地区',
   City: '城市',
   District: '区县',
   Optional: '选填',
@@ -106,6 +116,10 @@ export default {
   'Thank you. We’re packing your order.': '谢谢，我们正在为您打包。',
   Delivered: '已送达',
   'Your order has arrived.': '您的订单已送达。',
+  Completed: '已完成',
+  'Your order is complete.': '您的订单已完成。',
+  Fulfilled: '已交付',
+  'We have fulfilled your order.': '您的订单已交付。',
   'Awaiting payment': '待付款',
   'Your items are reserved.': '商品已为您保留。',
   'Deposit paid': '已付定金',
@@ -116,7 +130,6 @@ export default {
   'Thank you. We’ll ship when all items are in.': '谢谢，商品到齐后即发货。',
   'On hold': '审核中',
   'We’re checking your order.': '我们正在核对您的订单。',
-  'In transit': '运输中',
   'Your order is in transit.': '您的订单正在配送途中。',
   'We’re sorry, a parcel was lost.': '很抱歉，有包裹在运输中丢失。',
   Closed: '已关闭',
@@ -379,7 +392,6 @@ export default {
   'Part of your order has been shipped.': '部分商品已发货。',
   Reserved: '已预留',
   'Your replacement is reserved.': '换货商品已预留。',
-  'Cancel items': '取消部分商品',
   'Return or exchange': '申请退换货',
   'We’ll ship this replacement when we have checked your return.': '退回的商品验收后，我们将发出换货商品。',
   'This order is the replacement in an exchange.': '这是一笔换货订单。',
@@ -400,19 +412,5 @@ export default {
   'Some of these items are already refunded or in another request.': '部分商品已退款或已在其他售后申请中。',
   'These items can’t be returned on their own. Please contact the shop.': '这些商品不能单独退货，请联系商家。',
   'This is more than you paid for these items.': '超过了这些商品的实付金额。',
-  'Shop delivery': '商家配送',
-
-  'Picked up': '已揽收',
-  'At customs': '清关中',
-  'Out for delivery': '派送中',
-  'Delivery problem': '物流异常',
-  'Returning to sender': '退回中',
-  'Returned to sender': '已退回',
-  'Lost in transit': '包裹丢失',
-  'Return and refund': '退货退款',
-  Exchange: '换货',
-  'Refund only': '仅退款',
-  Compensation: '补偿',
   'Sold out': '已售罄',
-  Dispatched: '已发出',
 };

@@ -1,20 +1,6 @@
 // Simplified Chinese for shipments and after-sales.
 
 export default {
-  'Shop delivery': '商家配送',
-  'Picked up': '已揽收',
-  'In transit': '运输中',
-  'At customs': '清关中',
-  'Out for delivery': '派送中',
-  'Delivery problem': '物流异常',
-  'Returning to sender': '退回中',
-  'Returned to sender': '已退回',
-  'Lost in transit': '包裹丢失',
-  'Return and refund': '退货退款',
-  Exchange: '换货',
-  'Refund only': '仅退款',
-  Compensation: '补偿',
-  'Cancel items': '取消部分商品',
   'Another carrier…': '其他承运商…',
   'Name of the carrier': '承运商名称',
   'Issued by the carrier': '由承运商自动生成',
@@ -200,7 +186,6 @@ export default {
   'A tracking number has only Latin letters and digits': '运单号只能包含英文字母和数字',
   'Somebody else has changed this case in the meantime': '此售后单刚刚已被他人处理',
   'You are not allowed to do this. Ask a manager or the shop owner.': '您无权执行此操作，请联系经理或店主。',
-  Dispatched: '已发出',
   'Buyers don’t know where to send returns: the shop has no return address.': '店铺尚未设置退货地址，买家不知道该寄往何处。',
   'The buyer paid {amount} for them. The value of a kept gift may be deducted.':
     '买家实付 {amount}。未退回赠品的价值可能从中扣除。',

@@ -413,6 +413,11 @@ export default {
   'Hide from lists and search': '不在列表和搜索中显示',
   'Buyers who have its address can still order it.': '知道商品网址的买家仍可下单。',
   'As set in the product': '按商品设置',
+  'To fulfil': '待交付',
+  'To fulfil, unpaid': '待交付（未付款）',
+  Fulfilled: '已交付',
+  'Nothing in this order needs a parcel.': '此订单的商品均无需配送。',
+  'Place for tax': '计税地区',
   'Mark as fulfilled': '标记为已交付',
   'Marked as fulfilled': '已标记为已交付',
   'Nothing in this order needs a parcel. Do this when the buyer has what was ordered.':

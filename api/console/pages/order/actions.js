@@ -15,7 +15,6 @@ import { Icon } from '../../components/basic.js';
 import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Amount, Check, Select, Text } from '../../components/fields.js';
-import { useSkus } from '../../components/skus.js';
 import { NewCaseDialog } from './new-case.js';
 import { amountDue } from './payment.js';
 import { RefundDialog } from './refund.js';
@@ -135,7 +134,7 @@ function actions(order, onShipped, needsNoParcel) {
     ...payments(order),
     {
       path: 'deliver',
-      when: status === 'SHIPPED',
+      when: status === 'SHIPPED' && !needsNoParcel,
       needs: 'shipments:write',
       main: true,
       icon: 'house',
@@ -227,14 +226,11 @@ function actions(order, onShipped, needsNoParcel) {
   ];
 }
 
-/** @param {{ order: Order }} props */
-export function Actions({ order }) {
+/** @param {{ order: Order, needsNoParcel: boolean }} props */
+export function Actions({ order, needsNoParcel }) {
   const [shipped, setShipped] = useState(false);
   const [refunding, setRefunding] = useState(false);
   const isOwnReceipt = useIsOwnReceipt(order);
-  const ids = order.lines.map(line => line.sku_id);
-  const skus = useSkus(isToShip(order) && may('stock:read') ? ids : []);
-  const needsNoParcel = !order.replaces && ids.every(id => skus[id]?.needs_shipping === false);
   const isDone = shipped && !isToShip(order);
   return html`
     ${isRefundable(order) && !hasOpenCase(order) && order.totals.grand_total.amount > 0 && may('refunds:write') && html`

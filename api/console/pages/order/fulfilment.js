@@ -10,7 +10,6 @@ import { html } from '../../lib/ui.js';
 import { Badge, Copy, Icon, statusBadge } from '../../components/basic.js';
 import { Card } from '../../components/page.js';
 import { PrintButtons } from '../../components/shipping.js';
-import { useSkus } from '../../components/skus.js';
 import { Banner, Reason } from '../../components/state.js';
 import { caseBadge, pageOfCase } from '../aftersales/words.js';
 
@@ -45,20 +44,17 @@ function readiness(order) {
   return order.allowed_transitions.includes('SHIPPED') ? t('Ready to ship.') : t('Nothing to ship yet.');
 }
 
-/** @param {{ order: Order }} props */
-export function Parcels({ order }) {
+/** @param {{ order: Order, needsNoParcel: boolean }} props */
+export function Parcels({ order, needsNoParcel }) {
   const { data, error } = useList(!!order.shipments && '/shipments', { order_no: order.order_no });
   /** @type {import('../../lib/fulfilment.js').Shipment[]} */
   const parcels = data?.data.toReversed() ?? [];
   const whole = wholeShipment(order);
-  const ids = order.lines.map(line => line.sku_id);
-  const isUntracked = !!whole && !whole.carrier && !whole.tracking_no;
-  const skus = useSkus(isUntracked && may('stock:read') ? ids : []);
   const status = order.fulfilment_status;
-  if (isUntracked && ids.every(id => skus[id]?.needs_shipping === false))
+  if (needsNoParcel)
     return html`
       <${Card} title=${t('No shipping')}>
-        <p>${t('Marked as fulfilled')}</p>
+        <p>${whole ? t('Marked as fulfilled') : t('Nothing in this order needs a parcel.')}</p>
       <//>
     `;
   const method = order.shipping_method && `${t('Shipping method')}: ${order.shipping_method.name}`;

@@ -18,14 +18,13 @@ import { Timeline } from '../../components/timeline.js';
 /** Returns the step with which the order first got a status. @param {Order} order @param {string} status */
 export const step = (order, status) => order.history.find(one => one.status === status);
 
-/** @param {{ order: Order }} props */
-export function Progress({ order }) {
+/** @param {{ order: Order, needsNoParcel: boolean }} props */
+export function Progress({ order, needsNoParcel }) {
   const labels = {
     CREATED: t('Ordered'),
     ...(order.payments?.length && { DEPOSIT_PAID: t('Deposit paid') }),
     ...(step(order, 'CONFIRMED') ? { CONFIRMED: t('Confirmed') } : { PAID: t('Paid') }),
-    SHIPPED: t('Shipped'),
-    DELIVERED: t('Delivered'),
+    ...(needsNoParcel ? { SHIPPED: t('Fulfilled') } : { SHIPPED: t('Shipped'), DELIVERED: t('Delivered') }),
     COMPLETED: t('Completed'),
   };
   const last = Object.keys(labels).findLastIndex(status => step(order, status));
@@ -59,8 +58,8 @@ export function Deadlines({ order: { deadlines = {}, status, expire_time, replac
   );
 }
 
-/** @param {Order['history'][number]} entry @param {number} at @param {Order['history']} history */
-function described({ status, change, time, log_index, cause, note, shipment, ...actor }, at, history) {
+/** @param {Order['history'][number]} entry @param {number} at @param {Order['history']} history @param {boolean} needsNoParcel */
+function described({ status, change, time, log_index, cause, note, shipment, ...actor }, at, history, needsNoParcel) {
   const isRelease = history[at - 1]?.status === 'ON_HOLD' && TO_SHIP.split(',').includes(status);
   const [what, icon, tone] = {
     CREATED: at ? [t('Payment not completed'), 'circle-x'] : [t('Order placed'), 'shopping-bag', 'info'],
@@ -73,7 +72,7 @@ function described({ status, change, time, log_index, cause, note, shipment, ...
     RELEASED: [t('Hold released'), 'play'],
     PARTIALLY_SHIPPED: [t('Parcel shipped'), 'truck'],
     SHIPMENT: [t('Parcel shipped'), 'truck'],
-    SHIPPED: [t('Shipped'), 'truck', 'good'],
+    SHIPPED: needsNoParcel ? [t('Fulfilled'), 'check', 'good'] : [t('Shipped'), 'truck', 'good'],
     DELIVERED: [t('Delivered'), 'house', 'good'],
     COMPLETED: [t('Completed'), 'check', 'good'],
     CLOSED: [t('Closed'), 'archive'],
@@ -89,8 +88,8 @@ function described({ status, change, time, log_index, cause, note, shipment, ...
   return { what, icon, tone, at: time, by: actorName(actor), index: log_index, quote: shipment ? shipment.note : note };
 }
 
-/** @param {{ order: Order }} props */
-export function History({ order }) {
+/** @param {{ order: Order, needsNoParcel: boolean }} props */
+export function History({ order, needsNoParcel }) {
   const [text, setText] = useState('');
   const { busy, problem, run } = useWrite(() => setText(''));
   const notes = (order.staff_notes ?? []).map(note => ({
@@ -100,7 +99,8 @@ export function History({ order }) {
     at: note.time,
     quote: note.text,
   }));
-  const entries = [...order.history.map(described), ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  const steps = order.history.map((one, at, all) => described(one, at, all, needsNoParcel));
+  const entries = [...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   /** @param {Event} event */
   const add = event => {
     event.preventDefault();

@@ -1,0 +1,40 @@
+// The status of an order, which has other words if none of its goods needs shipping.
+
+import { t } from '../../lib/i18n.js';
+import { hasRecipient } from '../../lib/orders.js';
+import { may } from '../../lib/session.js';
+import { html } from '../../lib/ui.js';
+import { Badge } from '../../components/basic.js';
+import { useSkus } from '../../components/skus.js';
+
+/** @typedef {import('../../types').Order} Order */
+
+/** Whether no goods of an order need shipping, and none were sent. @param {Order | false | undefined} order */
+export function useNeedsNoParcel(order) {
+  const isUnsent = order && !order.replaces && !order.shipments && !order.history.some(one => one.shipment?.tracking_no);
+  const ids = isUnsent && may('stock:read') ? order.lines.map(line => line.sku_id) : [];
+  const skus = useSkus(ids);
+  return ids.length > 0 && ids.every(id => skus[id]?.needs_shipping === false);
+}
+
+/** @returns {Record<string, string | undefined>} */
+const labels = () => ({
+  CONFIRMED: t('To fulfil, unpaid'),
+  PAID: t('To fulfil'),
+  SHIPPED: t('Fulfilled'),
+  DELIVERED: t('Fulfilled'),
+});
+
+/** @param {{ order: Order, needsNoParcel: boolean }} props */
+export const OrderBadge = ({ order, needsNoParcel }) => html`
+  <${Badge} of=${order.status}>${needsNoParcel ? labels()[order.status] : undefined}<//>
+`;
+
+/** Reads SKUs only for the few rows that may need other words: not for plain orders. @param {{ order: Order }} props */
+export function ListedBadge({ order }) {
+  const isPlain = !order.address && !order.lines[0]?.line_id;
+  const needsNoParcel = useNeedsNoParcel(
+    order.status in labels() && !isPlain && !hasRecipient(order) && !order.shipping_method && order,
+  );
+  return html`<${OrderBadge} order=${order} needsNoParcel=${needsNoParcel} />`;
+}
