@@ -85,7 +85,7 @@ pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError,
 pub use config::ShopConfig;
 pub use jobs::{Job, JobResult};
 pub use metrics::ShopMetrics;
-pub use quote::{Quote, QuoteOptions, Simulation};
+pub use quote::{GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, shown_prices};
 pub use read::{CaseError, FeedItem, Movement, OrderFilter, Page, ReadView, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
 pub use rules::ShopRules;

@@ -5,7 +5,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 use agora_domain::{
@@ -16,7 +16,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{
         CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate, TaxSettings,
-        TradeSettings,
+        TradeSettings, UnitPrices,
     },
     shop::{CheckoutSettings, GeneralSettings, OfferedLanguages, Rounding},
     sku::LocationId,
@@ -63,9 +63,15 @@ pub struct ShopRules {
     pub locations: BTreeMap<LocationId, Arc<Location>>,
     pub is_set_up: bool,
     pub languages: OfferedLanguages,
+    /// Built for the first list that is shown, so that orders never wait for it.
+    unit_prices: OnceLock<UnitPrices>,
 }
 
 impl ShopRules {
+    pub(crate) fn unit_prices(&self) -> &UnitPrices {
+        self.unit_prices.get_or_init(|| UnitPrices::new(&self.pricing))
+    }
+
     /// Returns any location, also the default one.
     pub fn location(&self, id: LocationId) -> Option<Location> {
         match id {
@@ -191,6 +197,7 @@ impl RuleLoader<'_> {
             locations: self.many(|rules| &rules.locations)?,
             is_set_up: general.set_up_at.is_some(),
             languages,
+            unit_prices: OnceLock::new(),
         })
     }
 

@@ -5,6 +5,7 @@
 //! for what it names (`flows/purchase.rs`). So both always agree.
 
 mod buyer;
+mod listed;
 mod shared_limits;
 mod stock;
 mod supply;
@@ -26,8 +27,11 @@ use agora_domain::{
     stock::units_of,
 };
 
-pub use self::buyer::Simulation;
 use self::stock::StoredAvailability;
+pub use self::{
+    buyer::Simulation,
+    listed::{GuestPricing, ListedVariant, VariantOffer, shown_prices},
+};
 pub(crate) use self::{
     stock::StockNeeds,
     supply::{OwnChanges, QuoteError, Supply},

@@ -7,7 +7,7 @@ use std::{cell::Cell, collections::BTreeMap, sync::Arc};
 
 use agora_domain::{
     AccountId, Rejection, SkuId, Uid,
-    catalogue::ProductVariant,
+    catalogue::{Handling, UNLIMITED_UNITS},
     document::{CodedRefusal, RefusalCode},
     pricing::{Article, ArticleFacts, Availability, Bill},
     quota::{QuotaKey, QuotaUse},
@@ -146,18 +146,51 @@ impl ReadView {
     pub fn orderable_units(&self, rules: &ShopRules, sku: SkuId, buyer: Option<AccountId>) -> Result<u64> {
         Supply::of_view(self, rules, |supply| supply.for_buyer(buyer, &[(sku, 1)], |supply| orderable(supply, sku)))?
     }
+}
 
-    /// Returns [`Self::orderable_units`] for an unknown buyer, without reading the product again.
-    ///
-    /// # Errors
-    /// Storage errors.
-    pub fn orderable_units_of(&self, rules: &ShopRules, variant: &ProductVariant) -> Result<u64> {
-        let facts = Arc::new(ArticleFacts { handling: variant.handling(), ..ArticleFacts::default() });
-        let (known, components) = (SkuItem { picture: None, facts }, SkuItems::default());
-        let item =
-            |sku: SkuId| if sku == variant.sku_id { Ok(known.clone()) } else { components.get(0, sku, || Ok(self)) };
-        orderable(&Supply::new(self, rules, &OwnChanges::default(), &item), variant.sku_id)
+pub(super) struct OrderableUnits {
+    /// [`UNLIMITED_UNITS`] if there is no limit.
+    pub(super) units: u64,
+    /// Whether an order of one unit would wait for stock.
+    pub(super) is_awaited: bool,
+}
+
+/// Returns the units of a SKU or bundle that [`check`] allows all guests together. The `handling` of
+/// the SKU is given, so that its product is not read again.
+pub(super) fn orderable_by_guest(
+    view: &ReadView,
+    rules: &ShopRules,
+    sku: SkuId,
+    handling: Handling,
+    is_presale: bool,
+) -> Result<OrderableUnits> {
+    let facts = Arc::new(ArticleFacts { handling, ..ArticleFacts::default() });
+    let (known, components, own) = (SkuItem { picture: None, facts }, SkuItems::default(), OwnChanges::default());
+    let item = |id: SkuId| if id == sku { Ok(known.clone()) } else { components.get(0, id, || Ok(view)) };
+    let supply = Supply::new(view, rules, &own, &item);
+    let exceeds_cap = |id: SkuId, units: u64| {
+        rules.policies.get(&id).and_then(|policy| policy.purchase_cap_per_user).is_some_and(|cap| cap < units)
+    };
+    let mut whole = OrderableUnits { units: UNLIMITED_UNITS, is_awaited: false };
+    for (part, each) in units_of(&rules.policies, [(sku, 1)]) {
+        if exceeds_cap(sku, 1) || exceeds_cap(part, each) {
+            whole.units = 0;
+        }
+        if supply.handling(part)?.is_uncounted {
+            continue;
+        }
+        let free = supply.free_units(part)?;
+        whole.is_awaited |= free < each;
+        let units = match rules.policies.get(&part).and_then(|policy| policy.presale_quota).filter(|_| is_presale) {
+            Some(limit) => limit.saturating_sub(supply.used(QuotaKey::Presold(part))?),
+            None => match backorders(&supply, part)? {
+                (UNLIMITED_UNITS, _) => continue,
+                (_, left) => free.saturating_add(left),
+            },
+        };
+        whole.units = whole.units.min(units / each.max(1));
     }
+    Ok(whole)
 }
 
 /// Answers the questions of the pricing function, which knows no storage errors.

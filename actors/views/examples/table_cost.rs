@@ -187,7 +187,7 @@ fn main() {
     let price_minor = i64::MIN..=i64::MAX;
     let products = |text: &str, facets: &[Facet]| {
         let query =
-            ProductQuery { text: text.into(), category: None, price_minor: price_minor.clone(), is_available: true };
+            ProductQuery { text: text.into(), category: None, price_minor: price_minor.clone(), is_available: false };
         tables.products.search(&query, (ProductSorting::Relevance, true), None, 50, facets)
     };
     for text in ["", "g", "green te", "龙井", "product 4711", "jasmine uji 99"] {

@@ -12,6 +12,7 @@
 //! | [`text`] | how texts are compared in a search |
 //! | [`skus`], [`customers`], [`orders`] | tables with the fields that lists are filtered and sorted by |
 //! | `spelling`, `phrase`, `word_index`, [`products`] | the search for products |
+//! | [`listings`] | the price and the availability with which products are listed |
 //! | [`contacts`], [`order_numbers`] | what else staff find orders and customers by |
 //! | [`sales`] | orders, revenue and best sellers of any period |
 //! | [`tables`] | all tables as one view |
@@ -27,6 +28,7 @@ pub mod contacts;
 pub mod customers;
 pub mod follower;
 mod id_hash;
+pub mod listings;
 pub mod order_numbers;
 pub mod orders;
 mod phrase;

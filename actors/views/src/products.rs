@@ -1,20 +1,22 @@
-//! All products, with the index that searches them, and the price and the stock of their variants.
+//! All products, with the index that searches them, and the stock of their variants.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::RangeInclusive,
 };
 
+use agora_actors::{GuestPricing, ListedVariant, ReadView};
 use agora_domain::{
-    Money, SkuId, Uid,
+    SkuId, Uid,
     catalogue::{Category, CategoryStatus, Handling, Product, ProductStatus},
     document::{DocumentId, state::parse_body},
     id::PrefixedId,
-    money::comparable_prices,
 };
+use parking_lot::Mutex;
 
 use crate::{
     id_hash::{IdMap, IdSet},
+    listings::{ListingCache, ListingCell, ProductListing},
     phrase::{Closeness, SearchPhrase, WORD_SHARE},
     skus::{LOW_STOCK_UNITS, SkuTable},
     sorting::{SortedPage, sorted_page},
@@ -40,6 +42,20 @@ pub struct VariantEntry {
     pub handling: Handling,
 }
 
+impl VariantEntry {
+    fn listed(&self, skus: &SkuTable) -> Option<ListedVariant> {
+        let sku = skus.get(self.sku)?;
+        Some(ListedVariant {
+            sku: self.sku,
+            own_price: sku.terms.price,
+            is_for_sale: sku.terms.sellable,
+            handling: self.handling,
+            stock_units: sku.available_units(),
+            has_locations: sku.by_location.as_deref().is_some_and(|locations| locations.iter().len() > 1),
+        })
+    }
+}
+
 /// A product with the fields that lists show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProductEntry {
@@ -55,12 +71,9 @@ pub struct ProductEntry {
     pub tax_class: Option<String>,
     /// Hash of the first picture.
     pub picture: Option<String>,
-    /// The lowest price of a variant that is for sale.
-    pub price: Option<Money>,
-    /// Sum over all variants.
+    /// The available stock of all variants, whether or not it can be ordered.
     pub available_units: u64,
-    /// Whether a variant that is for sale needs no stock.
-    pub is_always_available: bool,
+    listing: ListingCell,
     pub hidden: bool,
     /// Index of the log entry that last changed the product.
     pub index: u64,
@@ -95,9 +108,8 @@ impl ProductEntry {
             variants: variants.collect(),
             tax_class: product.tax_class,
             picture: product.media.into_iter().next().map(|picture| picture.hash),
-            price: None,
             available_units: 0,
-            is_always_available: false,
+            listing: ListingCell::default(),
             hidden: product.hidden,
             title_pieces,
         }
@@ -108,16 +120,16 @@ impl ProductEntry {
         DocumentId::<Product>::from(self.id).to_string()
     }
 
-    /// Sets the price and the stock from the variants.
+    /// Returns the listing as [`ProductTable::refresh_listings`] has last calculated it.
+    pub fn listing(&self) -> ProductListing {
+        self.listing.get()
+    }
+
+    /// Sets the stock from the variants.
     fn add_up(&mut self, skus: &SkuTable) {
-        let entries = || self.variants.iter().filter_map(|variant| skus.get(variant.sku));
-        let available = entries().fold(0_u64, |sum, sku| sum.saturating_add(sku.available_units()));
-        let prices = entries().filter(|sku| sku.terms.sellable).map(|sku| sku.terms.price);
-        let price = comparable_prices(prices, None).first().copied();
-        (self.price, self.available_units) = (price, available);
-        self.is_always_available = self.variants.iter().any(|variant| {
-            variant.handling.is_always_available() && skus.get(variant.sku).is_some_and(|sku| sku.terms.sellable)
-        });
+        let entries = self.variants.iter().filter_map(|variant| skus.get(variant.sku));
+        self.available_units = entries.fold(0_u64, |sum, sku| sum.saturating_add(sku.available_units()));
+        self.listing.outdate();
     }
 
     fn is_low(&self) -> bool {
@@ -135,8 +147,8 @@ impl ProductEntry {
         match sorting {
             ProductSorting::Relevance => (score.into(), ""),
             // Products without a price come last.
-            ProductSorting::Price if descending => (self.price.map_or(i64::MIN, |price| price.minor), ""),
-            ProductSorting::Price => (self.price.map_or(i64::MAX, |price| price.minor), ""),
+            ProductSorting::Price if descending => (self.listing().price.map_or(i64::MIN, |price| price.minor), ""),
+            ProductSorting::Price => (self.listing().price.map_or(i64::MAX, |price| price.minor), ""),
             ProductSorting::Created => (0, ""),
             ProductSorting::LastChanged => (i64::try_from(self.index).unwrap_or(i64::MAX), ""),
             ProductSorting::Title => (0, self.search_text.split('\n').next().unwrap_or_default()),
@@ -173,6 +185,13 @@ pub struct ProductQuery {
     pub price_minor: RangeInclusive<i64>,
     /// Whether a variant must be available.
     pub is_available: bool,
+}
+
+impl ProductQuery {
+    /// Whether a search compares the listings of all products.
+    pub fn needs_listings(&self, sorting: ProductSorting) -> bool {
+        sorting == ProductSorting::Price || self.is_available || self.price_minor != (i64::MIN..=i64::MAX)
+    }
 }
 
 /// Selects products, also those that customers cannot see. All conditions must be met.
@@ -234,6 +253,7 @@ pub struct ProductTable {
     /// The row of each category in `category_index`. It stays reserved when the category is deleted.
     category_rows: BTreeMap<Uid, u32>,
     category_index: WordIndex,
+    listings: Mutex<ListingCache>,
 }
 
 impl PartialEq for ProductTable {
@@ -268,6 +288,8 @@ impl ProductTable {
         entry.add_up(skus);
         self.rows_by_sku.extend(entry.variants.iter().map(|variant| (variant.sku, row)));
         self.rows.insert(id, row);
+        // Bundles depend on the handling and the categories of their components.
+        entry.variants.iter().for_each(|variant| self.outdate_dependents(variant.sku.0));
         match self.products.get_mut(row as usize) {
             Some(known) => *known = entry,
             None => self.products.push(entry),
@@ -281,10 +303,12 @@ impl ProductTable {
             return;
         };
         self.index.clear(row);
-        for variant in &entry.variants {
-            self.rows_by_sku.remove(&variant.sku);
-        }
         entry.status = ProductStatus::Archived;
+        let skus: Vec<SkuId> = entry.variants.iter().map(|variant| variant.sku).collect();
+        for sku in skus {
+            self.rows_by_sku.remove(&sku);
+            self.outdate_dependents(sku.0);
+        }
     }
 
     /// Deletes a product.
@@ -295,7 +319,10 @@ impl ProductTable {
 
     pub(crate) fn write_category(&mut self, id: Uid, body: &str) {
         if let Ok(category) = parse_body::<Category>(id, body) {
-            self.parents.insert(id, category.parent_id.map(|parent| parent.uid()));
+            let parent = category.parent_id.map(|parent| parent.uid());
+            if self.parents.insert(id, parent).is_some_and(|before| before != parent) {
+                self.listings.get_mut().outdate_all();
+            }
             let next = u32::try_from(self.category_rows.len()).unwrap_or(u32::MAX);
             let row = *self.category_rows.entry(id).or_insert(next);
             self.category_index.clear(row);
@@ -307,6 +334,7 @@ impl ProductTable {
 
     pub(crate) fn delete_category(&mut self, id: Uid) {
         self.parents.remove(&id);
+        self.listings.get_mut().outdate_all();
         if let Some(row) = self.category_rows.get(&id) {
             self.category_index.clear(*row);
         }
@@ -324,6 +352,46 @@ impl ProductTable {
         let row = self.rows_by_sku.get(&sku);
         if let Some(entry) = row.and_then(|row| self.products.get_mut(*row as usize)) {
             entry.available_units = entry.available_units.saturating_sub(before).saturating_add(after);
+            entry.listing.outdate();
+        }
+        self.outdate_dependents(sku.0);
+    }
+
+    /// Marks the listings that depend on a SKU of another product, or on a quota.
+    pub(crate) fn outdate_dependents(&mut self, source: Uid) {
+        for row in self.listings.get_mut().dependents(source) {
+            if let Some(entry) = self.products.get_mut(row as usize) {
+                entry.listing.outdate();
+            }
+        }
+    }
+
+    /// Calculates the outdated listings of some active products, or of all. The `rows` must not be older
+    /// than the table, which would miss the changes in between.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn refresh_listings(
+        &self,
+        ids: Option<&[u128]>,
+        skus: &SkuTable,
+        rows: &ReadView,
+        pricing: GuestPricing,
+    ) -> agora_storage::Result<()> {
+        let mut cache = self.listings.lock();
+        cache.follow(pricing);
+        let mut refresh = |row: u32| -> agora_storage::Result<()> {
+            let Some(product) = self.products.get(row as usize) else { return Ok(()) };
+            if product.status != ProductStatus::Active || cache.is_valid(&product.listing) {
+                return Ok(());
+            }
+            let categories: Vec<Uid> = product.category_ids.iter().flat_map(|id| self.with_ancestors(*id)).collect();
+            let variants = product.variants.iter().filter_map(|variant| variant.listed(skus));
+            cache.calculate(rows, (row, &product.listing), variants, &categories)
+        };
+        match ids {
+            Some(ids) => ids.iter().filter_map(|id| self.rows.get(&Uid(*id)).copied()).try_for_each(&mut refresh),
+            None => (0..u32::try_from(self.products.len()).unwrap_or(u32::MAX)).try_for_each(&mut refresh),
         }
     }
 
@@ -463,7 +531,8 @@ impl ProductTable {
     }
 
     /// Returns a page of products after the product `after`, the counts of `facets` over all pages,
-    /// and how closely the products match the text.
+    /// and how closely the products match the text. If the query [needs them](ProductQuery::needs_listings),
+    /// all listings must have been refreshed.
     pub fn search(
         &self,
         query: &ProductQuery,
@@ -476,9 +545,9 @@ impl ProductTable {
         let matches = |product: &ProductEntry| {
             product.status == ProductStatus::Active
                 && !product.hidden
-                && (!query.is_available || product.available_units > 0 || product.is_always_available)
+                && (!query.is_available || product.listing().is_available())
                 && (query.price_minor == (i64::MIN..=i64::MAX)
-                    || product.price.is_some_and(|price| query.price_minor.contains(&price.minor)))
+                    || product.listing().price.is_some_and(|price| query.price_minor.contains(&price.minor)))
                 && categories.as_ref().is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))
         };
         let (scores, closeness) = self.closest(&query.text, matches);
@@ -546,7 +615,7 @@ mod tests {
 
     use agora_actors::FeedItem;
     use agora_domain::{
-        Change, Currency, SkuEvent, SkuTerms,
+        Change, Currency, Money, SkuEvent, SkuTerms,
         fact::{Fact, StockMove},
     };
     use serde_json::json;
@@ -594,6 +663,10 @@ mod tests {
         table.write(Uid(21), &product("西湖龙井 Longjing tea", "ACTIVE", 10, "green", &[1, 2]), 5, &skus);
         table.write(Uid(22), &product("Tea cup", "ACTIVE", 12, "new", &[3]), 3, &skus);
         table.write(Uid(23), &product("Old tea", "ARCHIVED", 10, "green", &[]), 4, &skus);
+        for (id, minor, units) in [(21, 8_900, 3), (22, 2_000, 0)] {
+            let listing = ProductListing { price: Some(Money::new(minor, Currency::CNY)), units, is_unlimited: false };
+            table.get(Uid(id)).unwrap().listing.set(listing, 1);
+        }
         table
     }
 
@@ -687,22 +760,14 @@ mod tests {
 
     #[test]
     fn a_changed_product_is_only_found_by_its_new_text() {
-        let (mut skus, mut table) = (skus(), table());
+        let (skus, mut table) = (skus(), table());
         table.write(Uid(21), &product("Biluochun", "ACTIVE", 10, "green", &[1]), 9, &skus);
         let found = |table: &ProductTable, text: &str| table.find(text, 9).map(|one| one.id.0).collect::<Vec<_>>();
         assert_eq!((found(&table, "longjing"), found(&table, "lj-100")), (vec![], vec![]));
         assert_eq!(found(&table, "bilu"), [21]);
         assert!(table.of_sku(SkuId(Uid(2))).is_none());
         table.change_stock(SkuId(Uid(1)), 0, 7);
-        assert_eq!(
-            table.get(Uid(21)).map(|one| (one.available_units, one.price)),
-            Some((7, Some(Money::new(4_900, Currency::CNY))))
-        );
-        let terms =
-            SkuTerms { code: "LJ-50".into(), name: "x".into(), price: Money::new(1, Currency::CNY), sellable: true };
-        sku_event(&mut skus, 1, SkuEvent::Changed { terms: Arc::new(terms) }, 7);
-        table.change_terms(SkuId(Uid(1)), &skus);
-        assert_eq!(table.get(Uid(21)).and_then(|one| one.price), Some(Money::new(1, Currency::CNY)));
+        assert_eq!(table.get(Uid(21)).map(|one| one.available_units), Some(7));
         table.delete(Uid(21));
         assert!(found(&table, "bilu").is_empty() && table.get(Uid(21)).is_none());
     }

@@ -183,7 +183,8 @@ impl FeedView for ShopTables {
                     _ => self.numbers.delete(*kind, *id),
                 },
             },
-            Change::Account(..) | Change::Claim(..) | Change::Quota(..) => {}
+            Change::Quota(id, _) => self.products.outdate_dependents(*id),
+            Change::Account(..) | Change::Claim(..) => {}
         }
         Ok(())
     }

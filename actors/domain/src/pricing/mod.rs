@@ -15,6 +15,7 @@ mod reason;
 mod rule_set;
 mod rules;
 mod terms;
+mod unit_prices;
 
 pub(crate) use self::calculation::{allocate, round, share_of_units};
 pub use self::{
@@ -42,4 +43,5 @@ pub use self::{
         trade::{TaxCalculation, ThresholdMode, TradeSettings},
     },
     terms::{PromotionTerms, UnitOffer, UnitOfferLine},
+    unit_prices::{UnitPrice, UnitPrices},
 };

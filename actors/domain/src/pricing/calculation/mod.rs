@@ -21,7 +21,7 @@ use self::worksheet::{Worksheet, check_total};
 use super::{
     basket::{Availability, Basket},
     priced::Priced,
-    rule_set::{PricingRules, PromotionRound::Automatic},
+    rule_set::{ActiveOffer, PricingRules, PromotionRound::Automatic},
     rules::{promotion::PromotionStage, trade::ThresholdMode},
 };
 use crate::rejection::Rejection;
@@ -32,18 +32,28 @@ use crate::rejection::Rejection;
 /// A SKU has no price in the currency, a presale is mixed with other items, the shipping method does
 /// not deliver to the address, or the total is too large.
 pub fn price(rules: &PricingRules, basket: &Basket, availability: &dyn Availability) -> Result<Priced, Rejection> {
+    price_with(rules, &rules.offers, basket, availability)
+}
+
+/// Prices a basket with these `offers`, which are in order of application, instead of those of the rules.
+pub(super) fn price_with(
+    rules: &PricingRules,
+    offers: &[ActiveOffer],
+    basket: &Basket,
+    availability: &dyn Availability,
+) -> Result<Priced, Rejection> {
     let mut sheet = Worksheet::new(rules, basket, availability)?;
     let coupons = sheet.accept_coupons();
-    let end_of = |stage| rules.offers.partition_point(|offer| offer.turn <= (Automatic, stage));
+    let end_of = |stage| offers.partition_point(|offer| offer.turn <= (Automatic, stage));
     let (after_items, after_gifts) = (end_of(PromotionStage::Item), end_of(PromotionStage::Gift));
 
-    sheet.apply_all(&rules.offers[..after_items], &coupons)?;
+    sheet.apply_all(&offers[..after_items], &coupons)?;
     if sheet.bill.settings.thresholds == ThresholdMode::Parallel {
         sheet.item_prices = Some(sheet.totals.clone());
     }
-    sheet.apply_all(&rules.offers[after_items..after_gifts], &coupons)?;
+    sheet.apply_all(&offers[after_items..after_gifts], &coupons)?;
     sheet.add_shipping()?;
-    sheet.apply_all(&rules.offers[after_gifts..], &coupons)?;
+    sheet.apply_all(&offers[after_gifts..], &coupons)?;
     sheet.add_tax();
 
     let Worksheet { mut bill, terms, rejected, quota_uses, coupons, .. } = sheet;
