@@ -206,7 +206,7 @@ function Edit({ product }) {
             fault=${fault('/media')}
             onInput=${(/** @type {Product['media']} */ media) => set({ media })}
           />
-          <${Variants} values=${values} set=${set} fault=${fault} taken=${taken} skus=${skus} />
+          <${Variants} values=${values} set=${set} fault=${fault} taken=${taken} skus=${skus} sales=${product.sale_prices} />
           <${Handling} variants=${values.variants} set=${set} />
         </div>
         <aside class="stack">
@@ -376,8 +376,8 @@ function Handling({ variants, set }) {
   `;
 }
 
-/** @param {{ values: any, set: (some: object) => void, fault: (pointer: string) => string | undefined, taken?: string, skus: Record<string, import('../types').StockLevel> }} props */
-function Variants({ values, set, fault, taken, skus }) {
+/** @param {{ values: any, set: (some: object) => void, fault: (pointer: string) => string | undefined, taken?: string, skus: Record<string, import('../types').StockLevel>, sales: Product['sale_prices'] }} props */
+function Variants({ values, set, fault, taken, skus, sales }) {
   const isStockLocked = useSetting('/config/stock')?.opening_stock_needs_permission && !may('stock:write');
   const { variants, options } = /** @type {{ variants: Variant[], options: string[] }} */ (values);
   /** @param {number} at @param {Partial<Variant>} change */
@@ -445,6 +445,7 @@ function Variants({ values, set, fault, taken, skus }) {
               const sku = skus[variant.sku_id ?? ''];
               const name = variant.options.join(', ') || sku?.sku_code || variant.code || String(n + 1);
               const price = variant.price ?? sku?.price;
+              const sale = sales?.find(one => one.sku_id === variant.sku_id);
               return html`
                 <tr key=${variant.sku_id ?? `new-${n}`}>
                   ${options.map((option, at) => html`
@@ -488,6 +489,12 @@ function Variants({ values, set, fault, taken, skus }) {
                         fault=${fault(`/variants/${n}/price/amount`) ?? fault(`/variants/${n}/price`)}
                         onInput=${(/** @type {any} */ next) => setOne(n, { price: next })}
                       />
+                    `}
+                    ${sale && html`
+                      <p class="small dim">
+                        ${t('Buyers pay {price} now', { price: money(sale.price) })}
+                        ${sale.price_list_id && html`<br /><a href=${href(`/price-lists/${sale.price_list_id}`)}>${t('Price list')}</a>`}
+                      </p>
                     `}
                   </td>
                   <td class="end" data-label=${t('On hand')}>

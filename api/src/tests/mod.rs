@@ -22,6 +22,7 @@ mod imports;
 mod lanes;
 mod limits;
 mod links;
+mod listed_prices;
 mod lists;
 mod media;
 mod member_addresses;

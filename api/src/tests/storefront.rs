@@ -78,7 +78,7 @@ async fn buyers_see_active_products_with_price_and_stock() {
     product(&bench, "Unfinished", &[(1, 1)], json!({"status": "DRAFT"})).await;
 
     let home = page(&open(&bench, "/").await, 200);
-    let longjing = "<b dir=\"auto\">Longjing</b><span class=\"price\"><small>from </small>¥68.00</span>";
+    let longjing = "<b dir=\"auto\">Longjing</b><span class=\"price\">¥128.00</span>";
     contains(
         &home,
         &[longjing, ">2 left<", ">Sold out<", "¥9.90", "alt=\"Leaves in a bowl\" width=\"480\" height=\"480\""],
@@ -106,7 +106,7 @@ async fn buyers_see_active_products_with_price_and_stock() {
     let subject: Value = serde_json::from_str(subject).unwrap();
     assert_eq!((&subject["@type"], &subject["name"]), (&json!("Product"), &json!("Longjing")));
     let offers = json!({
-        "@type": "AggregateOffer", "priceCurrency": "CNY", "lowPrice": "68.00", "highPrice": "128.00", "offerCount": 2,
+        "@type": "Offer", "priceCurrency": "CNY", "price": "128.00",
         "availability": "https://schema.org/InStock",
     });
     assert_eq!(subject["offers"], offers);

@@ -202,11 +202,10 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str) 
     });
     let prices = product.prices(shop.currency);
     if let (Some(low), Some(high)) = (prices.first(), prices.last()) {
-        let availability = if product.available_units() > 0 { "InStock" } else { "OutOfStock" };
         let mut offers = json!({
             "@type": "Offer",
             "priceCurrency": low.currency.as_str(),
-            "availability": format!("https://schema.org/{availability}"),
+            "availability": format!("https://schema.org/{}", availability(product)),
         });
         if prices.len() > 1 {
             offers["@type"] = "AggregateOffer".into();
@@ -219,6 +218,17 @@ fn subject(visit: &Visit, shop: &ShopFrame, product: &ShownProduct, path: &str) 
         subject["offers"] = offers;
     }
     subject
+}
+
+/// Returns the best availability of a variant, see <https://schema.org/ItemAvailability>.
+fn availability(product: &ShownProduct) -> &'static str {
+    let orderable = product.variants.iter().filter(|variant| variant.available_units > 0);
+    match orderable.map(|variant| (variant.offer.presale.is_some(), variant.is_awaited)).min() {
+        Some((false, false)) => "InStock",
+        Some((false, true)) => "BackOrder",
+        Some((true, _)) => "PreOrder",
+        None => "OutOfStock",
+    }
 }
 
 #[cfg(test)]

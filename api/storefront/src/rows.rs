@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use agora_actors::{Consistency, ReadView};
+use agora_actors::{Consistency, ListedVariant, ReadView, shown_prices};
 use agora_api_base::{
     response::problem::{ApiResult, Problem},
     shared::{redirects::redirect_target, settings::settings_in},
@@ -17,7 +17,6 @@ use agora_domain::{
     catalogue::{Category, CategoryStatus, Handling, Product, ProductPicture, ProductStatus, slug_of},
     document::{DocumentId, state::TREE_LEVELS_MAX},
     id::PrefixedId,
-    money::comparable_prices,
     order::PaymentMethod,
     payments::ProviderAccount,
     shop::GeneralSettings,
@@ -43,8 +42,6 @@ const SIBLINGS_MAX: usize = 100;
 const SIBLINGS_READ_MAX: usize = 1_000;
 /// Maximum number of categories whose products are shown together.
 const SUBTREE_MAX: usize = 200;
-/// Maximum number of variants of a product in a list to which the pricing rules are applied.
-const TILE_QUOTES_MAX: usize = 8;
 /// Maximum number of hidden products that a list skips. Further ones make its pages shorter.
 const HIDDEN_MAX: usize = 50_000;
 
@@ -87,7 +84,7 @@ pub struct ProductTile {
     pub title: String,
     pub path: String,
     pub picture: Option<ProductPicture>,
-    /// The lowest price of a variant that is for sale.
+    /// The lowest of [`ShownProduct::prices`].
     pub price: Option<Money>,
     /// The offer of the variant with this price.
     pub offer: GuestOffer,
@@ -160,7 +157,7 @@ impl StoreRows {
         let consistency = Consistency::Bounded { max_staleness: ROWS_AGE_MAX };
         let rows = api.shop.read(consistency, None, deadline).await?;
         let settings = settings_in(&rows, &api.shop)?;
-        let offers = GuestOffers::new(&api.shop)?;
+        let offers = GuestOffers::new(&api.shop, &rows)?;
         let takes_orders =
             offers.rules.checkout.public_checkout && api.shop.cluster().journal().feature_level() >= SELLING_LEVEL;
         Ok(Self { rows, settings, offers, takes_orders })
@@ -289,12 +286,15 @@ impl StoreRows {
         let mut tiles = Vec::new();
         for id in ids {
             let document = self.rows.document::<Product>(id.into())?;
-            if let Some(product) =
-                document.map(|document| self.shown(&document, TILE_QUOTES_MAX)).transpose()?.flatten()
-                && !product.content.hidden
-            {
-                tiles.push(ProductTile::new(product, self.settings.currency));
-            }
+            let product = document.map(|document| self.shown(&document)).transpose()?.flatten();
+            let Some(product) = product.filter(|product| !product.content.hidden) else { continue };
+            let prices = product.prices(self.settings.currency);
+            let cheapest = product.variants.iter().filter(|one| one.is_for_sale && Some(&one.price) == prices.first());
+            let offer = match cheapest.min_by_key(|variant| variant.available_units == 0) {
+                Some(variant) => self.explained(variant)?,
+                None => GuestOffer::default(),
+            };
+            tiles.push(ProductTile::new(product, &prices, offer));
         }
         Ok(tiles)
     }
@@ -311,38 +311,39 @@ impl StoreRows {
         {
             document = self.rows.document::<Product>(id)?;
         }
-        Ok(document.map(|document| self.shown(&document, usize::MAX)).transpose()?.flatten())
+        let mut product = document.map(|document| self.shown(&document)).transpose()?.flatten();
+        for variant in product.iter_mut().flat_map(|product| &mut product.variants).filter(|one| one.is_for_sale) {
+            variant.offer = self.explained(variant)?;
+        }
+        Ok(product)
     }
 
-    fn shown(&self, document: &Document, quotes_max: usize) -> ApiResult<Option<ShownProduct>> {
+    fn explained(&self, variant: &ShownVariant) -> ApiResult<GuestOffer> {
+        Ok(self.offers.explain(&self.rows, variant.sku_id, variant.price)?.unwrap_or_default())
+    }
+
+    /// Returns an active product, still without the reasons for its prices.
+    fn shown(&self, document: &Document) -> ApiResult<Option<ShownProduct>> {
         let content: Product = document.read()?;
         if content.status != ProductStatus::Active {
             return Ok(None);
         }
+        let categories = self.offers.pricing.categories(&self.rows, &content)?;
         let mut variants = Vec::with_capacity(content.variants.len());
         for variant in &content.variants {
             let Some(sku) = self.rows.sku(variant.sku_id)? else { continue };
+            let offer = self.offers.pricing.offer(&self.rows, &ListedVariant::new(variant, &sku), &categories)?;
             variants.push(ShownVariant {
                 sku_id: sku.id,
                 options: variant.options.clone(),
                 picture: variant.picture.clone(),
-                price: sku.terms.price,
+                price: offer.unit.price,
                 offer: GuestOffer::default(),
-                available_units: self.offers.orderable_units(&self.rows, &sku, variant)?,
-                is_awaited: sku.available_units() == 0 && variant.counts_stock() && !self.offers.is_bundle(sku.id),
-                is_for_sale: sku.terms.sellable,
+                available_units: offer.units,
+                is_awaited: offer.is_awaited,
+                is_for_sale: offer.is_for_sale,
                 handling: variant.handling(),
             });
-        }
-        // Flash sales and low prices come first, because a list shows the lowest price.
-        let mut for_sale: Vec<_> = variants.iter_mut().filter(|variant| variant.is_for_sale).collect();
-        for_sale.sort_by_key(|variant| (!self.offers.has_flash_sale(variant.sku_id), variant.price.minor));
-        for variant in for_sale.into_iter().take(quotes_max) {
-            if let Some((price, offer)) = self.offers.quote(&self.rows, variant.sku_id)? {
-                let presale_units = offer.presale_units.filter(|_| !variant.handling.is_uncounted);
-                variant.available_units = presale_units.unwrap_or(variant.available_units);
-                (variant.price, variant.offer) = (price, offer);
-            }
         }
         Ok(Some(ShownProduct { id: document.id.into(), content, variants }))
     }
@@ -362,11 +363,10 @@ impl StoreRows {
 }
 
 impl ShownProduct {
-    /// Returns the prices of the variants that are for sale, the lowest first. If they are in several
-    /// currencies, only those in the currency of the shop count.
+    /// See [`shown_prices`].
     pub fn prices(&self, of_shop: Option<Currency>) -> Vec<Money> {
         let for_sale = self.variants.iter().filter(|variant| variant.is_for_sale);
-        comparable_prices(for_sale.map(|variant| variant.price), of_shop)
+        shown_prices(&for_sale.map(|variant| (variant.price, variant.available_units)).collect::<Vec<_>>(), of_shop)
     }
 
     /// Returns the available units of all variants.
@@ -376,14 +376,12 @@ impl ShownProduct {
 }
 
 impl ProductTile {
-    fn new(product: ShownProduct, of_shop: Option<Currency>) -> Self {
-        let prices = product.prices(of_shop);
-        let cheapest = product.variants.iter().find(|one| one.is_for_sale && Some(&one.price) == prices.first());
+    fn new(product: ShownProduct, prices: &[Money], offer: GuestOffer) -> Self {
         Self {
             id: product.id,
             path: product_path(&product.content.slug),
             price: prices.first().copied(),
-            offer: cheapest.map(|variant| variant.offer.clone()).unwrap_or_default(),
+            offer,
             has_several_prices: prices.first() != prices.last(),
             available_units: product.available_units(),
             picture: product.content.media.into_iter().next(),

@@ -6,6 +6,7 @@ export default {
   'Visitors can order it': '访客可以下单',
   'It belongs to no product, so it has no weight, tax class or category.': '它不属于任何商品，因此没有重量、税类和分类。',
   'Price list': '价目表',
+  'Buyers pay {price} now': '买家现价 {price}',
   'Names to check': '待核对的名称',
   'These were saved, but the shop doesn’t know them. Most are typing mistakes.':
     '这些内容已保存，但店铺无法识别，多半是输入有误。',

@@ -3,12 +3,12 @@
 //! The rows have lists of products by status and category, sorted by age. All other products are
 //! selected from the tables.
 
-use agora_actors::ReadView;
+use agora_actors::{GuestPricing, ReadView};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     request::{
-        cursor::{Cursor, now_s},
+        cursor::{Cursor, now_ms, now_s},
         headers::Reading,
         parameters,
         query::Query,
@@ -190,9 +190,10 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let page = tokio::task::spawn_blocking(move || {
         let next = selected.ids.last().filter(|_| selected.has_more).map(|id| id.uid().0);
         let mut data = Vec::with_capacity(selected.ids.len());
+        let pricing = GuestPricing::new(api.shop.rules()?, &rows, now_ms())?;
         for id in selected.ids {
             let document = rows.document(id)?;
-            data.extend(document.map(|document| ProductView::read(&rows, &document)).transpose()?);
+            data.extend(document.map(|document| ProductView::read(&rows, &pricing, &document)).transpose()?);
         }
         let page = PageView {
             data,

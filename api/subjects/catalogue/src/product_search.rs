@@ -1,10 +1,11 @@
 //! `GET /search/products`: the products that customers can see, by text, category, price and stock.
 
+use agora_actors::GuestPricing;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     request::{
-        cursor::{Cursor, now_s},
+        cursor::{Cursor, now_ms, now_s},
         headers::Reading,
         parameters,
     },
@@ -62,9 +63,9 @@ fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "q" => parameters::search("Words or their beginnings, a SKU code or a barcode."),
         "category" => about(id(Category::KIND.id_prefix), "Selects a category with all below it."),
-        "price_gte" => parameters::amount("Minimum price, in minor units."),
-        "price_lte" => parameters::amount("Maximum price, in minor units."),
-        "available" => parameters::switch("1 selects products that are in stock or need none."),
+        "price_gte" => parameters::amount("Minimum `price`, in minor units."),
+        "price_lte" => parameters::amount("Maximum `price`, in minor units."),
+        "available" => parameters::switch("1 selects products that can be ordered."),
         "facets" => parameters::choices(&FACETS.map(|(name, _)| name), "Counts the found products by properties."),
         "sort" => parameters::sorting(&["relevance", "price", "-price", "-created_at", "title"]),
         _ => return None,
@@ -117,9 +118,7 @@ struct FoundProductView {
     /// Hash of the first picture.
     #[serde(skip_serializing_if = "Option::is_none")]
     picture: Option<String>,
-    /// The lowest price of a SKU that is for sale.
     price: Option<MoneyView>,
-    /// Available units of all SKUs together.
     available: u64,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     always_available: bool,
@@ -129,6 +128,7 @@ struct FoundProductView {
 
 impl From<&ProductEntry> for FoundProductView {
     fn from(product: &ProductEntry) -> Self {
+        let listing = product.listing();
         Self {
             id: product.id_text(),
             title: product.title.clone(),
@@ -136,9 +136,9 @@ impl From<&ProductEntry> for FoundProductView {
             category_ids: product.category_ids.iter().map(|id| Text((*id).into())).collect(),
             tags: product.tags.clone(),
             picture: product.picture.clone(),
-            price: product.price.map(MoneyView::from),
-            available: product.available_units,
-            always_available: product.is_always_available,
+            price: listing.price.map(MoneyView::from),
+            available: listing.units,
+            always_available: listing.is_unlimited,
             skus: product.variants.len(),
         }
     }
@@ -197,14 +197,28 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let after = cursor.map(|cursor| Uid(cursor.after));
     let has_facets = !facets.is_empty();
+    let api = call.api.clone();
     let read = move |tables: &ShopTables| {
+        let refresh = |ids: Option<&[u128]>| -> ApiResult<()> {
+            let rows = api.shop.read_local()?;
+            let pricing = GuestPricing::new(api.shop.rules()?, &rows, now_ms())?;
+            Ok(tables.products.refresh_listings(ids, &tables.skus, &rows, pricing)?)
+        };
+        let needs_all = selection.needs_listings(sorting.0);
+        if needs_all {
+            refresh(None)?;
+        }
         let (page, facets, closeness) = tables.products.search(&selection, sorting, after, limit, &facets);
+        if !needs_all {
+            refresh(Some(page.ids.as_slice()))?;
+        }
         let products = page.ids.iter().filter_map(|id| tables.products.get(Uid(*id)));
         let data: Vec<FoundProductView> = products.map(FoundProductView::from).collect();
         let facets: Vec<FacetView> = facets.into_iter().map(FacetView::from).collect();
-        (data, facets, page.ids.last().copied().filter(|_| page.more), page.count, closeness)
+        ApiResult::Ok((data, facets, page.ids.last().copied().filter(|_| page.more), page.count, closeness))
     };
-    let ((data, facets, next, count, closeness), index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
+    let (found, index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
+    let (data, facets, next, count, closeness) = found?;
     let page = PageView {
         data,
         has_more: next.is_some(),

@@ -1,12 +1,13 @@
 //! `/products`: what customers see of SKUs. [`crate::product_list`] has the list of products.
 
-use agora_actors::{Consistency, ReadView, Written};
+use agora_actors::{Consistency, GuestPricing, ListedVariant, ReadView, Written, shown_prices};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, change, change_under, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, odd_answer},
     request::{
         body::{Nothing, parse, parse_or_empty},
+        cursor::now_ms,
         headers::{self, Expected, NO_VERSION, Reading},
         parameters,
     },
@@ -19,10 +20,11 @@ use agora_api_base::{
     shared::opening_stock::check_opening_stock,
 };
 use agora_domain::{
-    Answer, Command, Document, KeyRef, Money,
+    Answer, Command, Document, KeyRef,
     catalogue::{
         ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, OmittedFields, PICTURES_MAX, PRICE_CODE_CHARS_MAX,
-        PRODUCT_CATEGORIES_MAX, Product, ProductAction, ProductFields, SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX,
+        PRODUCT_CATEGORIES_MAX, PriceList, Product, ProductAction, ProductFields, SLUG_CHARS_MAX, TAGS_MAX,
+        VARIANTS_MAX,
     },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
@@ -154,32 +156,21 @@ pub fn schemas() -> Value {
             ("hidden?", boolean()),
             ("available?", count()),
             ("price?", or_null(of("Money"))),
+            ("current_price?", of("Money")),
+            ("sale_prices?", list("SalePrice")),
             ("skus?", count()),
         ])),
+        "SalePrice": object([("sku_id", id("sku_")), ("price", of("Money")), ("price_list_id?", id("prl_"))]),
     })
 }
 
-/// The price and the stock of a product's SKUs.
-#[derive(Clone, Copy, Debug)]
-pub struct SkuFigures {
-    /// Available units of all SKUs together.
-    pub available_units: u64,
-    /// The lowest price, in the currency of the first SKU. `None` if there are no SKUs.
-    pub price: Option<Money>,
-}
-
-impl SkuFigures {
-    /// # Errors
-    /// 500 when a SKU cannot be read.
-    pub fn read(view: &ReadView, product: &Product) -> ApiResult<Self> {
-        let (mut available_units, mut prices) = (0u64, Vec::with_capacity(product.variants.len()));
-        for variant in &product.variants {
-            let Some(sku) = view.sku(variant.sku_id)? else { continue };
-            available_units = available_units.saturating_add(sku.available_units());
-            prices.push(sku.terms.price);
-        }
-        Ok(Self { available_units, price: comparable_prices(prices, None).first().copied() })
-    }
+/// A variant that costs a guest less than its own price.
+#[derive(Debug, Serialize)]
+struct SalePriceView {
+    sku_id: String,
+    price: MoneyView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    price_list_id: Option<String>,
 }
 
 /// A product with what is known of its SKUs.
@@ -189,15 +180,37 @@ pub struct ProductView {
     document: Value,
     available: u64,
     price: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current_price: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    sale_prices: Vec<SalePriceView>,
     skus: usize,
 }
 
 impl ProductView {
     /// # Errors
     /// 500 when the product or a SKU cannot be read.
-    pub fn read(view: &ReadView, document: &Document) -> ApiResult<Self> {
+    pub fn read(view: &ReadView, pricing: &GuestPricing, document: &Document) -> ApiResult<Self> {
         let product: Product = document.read()?;
-        let figures = SkuFigures::read(view, &product)?;
+        let categories = pricing.categories(view, &product)?;
+        let (mut available, mut own_prices, mut for_sale, mut sale_prices) =
+            (0_u64, Vec::new(), Vec::new(), Vec::new());
+        for variant in &product.variants {
+            let Some(sku) = view.sku(variant.sku_id)? else { continue };
+            let offer = pricing.offer(view, &ListedVariant::new(variant, &sku), &categories)?;
+            available = available.saturating_add(sku.available_units());
+            own_prices.push(sku.terms.price);
+            for_sale.extend(offer.is_for_sale.then_some((offer.unit.price, offer.units)));
+            if offer.unit.price != sku.terms.price {
+                sale_prices.push(SalePriceView {
+                    sku_id: sku.id.to_string(),
+                    price: offer.unit.price.into(),
+                    price_list_id: offer.unit.price_list.map(|id| DocumentId::<PriceList>::from(id).to_string()),
+                });
+            }
+        }
+        let price = comparable_prices(own_prices, None).first().copied();
+        let current_price = shown_prices(&for_sale, Some(pricing.currency())).first().copied();
         let mut shown = json!(DocumentView::<Product>::new(document, document.index)?);
         // Clients send variants back as they have read them, which must work during an upgrade.
         if view.state().feature_level >= AUDIT_LEVEL {
@@ -205,8 +218,10 @@ impl ProductView {
         }
         Ok(Self {
             document: shown,
-            available: figures.available_units,
-            price: figures.price.map(MoneyView::from),
+            available,
+            price: price.map(MoneyView::from),
+            current_price: current_price.filter(|_| current_price != price).map(MoneyView::from),
+            sale_prices,
             skus: product.variants.len(),
         })
     }
@@ -302,6 +317,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     };
     let missing = || Problem::not_found(Product::KIND.name, name.chars().take(80).collect::<String>());
     let document = document?.ok_or_else(missing)?;
-    let reply = Reply::json(Success::Ok, &ProductView::read(&view, &document)?).version(document.version);
+    let pricing = GuestPricing::new(call.api.shop.rules()?, &view, now_ms())?;
+    let reply = Reply::json(Success::Ok, &ProductView::read(&view, &pricing, &document)?).version(document.version);
     Ok(reply.read(view.index(), view.staleness()))
 }
