@@ -1,8 +1,10 @@
-//! The people who buy: customers and guests, their levels, sessions and carts.
+//! The people who buy: customers and guests, their levels, sessions, carts and past orders.
 
 mod cart;
 mod customer;
 mod levels;
+mod past_order;
+mod past_order_lists;
 mod request;
 mod session;
 
@@ -10,6 +12,10 @@ pub use self::{
     cart::{Cart, CartAction, CartArea, CartChoice, CartLine, CartStatus, SeenPrice},
     customer::{ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, PasswordReset, Registration, SavedAddress},
     levels::{CustomerLevel, CustomerLevels, LEVELS_MAX},
+    past_order::{
+        PAST_LINES_MAX, PAST_PARCELS_MAX, PastLine, PastOrder, PastParcel, PastPaymentStatus, PastShippingStatus,
+    },
+    past_order_lists::{PastOrderList, PastOrderTerm},
     request::BuyerRequest,
     session::CustomerSession,
 };

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     aftersales::{Aftersale, AftersaleSettings},
-    buyers::{Cart, Customer, CustomerLevels, CustomerSession},
+    buyers::{Cart, Customer, CustomerLevels, CustomerSession, PastOrder},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     fulfilment::{CarrierAccount, Shipment},
     id::Uid,
@@ -76,6 +76,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Reversal>(),
     DocumentRules::of::<Export>(),
     DocumentRules::of::<Redirect>(),
+    DocumentRules::of::<PastOrder>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.
