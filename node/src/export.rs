@@ -61,6 +61,7 @@ fn path(args: &ExportArgs, format: ExportedFormat) -> anyhow::Result<String> {
         ExportedTable::Stock => ("stock", false),
         ExportedTable::Prices => ("prices", false),
         ExportedTable::Orders => ("orders", true),
+        ExportedTable::PastOrders => ("past-orders", false),
         ExportedTable::Customers => ("customers", false),
         ExportedTable::Payments => ("payments", true),
         ExportedTable::Refunds => ("refunds", true),

@@ -59,6 +59,12 @@ impl ContactQuery {
     }
 }
 
+/// Whether a search text is a known telephone number, in any spelling.
+pub fn is_phone_of(known: &str, typed: &str) -> bool {
+    let typed = dialled(typed);
+    !typed.is_empty() && is_same_phone(&dialled(known), &typed)
+}
+
 /// Returns the digits of a telephone number without leading zeros and extension, after a `+` if it
 /// has a country code. Empty if the text is no number.
 fn dialled(text: &str) -> String {

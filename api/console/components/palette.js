@@ -11,6 +11,7 @@ import { Icon } from './basic.js';
 /** Icon and address of a result, by its kind. */
 const kinds = {
   order: (/** @type {string} */ id) => ['shopping-bag', href(`/orders/${id.replace('ord_', '')}`)],
+  past_order: (/** @type {string} */ id) => ['history', href(`/orders/past/${id}`)],
   product: (/** @type {string} */ id) => ['tag', href(`/products/${id}`)],
   sku: (/** @type {string} */ id) => ['boxes', href(`/stock/${id}`)],
   customer: (/** @type {string} */ id) => ['users', href(`/customers/${id}`)],

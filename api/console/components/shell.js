@@ -84,7 +84,8 @@ export const places = () => map.flatMap(([, group]) => group).filter(place => ma
 // A page needs the permission of the entry under which it lies.
 restrictLinks(path => {
   const place = map.flatMap(([, group]) => group).find(one => one.path.split('/')[1] === path.split('/')[1]);
-  return (!place || may(place.needs)) && (path !== '/refunds/credits' || may('customers:read'));
+  const namesCustomers = path === '/refunds/credits' || path.startsWith('/orders/past');
+  return (!place || may(place.needs)) && (!namesCustomers || may('customers:read'));
 });
 
 /** @type {import('../vendor/signals.js').Signal<'' | 'palette' | 'keys'>} */

@@ -12,6 +12,7 @@ import { useWrite } from '../components/edit.js';
 import { Amount, Segments, Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Figure, Page, UnloadedCard } from '../components/page.js';
+import { PastOrdersCard } from '../components/past-orders.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { Coupons, Manage, Profile } from './customer/profile.js';
@@ -94,16 +95,19 @@ export default function CustomerPage({ id }) {
         `)}
       </div>
       <div class="beside">
-        <${DataTable}
-          id="customer-orders"
-          label=${t('Orders')}
-          path="/orders"
-          sort="-created_at"
-          fixed=${{ user_id: id }}
-          link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
-          columns=${columns()}
-          empty=${html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
-        />
+        <div class="stack">
+          <${DataTable}
+            id="customer-orders"
+            label=${t('Orders')}
+            path="/orders"
+            sort="-created_at"
+            fixed=${{ user_id: id }}
+            link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
+            columns=${columns()}
+            empty=${html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
+          />
+          <${PastOrdersCard} query=${{ customer_id: id }} />
+        </div>
         <aside class="stack">
           <${Profile} customer=${customer} />
           ${may('promotions:read') && html`<${Coupons} customer=${customer} />`}

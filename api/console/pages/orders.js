@@ -8,6 +8,7 @@ import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Money, OrderNo, Time } from '../components/basic.js';
 import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
+import { PastOrdersCard, usePastOrders } from '../components/past-orders.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { WithProposals } from './order/ship.js';
@@ -20,12 +21,19 @@ const STATES = [...NOT_CANCELLED.split(','), 'REFUNDING', 'REFUNDED', 'CANCELLED
 
 export default function Orders() {
   const { data: tasks } = useResource('/reports/tasks');
+  const { q } = route.value.query;
+  const hasPastOrders = !!usePastOrders({});
   return html`
     <${Page}
       title=${t('Orders')}
       call=${{ path: '/orders', query: filters(route.value.query) }}
       actions=${
         html`
+          ${hasPastOrders && html`
+            <a class="btn" href=${href('/orders/past')}>
+              ${t('Past orders')}
+            </a>
+          `}
           <${Export} table="orders" query=${exported} />
           ${may('orders:write') && html`
             <a class="btn" data-kind="main" href=${href('/orders/new')}>
@@ -73,6 +81,7 @@ export default function Orders() {
           <//>`
         }
       />
+      ${hasPastOrders && q && html`<${PastOrdersCard} query=${{ q }} />`}
     <//>
   `;
 }

@@ -111,6 +111,7 @@ export default {
   'Payment accounts': '收款账户',
   Callbacks: '回调',
   Orders: '订单',
+  'Past orders': '历史订单',
   Carts: '购物车',
   'People and keys': '人员与密钥',
   Customers: '客户',

@@ -13,6 +13,7 @@ import { useForm } from './form.js';
 import { memory } from './memory.js';
 import { statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
+import { PAST_HASH, PastOrderDetails, pastOrderRow } from './past-order.js';
 import { walletBalance } from './payment.js';
 import { GuestOrders, NewPassword, SignIn } from './sign-in.js';
 
@@ -46,8 +47,9 @@ function Records({ path, none, children }) {
   `;
 }
 
-const Orders = () => html`
-  <${Records} path="/me/orders" none=${t('You have no orders yet.')}>
+/** @param {{ hasPast: boolean }} props */
+const OrderLists = ({ hasPast }) => html`
+  <${Records} path="/me/orders" none=${hasPast ? t('You have no newer orders.') : t('You have no orders yet.')}>
     ${(/** @type {any} */ order) => html`
       <${Thumb} of=${order.lines[0].picture} name=${order.lines[0].name} size="l" />
       <a class="two-lines" href=${link(`/o/${order.order_no}`)}>
@@ -62,8 +64,24 @@ const Orders = () => html`
       </span>
     `}
   <//>
+  ${hasPast && html`
+    <h2>${t('Earlier orders')}</h2>
+    <${Records} path="/me/past-orders" none="">
+      ${pastOrderRow}
+    <//>
+  `}
   <${GuestOrders} />
 `;
+
+/** @param {{ fragment: string }} props */
+function Orders({ fragment }) {
+  if (fragment.startsWith(PAST_HASH)) return html`<${PastOrderDetails} id=${fragment.slice(PAST_HASH.length)} />`;
+  return html`
+    <${Loaded} load=${() => get('/me/past-orders?limit=1')}>
+      ${(/** @type {any} */ { data }) => html`<${OrderLists} hasPast=${data.length > 0} />`}
+    <//>
+  `;
+}
 
 function Coupons() {
   const form = useForm({});
@@ -230,7 +248,7 @@ function Account(props) {
           </a>
         `)}
       </nav>
-      <${Content} ...${props} />
+      <${Content} ...${props} fragment=${shown} />
     </div>
   `;
 }

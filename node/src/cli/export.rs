@@ -46,6 +46,8 @@ pub enum ExportedTable {
     Prices,
     /// Orders, with one row per line item
     Orders,
+    /// Orders that another shop has taken, with one row per line item
+    PastOrders,
     /// Customers, with their contact data and the value of their orders
     Customers,
     /// Attempts to pay through a provider

@@ -8,6 +8,7 @@ mod goods;
 mod locations;
 pub mod more;
 mod parcels;
+mod past_orders;
 mod payments;
 mod rules;
 mod sales;
@@ -87,6 +88,7 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     let skus = goods::create(client, &categories).await?;
     rules::create_promotions(client, &categories).await?;
     let customers = sales::create_customers(client).await?;
+    past_orders::create(client, &customers).await?;
     let clients = sales::clients(endpoints, shop_key)?;
     sales::sell(clients, &customers, &skus, ORDERS).await?;
     payments::pay_and_refund(client, &customers, &skus).await?;

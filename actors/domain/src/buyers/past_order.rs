@@ -20,9 +20,9 @@ use crate::{
 };
 
 /// Maximum number of lines of a past order. The size of a document may allow fewer.
-pub const PAST_LINES_MAX: usize = 500;
+pub const PAST_LINES_MAX: usize = 1_000;
 /// Maximum number of tracking numbers of a past order.
-pub const PAST_PARCELS_MAX: usize = 50;
+pub const PAST_PARCELS_MAX: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -161,7 +161,7 @@ impl PastOrder {
         terms.extend(codes.next());
         for address in self.addresses() {
             terms.extend([PastOrderTerm::phone(&address.phone), PastOrderTerm::postal_code(&address.postal_code)]);
-            terms.extend(PastOrderTerm::name(&address.name));
+            terms.extend(PastOrderTerm::name(&address.name).chain([PastOrderTerm::unspaced_name(&address.name)]));
         }
         terms.into_iter().chain(codes).flatten().collect()
     }
@@ -193,7 +193,7 @@ impl CheckedRule for PastOrder {
 
 impl DocumentBody for PastOrder {
     const KIND: DocumentKind = DocumentKind {
-        number: 52,
+        number: 50,
         name: "past_order",
         id_prefix: "pso_",
         event_prefix: "buyers.past_order",

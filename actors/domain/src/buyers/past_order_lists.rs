@@ -2,8 +2,8 @@
 //! table in memory.
 //!
 //! The value of a key is a hash of what the list selects, followed by the position of the order,
-//! the newest first. Hashes can collide, so a reader must check each order. Stored keys are not
-//! calculated again: changing a term makes existing orders impossible to find by it.
+//! the newest first. Hashes can collide, so a reader must check the customer of each order. Stored
+//! keys are not calculated again: changing a term hides existing orders from it.
 
 use crate::{
     document::{LIST_KEYS_MAX, ListKey},
@@ -26,6 +26,8 @@ const POSITION_MAX: u128 = (1 << POSITION_BITS) - 1;
 const PHONE_END_DIGITS: usize = 7;
 /// Maximum number of words of a name that are terms: the first, and the last ones.
 const NAME_WORDS_MAX: usize = 3;
+/// The first kana. Ideographs and Korean syllables follow.
+const EAST_ASIAN_START: char = '\u{3041}';
 /// Latin letters, each with its accented forms.
 const ACCENTS: [(&str, &str); 16] = [
     ("a", "àáâãäåāăą"),
@@ -81,10 +83,15 @@ impl PastOrderTerm {
         Self::new("phone", &digits[digits.len().saturating_sub(PHONE_END_DIGITS)..])
     }
 
+    /// Chinese, Japanese and Korean names are written with or without spaces.
+    pub fn unspaced_name(text: &str) -> Option<Self> {
+        Self::new("name", &compact(text)).filter(|_| text.contains(|sign| sign >= EAST_ASIAN_START))
+    }
+
     /// Returns a term for each word.
     pub fn name(text: &str) -> impl Iterator<Item = Option<Self>> + use<> {
         let mut words: Vec<String> =
-            plain_code(text).split([' ', ',']).map(compact).filter(|word| !word.is_empty()).collect();
+            plain_code(text).split([' ', ',', '-']).map(compact).filter(|word| !word.is_empty()).collect();
         if words.len() > NAME_WORDS_MAX {
             words.drain(1..=words.len() - NAME_WORDS_MAX);
         }
@@ -118,6 +125,11 @@ impl PastOrderList {
     /// Returns the first key after a position, and the key at which the list ends.
     pub fn keys_after(self, position: Option<u128>) -> (ListKey, ListKey) {
         (self.key(position.map_or(0, |position| position.saturating_add(1))), self.key(POSITION_MAX))
+    }
+
+    /// Whether a document with these keys is in the list.
+    pub fn contains(self, keys: &[ListKey]) -> bool {
+        keys.contains(&self.key(Self::position(keys)))
     }
 
     /// Returns the position of an order in all its lists, from the keys of its document.

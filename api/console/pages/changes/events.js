@@ -166,6 +166,7 @@ export const names = () =>
     ...edits('marketing.queue_place', t('Place in a queue')),
     ...edits('buyers.cart', t('Cart')),
     ...edits('buyers.customer', t('Customer')),
+    ...edits('buyers.past_order', t('Past order')),
     ...edits('buyers.levels', t('Customer levels')),
     ...edits('shop.checkout', t('Checkout')),
     ...edits('shop.trade_settings', t('Pricing')),
@@ -259,6 +260,7 @@ export const iconOf = type => icons[type.split('.')[0]] ?? 'file-text';
 export const pageOf = ({ aggregate, aggregate_id: id }) =>
   /** @type {Record<string, string | undefined>} */ ({
     order: href(`/orders/${id.replace('ord_', '')}`),
+    past_order: href(`/orders/past/${id}`),
     payment: href(`/payments/${id.replace('pay_', '')}`),
     shipment: href(`/shipments/${id}`),
     aftersale: href('/aftersales', { view: 'all', case: id }),

@@ -7,6 +7,7 @@ mod customers;
 mod exports;
 mod handling;
 mod limits;
+mod past_orders;
 mod printed_codes;
 mod promotion_limits;
 

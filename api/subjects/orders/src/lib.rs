@@ -2,6 +2,7 @@
 
 mod buyers;
 pub mod orders;
+mod past_orders;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -20,13 +21,20 @@ const CHAPTER: Chapter = Chapter {
             "Orders",
             "An order reserves its stock when it is placed. `allowed_transitions` lists its next statuses.",
         ),
+        ("past-orders", "Past orders", "The records of orders that another shop has taken."),
         ("carts", "Carts", "The purchase of a guest or a customer, up to its checkout."),
     ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [buyers::carts::endpoints(), buyers::checkout::endpoints(), orders::place::endpoints(), orders::endpoints()]
-        .concat()
+    [
+        buyers::carts::endpoints(),
+        buyers::checkout::endpoints(),
+        orders::place::endpoints(),
+        orders::endpoints(),
+        past_orders::endpoints(),
+    ]
+    .concat()
 }
 
 fn schemas() -> Value {
@@ -36,6 +44,7 @@ fn schemas() -> Value {
         buyers::checkout::schemas(),
         orders::place::schemas(),
         orders::schemas(),
+        past_orders::schemas(),
     ]);
     described(schemas, include_str!("descriptions.txt"))
 }

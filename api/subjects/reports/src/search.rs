@@ -1,7 +1,8 @@
 //! `/search`: finds orders, products, SKUs and customers by a part of their number, code or name.
 
+use agora_actors::ReadView;
 use agora_api_base::{
-    access::auth::Access,
+    access::auth::{Access, Caller},
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters},
     response::{
@@ -9,8 +10,9 @@ use agora_api_base::{
         reply::Reply,
         schema::{count, list, object, one_of, string},
     },
+    shared::past_orders::PastOrderFilter,
 };
-use agora_domain::{AccountId, OrderId, SkuId, people::Permission};
+use agora_domain::{AccountId, Document, OrderId, SkuId, buyers::PastOrder, document::DocumentId, people::Permission};
 use agora_views::{
     OrderQuery, ShopTables, customers::CustomerEntry, products::ProductEntry, skus::SkuEntry, text::folded,
 };
@@ -22,7 +24,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/search", Access::Shop, "search", search).needs(Permission::SettingsRead)
             .about(
                 "Finds orders, products, SKUs and customers by a part of their number, code or name, as far as the client may \
-                 read them.",
+                 read them. It also finds past orders.",
             )
             .reads(&["q", "limit"])
             .describes(parameter)
@@ -38,7 +40,7 @@ pub fn schemas() -> Value {
     json!({
         "SearchResults": object([("data", list("SearchResult")), ("as_of_index", count())]),
         "SearchResult": object([
-            ("kind", one_of(&["order", "product", "sku", "customer"])),
+            ("kind", one_of(&["order", "product", "sku", "customer", "past_order"])),
             ("id", string()),
             ("title", string()),
             ("note?", string()),
@@ -80,6 +82,16 @@ fn orders(
         .into_iter()
         .map(|id| SearchResultView { kind: "order", id: id.to_string(), title: id.number(), note: customer(id) })
         .collect()
+}
+
+fn past_orders(rows: &ReadView, caller: Caller, text: &str, limit: usize) -> ApiResult<Vec<SearchResultView>> {
+    let view = |(document, order): (Document, PastOrder)| {
+        let note = order.addresses().map(|address| address.name.clone()).find(|name| !name.is_empty());
+        let id = DocumentId::<PastOrder>::from(document.id).to_string();
+        SearchResultView { kind: "past_order", id, title: order.number, note }
+    };
+    let found = PastOrderFilter::new(caller, None, Some(text)).find(rows, None, limit)?;
+    Ok(found.orders.into_iter().map(view).collect())
 }
 
 fn products(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
@@ -128,9 +140,9 @@ fn customers(tables: &ShopTables, text: &str, limit: usize, sees_contacts: bool)
 }
 
 /// Takes results from all groups in turn, so that no kind hides the others.
-fn share(groups: [Vec<SearchResultView>; 4], limit: usize) -> Vec<SearchResultView> {
+fn share(groups: [Vec<SearchResultView>; 5], limit: usize) -> Vec<SearchResultView> {
     let mut left = limit;
-    let mut taken = [0; 4];
+    let mut taken = [0; 5];
     while left > 0 {
         let before = left;
         for (taken, group) in taken.iter_mut().zip(&groups) {
@@ -151,6 +163,10 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let (limit, text) = (query.limit()?, query.search_text()?);
     let rows = call.view(Reading::Many).await?;
     let (permissions, sees_contacts) = (call.caller.permissions, call.caller.sees_contacts);
+    let past = match &text {
+        Some(text) if permissions.has(Permission::CustomersRead) => past_orders(&rows, call.caller, text, limit)?,
+        _ => Vec::new(),
+    };
     let read = move |tables: &ShopTables| {
         let Some(text) = text else { return Vec::new() };
         let folded = folded(&text);
@@ -160,6 +176,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
             } else {
                 Vec::new()
             },
+            past,
             if permissions.has(Permission::CatalogRead) { products(tables, &text, limit) } else { Vec::new() },
             if permissions.has(Permission::CatalogRead) { skus(tables, &folded, limit) } else { Vec::new() },
             if permissions.has(Permission::CustomersRead) {

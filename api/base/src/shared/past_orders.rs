@@ -1,0 +1,136 @@
+//! Reads the lists of past orders, for their endpoints, their export and the search.
+
+use agora_actors::ReadView;
+use agora_domain::{
+    AccountId, Document, Uid,
+    buyers::{PastOrder, PastOrderList, PastOrderTerm},
+};
+use agora_views::contacts::is_phone_of;
+
+use crate::{
+    access::auth::Caller,
+    response::problem::{ApiResult, Problem},
+};
+
+/// Number of documents after which a page ends, even if it is not full.
+const PAGE_READS_MAX: usize = 2_000;
+
+/// Selects the past orders that a client has asked for.
+pub struct PastOrderFilter {
+    customer: Option<AccountId>,
+    search: Option<PastOrderSearch>,
+    caller: Caller,
+}
+
+/// The lists in which a search text can be.
+struct PastOrderSearch {
+    text: String,
+    /// An order in any of these matches.
+    whole: Vec<PastOrderList>,
+    /// An order in all of these matches.
+    name: Vec<PastOrderList>,
+    phone: Option<PastOrderList>,
+}
+
+pub struct FoundPastOrders {
+    /// The newest first. Contact data is as the client may see it.
+    pub orders: Vec<(Document, PastOrder)>,
+    /// The position after which the next page begins. `None` on the last page.
+    pub next: Option<u128>,
+}
+
+impl PastOrderSearch {
+    fn new(text: &str, has_postal_codes: bool) -> Self {
+        let list = |term: PastOrderTerm| PastOrderList::with_term(&term);
+        let whole = [
+            PastOrderTerm::number(text),
+            PastOrderTerm::email(text),
+            PastOrderTerm::tracking_no(text),
+            PastOrderTerm::unspaced_name(text),
+            PastOrderTerm::postal_code(text).filter(|_| has_postal_codes),
+        ];
+        Self {
+            text: text.to_owned(),
+            whole: whole.into_iter().flatten().map(list).collect(),
+            name: PastOrderTerm::name(text).flatten().map(list).collect(),
+            phone: PastOrderTerm::phone(text).map(list),
+        }
+    }
+
+    fn matches(&self, document: &Document, order: &PastOrder) -> bool {
+        let is_in = |list: &PastOrderList| list.contains(&document.keys);
+        self.whole.iter().any(is_in)
+            || (!self.name.is_empty() && self.name.iter().all(is_in))
+            || order.addresses().any(|address| is_phone_of(&address.phone, &self.text))
+    }
+}
+
+impl PastOrderFilter {
+    /// A client with an account of its own gets only the orders of that account.
+    pub fn new(caller: Caller, customer: Option<AccountId>, text: Option<&str>) -> Self {
+        let search = text.map(|text| PastOrderSearch::new(text, caller.sees_contacts));
+        Self { customer: caller.account.or(customer), search, caller }
+    }
+
+    fn lists(&self) -> Vec<PastOrderList> {
+        match (self.customer, &self.search) {
+            (Some(customer), _) => vec![PastOrderList::of_customer(customer)],
+            (None, Some(search)) => {
+                search.whole.iter().chain(search.name.last()).chain(&search.phone).copied().collect()
+            }
+            (None, None) => vec![PastOrderList::ALL],
+        }
+    }
+
+    /// Returns a page of at most `limit` orders after a position.
+    ///
+    /// # Errors
+    /// 500 when the rows cannot be read.
+    pub fn find(&self, rows: &ReadView, after: Option<u128>, limit: usize) -> ApiResult<FoundPastOrders> {
+        let read = |id: agora_storage::Result<Uid>| -> ApiResult<Document> {
+            let id = id?;
+            let document = rows.document::<PastOrder>(id.into())?;
+            document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))
+        };
+        let documents = |list: PastOrderList| {
+            let (from, to) = list.keys_after(after);
+            rows.document_ids_between::<PastOrder>(from, to).map(read).peekable()
+        };
+        let mut lists: Vec<_> = self.lists().into_iter().map(documents).collect();
+        let position = |document: &Document| PastOrderList::position(&document.keys);
+        let merged = std::iter::from_fn(|| {
+            // An error has no position, so it comes first.
+            let ranked = lists.iter_mut().filter_map(|list| Some((list.peek()?.as_ref().ok().map(position), list)));
+            ranked.min_by_key(|(rank, _)| *rank)?.1.next()
+        });
+        let (mut orders, mut last) = (Vec::new(), after);
+        for (reads, document) in merged.enumerate() {
+            let document = document?;
+            // An order can be in several of the lists.
+            if last == Some(position(&document)) {
+                continue;
+            }
+            if orders.len() == limit || reads >= PAGE_READS_MAX {
+                return Ok(FoundPastOrders { orders, next: last });
+            }
+            last = Some(position(&document));
+            let order: PastOrder = document.read()?;
+            if self.customer.is_none_or(|customer| order.customer_id == Some(customer))
+                && self.search.as_ref().is_none_or(|search| search.matches(&document, &order))
+            {
+                orders.push((document, shown_past_order(self.caller, order)));
+            }
+        }
+        Ok(FoundPastOrders { orders, next: None })
+    }
+}
+
+/// Returns an order with its contact data as a client may see it.
+pub fn shown_past_order(caller: Caller, order: PastOrder) -> PastOrder {
+    PastOrder {
+        email: caller.shown_email(order.email),
+        shipping_address: order.shipping_address.map(|address| caller.shown_address(address)),
+        billing_address: order.billing_address.map(|address| caller.shown_address(address)),
+        ..order
+    }
+}

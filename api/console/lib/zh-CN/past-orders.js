@@ -1,0 +1,15 @@
+// Simplified Chinese for past orders.
+
+export default {
+  'Past order': '历史订单',
+  'Past orders': '历史订单',
+  'Former shop': '原店铺',
+  'Taken by another shop. It counts in no stock, ledger or report.': '此订单来自其他店铺，不计入库存、账簿和报表。',
+  'Taken by another shop. They count in no stock, ledger or report.': '这些订单来自其他店铺，不计入库存、账簿和报表。',
+  'Whole number, name or e-mail': '完整订单号、姓名或邮箱',
+  'Show all': '显示全部',
+  'Shipping address': '收货地址',
+  'Billing address': '账单地址',
+  'Included tax': '已含税费',
+  'Payment reference': '支付参考号',
+};

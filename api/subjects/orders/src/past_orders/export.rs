@@ -1,0 +1,149 @@
+//! Past orders as a file for spreadsheets, with one row per line item. An order without lines has one row.
+
+use agora_api_base::{
+    endpoint::Call,
+    request::headers::Reading,
+    response::{
+        download::{download, table_format},
+        problem::ApiResult,
+        reply::Reply,
+    },
+    shared::past_orders::PastOrderFilter,
+};
+use agora_domain::{
+    Money,
+    address::Address,
+    buyers::{PastLine, PastOrder},
+    time::Timestamp,
+};
+use agora_files::export::{TableColumn, TableWriter};
+use serde_json::json;
+
+/// Maximum number of orders that are read at once.
+const PAGE: usize = 200;
+/// Separates the values in a cell that has several.
+const SEPARATOR: &str = "; ";
+
+const COLUMNS: &[TableColumn] = &[
+    TableColumn::text("source"),
+    TableColumn::text("order_no"),
+    TableColumn::code("created_at"),
+    TableColumn::code("paid_at"),
+    TableColumn::code("shipped_at"),
+    TableColumn::code("cancelled_at"),
+    TableColumn::code("cancelled"),
+    TableColumn::code("payment_status"),
+    TableColumn::code("shipping_status"),
+    TableColumn::code("customer_id"),
+    TableColumn::text("customer_email"),
+    TableColumn::code("currency"),
+    TableColumn::number("order_discount"),
+    TableColumn::number("order_shipping"),
+    TableColumn::number("order_tax"),
+    TableColumn::number("order_total"),
+    TableColumn::number("order_refunded"),
+    TableColumn::text("coupons"),
+    TableColumn::text("shipping_method"),
+    TableColumn::text("payment_method"),
+    TableColumn::text("payment_reference"),
+    TableColumn::text("carriers"),
+    TableColumn::text("tracking_numbers"),
+    TableColumn::text("note"),
+    TableColumn::text("recipient"),
+    TableColumn::text("phone"),
+    TableColumn::text("country"),
+    TableColumn::text("region"),
+    TableColumn::text("city"),
+    TableColumn::text("district"),
+    TableColumn::text("line1"),
+    TableColumn::text("line2"),
+    TableColumn::text("postal_code"),
+    TableColumn::text("billing_name"),
+    TableColumn::text("billing_phone"),
+    TableColumn::text("billing_country"),
+    TableColumn::text("billing_region"),
+    TableColumn::text("billing_city"),
+    TableColumn::text("billing_district"),
+    TableColumn::text("billing_line1"),
+    TableColumn::text("billing_line2"),
+    TableColumn::text("billing_postal_code"),
+    TableColumn::text("sku_code"),
+    TableColumn::text("name"),
+    TableColumn::number("quantity"),
+    TableColumn::number("unit_price"),
+];
+
+fn amount(order: &PastOrder, minor: i64) -> String {
+    Money::new(minor, order.currency).major().to_string()
+}
+
+fn address_cells(address: Option<&Address>) -> [String; 9] {
+    let Address { name, phone, country, region, city, district, line1, line2, postal_code } =
+        address.cloned().unwrap_or_default();
+    [name, phone, country, region.unwrap_or_default(), city, district, line1, line2, postal_code]
+}
+
+/// Returns the cells that all rows of an order share.
+fn order_cells(order: &PastOrder) -> Vec<String> {
+    let time = |time: Option<Timestamp>| time.map(|time| time.to_string()).unwrap_or_default();
+    let (carriers, numbers): (Vec<&str>, Vec<&str>) =
+        order.parcels.iter().map(|parcel| (parcel.carrier.as_str(), parcel.tracking_no.as_str())).unzip();
+    let mut cells = vec![
+        order.source.clone(),
+        order.number.clone(),
+        order.placed_at.to_string(),
+        time(order.paid_at),
+        time(order.shipped_at),
+        time(order.cancelled_at),
+        order.cancelled.to_string(),
+        json!(order.payment_status).as_str().unwrap_or_default().to_owned(),
+        json!(order.shipping_status).as_str().unwrap_or_default().to_owned(),
+        order.customer_id.map(|customer| customer.to_string()).unwrap_or_default(),
+        order.email.clone(),
+        order.currency.to_string(),
+        amount(order, order.discount_minor),
+        amount(order, order.shipping_minor),
+        amount(order, order.tax_minor),
+        amount(order, order.total_minor),
+        amount(order, order.refunded_minor),
+        order.coupon_codes.join(SEPARATOR),
+        order.shipping_method.clone(),
+        order.payment_method.clone(),
+        order.payment_reference.clone(),
+        carriers.join(SEPARATOR),
+        numbers.join(SEPARATOR),
+        order.note.clone(),
+    ];
+    cells.extend(address_cells(order.shipping_address.as_ref()));
+    cells.extend(address_cells(order.billing_address.as_ref()));
+    cells
+}
+
+fn line_cells(order: &PastOrder, line: &PastLine) -> [String; 4] {
+    let price = line.unit_price_minor.map(|minor| amount(order, minor));
+    [line.sku_code.clone().unwrap_or_default(), line.name.clone(), line.quantity.to_string(), price.unwrap_or_default()]
+}
+
+pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
+    let format = table_format(&call.query()?)?;
+    let rows = call.view(Reading::Many).await?;
+    download(call, rows, "past-orders", format, move |rows, output| {
+        let mut file = TableWriter::begin(output, format, "Past orders", COLUMNS)?;
+        let mut after = None;
+        loop {
+            let found = filter.find(rows, after, PAGE)?;
+            for (_, order) in &found.orders {
+                let shared = order_cells(order);
+                for at in 0..order.lines.len().max(1) {
+                    let line = order.lines.get(at).map(|line| line_cells(order, line)).unwrap_or_default();
+                    file.row(&shared.iter().chain(&line).collect::<Vec<_>>())?;
+                }
+            }
+            after = found.next;
+            if after.is_none() {
+                return file.finish();
+            }
+        }
+    })
+    .await
+}
