@@ -43,7 +43,8 @@ const CASES: u32 = 4_000;
 /// Runs a law with many inputs and returns the smallest one that breaks it.
 fn search<S: Strategy>(strategy: &S, law: impl Fn(S::Value) -> Result<(), String>) -> Result<(), TestError<S::Value>> {
     // The smallest input is printed completely, so a file with seeds is not needed.
-    let mut config = Config { failure_persistence: None, ..Config::default() };
+    // The default number of inputs that filters may reject is too small for a long search.
+    let mut config = Config { failure_persistence: None, max_local_rejects: u32::MAX, ..Config::default() };
     if std::env::var_os("PROPTEST_CASES").is_none() {
         config.cases = CASES;
     }
