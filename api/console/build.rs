@@ -2,7 +2,8 @@
 
 /// What a browser loads of the console. Everything else in the folder is for developers.
 const OF_CONSOLE: &[&str] = &["index.html", "app.js", "boot.js", "components", "lib", "pages", "style", "vendor"];
+const COUNTRIES: (&str, &str) = ("vendor/countries.js", "../../actors/domain/data/countries.json");
 
 fn main() -> std::io::Result<()> {
-    agora_embed::embed("console", &[(".", OF_CONSOLE)])
+    agora_embed::embed_with_data("console", &[(".", OF_CONSOLE)], &[COUNTRIES])
 }

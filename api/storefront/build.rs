@@ -19,7 +19,6 @@ const MODULES: &[&str] = &[
     "console/lib/regions.js",
     "console/lib/ui.js",
     "console/lib/zh-CN/parcels.js",
-    "console/vendor/countries.js",
     "console/vendor/htm.js",
     "console/vendor/icons.js",
     "console/vendor/preact-hooks.js",
@@ -30,6 +29,6 @@ const MODULES: &[&str] = &[
 ];
 
 fn main() -> std::io::Result<()> {
-    agora_embed::embed("modules", &[("..", MODULES)])?;
+    agora_embed::embed_with_data("modules", &[("..", MODULES)], &[COUNTRIES])?;
     agora_embed::embed("storefront", &[(".", OF_STOREFRONT), ("../console", SHARED)])
 }

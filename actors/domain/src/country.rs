@@ -7,16 +7,19 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use serde::Deserialize;
 
-const DATA: &str = include_str!("../../../api/console/vendor/countries.js");
+const DATA: &str = include_str!("../data/countries.json");
 /// Maximum number of digits of a telephone number: 15 by E.164, and an extension.
 const PHONE_DIGITS_MAX: usize = 20;
 /// Minimum number of digits of a telephone number about whose country nothing is known.
 const PHONE_DIGITS_MIN: usize = 4;
 
-static COUNTRIES: LazyLock<BTreeMap<String, Country>> = LazyLock::new(|| {
-    let (_, object) = DATA.split_once("export default ").unwrap_or_default();
-    serde_json::from_str(object).unwrap_or_default()
-});
+static COUNTRIES: LazyLock<BTreeMap<String, Country>> =
+    LazyLock::new(|| serde_json::from_str(DATA).map(|file: CountryFile| file.countries).unwrap_or_default());
+
+#[derive(Deserialize)]
+struct CountryFile {
+    countries: BTreeMap<String, Country>,
+}
 
 /// Fields have letters: `1` and `2` for the lines of the street, `D` for the district, `C` for the
 /// city, `S` for the region and `Z` for the postal code. Only the pages read `region_kind`, which

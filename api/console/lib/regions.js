@@ -1,8 +1,9 @@
 // Countries (ISO 3166-1) and their regions (ISO 3166-2). Browsers know the names of countries, but not of regions.
 
-import COUNTRIES from '../vendor/countries.js';
+import data from '../vendor/countries.js';
 import { lang } from './i18n.js';
 
+const COUNTRIES = data.countries;
 /** Regions of China that are listed as countries. */
 const LISTED_APART = ['CN-71', 'CN-91', 'CN-92'];
 /** The format of a territory that only the shop's rules know. @type {(typeof COUNTRIES)[string]} */

@@ -25,7 +25,8 @@ const policy =
 createServer(async (request, reply) => {
   const path = normalize(decodeURIComponent(new URL(request.url ?? '/', 'http://local').pathname));
   const [, base, name] = /^\/(console|assets|api-docs(?=\/page\/))\/(.*)$/.exec(path) ?? [];
-  if (!base) {
+  // The build makes this module, so only a node has it.
+  if (!base || name.endsWith('vendor/countries.js')) {
     const { method, headers } = request;
     const forwarded = send(new URL(request.url ?? '/', AGORA), { method, headers }, answer => {
       reply.writeHead(answer.statusCode ?? 502, answer.headers);

@@ -19,10 +19,18 @@ use flate2::{Compression, write::GzEncoder};
 /// # Errors
 /// A file cannot be read or written.
 pub fn embed(name: &str, folders: &[(&str, &[&str])]) -> io::Result<()> {
+    embed_with_data(name, folders, &[])
+}
+
+/// Like [`embed`], and adds modules that export a JSON file: each with its path, and that of the file.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn embed_with_data(name: &str, folders: &[(&str, &[&str])], data: &[(&str, &str)]) -> io::Result<()> {
     let root = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").ok_or(io::ErrorKind::NotFound)?);
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
-    let mut list = String::from("&[\n");
-    for (group, (folder, served)) in folders.iter().enumerate() {
+    let mut contents = Vec::new();
+    for (folder, served) in folders {
         let base = root.join(folder);
         let mut files = Vec::new();
         for one in *served {
@@ -30,30 +38,39 @@ pub fn embed(name: &str, folders: &[(&str, &[&str])]) -> io::Result<()> {
             walk(&base.join(one), &mut files)?;
         }
         files.sort();
-        for (number, file) in files.iter().enumerate() {
+        for file in &files {
             let path = file.strip_prefix(&base).map_err(io::Error::other)?.to_string_lossy().replace('\\', "/");
             // Type declarations serve the checks of developers only.
             if path.ends_with(".d.ts") {
                 continue;
             }
-            let plain = out.join(format!("{name}-{group}-{number}"));
-            let packed = plain.with_added_extension("gz");
             let mut content = fs::read(file)?;
             // The comments of third-party code contain its licences.
             let is_own_code = path.ends_with(".js") || path.ends_with(".css");
             if is_own_code && !path.contains("vendor/") {
                 content = without_comments(&String::from_utf8(content).map_err(io::Error::other)?).into_bytes();
             }
-            fs::write(&plain, &content)?;
-            let mut encoder = GzEncoder::new(fs::File::create(&packed)?, Compression::best());
-            encoder.write_all(&content)?;
-            encoder.finish()?;
-            writeln!(
-                list,
-                "    EmbeddedFile {{ path: {path:?}, plain: include_bytes!({plain:?}), gzip: include_bytes!({packed:?}) }},"
-            )
-            .map_err(io::Error::other)?;
+            contents.push((path, content));
         }
+    }
+    for (path, file) in data {
+        println!("cargo::rerun-if-changed={file}");
+        let module = format!("export default {}", fs::read_to_string(root.join(file))?);
+        contents.push(((*path).to_owned(), module.into_bytes()));
+    }
+    let mut list = String::from("&[\n");
+    for (number, (path, content)) in contents.iter().enumerate() {
+        let plain = out.join(format!("{name}-{number}"));
+        let packed = plain.with_added_extension("gz");
+        fs::write(&plain, content)?;
+        let mut encoder = GzEncoder::new(fs::File::create(&packed)?, Compression::best());
+        encoder.write_all(content)?;
+        encoder.finish()?;
+        writeln!(
+            list,
+            "    EmbeddedFile {{ path: {path:?}, plain: include_bytes!({plain:?}), gzip: include_bytes!({packed:?}) }},"
+        )
+        .map_err(io::Error::other)?;
     }
     list.push(']');
     fs::write(out.join(format!("{name}.rs")), list)

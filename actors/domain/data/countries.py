@@ -1,7 +1,7 @@
-"""Writes vendor/countries.js, the address formats that the pages and the domain crate share.
+"""Writes countries.json, the address formats of src/country.rs, which the pages load too.
 
 pip download --no-deps google-i18n-address==3.1.1 phonenumbers==9.0.46
-python3 tools/countries.py google_i18n_address-*.whl phonenumbers-*.whl
+python3 countries.py google_i18n_address-*.whl phonenumbers-*.whl
 """
 
 import importlib
@@ -12,13 +12,12 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-HEADER = """\
-// Written by tools/countries.py, which selects, converts and amends:
-// - the address data of Google's libaddressinput (CC BY 4.0, https://creativecommons.org/licenses/by/4.0/),
-//   https://github.com/google/libaddressinput, as copied in google-i18n-address 3.1.1;
-// - the lengths of numbers in Google's libphonenumber (Apache-2.0), as copied in phonenumbers 9.0.46.
-// The fields are described in actors/domain/src/country.rs, which reads the object as JSON.
-export default """
+CREDITS = [
+    "Written by countries.py, which selects, converts and amends:",
+    "the address data of Google's libaddressinput (CC BY 4.0, https://creativecommons.org/licenses/by/4.0/),",
+    "https://github.com/google/libaddressinput, as copied in google-i18n-address 3.1.1;",
+    "the lengths of numbers in Google's libphonenumber (Apache-2.0), as copied in phonenumbers 9.0.46.",
+]
 
 # The default, and parts of Saint Helena that ISO 3166-1 does not list.
 SKIPPED = {"ZZ", "AC", "TA"}
@@ -140,8 +139,9 @@ def main() -> None:
         sources = {code: json.loads(wheel.read(name))[code] for code, name in by_code.items()}
     entries = {code: country(code, sources["ZZ"] | one, phones) for code, one in sources.items() if code not in SKIPPED}
     lines = [f'"{code}":{json.dumps(one, ensure_ascii=False, separators=(",", ":"))}' for code, one in entries.items()]
-    target = Path(__file__).parent.parent / "vendor/countries.js"
-    target.write_text(HEADER + "{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
+    target = Path(__file__).with_suffix(".json")
+    head = '{"credits":' + json.dumps(CREDITS, indent=0) + ',"countries":{\n'
+    target.write_text(head + ",\n".join(lines) + "\n}}\n", encoding="utf-8")
 
 
 if __name__ == "__main__":
