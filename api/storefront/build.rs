@@ -16,6 +16,7 @@ const MODULES: &[&str] = &[
     "console/lib/fulfilment.js",
     "console/lib/i18n.js",
     "console/lib/orders.js",
+    "console/lib/photos.js",
     "console/lib/regions.js",
     "console/lib/ui.js",
     "console/lib/zh-CN/parcels.js",
@@ -27,6 +28,7 @@ const MODULES: &[&str] = &[
     "console/vendor/signals.js",
     "console/vendor/uqr.js",
 ];
+const COUNTRIES: (&str, &str) = ("console/vendor/countries.js", "../../actors/domain/data/countries.json");
 
 fn main() -> std::io::Result<()> {
     agora_embed::embed_with_data("modules", &[("..", MODULES)], &[COUNTRIES])?;

@@ -117,7 +117,8 @@ fn check_size(width: u32, height: u32, decoded_bytes: u64) -> Result<(), String>
         let (given, max) = (pixels.div_ceil(1_000_000), PIXELS_MAX / 1_000_000);
         return Err(format!(
             "the picture has {width} × {height} pixels, which are {given} million, and at most {max} million are \
-             allowed: make it smaller and upload it again"
+             allowed: upload it in the console, which scales photos down, or make it smaller, \
+             for example 4000 pixels wide"
         ));
     }
     if decoded_bytes > DECODED_BYTES_MAX {
@@ -250,6 +251,7 @@ mod tests {
     fn a_picture_that_is_too_large_is_never_decoded() {
         for (file, expected) in [
             (png_of_size(10_000, 10_000), "100 million"),
+            (png_of_size(8_064, 6_048), "upload it in the console"),
             (png_of_size(u32::MAX >> 1, u32::MAX >> 1), "million"),
             (png_of_size(0, 10), "damaged"),
             (gif_with_large_part(), "too much memory"),

@@ -2,6 +2,7 @@
 
 import { sendFile } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
+import { productPicture } from '../lib/photos.js';
 import { html, useState } from '../lib/ui.js';
 import { Icon, Thumb, Tool } from './basic.js';
 import { Item, Menu } from './overlay.js';
@@ -24,7 +25,8 @@ export function Pictures({ of, onInput, fault }) {
     for (const [n, file] of chosen.entries()) {
       setLeft(chosen.length - n);
       try {
-        const { hash } = (await sendFile('/files', { name: file.name }, file, file.type)).body;
+        const picture = await productPicture(file);
+        const { hash } = (await sendFile('/files', { name: file.name }, picture, picture.type)).body;
         // The same picture has the same hash, however often it is uploaded.
         if (!all.some(one => one.hash === hash)) all = [...all, { hash, alt: '' }];
       } catch (error) {
@@ -70,7 +72,7 @@ export function Pictures({ of, onInput, fault }) {
           <label aria-busy=${left > 0}>
             <${Icon} name=${left ? 'loader-circle' : 'image-plus'} />
             <span class="small">${left ? t('{n} left', { n: left }) : t('Add or drop images')}</span>
-            <span class="tiny faint">${t('up to 10 MB')}</span>
+            <span class="tiny faint">${t('Large photos are scaled down')}</span>
             <input
               class="unseen"
               type="file"

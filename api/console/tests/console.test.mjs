@@ -197,6 +197,19 @@ test('errors are shown at their fields, in the language of the person', async ()
   await page.getByText(/^[A-Z\d]{4}-[A-F\d]{6}$/).waitFor();
 });
 
+test('a photo of 48 megapixels is scaled down before it is uploaded', async () => {
+  await open('/products/new');
+  const bytes = await page.evaluate(async () => {
+    const canvas = new OffscreenCanvas(8064, 6048);
+    canvas.getContext('2d').fillRect(0, 0, 100, 100);
+    return [...new Uint8Array(await (await canvas.convertToBlob({ type: 'image/jpeg', quality: 0.1 })).arrayBuffer())];
+  });
+  const uploaded = page.waitForResponse(response => response.url().includes('/files?'));
+  await page.setInputFiles('.media input[type=file]', { name: 'large.jpg', mimeType: 'image/jpeg', buffer: Buffer.from(bytes) });
+  assert.equal((await (await uploaded).json()).width, 4619);
+  await page.getByRole('button', { name: 'Remove', exact: true }).click();
+});
+
 test('a picture is uploaded and shown in lists', async () => {
   const path = `/products/${shop.jasmine.id}`;
   await open(path);

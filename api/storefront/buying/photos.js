@@ -1,8 +1,8 @@
-// Photos for an after-sales request. They are scaled down in the browser, which also removes the place
-// where they were taken.
+// Photos for an after-sales request.
 
 import { Icon, Tool } from '../../console/components/basic.js';
 import { t } from '../../console/lib/i18n.js';
+import { asJpeg } from '../../console/lib/photos.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { Problem, upload } from './api.js';
 import { Failure, useAction } from './page.js';
@@ -18,11 +18,7 @@ async function scaled(file) {
       message: t('“{name}” is not a photo that we can read. Please use JPEG or PNG.', { name: file.name }),
     });
   });
-  const scale = Math.min(1, SIDE_PIXELS_MAX / Math.max(picture.width, picture.height));
-  const canvas = new OffscreenCanvas(Math.ceil(picture.width * scale), Math.ceil(picture.height * scale));
-  canvas.getContext('2d')?.drawImage(picture, 0, 0, canvas.width, canvas.height);
-  picture.close();
-  return canvas.convertToBlob({ type: 'image/jpeg', quality: 0.85 });
+  return asJpeg(picture, SIDE_PIXELS_MAX / Math.max(picture.width, picture.height));
 }
 
 /** @param {{ of: string[], onRemove?: (url: string) => void, children?: any }} props */

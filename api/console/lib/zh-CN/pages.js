@@ -11,7 +11,7 @@ export default {
   'What it shows': '图片说明',
   '{n} left': '剩余 {n} 张',
   'Add or drop images': '添加或拖入图片',
-  'up to 10 MB': '最大 10 MB',
+  'Large photos are scaled down': '大图会自动缩小',
   'Image of {name}': '{name} 的图片',
   'Image {n}': '图片 {n}',
   'None of its own': '不单独设置',
