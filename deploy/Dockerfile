@@ -2,7 +2,7 @@
 #
 #   docker build -f deploy/Dockerfile -t agora .
 #
-# The first stage compiles; the second holds the binary alone and runs it as a user without rights. State lives in
+# The first stage compiles; the second holds the binary and fonts, and runs it as a user without rights. State lives in
 # /var/lib/agora, the configuration in /etc/agora (see compose.yaml, which mounts both).
 
 FROM rust:1.95-bookworm AS build
@@ -15,6 +15,10 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry \
     && install -D target/dist/agora /out/agora
 
 FROM debian:bookworm-slim
+# For labels and packing slips in every script. The serif faces of the second package are large and not needed.
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends fonts-noto-core fonts-noto-cjk \
+    && rm -rf /var/lib/apt/lists/* /usr/share/fonts/opentype/noto/NotoSerifCJK-*
 RUN useradd --system --uid 10001 --user-group --home-dir /var/lib/agora --shell /usr/sbin/nologin agora \
     && install -d -o agora -g agora -m 0700 /var/lib/agora \
     && install -d -o agora -g agora -m 0700 /etc/agora

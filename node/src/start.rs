@@ -345,6 +345,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         connections_max: config.http.connections_max,
         backups: backup::settings(config),
         media: media::settings(config)?,
+        font_dirs: config.font_dirs.clone(),
         limits: config.limits.clone(),
         services: config.services.clone(),
         ..ApiConfig::default()

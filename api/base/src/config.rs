@@ -1,6 +1,6 @@
 //! Settings of the API.
 
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
 use agora_connectors::OutboundClient;
 use agora_media::{
@@ -67,6 +67,8 @@ pub struct ApiConfig {
     pub certificates: Option<Arc<dyn Expiry>>,
     pub backups: BackupConfig,
     pub media: MediaConfig,
+    /// Directories with fonts for labels and packing slips, the preferred one first. Default: none.
+    pub font_dirs: Vec<PathBuf>,
     pub limits: LimitsConfig,
     pub services: ServiceUrls,
 }
@@ -96,6 +98,7 @@ impl Default for ApiConfig {
             certificates: None,
             backups: BackupConfig::default(),
             media: MediaConfig::default(),
+            font_dirs: Vec::new(),
             limits: LimitsConfig::default(),
             services: ServiceUrls::default(),
         }

@@ -37,6 +37,7 @@ pub fn layer(origins: &[String]) -> Option<CorsLayer> {
         HeaderName::from_static("ratelimit-remaining"),
         HeaderName::from_static("ratelimit-reset"),
         HeaderName::from_static("x-log-index"),
+        HeaderName::from_static("x-missing-fonts"),
         HeaderName::from_static("x-node"),
         HeaderName::from_static("x-staleness-ms"),
         HeaderName::from_static("x-trace-id"),

@@ -12,6 +12,7 @@ import { useWrite } from './edit.js';
 import { Select, Text } from './fields.js';
 import { Dialog } from './overlay.js';
 import { Banner, Reason } from './state.js';
+import { toast } from './toast.js';
 
 /** @typedef {import('./form.js').Bound} Bound */
 
@@ -94,16 +95,19 @@ export const shipWhole = ({ order_no, carrier, tracking_no, note }) =>
 
 /**
  * Downloads the papers of some parcels. The labels that a carrier prints itself are files of their own.
- * `onGaps` receives the numbers of the orders whose papers lack characters.
- * @param {string} papers @param {string[]} ids @param {(orders: string[]) => void} onGaps @param {string} [layout]
+ * `onGaps` receives the numbers of the orders whose papers lack characters, and what to do about it.
+ * @param {string} papers @param {string[]} ids @param {(orders: string[], advice?: string) => void} onGaps @param {string} [layout]
  */
 async function savePapers(papers, ids, onGaps, layout) {
   /** @param {string[]} some */
   const save = async some => {
-    const { body, headers } = await get(`/shipments/${papers}`, { ids: some.join(','), language: lang.value, layout });
+    const { body, headers } = await get(`/shipments/${papers}`, { ids: some.join(','), layout });
     download(body, `${papers}-${some[0]}.pdf`);
     const orders = headers.get('x-unprintable-orders');
-    if (orders) onGaps(orders.split(','));
+    const packages = headers.get('x-missing-fonts')?.replaceAll(',', ', ');
+    const advice = packages && t('To print every letter, install {packages} on the shop’s servers and restart them.', { packages });
+    if (orders) onGaps(orders.split(','), advice);
+    else if (advice) toast(advice, { isWarning: true });
   };
   try {
     await save(ids);
@@ -119,7 +123,12 @@ export function PrintButtons({ ids, size }) {
   const { busy, problem, run } = useWrite(() => {});
   const [dismissed, dismiss] = useState(null);
   const [incomplete, setIncomplete] = useState(/** @type {string[]} */ ([]));
-  const onGaps = (/** @type {string[]} */ orders) => setIncomplete(known => [...new Set([...known, ...orders])]);
+  const [advice, setAdvice] = useState(/** @type {string | undefined} */ (undefined));
+  /** @param {string[]} orders @param {string} [next] */
+  const onGaps = (orders, next) => {
+    setIncomplete(known => [...new Set([...known, ...orders])]);
+    setAdvice(next);
+  };
   /** @param {string} papers @param {string} [layout] */
   const save = (papers, layout) => () => run(() => savePapers(papers, ids, onGaps, layout), t('PDF downloaded'));
   if (!may('shipments:write')) return null;
@@ -137,6 +146,7 @@ export function PrintButtons({ ids, size }) {
           <${Banner}
             tone="bad"
             text=${t('The papers of these orders show ? in their place. Complete them by hand before the parcels leave.')}
+            detail=${advice}
           />
           ${incomplete.map(number => html`
             <a class="mono" key=${number} href=${href(`/orders/${number}`)} target="_blank">

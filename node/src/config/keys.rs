@@ -88,6 +88,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
         "Pictures. With the store s3, all nodes share a bucket; bucket, endpoint, region, prefix and key are the same \
          in all files.",
     ),
+    ("papers", "Labels and packing slips."),
     ("payments", "Addresses of the payment providers, the same in all files. Their keys are entered in the console."),
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
     ("outbound", "How this node reaches payment providers and tracking services."),
@@ -500,6 +501,12 @@ pub const KEYS: &[Key] = &[
         Rule::Choice { default: "refuse", allowed: &["refuse", "allow"] },
         "Whether the shop may also download pictures from this host and from private networks. If so, everybody \
          who may upload pictures can make the node send requests to servers there.",
+    ),
+    key(
+        "papers",
+        "font_dir",
+        Rule::Text { default: "" },
+        "Directory with fonts that are preferred to those of the system. Relative to this file.",
     ),
     key("payments", "wechat_url", Rule::Text { default: WECHAT_URL }, "Address of WeChat Pay."),
     key("payments", "alipay_url", Rule::Text { default: ALIPAY_URL }, "Address of Alipay or its sandbox."),

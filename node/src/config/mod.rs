@@ -107,6 +107,8 @@ pub struct Config {
     pub storage: StorageSettings,
     pub backup: BackupSettings,
     pub media: MediaSettings,
+    /// Directories with fonts for papers: the configured one, then those of the system.
+    pub font_dirs: Vec<PathBuf>,
     pub services: ServiceUrls,
     pub log_format: LogFormat,
     /// A valid filter directive for the logging library.
@@ -338,6 +340,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let storage = storage(reader);
     let (backup_dir, backup_keep) = (reader.text("backup", "dir"), reader.size("backup", "keep"));
     let media = media::media(reader, env);
+    let font_dirs = font_dirs(reader, folder);
     let services = services::urls(reader, folder);
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
@@ -366,6 +369,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         storage: storage?,
         backup: BackupSettings { dir: backup_dir?, keep: backup_keep? },
         media: media?,
+        font_dirs: font_dirs?,
         services: services?,
         log_format: log_format?,
         log_level: log_level?,
@@ -382,6 +386,12 @@ fn idle_timeout_ms(reader: &mut ConfigReader<'_>) -> Option<u64> {
         return Some(idle_ms);
     }
     Some(idle_ms.max(reader.number("http", "header_timeout_ms")?))
+}
+
+fn font_dirs(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<Vec<PathBuf>> {
+    let own = reader.text("papers", "font_dir")?;
+    let own = (!own.is_empty()).then(|| folder.join(own));
+    Some(own.into_iter().chain(["/usr/local/share/fonts", "/usr/share/fonts"].map(PathBuf::from)).collect())
 }
 
 fn cors_origins(reader: &mut ConfigReader<'_>) -> Option<Vec<String>> {

@@ -29,6 +29,8 @@ const X_TRACE_ID: HeaderName = HeaderName::from_static("x-trace-id");
 const X_LOG_INDEX: HeaderName = HeaderName::from_static("x-log-index");
 /// Lists the orders whose papers lack characters.
 pub const X_UNPRINTABLE_ORDERS: HeaderName = HeaderName::from_static("x-unprintable-orders");
+/// Lists the packages with fonts that some papers need and the node lacks.
+pub const X_MISSING_FONTS: HeaderName = HeaderName::from_static("x-missing-fonts");
 /// Names the node that answered.
 pub const X_NODE: HeaderName = HeaderName::from_static("x-node");
 const X_LEADER: HeaderName = HeaderName::from_static("x-leader");

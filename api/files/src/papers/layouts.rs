@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use agora_domain::{Money, address::Address, fulfilment::Tracking};
+use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use harfrust::Script;
 
 use super::{
-    fonts::Font::{Latin, LatinBold},
+    font_files::{FontFiles, Style, han_forms},
     sheets::{PaperSize, Sheets},
+    standard_fonts::Font::{Latin, LatinBold},
+    words::{CASH_ON_DELIVERY, FROM, GAPS, ITEM, ORDER, PACKING_SLIP, PARCEL, QUANTITY, SHOP_DELIVERY, TO, TOTAL},
 };
 
 /// 100 × 150 mm, the usual size for thermal printers.
@@ -26,10 +29,13 @@ pub struct ParcelPapers {
     pub cash_on_delivery: Option<Money>,
 }
 
+#[derive(Default)]
 pub struct PrintedPapers {
     pub pdf: Vec<u8>,
     /// The numbers of the orders whose papers have `?` in place of characters that no font has.
     pub incomplete_orders: BTreeSet<String>,
+    /// The packages of Debian and Ubuntu with fonts that would have been embedded.
+    pub missing_packages: BTreeSet<&'static str>,
 }
 
 pub struct PackedLine {
@@ -39,15 +45,14 @@ pub struct PackedLine {
 }
 
 impl ParcelPapers {
-    fn reference(&self, in_chinese: bool) -> String {
-        let [order, parcel] = if in_chinese { ["订单", "包裹"] } else { ["Order", "Parcel"] };
+    fn reference(&self, language: ShopLanguage) -> String {
+        let [order, parcel] = [ORDER.of(language), PARCEL.of(language)];
         format!("{order} {}\n{parcel} {} · {}", self.order_no, self.position, self.date)
     }
 
-    fn carrier(&self, in_chinese: bool) -> &str {
-        match self.tracking.carrier.name(in_chinese) {
-            "manual" if in_chinese => "商家配送",
-            "manual" => "Shop delivery",
+    fn carrier(&self, language: ShopLanguage) -> &str {
+        match self.tracking.carrier.name(language == ShopLanguage::Chinese) {
+            "manual" => SHOP_DELIVERY.of(language),
             name => name,
         }
     }
@@ -58,84 +63,103 @@ impl ParcelPapers {
 }
 
 /// Returns one page per parcel. Without a tracking number, the barcode is that of the order.
-pub fn labels(parcels: &[ParcelPapers], in_chinese: bool) -> PrintedPapers {
-    let word = |english, chinese| if in_chinese { chinese } else { english };
-    let (mut sheets, mut incomplete_orders) = (Sheets::new(LABEL), BTreeSet::new());
-    for parcel in parcels {
-        let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
-        // The carrier has the names and numbers of its own waybills.
-        let shown = |address, other| match parcel.tracking.waybill() {
-            Some(_) => address_text(&masked(address), other),
-            None => address_text(address, other),
-        };
-        sheets.begin_page();
-        sheets.fitted_text(parcel.carrier(in_chinese), LatinBold, 18.0, 24.0);
-        sheets.rule();
-        sheets.barcode(number, 52.0);
-        sheets.fitted_text(number, LatinBold, 13.0, 17.0);
-        sheets.fitted_text(&parcel.tracking.routing_code, LatinBold, 22.0, 29.0);
-        sheets.rule();
-        sheets.text(word("TO", "收件人"), Latin, 8.0);
-        sheets.fitted_text(&shown(&parcel.recipient, &parcel.sender), LatinBold, 14.0, 112.0);
-        sheets.rule();
-        sheets.text(word("FROM", "寄件人"), Latin, 8.0);
-        sheets.fitted_text(&shown(&parcel.sender, &parcel.recipient), Latin, 9.0, 50.0);
-        sheets.rule();
-        if let Some(amount) = parcel.cash_on_delivery {
-            sheets.fitted_text(&format!("{} {amount}", word("Cash on delivery", "代收货款")), LatinBold, 14.0, 19.0);
-        }
-        sheets.text(&parcel.reference(in_chinese), Latin, 9.0);
-        incomplete_orders.extend(sheets.note_gaps(gaps_note(in_chinese)).then(|| parcel.order_no.clone()));
-    }
-    PrintedPapers { pdf: sheets.finish(), incomplete_orders }
+pub fn labels(parcels: &[ParcelPapers], language: ShopLanguage, fonts: &FontFiles) -> PrintedPapers {
+    print(parcels, language, fonts, LABEL, label)
 }
 
 /// Each parcel begins a new page.
-pub fn packing_slips(parcels: &[ParcelPapers], in_chinese: bool) -> PrintedPapers {
-    let word = |english, chinese| if in_chinese { chinese } else { english };
-    let table_head = |sheets: &mut Sheets| {
-        sheets.skip(20.0);
-        sheets.row(&columns(word("Quantity", "数量"), word("Item", "商品"), "SKU"), LatinBold, 9.0);
-    };
-    let (mut sheets, mut incomplete_orders) = (Sheets::new(A4), BTreeSet::new());
-    for parcel in parcels {
-        let reference = parcel.reference(in_chinese);
-        let carrier = format!("{}\n{}", parcel.carrier(in_chinese), parcel.tracking_no().unwrap_or(""));
-        sheets.begin_page();
-        sheets.text(word("Packing slip", "装箱单"), LatinBold, 22.0);
-        sheets.skip(10.0);
-        sheets.barcode(&parcel.order_no, 28.0);
-        sheets.row(&[(&reference, 0.55), (&carrier, 0.45)], Latin, 10.0);
-        sheets.skip(20.0);
-        sheets.row(&[(word("To", "收件人"), 0.55), (word("From", "寄件人"), 0.45)], LatinBold, 9.0);
-        let (to, from) = (&parcel.recipient, &parcel.sender);
-        sheets.row(&[(&address_text(to, from), 0.55), (&address_text(from, to), 0.45)], Latin, 10.0);
-        table_head(&mut sheets);
-        for line in &parcel.lines {
-            let quantity = line.quantity.to_string();
-            let cells = columns(&quantity, &line.name, &line.code);
-            if !sheets.has_room(&cells, 10.0) {
-                sheets.begin_page();
-                sheets.text(&reference, Latin, 10.0);
-                table_head(&mut sheets);
-            }
-            sheets.rule();
-            sheets.row(&cells, Latin, 10.0);
-        }
-        let total: u64 = parcel.lines.iter().map(|line| u64::from(line.quantity)).sum();
-        sheets.rule();
-        sheets.row(&columns(&total.to_string(), word("Total in this parcel", "本包裹合计"), ""), LatinBold, 10.0);
-        incomplete_orders.extend(sheets.note_gaps(gaps_note(in_chinese)).then(|| parcel.order_no.clone()));
-    }
-    PrintedPapers { pdf: sheets.finish(), incomplete_orders }
+pub fn packing_slips(parcels: &[ParcelPapers], language: ShopLanguage, fonts: &FontFiles) -> PrintedPapers {
+    print(parcels, language, fonts, A4, packing_slip)
 }
 
-fn gaps_note(in_chinese: bool) -> &'static str {
-    if in_chinese {
-        "? 处的字符无法打印，请对照订单补写。"
-    } else {
-        "? = not printable. Copy it from the order."
+fn print(
+    parcels: &[ParcelPapers],
+    language: ShopLanguage,
+    fonts: &FontFiles,
+    size: PaperSize,
+    layout: fn(&mut Sheets, &ParcelPapers, ShopLanguage),
+) -> PrintedPapers {
+    let with = |fonts: &FontFiles| {
+        let (mut sheets, mut incomplete_orders) = (Sheets::new(size, fonts), BTreeSet::new());
+        let mut language = language;
+        // None of the standard fonts is for Japanese.
+        if language == ShopLanguage::Japanese && !has_japanese(fonts) {
+            language = ShopLanguage::English;
+            sheets.missing_packages.extend(fonts.missing_package(Script::HAN));
+        }
+        for parcel in parcels {
+            sheets.begin_parcel(&parcel.recipient.country);
+            layout(&mut sheets, parcel, language);
+            incomplete_orders.extend(sheets.note_gaps(GAPS.of(language)).then(|| parcel.order_no.clone()));
+        }
+        let missing_packages = std::mem::take(&mut sheets.missing_packages);
+        Some(PrintedPapers { pdf: sheets.finish()?, incomplete_orders, missing_packages })
+    };
+    with(fonts).or_else(|| with(&FontFiles::default())).expect("only font files can fail")
+}
+
+fn has_japanese(fonts: &FontFiles) -> bool {
+    let characters: Vec<char> =
+        [PACKING_SLIP, TO].iter().flat_map(|word| word.of(ShopLanguage::Japanese).chars()).collect();
+    fonts.find(&characters, Script::HAN, Style { is_bold: false, han_forms: han_forms("JP") }).is_some()
+}
+
+fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
+    let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
+    // The carrier has the names and numbers of its own waybills.
+    let shown = |address, other| match parcel.tracking.waybill() {
+        Some(_) => address_text(&masked(address), other),
+        None => address_text(address, other),
+    };
+    sheets.fitted_text(parcel.carrier(language), LatinBold, 18.0, 24.0);
+    sheets.rule();
+    sheets.barcode(number, 52.0);
+    sheets.fitted_text(number, LatinBold, 13.0, 17.0);
+    sheets.fitted_text(&parcel.tracking.routing_code, LatinBold, 22.0, 29.0);
+    sheets.rule();
+    sheets.text(&TO.of(language).to_uppercase(), Latin, 8.0);
+    sheets.fitted_text(&shown(&parcel.recipient, &parcel.sender), LatinBold, 14.0, 112.0);
+    sheets.rule();
+    sheets.text(&FROM.of(language).to_uppercase(), Latin, 8.0);
+    sheets.fitted_text(&shown(&parcel.sender, &parcel.recipient), Latin, 9.0, 50.0);
+    sheets.rule();
+    if let Some(amount) = parcel.cash_on_delivery {
+        sheets.fitted_text(&format!("{} {amount}", CASH_ON_DELIVERY.of(language)), LatinBold, 14.0, 19.0);
     }
+    sheets.text(&parcel.reference(language), Latin, 9.0);
+}
+
+fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
+    let table_head = |sheets: &mut Sheets| {
+        sheets.skip(20.0);
+        sheets.row(&columns(QUANTITY.of(language), ITEM.of(language), "SKU"), LatinBold, 9.0);
+    };
+    let reference = parcel.reference(language);
+    let carrier = format!("{}\n{}", parcel.carrier(language), parcel.tracking_no().unwrap_or(""));
+    sheets.text(&parcel.sender.name, Latin, 12.0);
+    sheets.text(PACKING_SLIP.of(language), LatinBold, 22.0);
+    sheets.skip(10.0);
+    sheets.barcode(&parcel.order_no, 28.0);
+    sheets.row(&[(&reference, 0.55), (&carrier, 0.45)], Latin, 10.0);
+    sheets.skip(20.0);
+    sheets.row(&[(TO.of(language), 0.55), (FROM.of(language), 0.45)], LatinBold, 9.0);
+    let (to, from) = (&parcel.recipient, &parcel.sender);
+    sheets.row(&[(&address_text(to, from), 0.55), (&address_text(from, to), 0.45)], Latin, 10.0);
+    table_head(sheets);
+    for line in &parcel.lines {
+        let quantity = line.quantity.to_string();
+        let cells = columns(&quantity, &line.name, &line.code);
+        if !sheets.has_room(&cells, 10.0) {
+            sheets.begin_page();
+            sheets.text(&reference, Latin, 10.0);
+            table_head(sheets);
+        }
+        sheets.rule();
+        sheets.row(&cells, Latin, 10.0);
+    }
+    let total: u64 = parcel.lines.iter().map(|line| u64::from(line.quantity)).sum();
+    sheets.rule();
+    sheets.row(&columns(&total.to_string(), TOTAL.of(language), ""), LatinBold, 10.0);
 }
 
 fn columns<'a>(quantity: &'a str, name: &'a str, code: &'a str) -> [(&'a str, f32); 3] {

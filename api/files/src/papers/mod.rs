@@ -1,7 +1,16 @@
-//! Labels and packing slips as PDF: `fonts`, `sheets` (text, lines and barcodes on pages), `layouts`.
+//! Labels and packing slips as PDF.
+//!
+//! Reading order: `layouts` with its `words`, `sheets` (text, lines and barcodes on pages), `wrapping`,
+//! `runs` (a font for each part of a line), `embedded_fonts` with `font_files`, `standard_fonts`.
 
-mod fonts;
+mod embedded_fonts;
+mod font_files;
 mod layouts;
+mod runs;
 mod sheets;
+mod standard_fonts;
+mod words;
+mod wrapping;
 
+pub use font_files::FontFiles;
 pub use layouts::{PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};

@@ -1,9 +1,18 @@
 //! Pages of one size that are filled from top to bottom. All lengths are in points.
 
-use barcoders::sym::code128::Code128;
-use pdf_writer::{Content, Pdf, Rect, Ref, Str};
+use std::collections::BTreeSet;
 
-use super::fonts::{Font, is_printable, runs, wrap};
+use barcoders::sym::code128::Code128;
+use pdf_writer::{Content, Name, Pdf, Rect, Ref, Str};
+use unicode_bidi::{Direction, Level, get_base_direction};
+
+use super::{
+    embedded_fonts::{Cluster, EmbeddedFont, show},
+    font_files::{FontFiles, Style, han_forms},
+    runs::{Run, is_invisible, runs},
+    standard_fonts::{Font, encoded, is_printable, is_western},
+    wrapping::{width_em, wrap},
+};
 
 /// Distance between lines, as a multiple of the font size.
 const LEADING: f32 = 1.3;
@@ -16,14 +25,27 @@ const QUIET_BARS: f32 = 10.0;
 /// Font size below which a text is not reduced.
 const FONT_SIZE_MIN: f32 = 4.0;
 
+#[derive(Clone, Copy)]
 pub struct PaperSize {
     pub width: f32,
     pub height: f32,
     pub margin: f32,
 }
 
-pub struct Sheets {
+/// A run that is ready for the page.
+enum Glyphs {
+    Standard(String),
+    /// With the key of their font.
+    Embedded(String, Vec<Cluster>),
+}
+
+pub struct Sheets<'a> {
     size: PaperSize,
+    fonts: &'a FontFiles,
+    embedded: Vec<EmbeddedFont<'a>>,
+    han_forms: &'static str,
+    /// The packages with fonts for the texts that the node has none for.
+    pub missing_packages: BTreeSet<&'static str>,
     pages: Vec<Content>,
     /// Distance of the next element from the bottom of the page.
     y: f32,
@@ -31,9 +53,24 @@ pub struct Sheets {
     has_gaps: bool,
 }
 
-impl Sheets {
-    pub fn new(size: PaperSize) -> Self {
-        Self { size, pages: Vec::new(), y: 0.0, has_gaps: false }
+impl<'a> Sheets<'a> {
+    pub fn new(size: PaperSize, fonts: &'a FontFiles) -> Self {
+        Self {
+            size,
+            fonts,
+            embedded: Vec::new(),
+            han_forms: han_forms(""),
+            missing_packages: BTreeSet::new(),
+            pages: Vec::new(),
+            y: 0.0,
+            has_gaps: false,
+        }
+    }
+
+    /// Begins the pages of a parcel that goes to a country.
+    pub fn begin_parcel(&mut self, country: &str) {
+        self.han_forms = han_forms(country);
+        self.begin_page();
     }
 
     pub fn begin_page(&mut self) {
@@ -59,17 +96,20 @@ impl Sheets {
 
     /// Writes texts side by side, each with its share of the width.
     pub fn row(&mut self, cells: &[(&str, f32)], font: Font, size: f32) {
+        let style = Style { is_bold: font == Font::LatinBold, han_forms: self.han_forms };
         let mut x = self.size.margin;
         for &(text, share) in cells {
             let mut y = self.y - size;
-            for line in self.lines(text, share, size) {
-                self.has_gaps |= !line.chars().all(is_printable);
-                let page = self.page().begin_text().next_line(x, y);
-                for (font, bytes) in runs(&line, font) {
-                    page.set_font(font.name(), size).show(Str(&bytes));
+            for paragraph in text.lines() {
+                let level = if get_base_direction(paragraph) == Direction::Rtl { Level::rtl() } else { Level::ltr() };
+                for line in self.lines(paragraph, share, size) {
+                    let runs = runs(&line, level, self.fonts, style);
+                    let glyphs: Vec<_> = runs.iter().map(|run| self.glyphs(run)).collect();
+                    let room_em = share * self.width() / size;
+                    show_line(self.page().begin_text().next_line(x, y), &glyphs, font, size, room_em);
+                    self.page().end_text();
+                    y -= size * LEADING;
                 }
-                page.end_text();
-                y -= size * LEADING;
             }
             x += share * self.width();
         }
@@ -114,20 +154,42 @@ impl Sheets {
         self.skip(3.0);
     }
 
-    pub fn finish(self) -> Vec<u8> {
+    /// Returns `None` if a font file turns out to be damaged.
+    pub fn finish(self) -> Option<Vec<u8>> {
         let (mut pdf, mut next_id) = (Pdf::new(), Ref::new(1));
         let tree = next_id.bump();
         pdf.catalog(next_id.bump()).pages(tree);
-        let fonts = Font::ALL.map(|font| (font.name(), font.write(&mut pdf, &mut next_id)));
+        let mut fonts = Vec::from(Font::ALL.map(|font| (font.name(), font.write(&mut pdf, &mut next_id))));
+        for font in &self.embedded {
+            fonts.push((Name(font.key.as_bytes()), font.write(&mut pdf, &mut next_id)?));
+        }
         let (paper, mut ids) = (Rect::new(0.0, 0.0, self.size.width, self.size.height), Vec::new());
         for content in self.pages {
             let (id, stream) = (next_id.bump(), next_id.bump());
-            pdf.page(id).parent(tree).media_box(paper).contents(stream).resources().fonts().pairs(fonts);
+            pdf.page(id).parent(tree).media_box(paper).contents(stream).resources().fonts().pairs(fonts.clone());
             pdf.stream(stream, &content.finish());
             ids.push(id);
         }
         pdf.pages(tree).count(ids.len() as i32).kids(ids);
-        pdf.finish()
+        Some(pdf.finish())
+    }
+
+    fn glyphs(&mut self, run: &Run<'a>) -> Glyphs {
+        if let Some(face) = run.face {
+            let at = self.embedded.iter().position(|font| font.face == face).unwrap_or(self.embedded.len());
+            if at == self.embedded.len() {
+                self.embedded.push(EmbeddedFont::new(face, at));
+            }
+            let font = &mut self.embedded[at];
+            if let Some(clusters) = font.shape(&run.text, run.script, run.is_right_to_left) {
+                return Glyphs::Embedded(font.key.clone(), clusters);
+            }
+        }
+        let text = run.text.replace(is_invisible, "");
+        self.has_gaps |= !text.chars().all(is_printable);
+        let scripts = text.chars().filter(|c| !is_western(*c)).map(|c| harfrust::unicode::script(c.into()));
+        self.missing_packages.extend(scripts.filter_map(|script| self.fonts.missing_package(script)));
+        Glyphs::Standard(text)
     }
 
     fn page(&mut self) -> &mut Content {
@@ -146,6 +208,27 @@ impl Sheets {
     fn row_height(&self, cells: &[(&str, f32)], size: f32) -> f32 {
         let lines = cells.iter().map(|(text, share)| self.lines(text, *share, size).len()).max();
         lines.unwrap_or(0) as f32 * size * LEADING
+    }
+}
+
+/// Lines are broken by estimated widths, so one that turns out too wide is made narrower.
+fn show_line(page: &mut Content, line: &[Glyphs], latin: Font, size: f32, room_em: f32) {
+    let width = |glyphs: &Glyphs| -> f32 {
+        match glyphs {
+            Glyphs::Standard(text) => text.chars().map(width_em).sum(),
+            Glyphs::Embedded(_, clusters) => clusters.iter().map(Cluster::width_em).sum(),
+        }
+    };
+    page.set_horizontal_scaling(100.0 * room_em / line.iter().map(width).sum::<f32>().max(room_em));
+    for glyphs in line {
+        match glyphs {
+            Glyphs::Standard(text) => {
+                for (font, bytes) in encoded(text, latin) {
+                    page.set_font(font.name(), size).show(Str(&bytes));
+                }
+            }
+            Glyphs::Embedded(key, clusters) => show(page.set_font(Name(key.as_bytes()), size), clusters, size),
+        }
     }
 }
 

@@ -4,5 +4,6 @@ mod cells;
 mod columns;
 mod containers;
 mod formats;
+mod papers;
 mod platforms;
 mod shops;

@@ -276,8 +276,28 @@ async fn papers_with_characters_that_no_font_has_say_so() {
             let got = depot.read(&format!("shipments/{id}/{kind}?language=en")).await;
             assert_eq!(got.header("x-unprintable-orders"), orders, "{street}");
             assert_eq!(printed(&got).contains("not printable"), orders.is_some(), "{street}");
+            assert_eq!(got.header("x-missing-fonts"), Some("fonts-noto-core"), "{street}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_slip_has_the_language_of_the_shop_and_the_fonts_of_the_node() {
+    let font_dirs = vec![concat!(env!("CARGO_MANIFEST_DIR"), "/files/tests/fonts").into()];
+    let bench = Bench::with(ApiConfig { font_dirs, ..ApiConfig::default() }).await;
+    let depot = Depot::on(bench, FakeCarriers::start()).await;
+    let id = depot.ship(&depot.order().await, "manual", None).await;
+    let settings = json!({"default_location": {"address": "ถนนสุขุมวิท 1"}});
+    let change = ask(Method::PATCH, "/api/v2/config/stock").json(&settings).header("if-match", "*");
+    depot.bench.write(change).await.expect(200);
+    let setup = json!({"country": "CN", "currency": "CNY", "time_zone": "Asia/Shanghai", "language": "de"});
+    depot.bench.write(post("/api/v2/setup", setup)).await.expect(200);
+    let got = depot.read(&format!("shipments/{id}/packing-slip")).await;
+    assert!(printed(&got).contains("Lieferschein") && printed(&got).contains("+NotoSansThai-Regular"));
+    assert_eq!(got.header("x-unprintable-orders"), None);
+    assert!(
+        printed(&depot.read(&format!("shipments/{id}/packing-slip?language=fr")).await).contains("Bon de livraison")
+    );
 }
 
 /// Reports every result for a shipment that does not exist.

@@ -1,6 +1,6 @@
 //! Collects the facts for a parcel's label, packing slip and waybill from its order and location.
 
-use agora_actors::{ReadView, Shop};
+use agora_actors::{ReadView, Shop, ShopRules};
 use agora_api_base::{
     response::{
         problem::{ApiResult, Problem},
@@ -42,6 +42,15 @@ pub fn papers_of(shop: &Shop, view: &ReadView, document: &Document) -> ApiResult
         cash_on_delivery: cash_to_collect(&order, position),
         tracking: shipment.tracking,
     })
+}
+
+/// Gives a sender without an address that of the default location. Not for carriers, who would collect
+/// the parcel there.
+pub(super) fn with_return_address(mut parcel: ParcelPapers, rules: &ShopRules) -> ParcelPapers {
+    if parcel.sender.line1.is_empty() && parcel.sender.city.is_empty() {
+        parcel.sender = Address { name: parcel.sender.name, ..address_of(rules.stock.default_location.clone().into()) };
+    }
+    parcel
 }
 
 /// Returns the cash on delivery for the parcel at a position, from 1. Each parcel collects for its own

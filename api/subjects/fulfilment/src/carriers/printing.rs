@@ -1,15 +1,18 @@
 //! Labels and packing slips of one or many shipments, as PDF.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
+use agora_actors::ShopRules;
 use agora_api_base::{
     access::auth::Access,
+    config::ApiConfig,
     documents::{self, path_id},
     endpoint::{Call, Endpoint},
+    parts::Part,
     request::{headers::Reading, language::Language, parameters},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
-        reply::{Reply, X_UNPRINTABLE_ORDERS},
+        reply::{Reply, X_MISSING_FONTS, X_UNPRINTABLE_ORDERS},
         schema::{about, one_of, string},
     },
 };
@@ -18,15 +21,16 @@ use agora_domain::{
     fulfilment::{Shipment, Tracking, TrackingReport},
     id::PrefixedId,
     people::Permission,
+    shop::ShopLanguage,
 };
-use agora_files::papers::{PrintedPapers, labels, packing_slips};
+use agora_files::papers::{FontFiles, PrintedPapers, labels, packing_slips};
 use http::Method;
 use serde_json::Value;
 use tokio::{task::spawn_blocking, time::timeout};
 
 use super::{
     own_labels::own_labels,
-    papers::papers_of,
+    papers::{papers_of, with_return_address},
     tracking::{current, track},
 };
 
@@ -40,6 +44,14 @@ const WAYBILL_WAIT: Duration = Duration::from_secs(8);
 enum PaperKind {
     Label,
     PackingSlip,
+}
+
+struct NodeFonts(FontFiles);
+
+impl Part for NodeFonts {
+    fn new(config: &ApiConfig) -> Self {
+        Self(FontFiles::new(config.font_dirs.clone()))
+    }
 }
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -87,7 +99,10 @@ fn parameter(name: &str) -> Option<Value> {
             let description = format!("Ids of 1 to {SHIPMENTS_MAX} shipments, separated by commas.");
             parameters::required(about(string(), &description))
         }
-        "language" => about(one_of(&["en", "zh-CN"]), "Default: that of `Accept-Language`."),
+        "language" => about(
+            one_of(ShopLanguage::TAGS),
+            "Default: the shop's for a packing slip if the shop is set up, otherwise that of `Accept-Language`.",
+        ),
         "layout" => about(
             one_of(&["carrier", "shop"]),
             "Whose label a waybill of SF Express gets. Default: the carrier's, if it can print.",
@@ -120,8 +135,7 @@ async fn print_many(call: Call, kind: PaperKind) -> ApiResult<Reply> {
 }
 
 async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> ApiResult<Reply> {
-    let language = call.query()?.read_choice("language", &["en", "zh-CN"], |tag| tag)?;
-    let in_chinese = language.map_or(call.language == Language::Chinese, |tag| tag != "en");
+    let language = call.query()?.read_choice("language", ShopLanguage::TAGS, |tag| tag)?.and_then(ShopLanguage::of_tag);
     let layout = call.query()?.read_choice("layout", &["carrier", "shop"], |name| name)?;
     if kind == PaperKind::Label {
         // After the timeout, `check_waybill` names the shipment that is not ready.
@@ -142,15 +156,36 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
         }
     }
     let parcels: Vec<_> = parcels.into_iter().map(|(_, parcel)| parcel).collect();
-    let file = file.map(|pdf| PrintedPapers { pdf, incomplete_orders: BTreeSet::new() });
-    let render = move || match kind {
-        PaperKind::Label => (file.unwrap_or_else(|| labels(&parcels, in_chinese)), "labels.pdf"),
-        PaperKind::PackingSlip => (packing_slips(&parcels, in_chinese), "packing-slips.pdf"),
+    let file = file.map(|pdf| PrintedPapers { pdf, ..PrintedPapers::default() });
+    let rules = call.api.shop.rules()?;
+    let language = language.unwrap_or_else(|| default_language(&call, &rules, kind));
+    let api = call.api.clone();
+    let render = move || {
+        let NodeFonts(fonts) = api.part::<NodeFonts>();
+        match kind {
+            PaperKind::Label => (file.unwrap_or_else(|| labels(&parcels, language, fonts)), "labels.pdf"),
+            PaperKind::PackingSlip => {
+                let parcels: Vec<_> = parcels.into_iter().map(|parcel| with_return_address(parcel, &rules)).collect();
+                (packing_slips(&parcels, language, fonts), "packing-slips.pdf")
+            }
+        }
     };
     let (file, name) = spawn_blocking(render).await.map_err(Problem::storage)?;
-    let incomplete = Vec::from_iter(file.incomplete_orders).join(",");
-    let reply = Reply::stream(file.pdf.into(), "application/pdf").with_header(X_UNPRINTABLE_ORDERS, &incomplete);
+    let reply = Reply::stream(file.pdf.into(), "application/pdf")
+        .with_header(X_UNPRINTABLE_ORDERS, &Vec::from_iter(file.incomplete_orders).join(","))
+        .with_header(X_MISSING_FONTS, &Vec::from_iter(file.missing_packages).join(","));
     Ok(reply.saved_as(name).read(index, staleness))
+}
+
+/// A slip is read by the buyer, a label by those who ship.
+fn default_language(call: &Call, rules: &ShopRules, kind: PaperKind) -> ShopLanguage {
+    if kind == PaperKind::PackingSlip && rules.is_set_up {
+        return rules.languages.own;
+    }
+    match call.language {
+        Language::Chinese => ShopLanguage::Chinese,
+        Language::English => ShopLanguage::English,
+    }
 }
 
 async fn wait_for_waybills(call: &Call, ids: &[DocumentId<Shipment>]) -> ApiResult<()> {

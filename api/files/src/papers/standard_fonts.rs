@@ -1,7 +1,7 @@
-//! Chooses a font for each character, and breaks text into lines.
+//! The standard fonts of PDF, for which viewers use those of their computer.
 //!
-//! No font is embedded, because a Chinese one has many megabytes. The files name standard fonts of
-//! PDF, for which viewers use those of the computer.
+//! Every viewer has the Latin ones. The others, and letters without their accents, are the last resort
+//! of a node that has no font file for a text.
 
 use pdf_writer::{
     Name, Pdf, Rect, Ref, Str,
@@ -80,7 +80,7 @@ impl Font {
 
 /// Splits a line into runs of one font, each in its encoding. A character that no font has becomes a
 /// question mark, so that its absence is visible.
-pub fn runs(line: &str, latin: Font) -> Vec<(Font, Vec<u8>)> {
+pub fn encoded(line: &str, latin: Font) -> Vec<(Font, Vec<u8>)> {
     let mut runs: Vec<(Font, Vec<u8>)> = Vec::new();
     for c in line.chars() {
         let (font, bytes) = glyph(c, latin).unwrap_or_else(|| (latin, vec![b'?']));
@@ -96,13 +96,18 @@ pub fn is_printable(c: char) -> bool {
     glyph(c, Font::Latin).is_some()
 }
 
-/// Returns the font of a character and its bytes there, of which invisible ones have none.
+/// Whether the Latin fonts have exactly this character.
+pub fn is_western(c: char) -> bool {
+    c.is_ascii() || western_byte(c).is_some()
+}
+
+/// Returns the font of a character and its bytes there, of which accents have none.
 fn glyph(c: char, latin: Font) -> Option<(Font, Vec<u8>)> {
     let c = LOOKALIKES.iter().find(|(missing, _)| *missing == c).map_or(c, |(_, alike)| *alike);
     let wide = |font, c: char| (font, (c as u16).to_be_bytes().to_vec());
     Some(match (western_byte(c), without_accent(c)) {
         (Some(byte), _) => (latin, vec![byte]),
-        (_, '\u{300}'..='\u{36f}' | '\u{200b}'..='\u{200f}' | '\u{fe0f}') => (latin, Vec::new()),
+        (_, '\u{300}'..='\u{36f}') => (latin, Vec::new()),
         (_, c @ 'A'..='z') => (latin, vec![c as u8]),
         (_, c @ '가'..='힣') => wide(Font::Korean, c),
         (_, c) if is_in_chinese_font(c) => wide(Font::Chinese, c),
@@ -128,64 +133,19 @@ fn without_accent(c: char) -> char {
     PLAIN_LETTERS.iter().find_map(in_run).or_else(greek).unwrap_or(c)
 }
 
-/// Returns an upper bound for the width of a character, as a multiple of the font size.
-fn width_em(c: char) -> f32 {
-    match c {
-        ' ' | ',' | '.' | '-' | '/' | 'I' | 'f' | 'i' | 'j' | 'l' | 't' => 0.34,
-        'M' | 'W' | 'm' | 'w' => 0.95,
-        '0'..='9' | 'a'..='z' => 0.61,
-        'A'..='Z' => 0.78,
-        _ => 1.02,
-    }
-}
-
-/// Breaks a text into lines: after a space or a Chinese character if possible, otherwise anywhere.
-pub fn wrap(text: &str, line_em: f32) -> Vec<String> {
-    let mut lines = Vec::new();
-    for paragraph in text.lines() {
-        let paragraph = paragraph.replace(|c: char| c.is_control() || c.is_whitespace(), " ");
-        let mut rest = paragraph.trim();
-        while !rest.is_empty() {
-            let (line, next) = rest.split_at(line_end(rest, line_em));
-            lines.push(line.trim_end().to_owned());
-            rest = next.trim_start();
-        }
-    }
-    lines
-}
-
-fn line_end(text: &str, line_em: f32) -> usize {
-    let (mut used_em, mut preferred) = (0.0, None);
-    for (at, c) in text.char_indices() {
-        used_em += width_em(c);
-        if used_em > line_em && at > 0 {
-            return preferred.unwrap_or(at);
-        }
-        if c == ' ' || c >= '\u{3000}' {
-            preferred = Some(at + c.len_utf8());
-        }
-    }
-    text.len()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn each_character_is_printed_as_exactly_as_the_fonts_allow() {
-        let printed: Vec<_> = runs("Łódź Nguyễn Mỹ 茶🍵", Font::Latin).into_iter().map(|(_, bytes)| bytes).collect();
+        let printed: Vec<_> = encoded("Łódź Nguyễn Mỹ 茶🍵", Font::Latin).into_iter().map(|(_, bytes)| bytes).collect();
         assert_eq!(printed, [&b"L\xf3dz Nguyen My "[..], b"\x83\x36", b"?"]);
     }
 
     #[test]
     fn characters_without_a_font_are_known() {
-        assert!("Київ ジョン・スミス Łódź?\u{200b}".chars().all(is_printable));
+        assert!("Київ ジョン・スミス Łódź?\u{301}".chars().all(is_printable));
         assert!(!"กبשक𠮷".chars().any(is_printable));
-    }
-
-    #[test]
-    fn lines_break_between_words_and_lose_nothing() {
-        assert_eq!(wrap("green\ttea\n\n西湖龙井茶 12345678", 4.2), ["green", "tea", "西湖龙井", "茶", "123456", "78"]);
     }
 }

@@ -1,0 +1,124 @@
+//! Labels and packing slips, with the few glyphs in `tests/fonts` as the fonts of the node.
+
+use std::{fs, path::Path, sync::Arc, thread};
+
+use agora_domain::{address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use agora_files::papers::{FontFiles, PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};
+
+const FONTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fonts");
+
+fn fonts() -> FontFiles {
+    FontFiles::new(vec!["/no/such/directory".into(), FONTS.into()])
+}
+
+fn parcel(name: &str, country: &str) -> [ParcelPapers; 1] {
+    let address = |name: &str, line1: &str, country: &str| Address {
+        name: name.into(),
+        line1: line1.into(),
+        country: country.into(),
+        ..Address::default()
+    };
+    [ParcelPapers {
+        order_no: "1001".into(),
+        position: 1,
+        date: "2026-01-02".into(),
+        tracking: Tracking::new("dhl".parse().unwrap(), None, &[], 0),
+        sender: address("Teehaus", "Marktplatz 1", "DE"),
+        recipient: address(name, "1 Lake Road", country),
+        lines: vec![PackedLine { code: "TEA".into(), name: "Tea".into(), quantity: 2 }],
+        cash_on_delivery: None,
+    }]
+}
+
+fn has(papers: &PrintedPapers, part: &str) -> bool {
+    String::from_utf8_lossy(&papers.pdf).contains(part)
+}
+
+fn label(name: &str, fonts: &FontFiles) -> PrintedPapers {
+    labels(&parcel(name, "US"), ShopLanguage::English, fonts)
+}
+
+/// magento/magento2#9666, PrestaShop/PrestaShop#13258, Knawat/dropshipping-woocommerce#11, sivann/itdb#12
+#[test]
+fn every_script_is_embedded_and_can_be_copied_or_its_package_is_named() {
+    let fonts = fonts();
+    for (name, face, package) in [
+        ("ถนนสุขุมวิท", "Thai", "core"),
+        ("ភ្នំពេញ", "Khmer", "core"),
+        ("محمد", "Arabic", "core"),
+        ("\u{202b}הרצל\u{202c}", "Hebrew", "core"),
+        ("दिल्ली", "Devanagari", "core"),
+        ("Київ", "", "core"),
+        ("Łódź Nguyễn", "", "core"),
+        ("𠮷田・直", "CJKsc", "cjk"),
+        ("서울", "CJKsc", "cjk"),
+    ] {
+        let papers = label(name, &fonts);
+        assert!(papers.incomplete_orders.is_empty() && papers.missing_packages.is_empty(), "{name}");
+        assert!(has(&papers, &format!("+NotoSans{face}-Regular")) && papers.pdf.len() < 12_000, "{name}");
+        let letter = name.chars().find(|c| c.is_alphabetic()).unwrap().to_string();
+        let copied = letter.encode_utf16().map(|unit| format!("{unit:04X}")).collect::<Vec<_>>().concat();
+        assert!(has(&papers, &format!("> <{copied}")), "{name}");
+        let missing = label(name, &FontFiles::default()).missing_packages;
+        assert_eq!(Vec::from_iter(missing), [format!("fonts-noto-{package}")]);
+    }
+}
+
+#[test]
+fn western_text_embeds_nothing_and_a_character_without_a_font_is_reported() {
+    let plain = label("Zoë Müller\u{200b}", &fonts());
+    assert!(!has(&plain, "/FontFile") && plain.incomplete_orders.is_empty());
+    let gap = label("Łódź 🍵", &fonts());
+    assert!(has(&gap, "not printable") && gap.incomplete_orders.contains("1001") && gap.missing_packages.is_empty());
+}
+
+#[test]
+fn chinese_characters_have_the_forms_of_the_recipients_country() {
+    for (country, face) in [("JP", "+NotoSansCJKjp"), ("CN", "+NotoSansCJKsc")] {
+        let papers = labels(&parcel("直", country), ShopLanguage::English, &fonts());
+        assert!(has(&papers, face) && has(&papers, "/CIDFontType0C"), "{country}");
+    }
+}
+
+/// edisonneza/jspdf-invoice-template#20
+#[test]
+fn a_slip_has_the_sender_and_the_language_that_the_fonts_can_print() {
+    let (parcel, none) = (parcel("Ada", "JP"), FontFiles::default());
+    let german = packing_slips(&parcel, ShopLanguage::German, &none);
+    assert!(["Lieferschein", "Absender", "Teehaus", "Marktplatz 1"].iter().all(|text| has(&german, text)));
+    assert!(!has(&packing_slips(&parcel, ShopLanguage::Japanese, &fonts()), "Packing slip"));
+    let english = packing_slips(&parcel, ShopLanguage::Japanese, &none);
+    assert!(has(&english, "Packing slip") && english.missing_packages.contains("fonts-noto-cjk"));
+}
+
+#[test]
+fn a_font_that_is_damaged_or_cannot_join_letters_is_not_used() {
+    let whole = fs::read(Path::new(FONTS).join("arabic.ttf")).unwrap();
+    let without = |tables: &[&[u8; 4]]| {
+        let mut file = whole.clone();
+        for table in tables {
+            let at = file.windows(4).position(|tag| tag == *table).unwrap();
+            file[at + 3] += 1;
+        }
+        file
+    };
+    for file in [Vec::new(), whole[..whole.len() / 2].to_vec(), without(&[b"GSUB", b"GPOS"]), without(&[b"loca"])] {
+        let directory = tempfile::tempdir().unwrap();
+        fs::write(directory.path().join("font.TTF"), file).unwrap();
+        let papers = label("محمد", &FontFiles::new(vec![directory.path().into()]));
+        assert!(papers.incomplete_orders.contains("1001") && !has(&papers, "/FontFile"));
+    }
+}
+
+#[test]
+fn a_font_is_read_once_for_all_threads() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("thai.ttf");
+    fs::copy(Path::new(FONTS).join("thai.ttf"), &file).unwrap();
+    let fonts = FontFiles::new(vec![directory.path().into()]);
+    let first = label("ถนน", &fonts);
+    fs::remove_file(file).unwrap();
+    let fonts = Arc::new(fonts);
+    let second = thread::spawn(move || label("ถนน", &fonts)).join().unwrap();
+    assert!(has(&first, "/FontFile2") && second.pdf == first.pdf);
+}
