@@ -7,6 +7,19 @@ use serde::Serialize;
 
 use crate::escape::unescape_code;
 
+/// A price, in JSON as in the API: `{"amount": 1990, "currency": "EUR"}`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PriceTag(pub Money);
+
+impl Serialize for PriceTag {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fields = serializer.serialize_struct("Money", 2)?;
+        fields.serialize_field("amount", &self.0.minor)?;
+        fields.serialize_field("currency", self.0.currency.as_str())?;
+        fields.end()
+    }
+}
+
 /// The character before the decimals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]

@@ -2,29 +2,17 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use agora_domain::Money;
-use serde::{Serialize, Serializer, ser::SerializeStruct};
+use serde::Serialize;
 
+pub use crate::amount::PriceTag;
 use crate::{
     problem::{ProblemCode, Problems},
+    records::{ImportedCustomer, ImportedOrder, ImportedParcel},
     table::CellPlace,
 };
 
 /// The tax class of goods that a file marks as not taxed.
 pub const UNTAXED_CLASS: &str = "zero-rate";
-
-/// A price, in JSON as in the API: `{"amount": 1990, "currency": "EUR"}`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct PriceTag(pub Money);
-
-impl Serialize for PriceTag {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("Money", 2)?;
-        fields.serialize_field("amount", &self.0.minor)?;
-        fields.serialize_field("currency", self.0.currency.as_str())?;
-        fields.end()
-    }
-}
 
 /// Whether customers see a product.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -242,6 +230,9 @@ pub struct Catalogue {
     pub products: Vec<ImportedProduct>,
     pub stock: Vec<ImportedStock>,
     pub prices: Vec<ImportedPrice>,
+    pub customers: Vec<ImportedCustomer>,
+    pub orders: Vec<ImportedOrder>,
+    pub parcels: Vec<ImportedParcel>,
     /// Number of rows of a stock list that change nothing.
     pub unchanged: u64,
     /// Units of SKUs in those rows, by code. They are stock at other locations.

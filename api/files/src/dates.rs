@@ -7,6 +7,35 @@ const SERIAL_DAYS: std::ops::Range<i64> = 30_000..60_000;
 /// The number of 1 January 1970 in a workbook.
 const DAYS_BEFORE_1970: i64 = 25_569;
 
+/// Whether `3/4/2026` is in April or in March.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DateOrder {
+    DayFirst,
+    MonthFirst,
+}
+
+impl DateOrder {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::DayFirst => "dmy",
+            Self::MonthFirst => "mdy",
+        }
+    }
+}
+
+/// The text is not the name of an order of day and month.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not an order of day and month: expected dmy (31/12/2026) or mdy (12/31/2026)")]
+pub struct BadDateOrder;
+
+impl std::str::FromStr for DateOrder {
+    type Err = BadDateOrder;
+
+    fn from_str(text: &str) -> Result<Self, BadDateOrder> {
+        [Self::DayFirst, Self::MonthFirst].into_iter().find(|order| order.name() == text.trim()).ok_or(BadDateOrder)
+    }
+}
+
 /// Returns a day in the form `2026-12-31`, or `None` if the text is no day or could be two.
 ///
 /// The year comes first, or last after a day with points. Between slashes the month can be first or

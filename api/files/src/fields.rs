@@ -221,6 +221,12 @@ pub enum TableMode {
     Products,
     /// Changes the stock and the prices of SKUs that the shop has.
     Changes,
+    /// Creates the customers that the shop does not have.
+    Customers,
+    /// Adds orders that another shop has taken.
+    Orders,
+    /// Adds tracking numbers to orders.
+    Tracking,
 }
 
 impl TableMode {

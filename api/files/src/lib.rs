@@ -34,6 +34,7 @@ pub mod papers;
 mod price_lists;
 mod problem;
 mod question;
+mod records;
 mod redirects;
 mod report;
 mod request;
@@ -54,6 +55,7 @@ pub use catalogue::{
     Catalogue, ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceAudience, PriceTag, PriceTerms,
     SalePrice, StockTarget, Visibility,
 };
+pub use dates::{BadDateOrder, DateOrder};
 pub use encoding::{BadEncoding, TextEncoding};
 pub use error::FileError;
 pub use fields::{BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
@@ -62,8 +64,9 @@ pub use html::plain_text;
 pub use price_lists::{ImportedPriceList, ListedPrice, PriceListChange};
 pub use problem::{Effect, ProblemCode, Problems, RowProblem, Severity};
 pub use question::{AnswerChoice, ImportAnswers, Question, QuestionId};
+pub use records::{ImportedAddress, ImportedCustomer, ImportedLine, ImportedOrder, ImportedParcel, ImportedStatus, Moment};
 pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirects};
-pub use report::FileReport;
+pub use report::{FileReport, OrderTotals};
 pub use request::{ProductRequest, request_key};
 pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION};
 pub use source::{PickedRows, ReadFile, pick_rows, read};

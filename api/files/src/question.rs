@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::{
     amount::{DecimalMark, Evidence, parse_decimal},
+    dates::DateOrder,
     encoding::{Detected, TextEncoding},
     fields::{ColumnMap, TableMode},
     formats::{CurrencyRule, Properties},
@@ -24,8 +25,11 @@ pub struct ImportAnswers {
     pub unit: Option<AmountUnit>,
     pub map: Option<ColumnMap>,
     pub mode: Option<TableMode>,
+    pub dates: Option<DateOrder>,
     /// The currency of the shop, which is suggested.
     pub shop_currency: Option<Currency>,
+    /// The time zone of the shop, such as `Europe/Berlin`, for times without an offset. `None` means UTC.
+    pub time_zone: Option<String>,
 }
 
 /// The subject of a question, as in `--encoding` or `?encoding=`.
@@ -38,6 +42,7 @@ pub enum QuestionId {
     Unit,
     Map,
     Mode,
+    Dates,
 }
 
 impl QuestionId {
@@ -49,6 +54,7 @@ impl QuestionId {
             Self::Unit => "unit",
             Self::Map => "map",
             Self::Mode => "mode",
+            Self::Dates => "dates",
         }
     }
 }

@@ -3,20 +3,21 @@
 //! The report is serialized from the contents directly: a tree of JSON values would take several
 //! times their memory.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
-use agora_domain::Currency;
+use agora_domain::{Currency, Money};
 use serde::{Serialize, Serializer};
 
 use crate::{
     amount::DecimalMark,
     assignment::PlainTable,
-    catalogue::{ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
+    catalogue::{Catalogue, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
     fields::TableMode,
     formats::ImportKind,
     price_lists::ImportedPriceList,
     problem::{ProblemCode, RowProblem},
     question::{Question, about_mode},
+    records::{ImportedCustomer, ImportedOrder, ImportedParcel},
     request::ProductRequest,
     shelf::AmountUnit,
     source::ReadFile,
@@ -39,6 +40,11 @@ pub struct FileReport<'a> {
     stock: &'a [ImportedStock],
     price_rows: &'a [ImportedPrice],
     price_lists: Vec<PriceListSummary>,
+    customers: &'a [ImportedCustomer],
+    orders: &'a [ImportedOrder],
+    parcels: &'a [ImportedParcel],
+    /// Sums of all orders, for each currency.
+    totals: Vec<OrderTotals>,
     issues: &'a [RowProblem],
     /// Number of problems that are not in `issues`.
     issues_left_out: u64,
@@ -71,9 +77,37 @@ struct Counts {
     stock: usize,
     prices: usize,
     price_lists: usize,
+    customers: usize,
+    /// Customers who accept marketing by e-mail.
+    subscribers: usize,
+    orders: usize,
+    order_lines: usize,
+    parcels: usize,
     unchanged: u64,
     errors: u64,
     warnings: u64,
+}
+
+/// The sums of the orders of a file in one currency.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct OrderTotals {
+    pub orders: usize,
+    pub total: PriceTag,
+    pub refunded: PriceTag,
+}
+
+impl Catalogue {
+    pub fn order_totals(&self) -> Vec<OrderTotals> {
+        let mut sums = BTreeMap::new();
+        for order in &self.orders {
+            let zero = PriceTag(Money::new(0, order.total.0.currency));
+            let sum = sums.entry(zero.0.currency).or_insert(OrderTotals { orders: 0, total: zero, refunded: zero });
+            sum.orders += 1;
+            sum.total.0.minor = sum.total.0.minor.saturating_add(order.total.0.minor);
+            sum.refunded.0.minor = sum.refunded.0.minor.saturating_add(order.refunded.0.minor);
+        }
+        sums.into_values().collect()
+    }
 }
 
 /// A price list that the import creates or changes.
@@ -113,8 +147,7 @@ fn currency_code<S: Serializer>(currency: &Option<Currency>, serializer: S) -> R
 }
 
 impl ReadFile {
-    /// Returns the whole result, with at most `listed_max` products, changes of stock, prices and price
-    /// lists.
+    /// Returns the whole result, with at most `listed_max` items in each list of contents.
     pub fn report(&self, listed_max: usize) -> FileReport<'_> {
         let Self { catalogue, problems, terms, .. } = self;
         let (prices, lists) = (catalogue.price_range(), catalogue.price_lists());
@@ -145,6 +178,11 @@ impl ReadFile {
                 stock: catalogue.stock.len(),
                 prices: catalogue.prices.len(),
                 price_lists: lists.len(),
+                customers: catalogue.customers.len(),
+                subscribers: catalogue.customers.iter().filter(|buyer| buyer.accepts_marketing == Some(true)).count(),
+                orders: catalogue.orders.len(),
+                order_lines: catalogue.orders.iter().map(|order| order.lines.len()).sum(),
+                parcels: catalogue.parcels.len(),
                 unchanged: catalogue.unchanged,
                 errors: problems.errors,
                 warnings: problems.warnings,
@@ -154,6 +192,10 @@ impl ReadFile {
             stock: first(&catalogue.stock, listed_max),
             price_rows: first(&catalogue.prices, listed_max),
             price_lists: first(&lists, listed_max).iter().map(summary).collect(),
+            customers: first(&catalogue.customers, listed_max),
+            orders: first(&catalogue.orders, listed_max),
+            parcels: first(&catalogue.parcels, listed_max),
+            totals: catalogue.order_totals(),
             issues: &problems.kept,
             issues_left_out: (problems.errors + problems.warnings).saturating_sub(problems.kept.len() as u64),
         }

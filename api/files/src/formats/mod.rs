@@ -37,6 +37,9 @@ pub enum ImportKind {
     Products,
     Stock,
     Prices,
+    Customers,
+    Orders,
+    Tracking,
 }
 
 /// Where the currency of the prices comes from.

@@ -1,0 +1,149 @@
+//! The contents of files that are not about goods: customers, past orders and tracking numbers.
+//!
+//! Every text is one line of at most `NAME_CHARS_MAX` characters, except notes. All amounts of an order
+//! have one currency, and none is negative.
+
+use std::fmt;
+
+use agora_domain::time::Timestamp;
+use serde::{Serialize, Serializer};
+
+use crate::amount::PriceTag;
+
+/// A point in time, in JSON as in the API: `2026-11-10T16:00:00.000Z`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Moment(pub Timestamp);
+
+impl fmt::Display for Moment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl Serialize for Moment {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+/// An address as the file has it. Any part may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct ImportedAddress {
+    pub name: String,
+    pub company: String,
+    pub phone: String,
+    /// ISO 3166-1 code, such as `CN`, or empty.
+    pub country: String,
+    /// A code such as `CA` or `US-CA`, or a name.
+    pub region: String,
+    pub city: String,
+    pub district: String,
+    pub line1: String,
+    pub line2: String,
+    pub postal_code: String,
+}
+
+/// A customer of a file, who has an e-mail address, a telephone number or both.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct ImportedCustomer {
+    pub row: u64,
+    pub line: u64,
+    /// The id in the file, or else the e-mail address, or else the telephone number.
+    pub external_id: String,
+    /// In lower case. No other customer of the file has it.
+    pub email: Option<String>,
+    pub phone: Option<String>,
+    /// May be empty.
+    pub name: String,
+    /// Consent to marketing by e-mail. `None` if the file does not say.
+    pub accepts_marketing: Option<bool>,
+    pub accepts_sms_marketing: Option<bool>,
+    pub tags: Vec<String>,
+    pub note: String,
+    pub created_at: Option<Moment>,
+    /// The address for deliveries comes first.
+    pub addresses: Vec<ImportedAddress>,
+}
+
+/// How far an order had come when the file was written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum ImportedStatus {
+    /// Not paid.
+    Created,
+    Paid,
+    Shipped,
+    Completed,
+    Cancelled,
+    Refunded,
+}
+
+/// An order that another shop has taken.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ImportedOrder {
+    /// Row and line of its first row.
+    pub row: u64,
+    pub line: u64,
+    /// The id in the file, or else the number.
+    pub external_id: String,
+    /// The number that the buyer knows, such as `#1001`. No other order of the file has it.
+    pub number: String,
+    pub status: ImportedStatus,
+    pub created_at: Moment,
+    pub paid_at: Option<Moment>,
+    pub shipped_at: Option<Moment>,
+    pub cancelled_at: Option<Moment>,
+    /// In lower case.
+    pub email: Option<String>,
+    pub phone: Option<String>,
+    /// Name of the buyer. May be empty.
+    pub name: String,
+    pub shipping_address: Option<ImportedAddress>,
+    pub billing_address: Option<ImportedAddress>,
+    /// Empty if the file has only totals.
+    pub lines: Vec<ImportedLine>,
+    /// Sum of the lines, before the discount.
+    pub subtotal: PriceTag,
+    pub discount: PriceTag,
+    pub shipping: PriceTag,
+    pub tax: PriceTag,
+    /// Whether `tax` is contained in the other amounts.
+    pub is_tax_included: bool,
+    /// What the buyer was charged. If it is not the sum of the parts, the file has a problem that says so.
+    pub total: PriceTag,
+    /// At most `total`.
+    pub refunded: PriceTag,
+    pub coupons: Vec<String>,
+    pub payment_method: Option<String>,
+    pub payment_reference: Option<String>,
+    pub shipping_method: Option<String>,
+    pub carrier: Option<String>,
+    pub tracking_numbers: Vec<String>,
+    pub note: String,
+}
+
+/// An item of a past order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ImportedLine {
+    /// `None` for tips and other items without a SKU.
+    pub sku_code: Option<String>,
+    /// Never empty.
+    pub title: String,
+    /// At least 1.
+    pub quantity: u32,
+    pub unit_price: PriceTag,
+    /// Price of all units, before discounts.
+    pub total: PriceTag,
+}
+
+/// A tracking number of an order. An order can have several.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ImportedParcel {
+    pub row: u64,
+    pub line: u64,
+    /// The number or the id of the order, as the file has it.
+    pub order_no: String,
+    pub carrier: Option<String>,
+    /// Without blanks and hyphens.
+    pub tracking_no: String,
+}
