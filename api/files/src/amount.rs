@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-use agora_domain::{Currency, money::AMOUNT_MINOR_MAX};
-use serde::Serialize;
+use agora_domain::{Currency, Money, money::AMOUNT_MINOR_MAX};
+use serde::{Serialize, Serializer, ser::SerializeStruct};
 
 use crate::escape::unescape_code;
 

@@ -107,19 +107,102 @@ pub enum ColumnField {
     /// Rows with the same value are variants of one product.
     Product,
     Option,
+    /// The id of a customer or an order in the other shop.
+    Id,
+    Email,
+    Phone,
+    /// The name of a customer.
+    Name,
+    FirstName,
+    LastName,
+    Marketing,
+    SmsMarketing,
+    Note,
+    /// When an order was placed, or a customer registered.
+    Date,
+    OrderNo,
+    PaymentStatus,
+    ShippingStatus,
+    PaidAt,
+    ShippedAt,
+    CancelledAt,
+    Quantity,
+    LineTotal,
+    LineDiscount,
+    Discount,
+    ShippingFee,
+    Tax,
+    Total,
+    Refunded,
+    Coupons,
+    PaymentMethod,
+    PaymentReference,
+    ShippingMethod,
+    Carrier,
+    TrackingNo,
+    Shipping(AddressPart),
+    Billing(AddressPart),
     Ignore,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AddressPart {
+    Name,
+    FirstName,
+    LastName,
+    Company,
+    Phone,
+    Line1,
+    Line2,
+    District,
+    City,
+    Region,
+    PostalCode,
+    Country,
+}
+
+impl AddressPart {
+    /// Returns the names of its fields in a shipping and in a billing address.
+    fn names(self) -> [&'static str; 2] {
+        match self {
+            Self::Name => ["shipping_name", "billing_name"],
+            Self::FirstName => ["shipping_first_name", "billing_first_name"],
+            Self::LastName => ["shipping_last_name", "billing_last_name"],
+            Self::Company => ["shipping_company", "billing_company"],
+            Self::Phone => ["shipping_phone", "billing_phone"],
+            Self::Line1 => ["shipping_line1", "billing_line1"],
+            Self::Line2 => ["shipping_line2", "billing_line2"],
+            Self::District => ["shipping_district", "billing_district"],
+            Self::City => ["shipping_city", "billing_city"],
+            Self::Region => ["shipping_region", "billing_region"],
+            Self::PostalCode => ["shipping_postal_code", "billing_postal_code"],
+            Self::Country => ["shipping_country", "billing_country"],
+        }
+    }
 }
 
 impl ColumnField {
     #[rustfmt::skip]
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 73] = [
         Self::Sku, Self::Title, Self::Price, Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
         Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::Categories, Self::Tags, Self::Status, Self::Pictures, Self::Product,
-        Self::Option, Self::Ignore,
+        Self::Option, Self::Id, Self::Email, Self::Phone, Self::Name, Self::FirstName, Self::LastName, Self::Marketing, Self::SmsMarketing,
+        Self::Note, Self::Date, Self::OrderNo, Self::PaymentStatus, Self::ShippingStatus, Self::PaidAt, Self::ShippedAt, Self::CancelledAt,
+        Self::Quantity, Self::LineTotal, Self::LineDiscount, Self::Discount, Self::ShippingFee, Self::Tax, Self::Total, Self::Refunded,
+        Self::Coupons, Self::PaymentMethod, Self::PaymentReference, Self::ShippingMethod, Self::Carrier, Self::TrackingNo,
+        Self::Shipping(AddressPart::Name), Self::Shipping(AddressPart::FirstName), Self::Shipping(AddressPart::LastName),
+        Self::Shipping(AddressPart::Company), Self::Shipping(AddressPart::Phone), Self::Shipping(AddressPart::Line1),
+        Self::Shipping(AddressPart::Line2), Self::Shipping(AddressPart::District), Self::Shipping(AddressPart::City),
+        Self::Shipping(AddressPart::Region), Self::Shipping(AddressPart::PostalCode), Self::Shipping(AddressPart::Country),
+        Self::Billing(AddressPart::Name), Self::Billing(AddressPart::FirstName), Self::Billing(AddressPart::LastName),
+        Self::Billing(AddressPart::Company), Self::Billing(AddressPart::Phone), Self::Billing(AddressPart::Line1),
+        Self::Billing(AddressPart::Line2), Self::Billing(AddressPart::District), Self::Billing(AddressPart::City),
+        Self::Billing(AddressPart::Region), Self::Billing(AddressPart::PostalCode), Self::Billing(AddressPart::Country), Self::Ignore,
     ];
 
-    /// Returns its name in a [`ColumnMap`], and the usual names of its column in order of preference.
-    fn names(self) -> (&'static str, &'static [&'static str]) {
+    /// Returns its name in a [`ColumnMap`], and the usual names of its column in a table of goods, in
+    /// order of preference.
+    pub(crate) fn names(self) -> (&'static str, &'static [&'static str]) {
         match self {
             Self::Sku => ("sku", SKU),
             Self::Title => ("title", TITLE),
@@ -139,6 +222,38 @@ impl ColumnField {
             Self::Pictures => ("pictures", PICTURES),
             Self::Product => ("product", PRODUCT),
             Self::Option => ("option", OPTIONS),
+            Self::Id => ("id", &[]),
+            Self::Email => ("email", &[]),
+            Self::Phone => ("phone", &[]),
+            Self::Name => ("name", &[]),
+            Self::FirstName => ("first_name", &[]),
+            Self::LastName => ("last_name", &[]),
+            Self::Marketing => ("marketing", &[]),
+            Self::SmsMarketing => ("sms_marketing", &[]),
+            Self::Note => ("note", &[]),
+            Self::Date => ("date", &[]),
+            Self::OrderNo => ("order_no", &[]),
+            Self::PaymentStatus => ("payment_status", &[]),
+            Self::ShippingStatus => ("shipping_status", &[]),
+            Self::PaidAt => ("paid_at", &[]),
+            Self::ShippedAt => ("shipped_at", &[]),
+            Self::CancelledAt => ("cancelled_at", &[]),
+            Self::Quantity => ("quantity", &[]),
+            Self::LineTotal => ("line_total", &[]),
+            Self::LineDiscount => ("line_discount", &[]),
+            Self::Discount => ("discount", &[]),
+            Self::ShippingFee => ("shipping_fee", &[]),
+            Self::Tax => ("tax", &[]),
+            Self::Total => ("total", &[]),
+            Self::Refunded => ("refunded", &[]),
+            Self::Coupons => ("coupons", &[]),
+            Self::PaymentMethod => ("payment_method", &[]),
+            Self::PaymentReference => ("payment_reference", &[]),
+            Self::ShippingMethod => ("shipping_method", &[]),
+            Self::Carrier => ("carrier", &[]),
+            Self::TrackingNo => ("tracking_no", &[]),
+            Self::Shipping(part) => (part.names()[0], &[]),
+            Self::Billing(part) => (part.names()[1], &[]),
             Self::Ignore => ("ignore", &[]),
         }
     }
@@ -230,40 +345,101 @@ pub enum TableMode {
 }
 
 impl TableMode {
+    pub const ALL: [Self; 5] = [Self::Products, Self::Changes, Self::Customers, Self::Orders, Self::Tracking];
+
+    pub fn is_about_goods(self) -> bool {
+        matches!(self, Self::Products | Self::Changes)
+    }
+
     pub fn name(self) -> &'static str {
         match self {
             Self::Products => "products",
             Self::Changes => "changes",
+            Self::Customers => "customers",
+            Self::Orders => "orders",
+            Self::Tracking => "tracking",
         }
     }
 
     /// Returns whether a table has all fields that this mode needs.
     pub(crate) fn is_possible(self, has: impl Fn(ColumnField) -> bool) -> bool {
+        use ColumnField::{Date, Email, LineTotal, OrderNo, Phone, Price, Sku, Stock, Title, Total, TrackingNo};
         match self {
-            Self::Products => has(ColumnField::Title) && has(ColumnField::Price),
-            Self::Changes => has(ColumnField::Sku) && (has(ColumnField::Price) || has(ColumnField::Stock)),
+            Self::Products => has(Title) && has(Price),
+            Self::Changes => has(Sku) && (has(Price) || has(Stock)),
+            Self::Customers => has(Email) || has(Phone),
+            Self::Orders => {
+                let has_items = (has(Title) || has(Sku)) && (has(Price) || has(LineTotal));
+                has(OrderNo) && has(Date) && (has(Total) || has_items)
+            }
+            Self::Tracking => has(OrderNo) && has(TrackingNo),
         }
     }
 
-    pub(crate) fn imports(self, field: ColumnField) -> bool {
-        use ColumnField::{Currency, Ignore, Location, Price, Sku, Stock};
-        match self {
-            Self::Products => !matches!(field, Ignore | Location),
-            Self::Changes => matches!(field, Sku | Price | Currency | Stock | Location),
-        }
+    /// Returns whether this mode reads the column with a field.
+    pub fn imports(self, field: ColumnField) -> bool {
+        use ColumnField as F;
+        let modes: &[Self] = match field {
+            F::Sku | F::Price | F::Currency => &[Self::Products, Self::Changes, Self::Orders],
+            F::Stock => &[Self::Products, Self::Changes],
+            F::Location => &[Self::Changes],
+            F::Title | F::Status => &[Self::Products, Self::Orders],
+            F::Tags => &[Self::Products, Self::Customers],
+            F::Barcode
+            | F::Description
+            | F::WeightG
+            | F::WeightKg
+            | F::WeightLb
+            | F::WeightOz
+            | F::Categories
+            | F::Pictures
+            | F::Product
+            | F::Option => &[Self::Products],
+            F::Marketing | F::SmsMarketing => &[Self::Customers],
+            F::Id
+            | F::Email
+            | F::Phone
+            | F::Name
+            | F::FirstName
+            | F::LastName
+            | F::Note
+            | F::Date
+            | F::Shipping(_)
+            | F::Billing(_) => &[Self::Customers, Self::Orders],
+            F::PaymentStatus
+            | F::ShippingStatus
+            | F::PaidAt
+            | F::ShippedAt
+            | F::CancelledAt
+            | F::Quantity
+            | F::LineTotal
+            | F::LineDiscount
+            | F::Discount
+            | F::ShippingFee
+            | F::Tax
+            | F::Total
+            | F::Refunded
+            | F::Coupons
+            | F::PaymentMethod
+            | F::PaymentReference
+            | F::ShippingMethod => &[Self::Orders],
+            F::OrderNo | F::Carrier | F::TrackingNo => &[Self::Orders, Self::Tracking],
+            F::Ignore => &[],
+        };
+        modes.contains(&self)
     }
 }
 
 /// The text is not the name of a mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a mode: expected products or changes")]
+#[error("not a mode: expected products, changes, customers, orders or tracking")]
 pub struct BadTableMode;
 
 impl FromStr for TableMode {
     type Err = BadTableMode;
 
     fn from_str(text: &str) -> Result<Self, BadTableMode> {
-        [Self::Products, Self::Changes].into_iter().find(|mode| mode.name() == text.trim()).ok_or(BadTableMode)
+        Self::ALL.into_iter().find(|mode| mode.name() == text.trim()).ok_or(BadTableMode)
     }
 }
 

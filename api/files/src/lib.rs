@@ -58,7 +58,7 @@ pub use catalogue::{
 pub use dates::{BadDateOrder, DateOrder};
 pub use encoding::{BadEncoding, TextEncoding};
 pub use error::FileError;
-pub use fields::{BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
+pub use fields::{AddressPart, BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
 pub use formats::ImportKind;
 pub use html::plain_text;
 pub use price_lists::{ImportedPriceList, ListedPrice, PriceListChange};
