@@ -8,12 +8,14 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::{
     amount::Evidence,
+    contacts::FieldColumns,
     delimited::Record,
     error::FileError,
     fields::{ColumnField, ColumnMap, MODELS, TableMode, currency_in, is_in_cents, is_purchase, title_stem},
-    formats::{ImportKind, RowReader, spreadsheet},
+    formats::{RowReader, record_tables, spreadsheet},
     problem::shorten,
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
+    record_columns,
     table::{Cells, ColumnIndex, Columns, key},
 };
 
@@ -43,6 +45,9 @@ pub struct PlainTable {
     /// Whether a proposal is a guess, or probably wrong.
     #[serde(skip)]
     pub(crate) is_doubtful: bool,
+    /// Whether the columns fit another mode as well.
+    #[serde(skip)]
+    is_mode_open: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -70,10 +75,16 @@ impl PlainTable {
             _ if self.allows(self.mode) => "What do the columns mean?",
             TableMode::Products => "What do the columns mean? Products need a title and a price.",
             TableMode::Changes => "What do the columns mean? Changes need a SKU, and a stock or a price.",
+            TableMode::Customers => "What do the columns mean? Customers need an e-mail address or a telephone number.",
+            TableMode::Orders => {
+                "What do the columns mean? Orders need a number, a date, and a total or items with prices."
+            }
+            TableMode::Tracking => "What do the columns mean? Parcels need an order number and a tracking number.",
         };
         let is_open = !self.allows(self.mode) || self.columns.iter().any(|column| column.is_open);
         let map = is_open.then(|| about_map(text, &self.map()));
-        map.into_iter().chain(answers.mode.map(|mode| about_mode(mode, false)))
+        let mode = (answers.mode.is_some() || self.is_mode_open).then(|| about_mode(self.mode, self.is_mode_open));
+        map.into_iter().chain(mode)
     }
 }
 
@@ -105,19 +116,17 @@ pub fn assign(
     answers: &ImportAnswers,
 ) -> Result<Option<PlainTable>, FileError> {
     let format = reader.properties();
-    if format.name != spreadsheet::NAME && answers.map.is_none() {
-        let mode = if format.kind == ImportKind::Products { TableMode::Products } else { TableMode::Changes };
+    let mode = format.kind.mode();
+    // An export of orders is also a list of their parcels.
+    let is_other_use = mode == TableMode::Orders && answers.mode == Some(TableMode::Tracking);
+    if format.name != spreadsheet::NAME && answers.map.is_none() && !is_other_use {
         if answers.mode.is_some_and(|wanted| wanted != mode) {
             let message = format!("a file of the format {} has the mode {}", format.title, mode.name());
             return Err(FileError::BadAssignment(message));
         }
         return Ok(None);
     }
-    let mut plan = Assignment::given(columns, answers.map.as_ref())?;
-    plan.add_named(columns);
-    if plan.mode(answers).is_none() {
-        plan.add_suggested(columns);
-    }
+    let (mut plan, mode) = Assignment::given(columns, answers.map.as_ref())?.complete(columns, answers);
     let mut survey = Survey { samples: vec![Vec::new(); columns.len()], ..Survey::default() };
     for record in records.take(ROWS_MAX) {
         let record = record?;
@@ -130,13 +139,17 @@ pub fn assign(
         survey.stock = Evidence::default();
     }
 
-    let possible = plan.mode(answers);
-    let mode = possible.or(answers.mode).unwrap_or(TableMode::Products);
+    let is_possible = plan.allows(mode);
     let fields: Vec<ColumnField> = plan.fields.iter().map(|field| field.unwrap_or(ColumnField::Ignore)).collect();
-    let is_imported = |at: ColumnIndex| possible.is_some() && mode.imports(fields[at]);
+    let is_imported = |at: ColumnIndex| is_possible && mode.imports(fields[at]);
     columns.take_only(is_imported);
     let columns = &*columns;
-    *reader = spreadsheet::reader(columns, &fields, mode, survey.has_bare_stock);
+    *reader = if mode.is_about_goods() {
+        spreadsheet::reader(columns, &fields, mode, survey.has_bare_stock)
+    } else {
+        let imported = fields.iter().copied().enumerate().filter(|(at, _)| is_imported(*at));
+        record_tables::reader(columns, FieldColumns(imported.collect()), mode, None)
+    };
     let keys: Vec<&str> = (0..columns.len()).map(|at| columns.key(at)).collect();
     let column = |(at, samples): (ColumnIndex, Vec<String>)| AssignedColumn {
         name: shorten(columns.name(at), SAMPLE_CHARS_MAX),
@@ -145,7 +158,10 @@ pub fn assign(
         is_imported: is_imported(at),
         samples,
     };
-    let has_cents = plan.find(ColumnField::Price).is_some_and(|at| is_in_cents(keys[at]));
+    let has_cents = [ColumnField::Price, ColumnField::Total]
+        .into_iter()
+        .filter_map(|field| plan.find(field))
+        .any(|at| is_in_cents(keys[at]));
     Ok(Some(PlainTable {
         mode,
         is_remembered: false,
@@ -153,10 +169,12 @@ pub fn assign(
         header: xxh3_128(keys.join("\n").as_bytes()),
         hints: NumberHints { stock: survey.stock, has_cents },
         is_doubtful: plan.is_doubtful,
+        is_mode_open: plan.is_mode_open,
     }))
 }
 
 /// The fields of the columns so far.
+#[derive(Clone)]
 struct Assignment {
     fields: Vec<Option<ColumnField>>,
     is_open: Vec<bool>,
@@ -165,6 +183,7 @@ struct Assignment {
     /// A column that is the key of products only if its rows have the same name.
     model: Option<ColumnIndex>,
     is_doubtful: bool,
+    is_mode_open: bool,
 }
 
 impl Assignment {
@@ -176,6 +195,7 @@ impl Assignment {
             rivals: Vec::new(),
             model: None,
             is_doubtful: false,
+            is_mode_open: false,
         };
         for (name, field) in map.into_iter().flat_map(|map| &map.0) {
             let wrong = |cause: &str| FileError::BadAssignment(format!("{} {cause}", shorten(name, SAMPLE_CHARS_MAX)));
@@ -205,12 +225,84 @@ impl Assignment {
         self.fields.iter().position(|field| field.is_some_and(|field| field.excludes(wanted)))
     }
 
-    /// Returns the wanted mode, or the more likely one. `None` if it lacks a field.
-    fn mode(&self, answers: &ImportAnswers) -> Option<TableMode> {
-        let mut modes = [TableMode::Products, TableMode::Changes].into_iter();
-        modes.find(|mode| {
-            answers.mode.is_none_or(|wanted| wanted == *mode) && mode.is_possible(|field| self.find(field).is_some())
-        })
+    fn has(&self, field: ColumnField) -> bool {
+        self.find(field).is_some()
+    }
+
+    fn allows(&self, mode: TableMode) -> bool {
+        mode.is_possible(|field| self.has(field))
+    }
+
+    /// Returns the assignment with the other columns, and the wanted mode or the most likely one.
+    fn complete(&self, columns: &Columns, answers: &ImportAnswers) -> (Self, TableMode) {
+        if let Some(mode) = answers.mode {
+            return (self.proposed(columns, mode), mode);
+        }
+        let modes =
+            [TableMode::Orders, TableMode::Tracking, TableMode::Products, TableMode::Changes, TableMode::Customers];
+        let mut named = modes.map(|mode| (self.named(columns, mode), mode));
+        let [(orders, _), (parcels, _), .., (customers, _)] = &mut named;
+        // A catalogue with unusual names can have the addresses of suppliers.
+        customers.is_mode_open =
+            answers.map.is_none() && self.proposed(columns, TableMode::Products).has(ColumnField::Price);
+        // The files of carriers have dates and amounts too.
+        orders.is_mode_open = answers.map.is_none()
+            && parcels.allows(TableMode::Tracking)
+            && !orders.has(ColumnField::Title)
+            && !orders.has(ColumnField::Sku);
+        // Orders that lack a column must not become products, stock or customers.
+        let is_about_orders = orders.find(ColumnField::OrderNo).is_some_and(|at| {
+            let signs = [
+                ColumnField::Date,
+                ColumnField::Email,
+                ColumnField::Total,
+                ColumnField::Carrier,
+                ColumnField::TrackingNo,
+            ];
+            !record_columns::is_uncertain_number(columns.key(at)) || signs.into_iter().any(|field| orders.has(field))
+        });
+        let count = if is_about_orders { 2 } else { modes.len() };
+        let proposed = modes.into_iter().take(count).map(|mode| (self.proposed(columns, mode), mode));
+        let found = named.into_iter().take(count).chain(proposed).find(|(plan, mode)| plan.allows(*mode));
+        let mode = if is_about_orders { TableMode::Orders } else { TableMode::Products };
+        found.unwrap_or_else(|| (self.proposed(columns, mode), mode))
+    }
+
+    /// Returns the assignment with the columns that have a usual name in this mode.
+    fn named(&self, columns: &Columns, mode: TableMode) -> Self {
+        let mut plan = self.clone();
+        if mode.is_about_goods() {
+            plan.add_named(columns);
+            return plan;
+        }
+        for (at, field) in record_columns::named(columns, mode).into_iter().filter(|(at, _)| self.fields[*at].is_none())
+        {
+            match plan.find(field) {
+                None => plan.fields[at] = Some(field),
+                Some(chosen) if self.fields[chosen].is_some() => {}
+                Some(chosen) if field == ColumnField::Total || columns.key(at) == columns.key(chosen) => {
+                    (plan.is_open[at], plan.is_open[chosen], plan.is_doubtful) = (true, true, true);
+                }
+                Some(_) => {}
+            }
+        }
+        // Beside items without a price, a total is more likely that of the row.
+        let has_bare_items = (plan.has(ColumnField::Title) || plan.has(ColumnField::Sku))
+            && !plan.has(ColumnField::Price)
+            && !plan.has(ColumnField::LineTotal);
+        if let Some(at) = plan.find(ColumnField::Total).filter(|at| has_bare_items && self.fields[*at].is_none()) {
+            (plan.fields[at], plan.is_open[at], plan.is_doubtful) = (Some(ColumnField::LineTotal), true, true);
+        }
+        plan
+    }
+
+    /// Returns the assignment with the usual names and, if they are not enough, with proposals.
+    fn proposed(&self, columns: &Columns, mode: TableMode) -> Self {
+        let mut plan = self.named(columns, mode);
+        if !plan.allows(mode) {
+            plan.add_suggested(columns, mode);
+        }
+        plan
     }
 
     fn add_named(&mut self, columns: &Columns) {
@@ -247,11 +339,15 @@ impl Assignment {
         }
     }
 
-    fn add_suggested(&mut self, columns: &Columns) {
+    fn add_suggested(&mut self, columns: &Columns, mode: TableMode) {
         for at in 0..columns.len() {
-            let is_free = self.fields[at].is_none() && ColumnField::named(columns.key(at)).is_none();
-            if let Some(field) = ColumnField::suggested(columns.key(at))
-                && is_free
+            let key = columns.key(at);
+            let suggested = match mode.is_about_goods() {
+                true => ColumnField::suggested(key).filter(|_| ColumnField::named(key).is_none()),
+                false => record_columns::suggested(key, mode),
+            };
+            if let Some(field) = suggested
+                && self.fields[at].is_none()
                 && self.find(field).is_none()
             {
                 (self.fields[at], self.is_open[at]) = (Some(field), true);

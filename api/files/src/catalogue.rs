@@ -1,4 +1,4 @@
-//! The contents of a file: products with their variants, and changes of stock and prices.
+//! The contents of a file: products with their variants, changes of stock and prices, and [`crate::records`].
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 

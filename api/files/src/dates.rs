@@ -3,9 +3,9 @@
 use agora_domain::time::Timestamp;
 
 /// Days that are taken for the number of a day in a workbook: 1982 to 2064.
-const SERIAL_DAYS: std::ops::Range<i64> = 30_000..60_000;
+pub const SERIAL_DAYS: std::ops::Range<i64> = 30_000..60_000;
 /// The number of 1 January 1970 in a workbook.
-const DAYS_BEFORE_1970: i64 = 25_569;
+pub const DAYS_BEFORE_1970: i64 = 25_569;
 
 /// Whether `3/4/2026` is in April or in March.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,5 @@
-//! Reads the files of other shop systems and of spreadsheets: products, stock and prices.
+//! Reads the files of other shop systems and of spreadsheets: products, stock, prices, customers, past
+//! orders and tracking numbers.
 //!
 //! [`read`] converts bytes to a [`ReadFile`]: the contents, the problems by row and column, and
 //! questions for everything that the file leaves open. It writes nothing, and does no I/O besides
@@ -7,7 +8,7 @@
 //! [`papers`] writes labels and packing slips.
 //!
 //! Reading order: [`container`] (the type of a file), [`source`] (bytes to rows, the format, what numbers
-//! mean), [`formats`] (one module for each format), [`shelf`] (cells to values).
+//! mean), [`formats`] (one module for each format), [`shelf`] and [`contacts`] (cells to values).
 //! The page `README.md` lists formats and limits.
 //!
 //! **Invariants.** A value is read exactly, or reported with its row and column: never silently
@@ -17,6 +18,7 @@
 mod amount;
 mod assignment;
 mod catalogue;
+mod contacts;
 mod container;
 mod dates;
 mod delimited;
@@ -29,11 +31,13 @@ mod formats;
 mod html;
 mod joined_sheets;
 mod json_lines;
+mod moments;
 mod number_format;
 pub mod papers;
 mod price_lists;
 mod problem;
 mod question;
+mod record_columns;
 mod records;
 mod redirects;
 mod report;
@@ -64,7 +68,9 @@ pub use html::plain_text;
 pub use price_lists::{ImportedPriceList, ListedPrice, PriceListChange};
 pub use problem::{Effect, ProblemCode, Problems, RowProblem, Severity};
 pub use question::{AnswerChoice, ImportAnswers, Question, QuestionId};
-pub use records::{ImportedAddress, ImportedCustomer, ImportedLine, ImportedOrder, ImportedParcel, ImportedStatus, Moment};
+pub use records::{
+    ImportedAddress, ImportedCustomer, ImportedLine, ImportedOrder, ImportedParcel, ImportedStatus, Moment,
+};
 pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirects};
 pub use report::{FileReport, OrderTotals};
 pub use request::{ProductRequest, request_key};

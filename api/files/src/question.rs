@@ -9,6 +9,7 @@ use crate::{
     encoding::{Detected, TextEncoding},
     fields::{ColumnMap, TableMode},
     formats::{CurrencyRule, Properties},
+    moments::{Clock, DateEvidence, day_in_words},
     shelf::{AmountUnit, Terms},
 };
 
@@ -109,7 +110,14 @@ pub fn about_mode(mode: TableMode, is_open: bool) -> Question {
     let options = [
         (TableMode::Products, "create products", "SKUs that the shop has keep their stock"),
         (TableMode::Changes, "change stock and prices", "SKUs that the shop does not have are left out"),
+        (TableMode::Customers, "add customers", "each row is one customer"),
+        (TableMode::Orders, "add past orders", "they move no stock and no money"),
+        (TableMode::Tracking, "add tracking numbers", "each row names an order of this shop"),
     ];
+    let (text, count) = match mode.is_about_goods() {
+        true => ("Does the table create products, or change stock and prices?", 2),
+        false => ("What does the table contain?", options.len()),
+    };
     let choice = |(mode, label, preview): (TableMode, &str, &str)| AnswerChoice {
         value: mode.name().to_owned(),
         label: label.to_owned(),
@@ -117,11 +125,33 @@ pub fn about_mode(mode: TableMode, is_open: bool) -> Question {
     };
     Question {
         id: QuestionId::Mode,
-        text: "Does the table create products, or change stock and prices?",
+        text,
         is_open,
         answer: mode.name().to_owned(),
-        options: options.map(choice).into(),
+        options: options.into_iter().take(count).map(choice).collect(),
     }
+}
+
+/// Decides how the dates of a file are read, and returns the question about them, if there is one.
+pub fn about_dates(evidence: &DateEvidence, answers: &ImportAnswers) -> (Clock, Option<Question>) {
+    let order = answers.dates.or(evidence.order()).unwrap_or(DateOrder::DayFirst);
+    let question = evidence.example.as_deref().filter(|_| evidence.order() != Some(order)).map(|example| {
+        let choice = |(order, label): (DateOrder, &str)| AnswerChoice {
+            value: order.name().to_owned(),
+            label: label.to_owned(),
+            preview: format!("{example} is {}", day_in_words(example, order).as_deref().unwrap_or("not a date")),
+        };
+        let options =
+            [(DateOrder::DayFirst, "day, as in 31/12/2026"), (DateOrder::MonthFirst, "month, as in 12/31/2026")];
+        Question {
+            id: QuestionId::Dates,
+            text: "Does the day or the month come first?",
+            is_open: answers.dates.is_none(),
+            answer: order.name().to_owned(),
+            options: options.map(choice).into(),
+        }
+    });
+    (Clock::new(order, answers.time_zone.as_deref()), question)
 }
 
 /// What a plain table says about its numbers, besides the cells with prices.

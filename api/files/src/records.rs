@@ -102,14 +102,15 @@ pub struct ImportedOrder {
     pub billing_address: Option<ImportedAddress>,
     /// Empty if the file has only totals.
     pub lines: Vec<ImportedLine>,
-    /// Sum of the lines, before the discount.
+    /// Sum of the lines, before the discount. If they have no prices, it follows from the total.
     pub subtotal: PriceTag,
     pub discount: PriceTag,
     pub shipping: PriceTag,
     pub tax: PriceTag,
     /// Whether `tax` is contained in the other amounts.
     pub is_tax_included: bool,
-    /// What the buyer was charged. If it is not the sum of the parts, the file has a problem that says so.
+    /// What the buyer was charged. If it differs from the sum of the parts by more than rounding, the
+    /// file has a problem that says so.
     pub total: PriceTag,
     /// At most `total`.
     pub refunded: PriceTag,
@@ -117,6 +118,7 @@ pub struct ImportedOrder {
     pub payment_method: Option<String>,
     pub payment_reference: Option<String>,
     pub shipping_method: Option<String>,
+    /// Several are separated by `; `.
     pub carrier: Option<String>,
     pub tracking_numbers: Vec<String>,
     pub note: String,

@@ -21,6 +21,7 @@ use crate::{
     dates::day,
     escape::{unescape_code, unescape_text},
     html::plain_text,
+    moments::Clock,
     price_lists::LISTED_PRICES_MAX,
     problem::{ProblemCode, Problems, shorten},
     table::{CellPlace, Cells, ColumnIndex},
@@ -99,6 +100,7 @@ pub struct Skipped;
 /// Collects the contents of a file.
 pub struct Shelf {
     pub terms: Terms,
+    pub clock: Clock,
     pub problems: Problems,
     pub catalogue: Catalogue,
     /// Whether the file contains codes exactly as they are, so that only apostrophes before formulas
@@ -111,9 +113,10 @@ pub struct Shelf {
 }
 
 impl Shelf {
-    pub fn new(terms: Terms) -> Self {
+    pub fn new(terms: Terms, clock: Clock) -> Self {
         Self {
             terms,
+            clock,
             problems: Problems::default(),
             catalogue: Catalogue::default(),
             has_exact_codes: false,
@@ -218,20 +221,28 @@ impl Shelf {
         column: Option<ColumnIndex>,
         currency: Option<Currency>,
     ) -> Result<Option<PriceTag>, Skipped> {
-        let text = cells.text(column);
+        self.price_at(&cells.place(column), currency)
+    }
+
+    /// Returns the price that is the value of `place`.
+    ///
+    /// # Errors
+    /// When it is not a valid price.
+    pub fn price_at(&mut self, place: &CellPlace<'_>, currency: Option<Currency>) -> Result<Option<PriceTag>, Skipped> {
+        let text = place.value;
         if unescape_code(text).is_empty() {
             return Ok(None);
         }
         let written = separate_currency(text);
         let Some(currency) = written.currency.or(currency).or(self.terms.currency) else {
             let message = "the price has no currency: add it to the cell, or choose one for the import";
-            self.problems.skip(&cells.place(column), ProblemCode::MissingCurrency, message);
+            self.problems.skip(place, ProblemCode::MissingCurrency, message);
             return Err(Skipped);
         };
         if !sign_fits(text, currency) {
             let message =
                 format!("the sign is not that of {currency}: write the code of the currency, or choose another one");
-            self.problems.skip(&cells.place(column), ProblemCode::UnknownCurrency, message);
+            self.problems.skip(place, ProblemCode::UnknownCurrency, message);
             return Err(Skipped);
         }
         let exponent = match self.terms.unit {
@@ -254,7 +265,7 @@ impl Shelf {
             }
             Err(AmountError::TooLarge) => (ProblemCode::InvalidAmount, "the price is too large".to_owned()),
         };
-        self.problems.skip(&cells.place(column), code, message);
+        self.problems.skip(place, code, message);
         Err(Skipped)
     }
 
@@ -692,7 +703,7 @@ impl Shelf {
 }
 
 /// Returns whether a spreadsheet has changed a long number to a form such as `9.52E+12`.
-fn is_rounded(text: &str) -> bool {
+pub fn is_rounded(text: &str) -> bool {
     let Some((number, power)) = text.split_once(['E', 'e']) else { return false };
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_number = number.split_once(['.', ',']).map_or(digits(number), |(whole, rest)| digits(whole) && digits(rest));

@@ -18,11 +18,12 @@ use crate::{
     delimited::{Delimited, ROWS_MAX, Record},
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
-    formats::{self, ImportKind, RowReader},
+    formats::{self, ImportKind, Recognise, RowReader, record_tables},
     joined_sheets::JoinedSheets,
     json_lines::JsonLines,
+    moments::DateEvidence,
     problem::{ProblemCode, Problems, shorten},
-    question::{ImportAnswers, Question, about_encoding, about_numbers},
+    question::{ImportAnswers, Question, about_dates, about_encoding, about_numbers},
     shelf::{Shelf, Terms},
     table::{CellPlace, Cells, Columns},
     workbook::NO_RESULT,
@@ -31,6 +32,8 @@ use crate::{
 
 /// Maximum number of rows above the header.
 pub const HEADER_ROWS_MAX: usize = 50;
+/// Maximum number of rows, and of tracking numbers, in a file that is not about goods.
+const RECORD_ROWS_MAX: u64 = 200_000;
 /// Characters that separate cells, in order of preference.
 pub const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// Maximum number of characters of the file that an error repeats.
@@ -158,21 +161,26 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     properties.has_points |= matches!(layout, Layout::Sheets(_) | Layout::JsonLines);
 
     let mut evidence = Evidence::default();
+    let mut dates = DateEvidence::default();
     let mut rows = 0;
+    let rows_max = if properties.kind.mode().is_about_goods() { ROWS_MAX } else { RECORD_ROWS_MAX };
     for record in input.records(&layout)? {
         let record = record?;
         if record.row <= header_row || record.is_blank() {
             continue;
         }
         rows += 1;
-        FileError::check_count(rows, ROWS_MAX, "rows")?;
+        FileError::check_count(rows, rows_max, "rows")?;
         let cells = Cells { columns: &columns, record: &record };
         properties.prices.iter().for_each(|column| evidence.add(cells.text(Some(*column))));
+        properties.dates.iter().for_each(|column| dates.add(cells.text(Some(*column))));
     }
     let (terms, about_numbers) = about_numbers(&properties, &evidence, &hints, answers);
     questions.extend(about_numbers);
+    let (clock, about_dates) = about_dates(&dates, answers);
+    questions.extend(about_dates);
 
-    let mut shelf = Shelf::new(terms);
+    let mut shelf = Shelf::new(terms, clock);
     if let (Layout::Sheets(sheets), Some(workbook)) = (&layout, &input.file.workbook) {
         sheets.report(workbook, &columns, &mut shelf.problems);
     }
@@ -185,12 +193,15 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         let record = record?;
         if record.row > header_row && !record.is_blank() && !columns.is_header(&record) {
             let cells = Cells { columns: &columns, record: &record };
-            if has_room(&cells, &mut shelf.problems)
-                && !columns.has_only_unused(&record)
-                && is_calculated(&cells, &unused, &mut shelf.problems)
-            {
-                reader.read(&cells, &mut shelf);
+            if !has_room(&cells, &mut shelf.problems) {
+                reader.note_rejected(&cells);
+            } else if !columns.has_only_unused(&record) {
+                match is_calculated(&cells, &unused, &mut shelf.problems) {
+                    true => reader.read(&cells, &mut shelf),
+                    false => reader.note_rejected(&cells),
+                }
             }
+            FileError::check_count(shelf.catalogue.parcels.len() as u64, RECORD_ROWS_MAX, "tracking numbers")?;
         }
     }
     reader.finish(&mut shelf);
@@ -301,11 +312,14 @@ fn without_header(input: &Input<'_>, start: &str) -> Result<Option<(Layout, Vec<
 /// Returns the header of a known format, or else that of the widest table, whose columns the user
 /// assigns.
 fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
-    let error = match find_header(input) {
+    let error = match find_header(input, formats::recognise) {
         // Quotation marks seem to stay open with a wrong delimiter.
         Err(error @ (FileError::NoHeader { .. } | FileError::OpenQuote { .. } | FileError::LongCell { .. })) => error,
         known => return known,
     };
+    if let Ok(header) = find_header(input, record_tables::recognise_customers) {
+        return Ok(header);
+    }
     let headers = input.layouts().into_iter().rev().filter_map(|layout| {
         let records: Vec<Record> = input.records(&layout).ok()?.take(HEADER_ROWS_MAX).map_while(Result::ok).collect();
         let header = unknown_header(&records)?;
@@ -321,7 +335,7 @@ fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
 }
 
 /// Searches for the header row with each delimiter, or in each sheet.
-fn find_header(input: &Input<'_>) -> Result<Header, FileError> {
+fn find_header(input: &Input<'_>, recognise: Recognise) -> Result<Header, FileError> {
     let workbook = input.file.workbook.as_ref();
     let no_header = |start: &str| {
         let start = shorten(start.trim(), START_CHARS_SHOWN).replace(['\r', '\n'], " ");
@@ -359,7 +373,7 @@ fn find_header(input: &Input<'_>) -> Result<Header, FileError> {
             if let Some((found, hint)) = formats::other_content(&columns) {
                 return Err(FileError::OtherContent { found, hint });
             }
-            if let Some(reader) = formats::recognise(&mut columns) {
+            if let Some(reader) = recognise(&mut columns) {
                 found = Some((record, columns, reader));
                 break;
             }

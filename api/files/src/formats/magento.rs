@@ -18,16 +18,24 @@ use crate::{
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
+/// What a file of Magento contains.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Content {
+    Products,
+    Stock,
+    Prices,
+}
+
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     if !columns.has("sku") {
         return None;
     }
     let kind = if columns.has("product_type") {
-        ImportKind::Products
+        Content::Products
     } else if columns.has("source_code") {
-        ImportKind::Stock
+        Content::Stock
     } else if columns.has_any(&["store_view_code", "tier_price"]) {
-        ImportKind::Prices
+        Content::Prices
     } else {
         return None;
     };
@@ -66,7 +74,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
 }
 
 struct Magento {
-    kind: ImportKind,
+    kind: Content,
     sku: Option<ColumnIndex>,
     view: Option<ColumnIndex>,
     source: Option<ColumnIndex>,
@@ -280,9 +288,9 @@ impl Magento {
 impl RowReader for Magento {
     fn properties(&self) -> Properties {
         let mut properties = match self.kind {
-            ImportKind::Products => Properties::new("magento_products", "Magento products", self.kind),
-            ImportKind::Stock => Properties::new("magento_stock", "Magento stock", self.kind),
-            ImportKind::Prices => Properties::new("magento_prices", "Magento prices", self.kind),
+            Content::Products => Properties::new("magento_products", "Magento products", ImportKind::Products),
+            Content::Stock => Properties::new("magento_stock", "Magento stock", ImportKind::Stock),
+            Content::Prices => Properties::new("magento_prices", "Magento prices", ImportKind::Prices),
         };
         properties.prices = self.price.into_iter().collect();
         properties
@@ -294,15 +302,15 @@ impl RowReader for Magento {
             return;
         }
         match (self.kind, cells.text(self.type_)) {
-            (ImportKind::Stock, _) => self.stock_row(cells, shelf),
-            (ImportKind::Prices, _) => self.price_row(cells, shelf),
-            (ImportKind::Products, _) if !cells.text(self.view).is_empty() => self.price_row(cells, shelf),
-            (ImportKind::Products, "configurable") => self.configurable(cells, shelf),
-            (ImportKind::Products, other @ ("grouped" | "bundle")) => {
+            (Content::Stock, _) => self.stock_row(cells, shelf),
+            (Content::Prices, _) => self.price_row(cells, shelf),
+            (Content::Products, _) if !cells.text(self.view).is_empty() => self.price_row(cells, shelf),
+            (Content::Products, "configurable") => self.configurable(cells, shelf),
+            (Content::Products, other @ ("grouped" | "bundle")) => {
                 let message = format!("Agora has no {other} products: it is left out, its parts are imported");
                 shelf.problems.leave_out(&cells.place(self.type_), ProblemCode::NotSupported, message);
             }
-            (ImportKind::Products, _) => {
+            (Content::Products, _) => {
                 // A problem is recorded already.
                 let _ = self.variant(cells, shelf);
             }

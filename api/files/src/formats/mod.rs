@@ -5,6 +5,7 @@
 //! incomplete until the end of the file.
 
 mod bigcommerce;
+mod customers;
 mod etsy;
 mod exported_lists;
 mod grouped;
@@ -13,10 +14,14 @@ mod listing;
 mod magento;
 mod medusa;
 mod merchant_feed;
+mod order_status;
+mod orders;
 mod prestashop;
+pub mod record_tables;
 pub mod spreadsheet;
 mod squarespace;
 mod taobao;
+mod tracking;
 mod wix;
 mod woocommerce;
 
@@ -24,6 +29,7 @@ use agora_domain::Currency;
 use serde::Serialize;
 
 use crate::{
+    fields::TableMode,
     shelf::Shelf,
     table::{Cells, ColumnIndex, Columns},
 };
@@ -40,6 +46,18 @@ pub enum ImportKind {
     Customers,
     Orders,
     Tracking,
+}
+
+impl ImportKind {
+    pub(crate) fn mode(self) -> TableMode {
+        match self {
+            Self::Products => TableMode::Products,
+            Self::Stock | Self::Prices => TableMode::Changes,
+            Self::Customers => TableMode::Customers,
+            Self::Orders => TableMode::Orders,
+            Self::Tracking => TableMode::Tracking,
+        }
+    }
 }
 
 /// Where the currency of the prices comes from.
@@ -62,6 +80,8 @@ pub struct Properties {
     pub kind: ImportKind,
     /// Columns that contain prices.
     pub prices: Vec<ColumnIndex>,
+    /// Columns with the times of customers and orders.
+    pub dates: Vec<ColumnIndex>,
     /// Whether programs always write this format with a decimal point.
     pub has_points: bool,
     pub currency: CurrencyRule,
@@ -76,6 +96,7 @@ impl Properties {
             title,
             kind,
             prices: Vec::new(),
+            dates: Vec::new(),
             has_points: true,
             currency: CurrencyRule::Asked,
             may_have_cents: false,
@@ -90,15 +111,19 @@ pub trait RowReader {
     /// Reads one row, which has at least one cell that is not empty.
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf);
 
+    /// Learns of a row that is not read, and whose problem is recorded.
+    fn note_rejected(&mut self, _cells: &Cells<'_>) {}
+
     /// Puts everything on the shelf that was incomplete until the end of the file.
     fn finish(&mut self, shelf: &mut Shelf);
 }
 
-type Recognise = fn(&mut Columns) -> Option<Box<dyn RowReader>>;
+pub type Recognise = fn(&mut Columns) -> Option<Box<dyn RowReader>>;
 
 /// All formats. The first one that accepts a header row reads the file, so a format that needs more
 /// columns comes before one that needs fewer.
-const FORMATS: [Recognise; 15] = [
+const FORMATS: [Recognise; 16] = [
+    record_tables::recognise,
     exported_lists::recognise,
     inventory::recognise,
     wix::recognise,
@@ -121,15 +146,18 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     FORMATS.iter().find_map(|recognise| recognise(columns))
 }
 
+const IMPORTED: &str = "choose a file with products, stock, prices, customers, orders or tracking numbers";
 /// Reports that are often uploaded by mistake, recognised by a column or by text above the table.
-const OTHER_CONTENTS: [(&[&str], &str, &str); 7] = [
-    (&["lineitem name", "financial status"], "a Shopify orders export", "export the products instead"),
-    (&["order number", "item name"], "an orders export", "export the products instead"),
-    (&["default address company", "total spent"], "a Shopify customers export", "export the products instead"),
-    (&["商户订单号", "交易状态"], "a payment report", "choose a file with products, stock or prices"),
-    (&["交易单号", "商户单号"], "a WeChat payment statement", "choose a file with products, stock or prices"),
-    (&["交易对方", "收/支"], "a payment statement", "choose a file with products, stock or prices"),
-    (&["balance_transaction_id", "gross"], "a Stripe report", "choose a file with products, stock or prices"),
+const OTHER_CONTENTS: [(&[&str], &str, &str); 5] = [
+    (
+        &["order #", "product(s)", "items sold"],
+        "WooCommerce's report of orders, which has no SKUs, prices of items or addresses",
+        "export the orders with a plugin that writes one row for each item, such as Advanced Order Export",
+    ),
+    (&["商户订单号", "交易状态"], "a payment report", IMPORTED),
+    (&["交易单号", "商户单号"], "a WeChat payment statement", IMPORTED),
+    (&["交易对方", "收/支"], "a payment statement", IMPORTED),
+    (&["balance_transaction_id", "gross"], "a Stripe report", IMPORTED),
 ];
 
 /// Recognises files with other contents. Returns what they are and what the user can do.

@@ -14,7 +14,7 @@ const TABLE: &str = "SKU,Name,Price\nA,Cup,5.50\n";
 const LINES: &str = "{\"sku\":\"007\",\"name\":\"Cup\",\"price\":5.50}\n\n{\"price\":7,\"name\":\"Jug\",\"sku\":12345678901234567890123,\"x\":null}\n";
 const HEADER: &str = "SKU|Name|Price";
 
-fn sample(name: &str) -> Vec<u8> {
+pub fn sample(name: &str) -> Vec<u8> {
     std::fs::read(format!("{}/tests/files/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
@@ -254,8 +254,11 @@ fn no_changed_file_causes_a_panic() {
         "google-merchant-feed.xml",
         "merged-cells.xlsx",
         "csv-in-a-zip.zip",
+        "shopify-orders.csv",
+        "shopify-customers.csv",
     ];
     let mut files = names.map(sample).to_vec();
+    files.extend([crate::records::WOOCOMMERCE, crate::records::GERMAN, crate::records::PARCELS].map(Vec::from));
     files.extend([LINES.into(), gzip(TABLE), archive(&[("a.csv", TABLE)])]);
     let row = "<c r='A2' s='2'><v>458</v></c>|<c t='s'><v>0</v></c>|<c s='2'><v>1.5</v></c>|<c s='1'><v>44935</v></c>";
     let sheet = format!("<col min='1' max='2' hidden='1'/>{}<mergeCell ref='B2:B3'/>", rows(&[HEADER, row, "B||7"]));

@@ -247,7 +247,7 @@ fn files_with_other_contents_are_refused_with_a_hint() {
         (b"\xd0\xcf\x11\xe0\xa1\xb1", "old Excel file"),
         (b"%PDF-1.7", "PDF"),
         (b"<!DOCTYPE html><html>", "web page"),
-        (b"Name,Email,Financial Status,Lineitem name,Lineitem sku\n", "orders export"),
+        (b"Date,Order #,Status,Customer,Product(s),Items sold,Net Sales\n", "with a plugin"),
         ("交易时间,交易类型,交易对方,商品,收/支,金额(元)\n".as_bytes(), "payment statement"),
         (b"just some text\nand more\n", "no header row found"),
         (b"SKU,Name,Price\nA,\"Tea,5\n", "line 2: a quotation mark opens a cell that is never closed"),

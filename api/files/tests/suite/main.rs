@@ -6,4 +6,5 @@ mod containers;
 mod formats;
 mod papers;
 mod platforms;
+mod records;
 mod shops;

@@ -1,0 +1,106 @@
+//! Customers, one in each row.
+
+use std::collections::HashMap;
+
+use super::{Properties, RowReader};
+use crate::{
+    contacts::{FieldColumns, FieldRow},
+    fields::ColumnField,
+    problem::ProblemCode,
+    records::ImportedCustomer,
+    shelf::{Shelf, Skipped},
+    table::Cells,
+};
+
+const CONSENT: [(&str, bool); 4] =
+    [("subscribed", true), ("unsubscribed", false), ("not subscribed", false), ("not_subscribed", false)];
+
+pub struct Customers {
+    properties: Properties,
+    fields: FieldColumns,
+    /// Position of each customer by the e-mail address or, without one, by the digits of the telephone number.
+    by_contact: HashMap<String, usize>,
+    /// Row of each id.
+    ids: HashMap<String, u64>,
+}
+
+impl Customers {
+    pub fn new(properties: Properties, fields: FieldColumns) -> Self {
+        Self { properties, fields, by_contact: HashMap::new(), ids: HashMap::new() }
+    }
+
+    fn read_customer(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
+        let mut row = FieldRow { cells: *cells, fields: &self.fields, shelf };
+        let message = "the e-mail address cannot exist: check its dots and its ending, as in ada@example.com";
+        let email = row.email().map_err(|Skipped| row.skip(ColumnField::Email, ProblemCode::InvalidEmail, message))?;
+        let person = row.person();
+        let digits = || person.phone.as_ref().map(|phone| phone.replace(|sign: char| !sign.is_ascii_digit(), ""));
+        let Some(contact) = email.clone().or_else(digits) else {
+            let field = if self.fields.has(ColumnField::Email) { ColumnField::Email } else { ColumnField::Phone };
+            let message = "the customer has neither an e-mail address nor a telephone number";
+            return Err(row.skip(field, ProblemCode::MissingValue, message));
+        };
+        let [accepts_marketing, accepts_sms_marketing] = [ColumnField::Marketing, ColumnField::SmsMarketing]
+            .map(|field| row.shelf.flag_or(cells, self.fields.find(field), &CONSENT));
+        if let Some(at) = self.by_contact.get(&contact) {
+            let first = &mut row.shelf.catalogue.customers[*at];
+            let mut message = format!("row {} is the same customer, and is used", first.row);
+            let mut is_refused = false;
+            for (kept, other) in [
+                (&mut first.accepts_marketing, accepts_marketing),
+                (&mut first.accepts_sms_marketing, accepts_sms_marketing),
+            ] {
+                if other == Some(false) && *kept != other {
+                    (*kept, is_refused) = (other, true);
+                }
+            }
+            if is_refused {
+                message.push_str(", but with this row's refusal of marketing");
+            }
+            let field = if email.is_some() { ColumnField::Email } else { ColumnField::Phone };
+            return Err(row.skip(field, ProblemCode::DuplicateCustomer, message));
+        }
+        // WooCommerce gives every guest the id 0.
+        let external_id = row.code(ColumnField::Id).filter(|id| id != "0").unwrap_or_else(|| contact.clone());
+        if let Some(first) = self.ids.get(&external_id) {
+            return Err(row.skip(
+                ColumnField::Id,
+                ProblemCode::DuplicateCustomer,
+                format!("row {first} has the same id"),
+            ));
+        }
+        let mut addresses: Vec<_> = person.shipping.into_iter().chain(person.billing).collect();
+        addresses.dedup();
+        self.ids.insert(external_id.clone(), cells.record.row);
+        self.by_contact.insert(contact, row.shelf.catalogue.customers.len());
+        let customer = ImportedCustomer {
+            row: cells.record.row,
+            line: cells.record.line,
+            external_id,
+            email,
+            phone: person.phone,
+            name: person.name,
+            accepts_marketing,
+            accepts_sms_marketing,
+            tags: row.list(ColumnField::Tags),
+            note: row.note(),
+            created_at: row.moment(ColumnField::Date),
+            addresses,
+        };
+        shelf.catalogue.customers.push(customer);
+        Ok(())
+    }
+}
+
+impl RowReader for Customers {
+    fn properties(&self) -> Properties {
+        self.properties.clone()
+    }
+
+    fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
+        // A problem is recorded already.
+        let _ = self.read_customer(cells, shelf);
+    }
+
+    fn finish(&mut self, _: &mut Shelf) {}
+}

@@ -1,0 +1,83 @@
+//! Recognises tables of customers, orders and tracking numbers, and chooses their reader.
+
+use super::{
+    CurrencyRule, ImportKind, Properties, RowReader,
+    customers::Customers,
+    orders::{AMOUNTS, Orders},
+    spreadsheet,
+    tracking::Parcels,
+};
+use crate::{
+    contacts::FieldColumns,
+    fields::{ColumnField, TableMode, currency_in},
+    record_columns::{RecordFormat, named},
+    table::Columns,
+};
+
+/// Returns the preferred column of each field that has one with a usual name.
+fn usual(columns: &Columns, mode: TableMode) -> FieldColumns {
+    let mut fields = FieldColumns(Vec::new());
+    for (at, field) in named(columns, mode) {
+        if !fields.has(field) {
+            fields.0.push((at, field));
+        }
+    }
+    fields
+}
+
+/// Accepts the export of a program, and a plain table of orders or tracking numbers.
+pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
+    let Some(format) = RecordFormat::of(columns) else {
+        let fields = usual(columns, TableMode::Orders);
+        let modes = [TableMode::Orders, TableMode::Tracking];
+        let is_known = modes.into_iter().any(|mode| mode.is_possible(|field| fields.has(field)));
+        return is_known.then(|| spreadsheet::unassigned(columns));
+    };
+    let fields = usual(columns, format.mode);
+    // Users choose the columns of some exports.
+    if !format.mode.is_possible(|field| fields.has(field)) {
+        return Some(spreadsheet::unassigned(columns));
+    }
+    columns.take_only(|at| fields.0.iter().any(|(taken, _)| *taken == at));
+    Some(reader(columns, fields, format.mode, Some(format)))
+}
+
+/// Accepts a plain table of customers. The letterhead of a price list can look like one, so this is
+/// tried only in a file without any other table.
+pub fn recognise_customers(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
+    let fields = usual(columns, TableMode::Customers);
+    let is_value = |at| {
+        columns.key(at).contains('@')
+            || columns.key(at).starts_with(|first: char| first == '+' || first.is_ascii_digit())
+    };
+    let is_known = TableMode::Customers.is_possible(|field| fields.has(field)) && !(0..columns.len()).any(is_value);
+    is_known.then(|| spreadsheet::unassigned(columns))
+}
+
+/// Returns the reader of a table that is not about goods. `format` is `None` for a plain table.
+pub fn reader(
+    columns: &Columns,
+    fields: FieldColumns,
+    mode: TableMode,
+    format: Option<&RecordFormat>,
+) -> Box<dyn RowReader> {
+    let (name, title) = format.map_or((spreadsheet::NAME, "Spreadsheet"), |format| (format.name, format.title));
+    let mut properties = Properties::new(name, title, ImportKind::Orders);
+    properties.has_points = format.is_some_and(|format| format.has_points);
+    properties.prices = fields.all(&AMOUNTS);
+    properties.dates =
+        fields.all(&[ColumnField::Date, ColumnField::PaidAt, ColumnField::ShippedAt, ColumnField::CancelledAt]);
+    if fields.has(ColumnField::Currency) {
+        properties.currency = CurrencyRule::InFile;
+    } else if let Some(currency) = properties.prices.iter().find_map(|at| currency_in(columns.key(*at))) {
+        properties.currency = CurrencyRule::Fixed(currency);
+    }
+    match mode {
+        TableMode::Customers => {
+            Box::new(Customers::new(Properties { kind: ImportKind::Customers, ..properties }, fields))
+        }
+        TableMode::Tracking => Box::new(Parcels::new(Properties { kind: ImportKind::Tracking, ..properties }, fields)),
+        TableMode::Orders => Box::new(Orders::new(properties, fields, columns)),
+        TableMode::Products | TableMode::Changes => spreadsheet::unassigned(columns),
+    }
+}

@@ -1,0 +1,232 @@
+//! The usual names of the columns of customers, orders and tracking numbers: those of other programs, and
+//! those in English, German, French, Spanish and Chinese.
+//!
+//! Names are compared by their words, so `billing_city` and `Billing City` are the same. Each list is
+//! in order of preference, and separated by `|`.
+
+use std::{collections::HashMap, sync::LazyLock};
+
+use crate::{
+    fields::{AddressPart as Part, ColumnField as Field, TableMode, currency_in},
+    table::{ColumnIndex, Columns},
+};
+
+#[rustfmt::skip]
+const SHARED: &[(Field, &str)] = &[
+    (Field::Email, "email|e mail|email address|e mail address|customer email|user email|mail|e mail adresse|adresse e mail|adresse email|\
+        courriel|correo electrónico|correo electronico|correo|邮箱|电子邮箱|电子邮件|买家邮箱|billing email|email billing"),
+    (Field::Phone, "customer phone|phone|phone number|telephone|mobile|tel|telefon|telefonnummer|handy|téléphone|portable|teléfono|telefono|\
+        móvil|手机号|手机号码|手机|电话|联系电话"),
+    (Field::Name, "customer name|full name|customer|buyer|name|kunde|kundenname|client|nom du client|nom complet|nom|cliente|nombre completo|\
+        nombre|姓名|客户姓名|客户名称|客户|买家|买家会员名|display name"),
+    (Field::FirstName, "first name|firstname|given name|vorname|prénom|prenom|名"),
+    (Field::LastName, "last name|lastname|surname|family name|nachname|familienname|nom de famille|apellidos|apellido|姓"),
+    (Field::Note, "customer note|note|notes|comment|notiz|bemerkung|anmerkung|remarque|commentaire|nota|notas|observaciones|买家留言|备注"),
+    (Field::Shipping(Part::Name), "recipient|recipient name|empfänger|destinataire|destinatario|收货人|收货人姓名|收件人"),
+    (Field::Shipping(Part::Phone), "recipient phone|收货人电话|收货人手机|收件人电话"),
+    (Field::Shipping(Part::Line1), "lieferadresse|adresse de livraison|dirección de envío|收货地址"),
+    (Field::Billing(Part::Line1), "rechnungsadresse|adresse de facturation|dirección de facturación|账单地址"),
+];
+#[rustfmt::skip]
+const CUSTOMERS: &[(Field, &str)] = &[
+    (Field::Id, "customer id|customer number|user id|id|kundennummer|kundennr|kunden nr|numéro client|n° client|id cliente|número de cliente|\
+        客户编号|会员编号|会员号"),
+    (Field::Marketing, "accepts email marketing|accepts marketing|email marketing|marketing|newsletter|subscribed|werbung|infolettre|boletín|\
+        接受营销|订阅邮件|订阅"),
+    (Field::SmsMarketing, "accepts sms marketing|sms marketing|短信营销"),
+    (Field::Date, "created at|created|sign up|user registered|registered|date registered|customer since|kunde seit|registriert am|\
+        date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期"),
+    (Field::Tags, "tags|schlagwörter|étiquettes|etiquetas|标签"),
+];
+#[rustfmt::skip]
+const PARCELS: &[(Field, &str)] = &[
+    (Field::OrderNo, "order number|order no|order #|order nr|order id|bestellnummer|bestellnr|bestell nr|auftragsnummer|auftragsnr|\
+        numéro de commande|n° de commande|n° commande|número de pedido|numero de pedido|nº de pedido|nº pedido|订单号|订单编号|お客様管理番号|\
+        order|bestellung|commande|pedido"),
+    (Field::TrackingNo, "tracking number|tracking numbers|tracking no|tracking #|tracking code|shipment tracking number|tracking|\
+        sendungsnummer|paketnummer|trackingnummer|numéro de suivi|n° de suivi|número de seguimiento|numero de seguimiento|物流单号|快递单号|\
+        运单号|伝票番号"),
+    (Field::Carrier, "carrier|carriers|shipment carrier|courier|tracking company|versanddienstleister|paketdienst|transporteur|transportista|\
+        物流公司|快递公司"),
+];
+#[rustfmt::skip]
+const ORDERS: &[(Field, &str)] = &[
+    (Field::Date, "order date|created at|date|bestelldatum|auftragsdatum|datum|date de commande|fecha del pedido|fecha de pedido|fecha|\
+        下单时间|订单创建时间|创建时间|订单日期|下单日期|日期"),
+    (Field::PaidAt, "paid at|paid date|date paid|bezahlt am|date de paiement|fecha de pago|付款时间|支付时间|订单付款时间"),
+    (Field::ShippedAt, "fulfilled at|shipped at|ship date|versanddatum|date d'expédition|fecha de envío|发货时间"),
+    (Field::CancelledAt, "cancelled at|canceled at|storniert am|date d'annulation|fecha de cancelación|取消时间"),
+    (Field::Status, "order status|status|bestellstatus|statut|état|estado|订单状态|状态"),
+    (Field::PaymentStatus, "financial status|payment status|zahlungsstatus|statut du paiement|estado del pago|支付状态|付款状态"),
+    (Field::ShippingStatus, "fulfillment status|fulfilment status|shipping status|versandstatus|statut de livraison|estado del envío|发货状态"),
+    (Field::Sku, "lineitem sku|item sku"),
+    (Field::Title, "lineitem name|item name|product name|商品标题|商品"),
+    (Field::Quantity, "lineitem quantity|quantity|qty|quantity refund|menge|anzahl|quantité|quantite|cantidad|数量|购买数量|商品数量"),
+    (Field::Price, "lineitem price|item cost|item price"),
+    (Field::LineTotal, "line total|item total|positionssumme|total de la ligne|total de línea|小计|商品金额"),
+    (Field::LineDiscount, "lineitem discount|line discount"),
+    (Field::Discount, "cart discount amount|discount total|discount amount|discount|rabatt|remise|descuento|优惠金额|优惠"),
+    (Field::ShippingFee, "order shipping amount|order shipping|shipping total|shipping fee|shipping cost|shipping|versandkosten|versand|\
+        frais de port|frais de livraison|gastos de envío|envío|运费|邮费"),
+    (Field::Tax, "order total tax amount|order tax|tax total|taxes|tax|vat|order tax amount|mwst|ust|steuer|tva|iva|impuestos|税额|税费"),
+    (Field::Total, "order total amount|order total|grand total|total amount|total|gesamtbetrag|gesamtsumme|gesamt|summe|betrag|total ttc|\
+        montant total|montant|importe total|importe|实付金额|买家实际支付金额|订单金额|总金额|金额|amount"),
+    (Field::Refunded, "refunded amount|order refund amount|order refunded|refunded|erstattet|remboursé|reembolsado|退款金额"),
+    (Field::Coupons, "discount code|coupon code|coupons|coupon|gutschein|gutscheincode|code promo|cupón|优惠券"),
+    (Field::PaymentMethod, "payment method title|payment method|payment provider|zahlungsart|mode de paiement|forma de pago|método de pago|支付方式"),
+    (Field::PaymentReference, "payment reference|payment id|transaction id|transaktionsnummer|支付单号"),
+    (Field::ShippingMethod, "shipping method title|shipping method|versandart|mode de livraison|método de envío|配送方式"),
+];
+#[rustfmt::skip]
+const ADDRESS: &[(Part, &str)] = &[
+    (Part::Name, "name|full name|nom|nombre"),
+    (Part::FirstName, "first name|vorname|prénom"),
+    (Part::LastName, "last name|nachname|apellidos"),
+    (Part::Company, "company|firma|société|entreprise|empresa|公司"),
+    (Part::Phone, "phone|telefon|téléphone|teléfono"),
+    (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
+        dirección|direccion|calle|详细地址|地址"),
+    (Part::Line2, "address2|address 2|address line 2|line2|adresszusatz|complément d'adresse"),
+    (Part::District, "district|区县|区"),
+    (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市"),
+    (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省"),
+    (Part::PostalCode, "zip|zip code|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码"),
+    (Part::Country, "country code|country|country region|land|pays|país|pais|国家"),
+];
+/// Words before or after the part of an address.
+const SHIPPING: &str = "shipping|default address|delivery|ship to|lieferung|livraison|envío";
+const BILLING: &str = "billing|bill to|rechnung|facturation|facturación";
+/// Names of the number of an order that catalogues use for the number of an article.
+const UNCERTAIN_NUMBERS: &str = "bestellnummer|bestellnr|bestell nr|order|bestellung|commande|pedido";
+/// The rank of a name that is used only if no other column has its field.
+const LAST_RANK: usize = 1_000;
+
+type Vocabulary = HashMap<String, (Field, usize)>;
+
+static OF_CUSTOMERS: LazyLock<Vocabulary> = LazyLock::new(|| vocabulary(&[CUSTOMERS, SHARED], &[]));
+static OF_ORDERS: LazyLock<Vocabulary> = LazyLock::new(|| {
+    vocabulary(&[PARCELS, ORDERS, SHARED], &[Field::Sku, Field::Title, Field::Price, Field::Currency])
+});
+
+/// `goods` are fields that also have the names that they have in tables of goods.
+fn vocabulary(lists: &[&[(Field, &str)]], goods: &[Field]) -> Vocabulary {
+    let mut known = Vocabulary::new();
+    let mut add = |name: &str, field: Field| {
+        let rank = known.len();
+        known.entry(words(name)).or_insert((field, rank));
+    };
+    for (field, names) in lists.iter().copied().flatten() {
+        names.split('|').for_each(|name| add(name, *field));
+    }
+    for (part, names) in ADDRESS {
+        for (sides, field) in [(SHIPPING, Field::Shipping(*part)), (BILLING, Field::Billing(*part))] {
+            for (name, side) in names.split('|').flat_map(|name| sides.split('|').map(move |side| (name, side))) {
+                add(&format!("{side} {name}"), field);
+                add(&format!("{name} {side}"), field);
+            }
+        }
+        names.split('|').for_each(|name| add(name, Field::Shipping(*part)));
+    }
+    for field in goods {
+        field.names().1.iter().for_each(|name| add(name, *field));
+    }
+    known
+}
+
+fn words(key: &str) -> String {
+    let words = key.split([' ', '_', '-', '.', '(', ')', ':', '/']).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join(" ")
+}
+
+/// The export of a program.
+#[derive(Debug)]
+pub struct RecordFormat {
+    pub name: &'static str,
+    pub title: &'static str,
+    pub mode: TableMode,
+    /// Columns that all its files have.
+    signature: &'static [&'static str],
+    /// Names that mean something else than usual.
+    own_names: &'static [(&'static str, Field)],
+    /// Whether amounts always have a decimal point.
+    pub has_points: bool,
+}
+
+const fn format(
+    name: &'static str,
+    title: &'static str,
+    mode: TableMode,
+    signature: &'static [&'static str],
+) -> RecordFormat {
+    RecordFormat { name, title, mode, signature, own_names: &[], has_points: false }
+}
+
+#[rustfmt::skip]
+static FORMATS: [RecordFormat; 9] = [
+    RecordFormat {
+        own_names: &[("name", Field::OrderNo), ("id", Field::Id)],
+        has_points: true,
+        ..format("shopify_orders", "Shopify orders", TableMode::Orders, &["name", "lineitem name", "financial status"])
+    },
+    RecordFormat {
+        own_names: &[("name", Field::Title)],
+        ..format("woocommerce_orders", "WooCommerce orders", TableMode::Orders, &["order number", "order total amount"])
+    },
+    RecordFormat {
+        own_names: &[("name", Field::Title), ("phone", Field::Shipping(Part::Phone))],
+        has_points: true,
+        ..format("agora_orders", "Agora orders", TableMode::Orders, &["order_no", "customer_id", "sku_code", "line_total", "order_total"])
+    },
+    format("shopify_customers", "Shopify customers", TableMode::Customers, &["first name", "accepts email marketing", "tax exempt"]),
+    format("shopify_customers", "Shopify customers", TableMode::Customers, &["first name", "accepts marketing", "tax exempt"]),
+    format("woocommerce_customers", "WooCommerce customers", TableMode::Customers, &["username", "last active", "sign up", "email"]),
+    format("wordpress_users", "WordPress users", TableMode::Customers, &["user_login", "user_email"]),
+    format("wordpress_users", "WordPress users", TableMode::Customers, &["user_registered", "user_email"]),
+    format("agora_customers", "Agora customers", TableMode::Customers, &["customer_id", "spent", "wallet", "last_order_at"]),
+];
+
+impl RecordFormat {
+    pub fn of(columns: &Columns) -> Option<&'static Self> {
+        FORMATS.iter().find(|format| columns.has_all(format.signature))
+    }
+}
+
+/// Returns the columns with a usual name in a table of this mode, each with its field. Preferred ones
+/// come first.
+pub fn named(columns: &Columns, mode: TableMode) -> Vec<(ColumnIndex, Field)> {
+    let known = if mode == TableMode::Customers { &*OF_CUSTOMERS } else { &*OF_ORDERS };
+    let own_names = RecordFormat::of(columns).map_or(&[][..], |format| format.own_names);
+    let find = |at: ColumnIndex| {
+        let key = columns.key(at);
+        let own = own_names.iter().find(|(name, _)| *name == key).map(|(_, field)| (*field, usize::MAX));
+        let name = words(key);
+        // `Total (EUR)`, `Betrag in €`
+        let bare = || {
+            let (base, _) = name.rsplit_once(' ').filter(|_| currency_in(key).is_some())?;
+            let (field, rank) = known.get(base.trim_end_matches(" in").trim_end_matches(" en"))?;
+            Some((*field, rank + LAST_RANK))
+        };
+        let (field, rank) = own.or_else(|| known.get(&name).copied()).or_else(bare)?;
+        mode.imports(field).then_some((rank, at, field))
+    };
+    let mut found: Vec<_> = (0..columns.len()).filter_map(find).collect();
+    found.sort_by_key(|&(rank, at, _)| (rank, at));
+    found.into_iter().map(|(_, at, field)| (at, field)).collect()
+}
+
+/// Returns the field that a word in an unusual name suggests, such as `buyer_mail`.
+pub fn suggested(key: &str, mode: TableMode) -> Option<Field> {
+    let known = if mode == TableMode::Customers { &*OF_CUSTOMERS } else { &*OF_ORDERS };
+    let name = words(key);
+    let fields: Vec<Field> = name.split(' ').filter_map(|word| Some(known.get(word)?.0)).collect();
+    // `order_placed_date` is a date, not the number of the order.
+    let wanted =
+        [Field::Email, Field::Phone, Field::TrackingNo, Field::Carrier, Field::Date, Field::Total, Field::OrderNo];
+    wanted.into_iter().find(|field| fields.contains(field) && mode.imports(*field))
+}
+
+/// Returns whether the column with the number of an order could also be one of a catalogue.
+pub fn is_uncertain_number(key: &str) -> bool {
+    let name = words(key);
+    UNCERTAIN_NUMBERS.split('|').any(|known| known == name)
+}
