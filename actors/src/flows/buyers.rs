@@ -18,19 +18,26 @@ use crate::{
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> FlowResult<Decided> {
+    let new_id = || AccountId(checkout.ids.next(checkout.now_ms, checkout.reign));
     match request {
         BuyerRequest::Register { email, name, phone, password_hash } => {
-            let id = AccountId(checkout.ids.next(checkout.now_ms, checkout.reign));
-            let mut decided = Decided::nothing(Outcome::Document(id.0), 0);
-            let created = AccountEvent::Created { id, kind: AccountKind::Customer, name: name.clone() };
-            decided.changes.push(Change::Account(id, created));
-            create(checkout, id.0, &Customer::with_email(id, email, phone, password_hash.clone()), &mut decided)
-                .await?;
-            Ok(decided)
+            open_account(checkout, name, Customer::with_email(new_id(), email, phone, password_hash.clone())).await
+        }
+        BuyerRequest::MoveIn(moved) => {
+            open_account(checkout, moved.account_name(), Customer::moved_in(new_id(), moved)).await
         }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
         BuyerRequest::CheckOut { cart, version, purchase } => check_out(checkout, *cart, *version, purchase).await,
     }
+}
+
+async fn open_account(checkout: &Checkout<'_>, name: &str, customer: Customer) -> FlowResult<Decided> {
+    let id = customer.account_id;
+    let mut decided = Decided::nothing(Outcome::Document(id.0), 0);
+    let created = AccountEvent::Created { id, kind: AccountKind::Customer, name: name.to_owned() };
+    decided.changes.push(Change::Account(id, created));
+    create(checkout, id.0, &customer, &mut decided).await?;
+    Ok(decided)
 }
 
 async fn merge(checkout: &Checkout<'_>, from: Uid, into: Uid) -> FlowResult<Decided> {

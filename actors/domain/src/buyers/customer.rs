@@ -3,11 +3,13 @@
 //! The document has the id of its account. An account does not need one in order to buy.
 //!
 //! Nothing proves that an e-mail address belongs to the person who enters it. So the guests with an
-//! address and the customer who registers with it have separate accounts.
+//! address and the customer who registers with it have separate accounts. An imported customer is
+//! registered without a password, so only a reset by the shop opens that account.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::moved_customer::{ImportedDetails, MovedCustomer};
 use crate::{
     address::Address,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL},
@@ -87,10 +89,12 @@ pub struct Customer {
     pub password_hash: Option<String>,
     /// Raised to end all sessions.
     pub sign_in_epoch: u32,
-    /// [`Registration::code`]
+    /// [`Registration::code`], or [`Self::code_of`].
     code: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password_reset: Option<PasswordReset>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub imported: Option<ImportedDetails>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,6 +126,8 @@ pub enum CustomerAction {
     RemoveAddress {
         id: String,
     },
+    /// See [`Customer::completed`].
+    Complete(Box<MovedCustomer>),
 }
 
 impl Customer {
@@ -141,6 +147,7 @@ impl Customer {
             sign_in_epoch: 0,
             code: None,
             password_reset: None,
+            imported: None,
         }
     }
 
@@ -155,6 +162,50 @@ impl Customer {
             code: Some(registration.code(email)),
             ..Self::of_account(account_id)
         }
+    }
+
+    /// Returns the code of a customer of another shop: by e-mail address, or else by telephone number.
+    pub fn code_of(moved: &MovedCustomer) -> Option<String> {
+        if let Some(email) = &moved.email {
+            return Some(Registration::Registered.code(email));
+        }
+        let digits: String = moved.phone.chars().filter(char::is_ascii_digit).collect();
+        let digits = digits.trim_start_matches('0');
+        (!digits.is_empty()).then(|| format!("phone:{digits}"))
+    }
+
+    pub fn moved_in(account_id: AccountId, moved: &MovedCustomer) -> Self {
+        let customer = Self {
+            registration: moved.email.as_ref().map(|_| Registration::Registered),
+            email: moved.email.as_deref().map(email_key),
+            code: Self::code_of(moved),
+            ..Self::of_account(account_id)
+        };
+        customer.completed(moved)
+    }
+
+    /// Whether the shop has decided who uses the account. Only then it may get another shop's data.
+    pub fn is_known_to_shop(&self) -> bool {
+        self.imported.is_some() || self.password_reset.is_some()
+    }
+
+    /// Returns the customer with those values of another shop that it lacks.
+    #[must_use]
+    pub fn completed(mut self, moved: &MovedCustomer) -> Self {
+        self.imported.get_or_insert_default().complete(&moved.details);
+        self.name = self.name.or_else(|| Some(moved.name.clone()).filter(|name| !name.is_empty()));
+        self.level = self.level.or_else(|| moved.level.clone());
+        if self.phone.is_empty() {
+            self.phone.clone_from(&moved.phone);
+        }
+        // Addresses that the customer has removed do not return.
+        if self.addresses_added == 0 {
+            for address in moved.addresses.iter().take(ADDRESSES_MAX) {
+                self.addresses_added += 1;
+                self.addresses.push(SavedAddress { id: self.newest_address_id(), address: address.clone() });
+            }
+        }
+        self
     }
 
     /// Returns an e-mail address without its tag: `eve@example.com` for `eve+1@example.com`. Gmail also
@@ -227,7 +278,12 @@ impl DocumentBody for Customer {
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
-        additions: &[("password_reset", AUDIT_LEVEL), ("reset_password", AUDIT_LEVEL)],
+        additions: &[
+            ("password_reset", AUDIT_LEVEL),
+            ("reset_password", AUDIT_LEVEL),
+            ("imported", AUDIT_LEVEL),
+            ("complete", AUDIT_LEVEL),
+        ],
     };
     const SECRETS: &'static [&'static str] =
         &["addresses_added", "password_hash", "sign_in_epoch", "code", "password_reset"];
@@ -235,7 +291,7 @@ impl DocumentBody for Customer {
 
     fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
         match action {
-            CustomerAction::SetPassword { .. } if self.password_hash.is_none() => {
+            CustomerAction::SetPassword { .. } if self.registration != Some(Registration::Registered) => {
                 let detail = format!("{} has not registered, so it has no password", self.account_id);
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
@@ -263,6 +319,7 @@ impl DocumentBody for Customer {
                     self.addresses[..=at].rotate_right(1);
                 }
             }
+            CustomerAction::Complete(moved) => self = self.completed(&moved),
             CustomerAction::RemoveAddress { id } => {
                 self.addresses.remove(self.position(&id)?);
             }

@@ -3,6 +3,7 @@
 mod cart;
 mod customer;
 mod levels;
+mod moved_customer;
 mod past_order;
 mod past_order_lists;
 mod request;
@@ -12,6 +13,7 @@ pub use self::{
     cart::{Cart, CartAction, CartArea, CartChoice, CartLine, CartStatus, SeenPrice},
     customer::{ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, PasswordReset, Registration, SavedAddress},
     levels::{CustomerLevel, CustomerLevels, LEVELS_MAX},
+    moved_customer::{ImportedDetails, MovedCustomer},
     past_order::{
         PAST_LINES_MAX, PAST_PARCELS_MAX, PastLine, PastOrder, PastParcel, PastPaymentStatus, PastShippingStatus,
     },

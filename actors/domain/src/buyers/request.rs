@@ -2,7 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{document::SELLING_LEVEL, id::Uid, purchase::Purchase};
+use super::moved_customer::MovedCustomer;
+use crate::{
+    document::{AUDIT_LEVEL, SELLING_LEVEL},
+    id::Uid,
+    purchase::Purchase,
+};
 
 /// Sent between nodes: append only.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -19,6 +24,8 @@ pub enum BuyerRequest {
         version: u64,
         purchase: Box<Purchase>,
     },
+    /// Creates an account with a customer of another shop.
+    MoveIn(Box<MovedCustomer>),
 }
 
 impl BuyerRequest {
@@ -26,6 +33,7 @@ impl BuyerRequest {
         match self {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
+            Self::MoveIn(_) => AUDIT_LEVEL,
         }
     }
 }

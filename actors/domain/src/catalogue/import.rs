@@ -1,5 +1,5 @@
-//! An import of a file with products, stock or prices. One node works on it and reports its progress;
-//! after a change of leader, the next one continues where the last report ends.
+//! An import of a file of goods, customers, past orders or tracking numbers. One node works on it and reports its
+//! progress; after a change of leader, the next one continues where the last report ends.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -52,6 +52,12 @@ pub struct ImportReading {
     pub decimal: String,
     pub currency: Option<String>,
     pub unit: String,
+    /// Whether the day or the month comes first, if the file leaves that open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dates: Option<String>,
+    /// The zone of times without an offset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
 }
 
 /// How the columns of a plain table are read. The next import of such a table finds it by `header`.
@@ -64,7 +70,7 @@ pub struct ImportTable {
     pub file: String,
     /// The field of each column. `None` if the merchant has assigned none.
     pub map: Option<String>,
-    /// `products` or `changes`.
+    /// What the table does, such as `products` or `changes`.
     pub mode: String,
 }
 
@@ -80,6 +86,10 @@ pub struct ImportCounts {
 }
 
 impl ImportCounts {
+    fn is_empty(&self) -> bool {
+        self.sum() == 0
+    }
+
     fn plus(self, other: Self) -> Self {
         Self {
             created: self.created.saturating_add(other.created),
@@ -105,11 +115,14 @@ pub struct ImportResults {
     pub prices: ImportCounts,
     /// New products, by whether they got pictures.
     pub pictures: ImportCounts,
+    /// Customers, past orders or tracking numbers.
+    #[serde(default, skip_serializing_if = "ImportCounts::is_empty")]
+    pub records: ImportCounts,
 }
 
 impl ImportResults {
     pub fn all(&self) -> ImportCounts {
-        self.products.plus(self.stock).plus(self.prices).plus(self.pictures)
+        self.products.plus(self.stock).plus(self.prices).plus(self.pictures).plus(self.records)
     }
 }
 
@@ -120,7 +133,7 @@ pub struct Import {
     pub file_name: String,
     /// Size of the file in bytes.
     pub bytes: u64,
-    /// `PRODUCTS`, `STOCK` or `PRICES`.
+    /// `PRODUCTS`, `STOCK`, `PRICES`, `CUSTOMERS`, `ORDERS` or `TRACKING`.
     pub kind: String,
     /// Name of the format for people.
     pub format_name: String,
@@ -194,7 +207,12 @@ impl DocumentBody for Import {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: IMPORTS_LEVEL,
-        additions: &[("table", AUDIT_LEVEL)],
+        additions: &[
+            ("table", AUDIT_LEVEL),
+            ("kind=CUSTOMERS", AUDIT_LEVEL),
+            ("kind=ORDERS", AUDIT_LEVEL),
+            ("kind=TRACKING", AUDIT_LEVEL),
+        ],
     };
     const SECRETS: &'static [&'static str] = &["parts", "table"];
     type Action = ImportAction;
@@ -251,6 +269,8 @@ mod tests {
                 decimal: "point".into(),
                 currency: None,
                 unit: "major".into(),
+                dates: None,
+                time_zone: None,
             },
             table: None,
             update_prices: false,

@@ -102,6 +102,14 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         }),
         Command::Buyer(BuyerRequest::MergeCarts { from: DOCUMENT, into: Uid(6) }),
         Command::Buyer(BuyerRequest::CheckOut { cart: DOCUMENT, version: 3, purchase: Box::new(purchase()) }),
+        Command::Buyer(BuyerRequest::MoveIn(Box::new(agora_domain::buyers::MovedCustomer {
+            email: Some("ada@example.com".into()),
+            name: "Ada".into(),
+            phone: "030 0000003".into(),
+            level: Some("GOLD".into()),
+            addresses: vec![agora_domain::address::Address::default()],
+            details: agora_domain::buyers::ImportedDetails { accepts_marketing: Some(true), ..Default::default() },
+        }))),
     ];
     let setups = ShopLanguage::ALL.map(|language| {
         Command::Rule(RuleRequest::SetUp(ShopSetup {
