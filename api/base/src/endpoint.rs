@@ -14,7 +14,7 @@ use agora_actors::{Consistency, ReadView, WriteError, WriteRequest, Written, net
 use agora_domain::{
     AUDIT_LEVEL, Answer, Command, Document, KeyRef, Uid,
     id::{BadId, PrefixedId},
-    people::{Actor, Credential, Permission, Requester},
+    people::{Actor, Credential, Permission, Permissions, Requester},
 };
 use axum::{
     Router,
@@ -200,6 +200,12 @@ impl Endpoint {
     /// Opens the endpoint to staff and programs with a permission.
     pub fn needs(mut self, permission: Permission) -> Self {
         self.rules.permission = Some(permission);
+        self
+    }
+
+    /// Also opens the endpoint to each of these permissions. The handler must check what a request needs.
+    pub fn or_needs(mut self, permissions: &[Permission]) -> Self {
+        self.rules.alternatives = Permissions::of(permissions);
         self
     }
 

@@ -28,6 +28,10 @@ export default function Customers() {
         html`
           <${Export} table="customers" />
           ${may('customers:write') && html`
+            <a class="btn" href=${href('/import')}>
+              <${Icon} name="upload" size="s" />
+              ${t('Import')}
+            </a>
             <button type="button" class="btn" data-kind="main" onClick=${() => setAdding(true)}>
               <${Icon} name="user-plus" size="s" />
               ${t('New customer')}

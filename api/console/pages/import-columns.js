@@ -7,9 +7,10 @@ import { Card } from '../components/page.js';
 
 /** @typedef {import('../types').ImportedColumn} Column */
 
-/** @returns {[Column['field'], string][]} */
-const fields = () => [
-  ['ignore', t('Do not import')],
+/** @typedef {[field: string, label: string][]} Fields */
+
+/** @returns {Fields} */
+const goods = () => [
   ['sku', t('SKU')],
   ['title', t('Title')],
   ['price', t('Price')],
@@ -30,12 +31,100 @@ const fields = () => [
   ['option', t('Option, such as size or colour')],
 ];
 
+/** @param {string} kind @param {string} title @returns {Fields} */
+const address = (kind, title) =>
+  [
+    ['name', t('Name')],
+    ['first_name', t('First name')],
+    ['last_name', t('Last name')],
+    ['company', t('Company')],
+    ['phone', t('Phone')],
+    ['line1', t('Street')],
+    ['line2', t('Second line')],
+    ['district', t('District')],
+    ['city', t('City')],
+    ['region', t('Region')],
+    ['postal_code', t('Postal code')],
+    ['country', t('Country')],
+  ].map(([part, label]) => [`${kind}_${part}`, `${title} · ${label}`]);
+
+/** @returns {Fields} */
+const person = () => [
+  ['email', t('E-mail')],
+  ['phone', t('Phone')],
+  ['name', t('Name')],
+  ['first_name', t('First name')],
+  ['last_name', t('Last name')],
+  ['date', t('Date')],
+  ['note', t('Note')],
+  ['id', t('Id in the old shop')],
+  ...address('shipping', t('Shipping address')),
+  ...address('billing', t('Billing address')),
+];
+
+/** @returns {Fields} */
+const parcel = () => [
+  ['order_no', t('Order number')],
+  ['carrier', t('Carrier')],
+  ['tracking_no', t('Tracking number')],
+];
+
+/** @returns {Fields} */
+const order = () => [
+  ['status', t('Status')],
+  ['payment_status', t('Status of the payment')],
+  ['shipping_status', t('Status of the shipment')],
+  ['paid_at', t('Date of the payment')],
+  ['shipped_at', t('Date of the shipment')],
+  ['cancelled_at', t('Date of the cancellation')],
+  ['sku', t('SKU')],
+  ['title', t('Product')],
+  ['quantity', t('Quantity')],
+  ['price', t('Unit price')],
+  ['line_total', t('Total of the item')],
+  ['line_discount', t('Discount on the item')],
+  ['discount', t('Discount')],
+  ['shipping_fee', t('Shipping fee')],
+  ['tax', t('Tax')],
+  ['total', t('Total')],
+  ['refunded', t('Refunded')],
+  ['currency', t('Currency')],
+  ['coupons', t('Coupons')],
+  ['payment_method', t('Payment method')],
+  ['payment_reference', t('Number of the payment')],
+  ['shipping_method', t('Shipping method')],
+];
+
+/** The fields that a mode reads, and those that it needs. @param {string} mode @returns {{ fields: Fields, needs: string }} */
+function aboutMode(mode) {
+  if (mode === 'customers') {
+    return {
+      fields: [
+        ['marketing', t('Marketing by e-mail')],
+        ['sms_marketing', t('Marketing by SMS')],
+        ['tags', t('Tags')],
+        ...person(),
+      ],
+      needs: t('Customers need an e-mail address or a telephone number.'),
+    };
+  }
+  if (mode === 'orders') {
+    return {
+      fields: [...parcel(), ...order(), ...person()],
+      needs: t('Orders need a number, a date, and a total or items with prices.'),
+    };
+  }
+  if (mode === 'tracking') return { fields: parcel(), needs: t('Each row needs an order number and a tracking number.') };
+  return { fields: goods(), needs: t('Products need a title and a price. Changes need a SKU, and a stock or a price.') };
+}
+
 /**
  * Returns the parameter `map` with another field for one column. A column that had this field loses it.
  * @param {Column[]} columns @param {number} changed @param {string} field
  */
 function mapWith(columns, changed, field) {
-  const isTaken = (/** @type {string} */ other) => field !== 'option' && other.split('_')[0] === field.split('_')[0];
+  const meaning = (/** @type {string} */ name) => (name.startsWith('weight_') ? 'weight' : name);
+  const isTaken = (/** @type {string} */ other) => field !== 'option' && meaning(other) === meaning(field);
   return columns
     .map((column, at) => `${at + 1}=${at === changed ? field : isTaken(column.field) ? 'ignore' : column.field}`)
     .join(',');
@@ -46,6 +135,13 @@ export function TableColumns({ table, questions, busy, onAnswer }) {
   const open = (/** @type {string} */ id) => questions.find(question => question.id === id && question.is_open);
   const [map, mode] = [open('map'), open('mode')];
   const isComplete = table.columns.some(column => column.is_imported);
+  const { fields, needs } = aboutMode(table.mode);
+  const isGoods = table.mode === 'products' || table.mode === 'changes';
+  // The fields of goods decide between their two modes. Other fields must not change the mode that is shown.
+  const assign = (/** @type {string} */ map) => onAnswer(isGoods ? { map } : { map, mode: table.mode });
+  // An assignment for goods says nothing about other contents.
+  const choose = (/** @type {string} */ next) =>
+    onAnswer(isGoods && (next === 'products' || next === 'changes') ? { mode: next } : { mode: next, map: '' });
   const remark = (/** @type {Column} */ column) =>
     column.is_open ? t('please check') : isComplete && !column.is_imported && column.field !== 'ignore' && t('not imported');
   return html`
@@ -56,11 +152,14 @@ export function TableColumns({ table, questions, busy, onAnswer }) {
           value=${mode ? '' : table.mode}
           disabled=${busy}
           help=${mode && t('The shop has some of these SKUs already, with another stock or price.')}
-          onInput=${(/** @type {string} */ value) => value && onAnswer({ mode: value })}
+          onInput=${(/** @type {string} */ value) => value && choose(value)}
           options=${[
             ...(mode ? [['', t('Choose…')]] : []),
             ['products', t('Creates products')],
             ['changes', t('Changes stock and prices')],
+            ['customers', t('Creates customers')],
+            ['orders', t('Adds past orders')],
+            ['tracking', t('Adds tracking numbers')],
           ]}
         />
         <div class="grid-2">
@@ -68,20 +167,18 @@ export function TableColumns({ table, questions, busy, onAnswer }) {
             <${Select}
               key=${at}
               label=${[column.name || `${t('Column')} ${at + 1}`, remark(column)].filter(Boolean).join(' · ')}
-              value=${column.field}
+              value=${fields.some(([field]) => field === column.field) ? column.field : 'ignore'}
               disabled=${busy}
               help=${column.samples.join(' · ')}
-              onInput=${(/** @type {string} */ field) => onAnswer({ map: mapWith(table.columns, at, field) })}
-              options=${fields()}
+              onInput=${(/** @type {string} */ field) => assign(mapWith(table.columns, at, field))}
+              options=${[['ignore', t('Do not import')], ...fields]}
             />
           `)}
         </div>
-        ${!isComplete && html`
-          <p class="small warn">${t('Products need a title and a price. Changes need a SKU, and a stock or a price.')}</p>
-        `}
+        ${!isComplete && html`<p class="small warn">${needs}</p>`}
         ${isComplete && map && html`
           <div class="btn-row">
-            <button type="button" class="btn" data-kind="main" disabled=${busy} onClick=${() => onAnswer({ map: map.answer })}>
+            <button type="button" class="btn" data-kind="main" disabled=${busy} onClick=${() => assign(map.answer)}>
               ${t('Confirm the columns')}
             </button>
           </div>

@@ -17,16 +17,29 @@ const causes = () => ({
   CELL_ERROR: t('The formula has no result. Correct it in a spreadsheet.'),
   CODE_CHANGED: t('The code is too long or has several lines.'),
   CODE_DAMAGED: t('A spreadsheet may have rounded this code.'),
+  CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
+  CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),
+  CUSTOMER_UNVERIFIED: t(
+    'Somebody has registered with this address, so the account gets no imported data. Reset its password for the real customer, then import again.',
+  ),
+  DUPLICATE_CUSTOMER: t('An earlier row has the same customer.'),
   DUPLICATE_HANDLE: t('An earlier product has the same handle.'),
   DUPLICATE_OPTIONS: t('Another variant has the same options.'),
+  DUPLICATE_ORDER: t('An earlier order has the same number.'),
+  DUPLICATE_PARCEL: t('An earlier row has the same tracking number.'),
   DUPLICATE_SKU: t('An earlier row has the same SKU.'),
+  DUPLICATE_TRACKING_NO: t('Another order has the same carrier and tracking number.'),
   ENDED: t('The sale has ended already.'),
   FILE_LEFT_OUT: t('Only the table in the archive is imported.'),
+  FURTHER_PARCEL: t('An earlier row ships the whole order. This number is in the note of that shipment.'),
   HIDDEN_CELLS: t('Hidden rows and columns are imported too.'),
   INVALID_AMOUNT: t('This is not a valid price.'),
   INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
+  INVALID_EMAIL: t('This e-mail address cannot exist.'),
   INVALID_NUMBER: t('This is not a valid quantity or weight.'),
+  INVALID_ORDER: t('The shop cannot store this order.'),
+  INVALID_PARCEL: t('The carrier or the tracking number is not valid.'),
   INVALID_PRODUCT: t('The shop cannot store this product.'),
   IN_USE: t('Another product or an order uses a SKU or another value of this product.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
@@ -35,13 +48,22 @@ const causes = () => ({
   MISSING_PRICE: t('The variant has no price.'),
   MISSING_SKU: t('The row has no SKU.'),
   MISSING_TITLE: t('The product has no title.'),
+  MISSING_VALUE: t('A required value is missing.'),
   NEGATIVE_STOCK: t('Stock cannot be negative.'),
+  NOTHING_TO_SHIP: t('The order has nothing left to ship.'),
   NOT_SUPPORTED: t('This kind of row or value cannot be imported.'),
+  OLDER_STATUS: t('An earlier import has a later status of this order, which is kept.'),
   OPTIONS_DIFFER: t('The product exists with other options. Add its new variants on its page.'),
+  ORDER_CANCELLED: t('The order is cancelled or refunded. Stop the parcel if it has not left.'),
+  ORDER_NUMBER_TAKEN: t('A past order of another day has the same number. Give this one a prefix in the file.'),
+  ORDER_ON_HOLD: t('The order is on hold. Release it, and import this row again.'),
+  ORDER_UNPAID: t('The order is not paid. Import this row again when it is.'),
   ORPHAN_ROW: t('The row belongs to no product.'),
+  OTHER_TRACKING_NO: t('The order has another tracking number. If that is wrong, correct it on the page of its shipment.'),
   PICTURE_MISSING: t('The picture could not be downloaded.'),
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
+  SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
   SHEET_JOINED: t('This sheet is imported too. Its rows are counted from this number.'),
   SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),
   STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
@@ -50,19 +72,23 @@ const causes = () => ({
   TOO_MANY_CELLS: t('The row has more cells than the header. Put texts with the delimiter in quotation marks.'),
   TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
   TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),
+  TOTAL_DIFFERS: t('The total is not the sum of its parts.'),
+  UNKNOWN_COUNTRY: t('The country is not known. Write its code, such as DE.'),
   UNKNOWN_CURRENCY: t('The currency is not clear. Write its code, such as EUR.'),
   UNKNOWN_LOCATION: t('The shop has no location with this code or name.'),
+  UNKNOWN_ORDER: t('No single order has this number.'),
   UNKNOWN_PARENT: t('The product of this variant is not in the file.'),
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
   UNKNOWN_WORD: t('This word is not known.'),
 });
 
-/** Some codes have several causes, which only the message tells apart. @param {Issue} issue */
-function cause({ code, message }) {
-  const bare = code === 'UNKNOWN_SKU' && message.match(/it has (.+), without the leading zeros/)?.[1];
-  if (bare) return t('There is no such SKU, but there is {code}, without the leading zeros.', { code: bare });
-  if (code === 'IN_USE' && message.includes('belongs to another product')) return t('The SKU belongs to another product.');
+/** @param {Issue} issue */
+function cause({ code, cause, value }) {
+  if (cause === 'LEADING_ZEROS') {
+    return t('There is no such SKU, but there is {code}, without the leading zeros.', { code: value.replace(/^0+/, '') });
+  }
+  if (cause === 'SKU_OF_OTHER_PRODUCT') return t('The SKU belongs to another product.');
   return causes()[code] ?? t('The shop has rejected this row.');
 }
 
@@ -75,9 +101,11 @@ const effects = () => ({
 
 /** These are about a file, a sheet or a column, so no effect on one row is named. */
 const OF_MANY_ROWS = ['FILE_LEFT_OUT', 'ROUNDED_BY_FORMAT', 'SHEET_JOINED', 'SHEET_LEFT_OUT'];
+/** The causes of these say what happens. */
+const WITH_EFFECT = ['CUSTOMER_DIFFERS', 'CUSTOMER_UNVERIFIED', 'FURTHER_PARCEL', 'OLDER_STATUS'];
 
 /** @param {Issue} issue */
-const effect = issue => (OF_MANY_ROWS.includes(issue.code) ? '' : effects()[issue.effect]);
+const effect = issue => ([...OF_MANY_ROWS, ...WITH_EFFECT].includes(issue.code) ? '' : effects()[issue.effect]);
 
 /** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue }} props */
 const Words = ({ of }) => html`

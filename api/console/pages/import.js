@@ -1,4 +1,4 @@
-// Import of products, stock or prices from a file. The server reads the file and asks what it does not
+// Import of goods, customers, past orders or tracking numbers. The server reads the file and asks what it does not
 // say; nothing is written until the person starts the import. It then continues on the server, so the
 // page can be closed, and other people see it, too.
 
@@ -19,6 +19,7 @@ import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
 import { TableColumns } from './import-columns.js';
 import { issueColumns, IssueTable } from './import-problems.js';
+import { recordCount, RecordFigures, RecordTable, recordWords } from './import-records.js';
 
 /** @typedef {import('../types').ImportPreview} Preview */
 /** @typedef {import('../types').Import} Import */
@@ -28,6 +29,14 @@ const SHOWN = 20;
 const INTERVAL = 1_000;
 
 const isOpen = (/** @type {Import | undefined} */ one) => one?.status === 'WAITING' || one?.status === 'RUNNING';
+
+/** Whether the person may write what a kind of file has, and so see its rows. @param {string} kind */
+const mayImport = kind =>
+  ({
+    CUSTOMERS: may('customers:write'),
+    ORDERS: may('customers:write') && may('orders:write'),
+    TRACKING: may('shipments:write'),
+  })[kind] ?? may('catalog:write');
 
 export default function ImportPage() {
   const { id } = route.value.query;
@@ -59,6 +68,11 @@ function Start() {
   const [preview, setPreview] = useState(/** @type {Preview | null} */ (null));
   const [problem, setProblem] = useState(/** @type {any} */ (null));
   const [busy, setBusy] = useState(false);
+  const isTracking = route.value.query.mode === 'tracking';
+  const maySend = ['PRODUCTS', 'CUSTOMERS', 'TRACKING'].some(mayImport);
+  const hint = isTracking
+    ? t('A table with the order number, the carrier and the tracking number.')
+    : t('Products, customers and past orders from Shopify, WooCommerce and others, or any spreadsheet.');
 
   /** @param {File} next @param {Record<string, string>} given */
   const read = async (next, given) => {
@@ -84,9 +98,9 @@ function Start() {
   return html`
     <${Page}
       width="narrow"
-      back=${/** @type {[string, string]} */ (['/products', t('Products')])}
-      title=${t('Import')}
-      note=${file ? file.name : t('From Shopify, WooCommerce, Wix, Etsy, Magento and others, or any spreadsheet.')}
+      back=${/** @type {[string, string]} */ (isTracking ? ['/orders', t('Orders')] : ['/products', t('Products')])}
+      title=${isTracking ? t('Import tracking numbers') : t('Import')}
+      note=${file ? file.name : hint}
       call=${{ path: '/imports' }}
       actions=${
         file && html`
@@ -95,13 +109,17 @@ function Start() {
           </button>
         `
       }>
-      ${!may('catalog:write') && !may('catalog:read') && html`
+      ${!maySend && !may('catalog:read') && html`
         <${Card}>
           <${Fault} error=${new Problem(403, { code: 'FORBIDDEN' })} />
         <//>
       `}
-      ${may('catalog:write') && !preview && html`
-        <${Pick} busy=${busy} problem=${problem} onPick=${(/** @type {File} */ next) => read(next, {})} />
+      ${maySend && !preview && html`
+        <${Pick}
+          busy=${busy}
+          problem=${problem}
+          onPick=${(/** @type {File} */ next) => read(next, isTracking ? { mode: 'tracking' } : {})}
+        />
       `}
       ${file && preview && html`
         <${Contents}
@@ -195,6 +213,8 @@ function Progress({ id }) {
     attempt(async () =>
       download((await get(`/imports/${id}/failed-rows`)).body, `${t('failed rows')} ${one && nameOf(one)}.csv`),
     );
+  const records = one && recordWords(one.kind);
+  const seesRows = !!one && (!records || mayImport(one.kind));
   const person = staff?.data.find((/** @type {import('../types').Staff} */ person) => person.id === one?.created_by)?.name;
 
   return html`
@@ -212,20 +232,20 @@ function Progress({ id }) {
       call=${{ path: `/imports/${id}` }}
       actions=${
         one && html`
-          ${open && may('catalog:write') && html`
+          ${open && mayImport(one.kind) && html`
             <button type="button" class="btn" onClick=${cancel}>
               ${t('Cancel the import')}
             </button>
           `}
-          ${!open && one.errors > 0 && html`
+          ${!open && one.errors > 0 && seesRows && html`
             <button type="button" class="btn" onClick=${saveRows}>
               <${Icon} name="download" size="s" />
               ${t('Save failed rows')}
             </button>
           `}
           ${!open && html`
-            <a class="btn" href=${href(one.kind === 'PRODUCTS' ? '/products' : '/stock')}>
-              ${one.kind === 'PRODUCTS' ? t('Show products') : t('Show stock')}
+            <a class="btn" href=${href(records?.path ?? (one.kind === 'PRODUCTS' ? '/products' : '/stock'))}>
+              ${records?.show ?? (one.kind === 'PRODUCTS' ? t('Show products') : t('Show stock'))}
             </a>
           `}
         `
@@ -256,7 +276,7 @@ function Progress({ id }) {
           />
         </div>
         ${!open && one.results.products.created > 0 && html`<${DraftsInShop} />`}
-        ${one.errors + one.warnings > 0 && html`
+        ${one.errors + one.warnings > 0 && seesRows && html`
           <${DataTable}
             id="import-problems"
             path=${`/imports/${id}/problems`}
@@ -325,10 +345,13 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
   const ignored = preview.file.ignored_columns;
   const open = questions.filter(question => question.is_open);
   const isProducts = preview.kind === 'PRODUCTS';
-  const total = counts.products + counts.stock + counts.prices;
+  const isRecords = !!recordWords(preview.kind);
+  const total = counts.products + counts.stock + counts.prices + recordCount(preview);
   return html`
     <div class="figures">
-      ${isProducts ? html`
+      ${isRecords ? html`
+        <${RecordFigures} preview=${preview} />
+      ` : isProducts ? html`
         <${Figure} name=${t('Products')} value=${number(counts.products)} note=${preview.format_name} />
         <${Figure} name=${t('Variants')} value=${number(counts.variants)} note=${t('{n} row|{n} rows', { n: preview.file.rows })} />
       ` : html`
@@ -399,6 +422,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <//>
     `}
 
+    ${isRecords && html`<${RecordTable} preview=${preview} />`}
     ${preview.products.length > 0 && html`
       <${Card} title=${t('Preview')} note=${counts.products > SHOWN ? t('the first {n}', { n: SHOWN }) : undefined} flush>
         <div class="table-box">
@@ -418,7 +442,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
                     ${product.title}
                   </td>
                   <td data-phone="sub" class="end tight">
-                    ${product.variants.length}
+                    ${t('{n} variant|{n} variants', { n: product.variants.length })}
                   </td>
                   <td class="end tight">${number(product.variants.reduce((sum, one) => sum + (one.on_hand ?? 0), 0))}</td>
                   <td data-phone="end" class="end tight">
@@ -505,6 +529,7 @@ const say = ({ id, text }) =>
         encoding: t('Encoding'),
         decimal: t('Decimal separator'),
         unit: t('Unit of the prices'),
+        dates: t('Order of day and month'),
         map: t('What the columns mean'),
         mode: t('What the table does'),
       }[id] ?? text);
@@ -534,6 +559,7 @@ function Run({ file, preview, answers, total, blocked }) {
     }
   };
   const isProducts = preview.kind === 'PRODUCTS';
+  const records = recordWords(preview.kind, total);
   return html`
     <section class="card card-body bare import-run">
       ${isProducts && html`
@@ -547,13 +573,14 @@ function Run({ file, preview, answers, total, blocked }) {
           onInput=${setWithPictures}
         />
       `}
+      ${records && html`<p class="small dim">${records.effect}</p>`}
       <${Reason} of=${problem} />
       <div class="btn-row">
         <button type="button" class="btn" data-kind="main" disabled=${blocked || busy} onClick=${start}>
           <${Icon} name=${busy ? 'loader-circle' : 'upload'} size="s" />
           ${isProducts
             ? t('Import {n} product|Import {n} products', { n: preview.counts.products })
-            : t('Import {n} change|Import {n} changes', { n: total })}
+            : (records?.start ?? t('Import {n} change|Import {n} changes', { n: total }))}
         </button>
         ${isProducts && !withPrices && html`
           <span class="small dim">${t('Repeating an import changes nothing: products that exist are left as they are.')}</span>

@@ -35,6 +35,12 @@ export default function Orders() {
             </a>
           `}
           <${Export} table="orders" query=${exported} />
+          ${may('shipments:write') && html`
+            <a class="btn" href=${href('/import', { mode: 'tracking' })}>
+              <${Icon} name="upload" size="s" />
+              ${t('Import tracking numbers')}
+            </a>
+          `}
           ${may('orders:write') && html`
             <a class="btn" data-kind="main" href=${href('/orders/new')}>
               <${Icon} name="plus" size="s" />

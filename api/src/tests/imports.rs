@@ -17,7 +17,7 @@ use crate::tests::samples::{encoded, two_colours};
 
 const TABLE: &str = "SKU;Name;Preis;Bestand\nT-1;Grüner Tee;9,90;12\nT-2;Weißer Tee;19.90;5\n";
 
-fn preview(query: &str, file: impl Into<Vec<u8>>) -> Ask {
+pub(super) fn preview(query: &str, file: impl Into<Vec<u8>>) -> Ask {
     ask(Method::POST, &format!("/api/v2/imports/preview{query}"))
         .bytes(file)
         .header("content-type", "application/octet-stream")
@@ -90,11 +90,11 @@ async fn an_imported_export_is_exported_with_the_same_switches() {
 
 const SHOPIFY: &[u8] = include_bytes!("../../files/tests/files/shopify-products.csv");
 
-fn start(query: &str, file: impl Into<Vec<u8>>) -> Ask {
+pub(super) fn start(query: &str, file: impl Into<Vec<u8>>) -> Ask {
     ask(Method::POST, &format!("/api/v2/imports{query}")).bytes(file)
 }
 
-fn path(import: &Value) -> String {
+pub(super) fn path(import: &Value) -> String {
     format!("/api/v2/imports/{}", text(&import["id"]))
 }
 
@@ -112,18 +112,18 @@ impl Bench {
         }
     }
 
-    async fn import(&self, query: &str, file: impl Into<Vec<u8>>) -> Value {
+    pub(super) async fn import(&self, query: &str, file: impl Into<Vec<u8>>) -> Value {
         let import = self.write(start(query, file)).await.expect(202);
         self.ended(&import).await
     }
 
-    async fn problems(&self, import: &Value) -> Vec<Value> {
+    pub(super) async fn problems(&self, import: &Value) -> Vec<Value> {
         let page = self.send(get(&format!("{}/problems", path(import)))).await.expect(200);
         page["data"].as_array().unwrap().clone()
     }
 }
 
-fn counts(import: &Value) -> [u64; 4] {
+pub(super) fn counts(import: &Value) -> [u64; 4] {
     ["created", "changed", "unchanged", "failed"].map(|name| import["counts"][name].as_u64().unwrap())
 }
 

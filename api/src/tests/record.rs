@@ -56,14 +56,15 @@ fn line([method, path, access, permission, buyers, one_account]: [&str; 6]) -> S
 }
 
 fn line_of(Endpoint { method, path, access, rules, .. }: &Endpoint) -> String {
-    let permission = rules.permission.map_or("-", Permission::as_str);
+    let alternatives = rules.alternatives.iter().map(Permission::as_str);
+    let names: Vec<&str> = [rules.permission.map_or("-", Permission::as_str)].into_iter().chain(alternatives).collect();
     let buyers = rules.open_to.map_or("-", |buyers| match buyers {
         OpenTo::Customers => "customers",
         OpenTo::AlsoCartToken => "customers+cart-token",
         OpenTo::AlsoOrderToken => "customers+order-token",
     });
     let one_account = if rules.is_for_one_account { "one-account" } else { "-" };
-    line([method.as_str(), path, &format!("{access:?}"), permission, buyers, one_account])
+    line([method.as_str(), path, &format!("{access:?}"), &names.join("|"), buyers, one_account])
 }
 
 #[test]

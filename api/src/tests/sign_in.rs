@@ -256,7 +256,7 @@ async fn every_role_may_do_what_the_table_says_and_nothing_else() {
         for (role, token) in &tokens {
             // Without a body or an idempotency key, no write gets further than its permission.
             let got = bench.send(with(ask(endpoint.method.clone(), &path), token)).await;
-            let may = role.permissions().has(required);
+            let may = role.permissions().has(required) || endpoint.rules.admits(role.permissions());
             assert_eq!(got.status != 403, may, "{} {path} as {}: {}", endpoint.method, role.as_str(), got.status);
             refused += u32::from(!may);
         }

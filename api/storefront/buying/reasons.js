@@ -30,7 +30,7 @@ export function explain({ code, status, details, message, isTemporary }) {
     case 'QUEUE_REQUIRED':
       return t('This flash sale has a queue. Sign in to take your place in it.');
     case 'DUPLICATE_EXTERNAL_ID':
-      return t('There is already an account with this e-mail address. Please sign in.');
+      return t('There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.');
     case 'VALIDATION_FAILED':
       return t('Please check what you have entered.');
     case 'REFUND_WINDOW_CLOSED':

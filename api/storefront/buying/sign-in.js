@@ -56,7 +56,7 @@ export function SignIn() {
             type="password"
             autocomplete="current-password"
             required
-            help=${t('Forgot it? Ask the shop for a new one.')}
+            help=${t('Forgot it, or last signed in to our previous shop? Ask the shop for a new one.')}
             ...${form.field('password')}
           />
         `}

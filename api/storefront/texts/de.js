@@ -287,8 +287,8 @@ export default {
     'Für diese Bestellung ist kein weiterer Gutschein möglich. Entfernen Sie zuerst einen anderen, um diesen einzulösen.',
   'This flash sale has a queue. Sign in to take your place in it.':
     'Für dieses Blitzangebot gibt es eine Warteschlange. Melden Sie sich an, um sich einzureihen.',
-  'There is already an account with this e-mail address. Please sign in.':
-    'Mit dieser E-Mail-Adresse gibt es bereits ein Konto. Bitte melden Sie sich an.',
+  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
+    'Mit dieser E-Mail-Adresse gibt es bereits ein Konto. Bitte melden Sie sich an oder bitten Sie den Shop um ein neues Passwort.',
   'Please check what you have entered.': 'Bitte prüfen Sie Ihre Eingaben.',
   'The shop is being updated. Please try again later.':
     'Der Shop wird gerade aktualisiert. Bitte versuchen Sie es später erneut.',
@@ -338,7 +338,8 @@ export default {
   'This coupon does not apply to this order.': 'Dieser Gutschein gilt nicht für diese Bestellung.',
   'Create account': 'Konto erstellen',
   Password: 'Passwort',
-  'Forgot it? Ask the shop for a new one.': 'Vergessen? Bitten Sie den Shop um ein neues.',
+  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
+    'Vergessen oder zuletzt in unserem früheren Shop angemeldet? Bitten Sie den Shop um ein neues.',
   'This e-mail address and password don’t match.': 'E-Mail-Adresse oder Passwort ist falsch.',
   'I already have an account': 'Ich habe schon ein Konto',
   'New here? Create an account': 'Neu hier? Konto erstellen',

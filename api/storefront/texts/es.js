@@ -286,8 +286,8 @@ export default {
     'Este pedido no admite más cupones. Para usar este, quita antes otro.',
   'This flash sale has a queue. Sign in to take your place in it.':
     'Esta oferta flash tiene cola. Inicia sesión para entrar en ella.',
-  'There is already an account with this e-mail address. Please sign in.':
-    'Ya existe una cuenta con este correo electrónico. Inicia sesión.',
+  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
+    'Ya existe una cuenta con este correo electrónico. Inicia sesión o pide una nueva contraseña a la tienda.',
   'Please check what you have entered.': 'Revisa los datos introducidos.',
   'The shop is being updated. Please try again later.': 'La tienda se está actualizando. Inténtalo más tarde.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -335,7 +335,8 @@ export default {
   'This coupon does not apply to this order.': 'Este cupón no se aplica a este pedido.',
   'Create account': 'Crear cuenta',
   Password: 'Contraseña',
-  'Forgot it? Ask the shop for a new one.': '¿La has olvidado? Pide una nueva a la tienda.',
+  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
+    '¿La has olvidado o tu cuenta es de nuestra tienda anterior? Pide una nueva a la tienda.',
   'This e-mail address and password don’t match.': 'El correo electrónico o la contraseña no son correctos.',
   'I already have an account': 'Ya tengo una cuenta',
   'New here? Create an account': '¿Es tu primera vez? Crea una cuenta',

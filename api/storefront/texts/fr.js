@@ -288,8 +288,8 @@ export default {
     'Cette commande n’accepte pas de coupon supplémentaire. Pour utiliser celui-ci, retirez-en d’abord un autre.',
   'This flash sale has a queue. Sign in to take your place in it.':
     'Cette vente flash a une file d’attente. Connectez-vous pour la rejoindre.',
-  'There is already an account with this e-mail address. Please sign in.':
-    'Un compte existe déjà avec cette adresse e-mail. Veuillez vous connecter.',
+  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
+    'Un compte existe déjà avec cette adresse e-mail. Veuillez vous connecter ou demander un nouveau mot de passe à la boutique.',
   'Please check what you have entered.': 'Veuillez vérifier votre saisie.',
   'The shop is being updated. Please try again later.': 'La boutique est en cours de mise à jour. Veuillez réessayer plus tard.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -337,7 +337,8 @@ export default {
   'This coupon does not apply to this order.': 'Ce coupon ne s’applique pas à cette commande.',
   'Create account': 'Créer un compte',
   Password: 'Mot de passe',
-  'Forgot it? Ask the shop for a new one.': 'Oublié ? Demandez-en un nouveau à la boutique.',
+  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
+    'Oublié, ou compte créé dans notre ancienne boutique ? Demandez-en un nouveau à la boutique.',
   'This e-mail address and password don’t match.': 'L’adresse e-mail ou le mot de passe est incorrect.',
   'I already have an account': 'J’ai déjà un compte',
   'New here? Create an account': 'Première visite ? Créez un compte',

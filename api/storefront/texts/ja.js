@@ -283,8 +283,8 @@ export default {
     'これ以上クーポンは使えません。このクーポンを使うには、先に他のクーポンを外してください。',
   'This flash sale has a queue. Sign in to take your place in it.':
     'このタイムセールは順番待ち制です。ログインしてご参加ください。',
-  'There is already an account with this e-mail address. Please sign in.':
-    'このメールアドレスは登録済みです。ログインしてください。',
+  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
+    'このメールアドレスは登録済みです。ログインするか、ショップにパスワードの再発行をご依頼ください。',
   'Please check what you have entered.': '入力内容をご確認ください。',
   'The shop is being updated. Please try again later.': 'ただいまメンテナンス中です。時間をおいてお試しください。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -331,7 +331,8 @@ export default {
   'This coupon does not apply to this order.': 'このクーポンはこのご注文には使えません。',
   'Create account': 'アカウントを作成',
   Password: 'パスワード',
-  'Forgot it? Ask the shop for a new one.': 'お忘れの場合はショップに再発行をご依頼ください。',
+  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
+    'お忘れの場合や旧ショップで登録された場合は、ショップに再発行をご依頼ください。',
   'This e-mail address and password don’t match.': 'メールアドレスまたはパスワードが違います。',
   'I already have an account': 'アカウントをお持ちの方はこちら',
   'New here? Create an account': '初めての方はこちら',

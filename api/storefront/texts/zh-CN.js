@@ -216,7 +216,8 @@ export default {
   'This order can’t take another coupon. To use this one, remove another first.':
     '本单优惠券已达上限。如需使用这张，请先移除其他优惠券。',
   'This flash sale has a queue. Sign in to take your place in it.': '本场秒杀需要排队，请登录后参加。',
-  'There is already an account with this e-mail address. Please sign in.': '该邮箱已注册，请直接登录。',
+  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
+    '该邮箱已注册，请直接登录，或联系商家获取新密码。',
   'Please check what you have entered.': '请检查填写的内容。',
   'The shop is being updated. Please try again later.': '商店正在升级，请稍后再试。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -259,7 +260,8 @@ export default {
   'This coupon does not apply to this order.': '此券不适用于本订单。',
   'Create account': '注册',
   Password: '密码',
-  'Forgot it? Ask the shop for a new one.': '忘记密码？请联系商家重置。',
+  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
+    '忘记密码，或账号来自旧版商店？请联系商家重置。',
   'This e-mail address and password don’t match.': '邮箱或密码不正确。',
   'I already have an account': '已有账户，去登录',
   'New here? Create an account': '还没有账户？立即注册',

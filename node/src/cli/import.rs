@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use agora_domain::Currency;
-use agora_files::{AmountUnit, ColumnMap, DecimalMark, TableMode, TextEncoding};
+use agora_files::{AmountUnit, ColumnMap, DateOrder, DecimalMark, TableMode, TextEncoding};
 use clap::{Args, value_parser};
 
 use super::ClusterAccess;
@@ -11,7 +11,7 @@ use super::ClusterAccess;
 /// `agora import`.
 #[derive(Debug, Args)]
 pub struct ImportArgs {
-    /// Export of another shop, or a table with your products, stock or prices: CSV, TSV, XLSX or XML
+    /// Export of another shop, or a table of products, stock, prices, customers, past orders or tracking numbers: CSV, TSV, XLSX or XML
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// Import the file; without this option, only print what it contains and what is wrong with it
@@ -35,9 +35,12 @@ pub struct ImportArgs {
     /// Fields of the columns of a table, by name or position: default_code=sku,3=price [default: remembered or detected]
     #[arg(long, value_name = "COLUMN=FIELD,…")]
     pub map: Option<ColumnMap>,
-    /// Whether a table creates products (products) or changes stock and prices (changes) [default: detected]
+    /// What a table has: products, changes (of stock and prices), customers, orders or tracking [default: detected]
     #[arg(long, value_name = "MODE")]
     pub mode: Option<TableMode>,
+    /// Whether 3/4/2026 is in April (dmy) or in March (mdy) [default: detected]
+    #[arg(long, value_name = "ORDER")]
+    pub dates: Option<DateOrder>,
     /// Also change the prices of SKUs that exist already, if the file contains products
     #[arg(long)]
     pub update_prices: bool,

@@ -8,11 +8,11 @@ mod upload;
 
 use std::{fs::File, io, path::Path, time::Duration};
 
-use agora_domain::Currency;
-use agora_files::{FileReport, ImportAnswers, ReadFile};
+use agora_files::{FileReport, ImportAnswers, ImportKind, ReadFile, TableMode};
 use agora_load::{client::Client, http_port::HttpPort};
 use anyhow::{Context, bail};
 use serde::Serialize;
+use serde_json::Value;
 
 use crate::{
     access::{self, KeyOf},
@@ -20,7 +20,7 @@ use crate::{
     output::{list, print, text},
 };
 
-/// Time limit of the request for the shop's currency. Without a response, the file is shown all the
+/// Time limit of the request for the shop's settings. Without a response, the file is shown all the
 /// same.
 const SETTINGS_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of products that `--json` prints.
@@ -38,6 +38,10 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         }
         Err(_) => None,
     };
+    let settings = match &cluster {
+        Some((endpoints, key)) => settings(endpoints, key).await.unwrap_or_default(),
+        None => Value::Null,
+    };
     let mut answers = ImportAnswers {
         encoding: args.encoding,
         decimal: args.decimal,
@@ -45,16 +49,16 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         unit: args.unit,
         map: args.map.clone(),
         mode: args.mode,
-        shop_currency: match &cluster {
-            Some((endpoints, key)) => shop_currency(endpoints, key).await,
-            None => None,
-        },
+        dates: args.dates,
+        shop_currency: settings["currency"].as_str().and_then(|code| code.parse().ok()),
+        time_zone: settings["time_zone"].as_str().map(str::to_owned),
     };
     let mut file = read(&args.file, &answers)?;
-    // Only the shop knows earlier assignments, and which SKUs exist. Without its currency, it is
+    let mut planned = Value::Null;
+    // Only the shop knows earlier assignments, and what it has already. Without its currency, it is
     // probably not running.
     if let Some((endpoints, key)) = &cluster
-        && file.table.is_some()
+        && (file.table.is_some() || (!args.yes && has_records(&file)))
         && (args.yes || answers.shop_currency.is_some())
         && let Ok(preview) = upload::preview(args, endpoints, key).await
     {
@@ -62,6 +66,8 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
             let columns = list(&preview["table"], "columns").iter().zip(1_usize..);
             let pairs: Vec<String> = columns.map(|(column, at)| format!("{at}={}", text(column, "field"))).collect();
             answers.map = Some(pairs.join(",").parse()?);
+            let mode = text(&preview["table"], "mode").parse::<TableMode>().ok();
+            answers.mode = answers.mode.or(mode.filter(|mode| !mode.is_about_goods()));
             file = read(&args.file, &answers)?;
             file.table.iter_mut().for_each(|table| table.is_remembered = true);
         }
@@ -74,10 +80,15 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         if asks("mode") {
             file.ask_for_mode(true);
         }
+        planned = preview;
     }
     let name = args.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     if !args.yes {
-        return show(args, &file, &name, None);
+        show(args, &file, &name, None)?;
+        if !args.access.json {
+            print(&summary::plan(&planned))?;
+        }
+        return Ok(());
     }
     let (Some((endpoints, key)), false) = (cluster, file.has_open_questions()) else {
         show(args, &file, &name, None)?;
@@ -91,6 +102,10 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
     }
 }
 
+fn has_records(file: &ReadFile) -> bool {
+    matches!(file.kind, ImportKind::Customers | ImportKind::Orders | ImportKind::Tracking)
+}
+
 fn count(parts: usize) -> String {
     if parts == 1 { "1 part".to_owned() } else { format!("{parts} parts") }
 }
@@ -100,11 +115,9 @@ fn read(path: &Path, answers: &ImportAnswers) -> anyhow::Result<ReadFile> {
     agora_files::read(&open, answers).with_context(|| path.display().to_string())
 }
 
-/// Returns the currency in the shop's settings.
-async fn shop_currency(endpoints: &[HttpPort], key: &str) -> Option<Currency> {
+async fn settings(endpoints: &[HttpPort], key: &str) -> Option<Value> {
     let client = Client::new(endpoints.to_vec(), Some(key), SETTINGS_TIMEOUT).ok()?;
-    let settings = client.get("/api/v2/settings").await.ok()?;
-    settings.body.get("currency")?.as_str()?.parse().ok()
+    Some(client.get("/api/v2/settings").await.ok()?.body)
 }
 
 /// The output of `--json`.

@@ -2,8 +2,10 @@
 
 use agora_files::{
     ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowProblem, Severity,
+    TableMode,
 };
 use agora_load::table::{self, Column, figures, grouped, words};
+use serde_json::Value;
 
 use super::upload::Uploaded;
 
@@ -58,6 +60,21 @@ pub fn text(file: &ReadFile, name: &str, result: Option<&Uploaded>) -> String {
     text
 }
 
+/// Formats what the shop's preview says about customers, past orders or tracking numbers.
+pub fn plan(preview: &Value) -> String {
+    let Some(plan) = preview.get("plan") else { return String::new() };
+    let [created, changed, unchanged, failed] = ["created", "changed", "unchanged", "failed"].map(|name| &plan[name]);
+    let mut text =
+        format!("\nIn this shop: {created} new, {changed} changed, {unchanged} unchanged, {failed} rejected\n");
+    // The problems of the file alone are in the table, with their column.
+    let issues = preview["issues"].as_array().into_iter().flatten().filter(|issue| issue["column"] == "");
+    for issue in issues.take(PROBLEMS_SHOWN) {
+        let [value, message] = ["value", "message"].map(|name| one_line(issue[name].as_str().unwrap_or_default()));
+        text.push_str(&format!("row {}, {value}: {message}\n", issue["row"]));
+    }
+    text
+}
+
 fn number_of_rows(file: &ReadFile) -> String {
     number(usize::try_from(file.rows).unwrap_or(usize::MAX), "row")
 }
@@ -73,7 +90,12 @@ fn columns(plain: &PlainTable, text: &mut String) {
     if plain.is_remembered {
         text.push_str("The fields are those of an earlier import. ");
     }
-    let fields = ColumnField::ALL.map(ColumnField::name).join(", ");
+    let fields = ColumnField::ALL.into_iter().filter(|field| {
+        let is_of_goods =
+            plain.mode.is_about_goods() && (TableMode::Products.imports(*field) || TableMode::Changes.imports(*field));
+        is_of_goods || plain.mode.imports(*field) || *field == ColumnField::Ignore
+    });
+    let fields = fields.map(ColumnField::name).collect::<Vec<_>>().join(", ");
     text.push_str(&format!("--map COLUMN=FIELD,… assigns: {fields}\n\n"));
 }
 
@@ -88,6 +110,15 @@ fn contents(file: &ReadFile, text: &mut String) {
         let rows =
             if unchanged == 1 { "1 row changes".to_owned() } else { format!("{} change", number(unchanged, "row")) };
         text.push_str(&format!("{}, {rows} nothing\n", number(catalogue.stock.len(), "change") + " of stock"));
+    }
+    for (count, one) in [(catalogue.customers.len(), "customer"), (catalogue.parcels.len(), "tracking number")] {
+        if count > 0 {
+            text.push_str(&format!("{}\n", number(count, one)));
+        }
+    }
+    for sums in catalogue.order_totals() {
+        let (orders, total, refunded) = (number(sums.orders, "past order"), sums.total.0, sums.refunded.0);
+        text.push_str(&format!("{orders}: {total}, of which {refunded} were refunded\n"));
     }
     let own = catalogue.prices.iter().filter(|price| price.list.is_none()).count();
     if own > 0 {

@@ -52,7 +52,13 @@ pub struct Uploaded {
     /// SKUs with another price, and price lists with other prices.
     pub prices_changed: u64,
     pub prices_unchanged: u64,
+    /// Customers, past orders or tracking numbers.
+    pub records_created: u64,
+    pub records_changed: u64,
+    pub records_unchanged: u64,
     pub failures: Vec<String>,
+    /// What the shop has noted about records that did not fail.
+    pub warnings: Vec<String>,
 }
 
 impl fmt::Display for Uploaded {
@@ -66,6 +72,9 @@ impl fmt::Display for Uploaded {
             ("price lists", "created", self.price_lists_created),
             ("prices", "changed", self.prices_changed),
             ("prices", "unchanged", self.prices_unchanged),
+            ("records", "created", self.records_created),
+            ("records", "changed", self.records_changed),
+            ("records", "unchanged", self.records_unchanged),
         ];
         let shown: Vec<String> = parts
             .iter()
@@ -73,6 +82,7 @@ impl fmt::Display for Uploaded {
             .map(|(what, done, count)| format!("{what} {done}: {count}"))
             .collect();
         writeln!(f, "{}", if shown.is_empty() { "nothing was imported".to_owned() } else { shown.join(", ") })?;
+        self.warnings.iter().take(FAILURES_SHOWN).try_for_each(|warning| writeln!(f, "warning: {warning}"))?;
         self.failures.iter().take(FAILURES_SHOWN).try_for_each(|failure| writeln!(f, "failed: {failure}"))?;
         match self.failures.len().saturating_sub(FAILURES_SHOWN) {
             0 => Ok(()),
@@ -92,7 +102,13 @@ pub async fn upload(
     let id = start(args, endpoints, key, file, bytes).await?;
     let client = Client::new(endpoints.to_vec(), Some(key), REQUEST_TIMEOUT)?;
     let import = wait(&client, &id).await?;
-    let (unknown, failures) = failures(&client, &id, file.problems.kept.len()).await?;
+    let (unknown, problems) = problems(&client, &id, file.problems.kept.len()).await?;
+    let has_records = import["results"]["records"].is_object();
+    let (mut failures, mut warnings) = (Vec::new(), Vec::new());
+    for problem in &problems {
+        let lines = if has_records && problem["severity"] == "warning" { &mut warnings } else { &mut failures };
+        lines.push(format!("row {}, {}: {}", problem["row"], text(problem, "value"), text(problem, "message")));
+    }
     file.skip_unknown_skus(|code| !unknown.contains(code));
     let count = |subject: &str, done: &str| import["results"][subject][done].as_u64().unwrap_or(0);
     let result = Uploaded {
@@ -104,7 +120,11 @@ pub async fn upload(
         price_lists_created: count("prices", "created"),
         prices_changed: count("prices", "changed"),
         prices_unchanged: count("prices", "unchanged"),
+        records_created: count("records", "created"),
+        records_changed: count("records", "changed"),
+        records_unchanged: count("records", "unchanged"),
         failures,
+        warnings,
         import_id: id,
     };
     match import["error"].as_str() {
@@ -150,8 +170,12 @@ pub async fn preview(args: &ImportArgs, endpoints: &[HttpPort], key: &str) -> an
     Ok(send(endpoints, key, &path, std::fs::read(&args.file)?).await?.body)
 }
 
-fn table_answers(args: &ImportArgs) -> [(&'static str, Option<String>); 2] {
-    [("map", args.map.as_ref().map(ToString::to_string)), ("mode", args.mode.map(|mode| mode.name().to_owned()))]
+fn table_answers(args: &ImportArgs) -> [(&'static str, Option<String>); 3] {
+    [
+        ("map", args.map.as_ref().map(ToString::to_string)),
+        ("mode", args.mode.map(|mode| mode.name().to_owned())),
+        ("dates", args.dates.map(|order| order.name().to_owned())),
+    ]
 }
 
 /// Returns the given answers as further parameters of a query.
@@ -186,10 +210,10 @@ async fn wait(client: &Client, id: &str) -> anyhow::Result<Value> {
     }
 }
 
-/// Returns the codes of SKUs that the shop does not have, and all other failures. `skipped` is the
+/// Returns the codes of SKUs that the shop does not have, and all other problems. `skipped` is the
 /// number of problems that are already known from reading the file.
-async fn failures(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(BTreeSet<String>, Vec<String>)> {
-    let (mut unknown, mut failures, mut seen, mut cursor) = (BTreeSet::new(), Vec::new(), 0, String::new());
+async fn problems(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(BTreeSet<String>, Vec<Value>)> {
+    let (mut unknown, mut others, mut seen, mut cursor) = (BTreeSet::new(), Vec::new(), 0, String::new());
     for _ in 0..PAGES_MAX {
         let path = format!("/api/v2/imports/{id}/problems?limit={PAGE}&cursor={}", encode(&cursor));
         let page = client.get(&path).await?.body;
@@ -202,14 +226,14 @@ async fn failures(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(
                 unknown.insert(text(problem, "value"));
                 continue;
             }
-            failures.push(format!("row {}, {}: {}", problem["row"], text(problem, "value"), text(problem, "message")));
+            others.push(problem.clone());
         }
         match page["next_cursor"].as_str() {
             Some(next) => next.clone_into(&mut cursor),
             None => break,
         }
     }
-    Ok((unknown, failures))
+    Ok((unknown, others))
 }
 
 /// Encodes a value in a query.

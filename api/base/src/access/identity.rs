@@ -53,7 +53,7 @@ pub async fn admit(api: &ApiState, access: Access, rules: AccessRules, headers: 
         _ => {}
     }
     match rules.permission {
-        Some(permission) if caller.permissions.has(permission) => {
+        Some(_) if rules.admits(caller.permissions) => {
             if caller.account.is_some() && !rules.is_for_one_account {
                 let detail = "this endpoint has data of all customers, and you may only use that of one";
                 return Err(Problem::new(Code::RowScope, detail));

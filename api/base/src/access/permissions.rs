@@ -3,7 +3,7 @@
 //! Each endpoint declares it, and is closed to everybody whom it does not name. `api/record/access.txt`
 //! lists all declarations, so that they can be reviewed as a whole.
 
-use agora_domain::people::Permission;
+use agora_domain::people::{Permission, Permissions};
 
 use crate::access::auth::Principal;
 
@@ -11,6 +11,8 @@ use crate::access::auth::Principal;
 pub struct AccessRules {
     /// The permission that staff and programs need.
     pub permission: Option<Permission>,
+    /// Each of these is enough, too. The handler then checks what the request needs.
+    pub alternatives: Permissions,
     pub open_to: Option<OpenTo>,
     /// Whether clients can use the endpoint that may only use the data of one account.
     pub is_for_one_account: bool,
@@ -25,6 +27,11 @@ pub enum OpenTo {
 }
 
 impl AccessRules {
+    /// Whether staff or a program with these permissions reach the handler.
+    pub fn admits(self, granted: Permissions) -> bool {
+        self.permission.into_iter().chain(self.alternatives.iter()).any(|permission| granted.has(permission))
+    }
+
     pub fn is_open_to(self, buyer: Principal) -> bool {
         matches!(
             (buyer, self.open_to),

@@ -31,6 +31,8 @@ export const tellingFields = () => ({
 /** @returns {Record<string, string>} */
 export const otherFields = () => ({
   account_id: t('Customer'),
+  accepts_marketing: t('Marketing by e-mail'),
+  accepts_sms_marketing: t('Marketing by SMS'),
   account_name: t('Customer'),
   acknowledged_by: t('Acknowledged by'),
   addresses: t('Address'),
@@ -282,6 +284,9 @@ export const otherFields = () => ({
   paid_otherwise: t('Paid in another way'),
   paid_out: t('Paid back to the buyer'),
   parent_id: t('Parent category'),
+  customer_since: t('In the old shop since'),
+  dates: t('Order of day and month'),
+  imported: t('Imported'),
   password_reset: t('Password reset by staff'),
   paused_variants: t('Paused variants'),
   pay_no: t('Payment'),

@@ -5,7 +5,7 @@ import { t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { AddressLines } from '../../components/address.js';
-import { Icon } from '../../components/basic.js';
+import { Icon, Time } from '../../components/basic.js';
 import { useLevels } from '../../components/choices.js';
 import { CouponBadge, Issue, Revoke } from '../../components/coupons.js';
 import { FormDialog } from '../../components/dialog-form.js';
@@ -18,8 +18,13 @@ import { Reason } from '../../components/state.js';
 
 /** @typedef {{ customer: import('../../types').Customer }} Props */
 
+/** @param {boolean | null | undefined} given @param {string} label */
+const consent = (given, label) => typeof given === 'boolean' && [label, given ? t('Accepts marketing') : t('No marketing')];
+
 /** @param {Props} props */
-export const Profile = ({ customer: { email, phone, registration, pending_growth, addresses = [] } }) => html`
+export const Profile = ({
+  customer: { email, phone, registration, pending_growth, imported, needs_password, addresses = [] },
+}) => html`
   <${Card} title=${t('Contact')} flush>
     <div class="card-body">
       <${Pairs}
@@ -29,9 +34,23 @@ export const Profile = ({ customer: { email, phone, registration, pending_growth
           email && [t('E-mail'), email],
           phone && [t('Phone'), phone],
           pending_growth && [t('Points that count after shipment'), pending_growth],
+          consent(imported?.accepts_marketing, t('Marketing by e-mail')),
+          consent(imported?.accepts_sms_marketing, t('Marketing by SMS')),
+          !!imported?.tags.length && [t('Tags'), imported.tags.join(', ')],
+          imported?.customer_since && [t('In the old shop since'), html`<${Time} at=${imported.customer_since} />`],
         ]}
       />
     </div>
+    ${imported?.note && html`
+      <p class="card-part small" style=${{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
+        ${imported.note}
+      </p>
+    `}
+    ${needs_password && html`
+      <p class="card-part small dim">
+        ${t('Imported without a password. When the customer asks for one, choose “Reset password”.')}
+      </p>
+    `}
     ${addresses.map(({ id, address, is_default }) => html`
       <div class="card-part line" key=${id}>
         <${AddressLines} of=${address} />

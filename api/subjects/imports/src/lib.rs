@@ -1,4 +1,4 @@
-//! Files in and out: imports of catalogues, and exports.
+//! Files in and out: imports of catalogues, customers, orders and tracking numbers, and exports.
 
 mod csv;
 mod exports;
@@ -19,7 +19,7 @@ pub const SUBJECT: Subject =
 const CHAPTER: Chapter = Chapter {
     title: "Data",
     tags: &[
-        ("imports", "Imports", "Products, stock and prices from files, also those of other shops."),
+        ("imports", "Imports", "Products, stock, prices, customers, past orders and tracking numbers from files."),
         ("exports", "Exports", "The data of the shop as files."),
     ],
 };

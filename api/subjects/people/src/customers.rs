@@ -25,7 +25,7 @@ use agora_api_base::{
         page::{self, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{self, about, body, code, count, id, object, of, one_of, or_null, string, time},
+        schema::{self, about, body, boolean, code, count, id, object, of, one_of, or_null, string, time},
         text::Text,
         time::Time,
     },
@@ -33,7 +33,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Account, AccountId, Command, Currency, Uid,
-    buyers::{Customer, CustomerAction, CustomerStatus, PasswordReset, Registration},
+    buyers::{Customer, CustomerAction, CustomerStatus, ImportedDetails, PasswordReset, Registration},
     command::CODE_CHARS_MAX,
     document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
@@ -123,6 +123,14 @@ pub fn schemas() -> Value {
             ("status?", status()),
             ("assigned_level?", string()),
             ("addresses?", schema::list("SavedAddress")),
+            ("needs_password?", boolean()),
+            ("imported?", object([
+                ("accepts_marketing", or_null(boolean())),
+                ("accepts_sms_marketing", or_null(boolean())),
+                ("tags", json!({"type": "array", "items": string()})),
+                ("note", string()),
+                ("customer_since", or_null(time())),
+            ])),
         ]),
         "CustomerPage": page::counted_schema("Customer"),
     })
@@ -175,6 +183,10 @@ struct CustomerPersonView {
     #[serde(skip_serializing_if = "Option::is_none")]
     assigned_level: Option<String>,
     addresses: Vec<SavedAddressView>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    needs_password: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    imported: Option<ImportedDetails>,
 }
 
 impl CustomerView {
@@ -204,12 +216,33 @@ impl CustomerView {
             person: None,
         };
         let customer = rows.content::<Customer>(account.id.0)?;
-        if let Some(Customer { registration, email, name, phone, status, level, addresses, .. }) = customer {
+        if let Some(Customer {
+            registration,
+            email,
+            name,
+            phone,
+            status,
+            level,
+            addresses,
+            password_hash,
+            imported,
+            ..
+        }) = customer
+        {
+            let needs_password = registration == Some(Registration::Registered) && password_hash.is_none();
             view.name = name.unwrap_or(view.name);
             let addresses = SavedAddressView::all(call, addresses);
             let (email, phone) = (email.map(|email| call.caller.shown_email(email)), call.caller.shown_phone(phone));
-            view.person =
-                Some(CustomerPersonView { registration, email, phone, status, assigned_level: level, addresses });
+            view.person = Some(CustomerPersonView {
+                registration,
+                email,
+                phone,
+                status,
+                assigned_level: level,
+                addresses,
+                needs_password,
+                imported,
+            });
         }
         Ok(view)
     }

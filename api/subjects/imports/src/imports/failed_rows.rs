@@ -16,6 +16,7 @@ use agora_domain::{catalogue::Import, document::DocumentBody, id::PrefixedId};
 use agora_files::{FileError, PickedRows, ReadFile, pick_rows};
 
 use super::{
+    access::check_may_read,
     issues::errors_by_row,
     packed::{self, PackedFile},
     parts::stored_file,
@@ -30,6 +31,7 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let missing = || Problem::not_found(Import::KIND.name, id.to_string());
     let import: Import = view.document(id)?.ok_or_else(missing)?.read()?;
+    check_may_read(call.caller, &import)?;
     // There can be thousands.
     let errors =
         tokio::task::spawn_blocking(move || errors_by_row(&view, id.uid())).await.map_err(Problem::storage)??;
@@ -53,6 +55,9 @@ fn table(packed: &PackedFile, file: &ReadFile, errors: &BTreeMap<u64, String>) -
         if rows().any(|row| errors.contains_key(&row)) {
             wanted.extend(rows());
         }
+    }
+    for order in file.catalogue.orders.iter().filter(|order| errors.contains_key(&order.row)) {
+        wanted.extend(order.row..order.row + order.lines.len() as u64);
     }
     let PickedRows { header, rows } = pick_rows(&|| Ok(packed.open()), file.encoding, &wanted)?;
     let names: Vec<&str> = header.iter().map(String::as_str).chain([COLUMN]).collect();

@@ -26,6 +26,7 @@ use agora_files::RowProblem;
 use serde_json::Value;
 
 use super::{
+    access::check_may_read,
     parts::{new_part, parts},
     row_issue::RowIssue,
     writer::{ImportWriter, StoppedImport},
@@ -37,6 +38,8 @@ const ISSUES_MAX: u64 = 20_000;
 const PART_BYTES: usize = 56_000;
 /// Time for which they are kept, in milliseconds.
 const KEPT_MS: i64 = 90 * 24 * 3_600_000;
+/// The same for a file with personal data, which its issues quote.
+const OF_RECORDS_KEPT_MS: i64 = 7 * 24 * 3_600_000;
 
 /// Collects issues and stores them.
 #[derive(Default)]
@@ -88,8 +91,9 @@ impl IssueLog {
     /// [`StoppedImport`]
     pub async fn store(&mut self, writer: &ImportWriter, done: u64) -> Result<(), StoppedImport> {
         self.stored += self.pending.len() as u64;
+        let kept_ms = if writer.has_records { OF_RECORDS_KEPT_MS } else { KEPT_MS };
         for data in chunks(std::mem::take(&mut self.pending), PART_BYTES) {
-            let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, KEPT_MS));
+            let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, kept_ms));
             let written = writer.submit(request.key, request.command).await?;
             accepted(written?)?;
         }
@@ -163,9 +167,9 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let (limit, name) = (query.limit()?, format!("problems of {id}"));
     let cursor = call.cursor(&query, &name)?;
     let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    if view.document(id)?.is_none() {
-        return Err(Problem::not_found(Import::KIND.name, id.to_string()));
-    }
+    let missing = || Problem::not_found(Import::KIND.name, id.to_string());
+    let import: Import = view.document(id)?.ok_or_else(missing)?.read()?;
+    check_may_read(call.caller, &import)?;
     let skip = cursor.map_or(0, |cursor| cursor.after);
     let (data, has_more) = page(&view, id.uid(), usize::try_from(skip).unwrap_or(usize::MAX), limit)?;
     let after = skip + data.len() as u128;

@@ -28,7 +28,8 @@ pub fn unknown(view: &ReadView, code: &str) -> ApiResult<RowIssue> {
     let bare = code.trim_start_matches('0');
     let has_bare = bare != code && !bare.is_empty() && view.sku_by_code(bare)?.is_some();
     let hint = if has_bare { format!(", but it has {bare}, without the leading zeros") } else { String::new() };
-    Ok(RowIssue::of("UNKNOWN_SKU", format!("the shop has no SKU with this code{hint}")))
+    let issue = RowIssue::of("UNKNOWN_SKU", format!("the shop has no SKU with this code{hint}"));
+    Ok(if has_bare { issue.because("LEADING_ZEROS") } else { issue })
 }
 
 fn changed(expected: u64, on_hand: u64) -> RowIssue {

@@ -1,4 +1,4 @@
-//! `/imports`: products, stock and prices from files of other shop systems and of spreadsheets.
+//! `/imports`: goods, customers, past orders and tracking numbers from files of other shops and of spreadsheets.
 //!
 //! An import is a document, and its file is stored in documents as well. So every node has both, and
 //! an import survives what the shop survives. The leader works on the oldest import that has not
@@ -9,20 +9,29 @@
 //! Reading order: `preview` and `start` (the requests with a file), `packed` and `parts` (how the
 //! file is stored), `jobs::worker` (the work on an import), `writer` and `pace` (how it writes, and how it
 //! gives way to orders), `products`, `categories`, `levels`, `price_lists` and `pictures` (what it
-//! writes), `issues` (what was wrong), `failed_rows` and `list` (the requests that read).
+//! writes), `records` with `customers`, `past_orders` and `parcels` (the same for files that are not about
+//! goods), `access` (who may), `issues` (what was wrong), `failed_rows` and `list` (the requests that read).
 
+pub mod access;
+mod addresses;
 pub mod categories;
+mod customers;
 mod failed_rows;
 pub mod issues;
 pub mod levels;
 mod list;
+mod order_numbers;
 pub mod pace;
 mod packed;
+mod parcels;
 pub mod parts;
+mod past_orders;
 pub mod pictures;
 mod preview;
 pub mod price_lists;
 pub mod products;
+mod record_schemas;
+pub mod records;
 pub mod row_issue;
 mod schemas;
 mod start;
@@ -41,28 +50,48 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::evaluate("/api/v2/imports/preview", "previewImport", preview::preview)
             .needs(Permission::CatalogWrite)
-            .about("Shows the products, stock or prices in a file of another shop, its problems, and open questions.")
-            .reads(&["encoding", "decimal", "currency", "unit", "map", "mode", "update_prices", "products"])
+            .or_needs(access::FOR_RECORDS)
+            .about(
+                "Shows the contents of a file, its problems and open questions. Needs the permission for what it has.",
+            )
+            .reads(&["encoding", "decimal", "currency", "unit", "map", "mode", "dates", "update_prices", "products"])
             .describes(preview::parameter)
             .gives("ImportPreview"),
         Endpoint::write(Method::POST, start::PATH, "startImport", start::start)
             .needs(Permission::CatalogWrite)
-            .about("Imports products, stock or prices from a file. The import continues after the response.")
-            .reads(&["encoding", "decimal", "currency", "unit", "map", "mode", "update_prices", "pictures", "name"])
+            .or_needs(access::FOR_RECORDS)
+            .about(
+                "Imports goods, customers, past orders or tracking numbers. The import continues after the response.",
+            )
+            .reads(&[
+                "encoding",
+                "decimal",
+                "currency",
+                "unit",
+                "map",
+                "mode",
+                "dates",
+                "update_prices",
+                "pictures",
+                "name",
+            ])
             .describes(preview::parameter)
             .takes_file()
             .accepts("Import"),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)
             .needs(Permission::CatalogRead)
+            .or_needs(access::FOR_RECORDS)
             .about("Lists imports, newest first.")
             .reads(&["limit", "cursor"])
             .gives("ImportPage"),
         documents::read::<Import>(ONE, "getImport")
             .needs(Permission::CatalogRead)
+            .or_needs(access::FOR_RECORDS)
             .about("Returns an import with its progress and results.")
             .gives("Import"),
         Endpoint::get("/api/v2/imports/{import_id}/problems", Access::Shop, "listImportProblems", issues::list)
             .needs(Permission::CatalogRead)
+            .or_needs(access::FOR_RECORDS)
             .about("Lists the rows and values of an import's file that were not imported, or need a check.")
             .reads(&["limit", "cursor"])
             .gives("ImportIssuePage"),
@@ -73,9 +102,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             failed_rows::failed_rows,
         )
         .needs(Permission::CatalogRead)
+        .or_needs(access::FOR_RECORDS)
         .about("Returns the rows of an import's file that were not imported, as CSV."),
         Endpoint::write(Method::POST, "/api/v2/imports/{import_id}/cancel", "cancelImport", start::cancel)
             .needs(Permission::CatalogWrite)
+            .or_needs(access::FOR_RECORDS)
             .about("Stops an import. What was imported already stays.")
             .may_take("Nothing")
             .gives("Import"),

@@ -32,6 +32,8 @@ const PAGE: usize = 50;
 /// Time for which a file is kept, in milliseconds. It is much longer than an import takes, so that one
 /// that had to wait for others, or for a majority of the nodes, still finds its file.
 pub const FILE_KEPT_MS: i64 = 7 * 24 * 3_600_000;
+/// The same for a file with personal data.
+pub const RECORDS_KEPT_MS: i64 = 24 * 3_600_000;
 
 /// Returns the hash under which the outcome of one step of an import is stored.
 pub fn step_key(owner: Uid, step: &str, numbers: [u64; 2]) -> u128 {
@@ -62,6 +64,7 @@ pub async fn store_file(
     api: &ApiState,
     owner: Uid,
     file: &PackedFile,
+    kept_ms: i64,
     trace: u128,
     requester: Requester,
 ) -> ApiResult<()> {
@@ -69,7 +72,7 @@ pub async fn store_file(
     let parts = (0..packed.len().div_ceil(PART_BYTES)).map(|at| async move {
         let (start, number) = (at * PART_BYTES, at as u64);
         let bytes = &packed[start..packed.len().min(start + PART_BYTES)];
-        let command = new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), FILE_KEPT_MS);
+        let command = new_part(api, owner, number, STANDARD_NO_PAD.encode(bytes), kept_ms);
         // The time at which the part expires differs when a request is repeated, so it is not part of
         // the fingerprint. The owner stands for the content.
         let key = KeyRef { hash: step_key(owner, "file", [number, 0]), fingerprint: owner.0 };

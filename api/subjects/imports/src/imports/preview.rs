@@ -10,12 +10,15 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, boolean, currency, one_of, whole},
     },
+    shared::settings::settings_in,
 };
-use agora_domain::{Currency, document::DocumentBody, shop::GeneralSettings};
-use agora_files::{AmountUnit, ColumnField, ColumnMap, DecimalMark, ImportAnswers, TableMode, TextEncoding};
+use agora_domain::Currency;
+use agora_files::{
+    AmountUnit, ColumnField, ColumnMap, DateOrder, DecimalMark, ImportAnswers, ReadFile, TableMode, TextEncoding,
+};
 use serde_json::Value;
 
-use super::{levels::ShopLocations, packed, products, tables};
+use super::{access, levels::ShopLocations, packed, products, records::Records, tables};
 
 /// Number of listed products, stock rows and price rows without the parameter `products`.
 const LISTED_DEFAULT: usize = 50;
@@ -34,11 +37,12 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
              for the next table with the same header.",
         ),
         "mode" => about(
-            one_of(&["products", "changes"]),
-            "Whether a plain table creates products, or changes the stock and the prices of existing SKUs.",
+            one_of(&TableMode::ALL.map(TableMode::name)),
+            "What a plain table has. `changes` are those of the stock and the prices of existing SKUs.",
         ),
+        "dates" => about(one_of(&["dmy", "mdy"]), "Whether the day or the month comes first, if the preview asks."),
         "products" => parameters::with_default(
-            about(whole(0, LISTED_MAX as i64), "Maximum number of products that the preview lists."),
+            about(whole(0, LISTED_MAX as i64), "Maximum number of items in each list of the preview."),
             LISTED_DEFAULT,
         ),
         "update_prices" => {
@@ -70,8 +74,9 @@ pub fn answers(query: &Query<'_>) -> ApiResult<ImportAnswers> {
         currency: query.read("currency", "a currency such as EUR", read::<Currency>)?.flatten(),
         unit: query.read("unit", "major or minor", read::<AmountUnit>)?.flatten(),
         map: query.read("map", &map, read::<ColumnMap>)?.flatten(),
-        mode: query.read("mode", "products or changes", read::<TableMode>)?.flatten(),
-        shop_currency: None,
+        mode: query.read("mode", "products, changes, customers, orders or tracking", read::<TableMode>)?.flatten(),
+        dates: query.read("dates", "dmy or mdy", read::<DateOrder>)?.flatten(),
+        ..ImportAnswers::default()
     })
 }
 
@@ -83,12 +88,18 @@ pub fn switch(query: &Query<'_>, name: &'static str) -> ApiResult<Option<bool>> 
     query.read_given(name, "true or false", |text| text.parse().ok())
 }
 
-/// Returns the currency of the shop, as far as this node knows it.
-pub async fn shop_currency(call: &Call) -> ApiResult<Option<Currency>> {
+/// Adds the currency and the time zone of the shop, as far as this node knows them.
+pub async fn add_settings(call: &Call, answers: &mut ImportAnswers) -> ApiResult<()> {
     let view = call.api.shop.read(Consistency::Local, None, call.deadline).await?;
-    let document = view.document::<GeneralSettings>(GeneralSettings::KIND.only_id().into())?;
-    let stored: Option<GeneralSettings> = document.map(|document| document.read()).transpose()?;
-    Ok(stored.unwrap_or_default().or(&call.api.shop.default_settings()).currency)
+    let settings = settings_in(&view, &call.api.shop)?;
+    (answers.shop_currency, answers.time_zone) = (settings.currency, settings.time_zone);
+    Ok(())
+}
+
+enum Contents {
+    /// The finished report.
+    Goods(String),
+    Records(Box<ReadFile>),
 }
 
 pub async fn preview(mut call: Call) -> ApiResult<Reply> {
@@ -99,17 +110,32 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     let (mut answers, listed) = (answers(&query)?, listed.unwrap_or(LISTED_DEFAULT));
     let update_prices = switch(&query, "update_prices")?;
     let _permit = packed::permit()?;
-    answers.shop_currency = shop_currency(&call).await?;
+    add_settings(&call, &mut answers).await?;
     let file = packed::receive(&mut call).await?;
-    let (shop, given) = (call.api.shop.clone(), answers.clone());
+    let (shop, given, caller) = (call.api.shop.clone(), answers.clone(), call.caller);
     let rules = call.api.shop.rules()?;
-    let read = file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<String> {
+    let read = file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<Contents> {
         let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
+        access::check_may_write(caller, file.kind)?;
+        if access::has_records(file.kind) {
+            return Ok(Contents::Records(Box::new(file)));
+        }
         let locations = ShopLocations::of(&shop)?;
         file.check_locations(|name| locations.problem(name));
         products::rehearse(&mut file, &rules);
-        serde_json::to_string(&file.report(listed)).map_err(Problem::storage)
+        serde_json::to_string(&file.report(listed)).map(Contents::Goods).map_err(Problem::storage)
     });
-    let (_, report) = read.await?;
-    Ok(Reply::text(report?, "application/json"))
+    let (_, contents) = read.await?;
+    let report = match contents? {
+        Contents::Goods(report) => report,
+        Contents::Records(file) => {
+            let records = Records::prepare(&call.api, &file, call.principal().public_name()).await?;
+            let shop = call.api.shop.clone();
+            let report = call.api.shop.run_blocking(move || -> ApiResult<String> {
+                Ok(records.preview(&shop.read_local()?, &file, listed)?.to_string())
+            });
+            report.await.map_err(Problem::storage)??
+        }
+    };
+    Ok(Reply::text(report, "application/json"))
 }

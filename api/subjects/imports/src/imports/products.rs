@@ -93,7 +93,7 @@ pub fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> Ap
             Some(sku) if changes_prices && sku.terms.price != *price => {
                 if !before.variants.iter().any(|own| own.sku_id == sku.id) {
                     let message = format!("the SKU {} belongs to another product", sku.terms.code);
-                    return Ok(Err(RowIssue::of("IN_USE", message)));
+                    return Ok(Err(RowIssue::of("IN_USE", message).because("SKU_OF_OTHER_PRODUCT")));
                 }
                 prices.insert(sku.id, *price);
             }

@@ -25,6 +25,9 @@ pub struct RowIssue {
     severity: &'static str,
     effect: &'static str,
     code: String,
+    /// Tells apart the causes that one code has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<&'static str>,
     message: String,
 }
 
@@ -38,6 +41,7 @@ impl RowIssue {
             severity: "error",
             effect: "SKIPPED",
             code: code.to_owned(),
+            cause: None,
             message: shortened(&message.into()),
         }
     }
@@ -60,6 +64,10 @@ impl RowIssue {
     /// Returns the message after the name of its column.
     pub fn describe(&self) -> String {
         if self.column.is_empty() { self.message.clone() } else { format!("{}: {}", self.column, self.message) }
+    }
+
+    pub fn because(self, cause: &'static str) -> Self {
+        Self { cause: Some(cause), ..self }
     }
 
     pub fn in_column(self, column: &str) -> Self {

@@ -4,14 +4,21 @@ use agora_api_base::{
     documents,
     response::{
         page,
-        schema::{boolean, count, id, integer, list, maybe_count, object, of, one_of, string},
+        schema::{boolean, count, id, integer, list, maybe_count, object, of, one_of, string, union},
     },
 };
 use agora_domain::catalogue::{Import, ImportStatus};
-use agora_files::ColumnField;
+use agora_files::{ColumnField, TableMode};
 use serde_json::{Value, json};
 
+use super::{access, record_schemas};
+
 pub fn schemas() -> Value {
+    union([own_schemas(), record_schemas::schemas()])
+}
+
+fn own_schemas() -> Value {
+    let kind = || one_of(&access::KINDS.map(access::name_of));
     let nullable = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
     let strings = || json!({"type": "array", "items": string()});
     let optional_string = || json!({"type": ["string", "null"]});
@@ -21,13 +28,15 @@ pub fn schemas() -> Value {
             ("decimal", one_of(&["point", "comma"])),
             ("currency", optional_string()),
             ("unit", one_of(&["major", "minor"])),
+            ("dates?", optional_string()),
+            ("time_zone?", string()),
         ])
     };
     let place = || [("row", count()), ("line", count())];
     let [row, line] = place();
     json!({
         "ImportPreview": object([
-            ("kind", one_of(&["PRODUCTS", "STOCK", "PRICES"])),
+            ("kind", kind()),
             ("format", string()),
             ("format_name", string()),
             ("file", object([
@@ -47,6 +56,11 @@ pub fn schemas() -> Value {
                 ("stock", count()),
                 ("prices", count()),
                 ("price_lists", count()),
+                ("customers", count()),
+                ("subscribers", count()),
+                ("orders", count()),
+                ("order_lines", count()),
+                ("parcels", count()),
                 ("unchanged", count()),
                 ("errors", count()),
                 ("warnings", count()),
@@ -56,11 +70,16 @@ pub fn schemas() -> Value {
             ("stock", list("ImportedStock")),
             ("price_rows", list("ImportedPrice")),
             ("price_lists", json!({"type": "array", "items": object([("name", string()), ("prices", count())])})),
+            ("customers", list("ImportedCustomer")),
+            ("orders", list("ImportedOrder")),
+            ("parcels", list("ImportedParcel")),
+            ("totals", list("ImportedTotal")),
+            ("plan?", of("ImportCounts")),
             ("issues", list("ImportIssue")),
             ("issues_left_out", count()),
         ]),
         "ImportedTable": object([
-            ("mode", one_of(&["products", "changes"])),
+            ("mode", one_of(&TableMode::ALL.map(TableMode::name))),
             ("is_remembered", boolean()),
             ("columns", list("ImportedColumn")),
         ]),
@@ -72,7 +91,7 @@ pub fn schemas() -> Value {
             ("samples", strings()),
         ]),
         "ImportQuestion": object([
-            ("id", one_of(&["encoding", "decimal", "currency", "unit", "map", "mode"])),
+            ("id", one_of(&["encoding", "decimal", "currency", "unit", "map", "mode", "dates"])),
             ("text", string()),
             ("is_open", boolean()),
             ("answer", string()),
@@ -139,7 +158,7 @@ pub fn schemas() -> Value {
         "Import": documents::schema::<Import>(object([
             ("file_name", string()),
             ("bytes", count()),
-            ("kind", one_of(&["PRODUCTS", "STOCK", "PRICES"])),
+            ("kind", kind()),
             ("format_name", string()),
             ("answers", answers()),
             ("update_prices", boolean()),
@@ -154,6 +173,7 @@ pub fn schemas() -> Value {
                 ("stock", of("ImportCounts")),
                 ("prices", of("ImportCounts")),
                 ("pictures", of("ImportCounts")),
+                ("records?", of("ImportCounts")),
             ])),
             ("errors", count()),
             ("warnings", count()),
@@ -171,6 +191,7 @@ pub fn schemas() -> Value {
             ("severity", one_of(&["error", "warning"])),
             ("effect", one_of(&["SKIPPED", "CHANGED", "KEPT"])),
             ("code", string()),
+            ("cause?", one_of(&["LEADING_ZEROS", "SKU_OF_OTHER_PRODUCT"])),
             ("message", string()),
         ]),
     })

@@ -24,15 +24,16 @@ use agora_domain::{
     Answer, Command, Uid,
     catalogue::{Import, ImportAction, ImportCounts, ImportReading, ImportResults, ImportStatus, ImportTable},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
     media::FILE_NAME_CHARS_MAX,
     people::Permission,
 };
-use agora_files::{AmountUnit, ImportKind, ReadFile};
+use agora_files::{AmountUnit, ImportAnswers, ImportKind, ReadFile};
 use serde_json::json;
 use tokio::time::Instant;
 
 use super::{
-    packed, parts,
+    access, packed, parts,
     preview::{self, switch},
     tables,
 };
@@ -45,7 +46,7 @@ const OPEN_MAX: usize = 50;
 
 /// What an import does, and what it cannot begin without.
 struct FilePlan {
-    kind: String,
+    kind: ImportKind,
     format_name: String,
     answers: ImportReading,
     total: u64,
@@ -56,15 +57,10 @@ struct FilePlan {
 }
 
 impl FilePlan {
-    fn of(file: &ReadFile, pictures: bool) -> Self {
+    fn of(file: &ReadFile, given: &ImportAnswers, pictures: bool) -> Self {
         let open = file.questions.iter().filter(|question| question.is_open);
         Self {
-            kind: match file.kind {
-                ImportKind::Products => "PRODUCTS",
-                ImportKind::Stock => "STOCK",
-                ImportKind::Prices => "PRICES",
-            }
-            .to_owned(),
+            kind: file.kind,
             format_name: file.format_title.to_owned(),
             // All answers are stored, so that the file is read in the same way whatever changes in the
             // shop in the meantime.
@@ -73,6 +69,8 @@ impl FilePlan {
                 decimal: file.terms.mark.name().to_owned(),
                 currency: file.terms.currency.map(|currency| currency.as_str().to_owned()),
                 unit: if file.terms.unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned(),
+                dates: given.dates.map(|order| order.name().to_owned()),
+                time_zone: given.time_zone.clone().filter(|_| access::has_records(file.kind)),
             },
             total: steps(&file.catalogue, pictures),
             changes_stock: !file.catalogue.stock.is_empty(),
@@ -104,7 +102,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
         let detail = format!("{OPEN_MAX} imports are waiting already: repeat the request when some have ended");
         return Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(30)));
     }
-    answers.shop_currency = preview::shop_currency(&call).await?;
+    preview::add_settings(&call, &mut answers).await?;
     let file = packed::receive(&mut call).await?;
     let rows = read(&call.api, Consistency::Linearizable, None).await?;
     let sent = SentRequest::find(&call, &rows, None, &json!([call.uri.query(), file.hash.to_hex().as_str()]))?;
@@ -117,11 +115,12 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let (shop, given) = (call.api.shop.clone(), answers.clone());
     let planned =
         file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
-            let (file, table) = tables::complete(&shop, packed, file, given, update_prices)?;
-            Ok((FilePlan::of(&file, pictures), table))
+            let (file, table) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+            Ok((FilePlan::of(&file, &given, pictures), table))
         });
     let (file, planned) = planned.await?;
     let (plan, table) = planned?;
+    access::check_may_write(call.caller, plan.kind)?;
     if !plan.open.is_empty() {
         return Err(Problem::invalid_all(plan.open));
     }
@@ -134,11 +133,12 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let key =
         key_hash(call.principal(), call.method().as_str(), call.route(), headers::idempotency_key(&call.headers)?);
     let owner = Uid(parts::file_owner(key, &file.hash));
-    parts::store_file(&call.api, owner, &file, call.trace, call.requester()).await?;
+    let kept_ms = if access::has_records(plan.kind) { parts::RECORDS_KEPT_MS } else { parts::FILE_KEPT_MS };
+    parts::store_file(&call.api, owner, &file, kept_ms, call.trace, call.requester()).await?;
     let import = Import {
         file_name,
         bytes: file.size,
-        kind: plan.kind,
+        kind: access::name_of(plan.kind).to_owned(),
         format_name: plan.format_name,
         answers: plan.answers,
         table,
@@ -176,6 +176,12 @@ fn show(written: &Written) -> ApiResult<Reply> {
 pub async fn cancel(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Import>(&call)?;
     let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let rows = read(&call.api, Consistency::Linearizable, None).await?;
+    let import: Option<Import> = rows.content(id.uid())?;
+    drop(rows);
+    if let Some(import) = import {
+        access::check_may_write(call.caller, access::kind_of(&import)?)?;
+    }
     let cancel = DocumentOperation::Perform(json_text(&ImportAction::Cancel));
     let written = change::<Import>(&call, id, None, cancel).await?;
     let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };

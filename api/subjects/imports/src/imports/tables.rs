@@ -29,6 +29,9 @@ pub fn complete(
     let remembered = earlier.first().filter(|_| answers.map.is_none()).and_then(|table| table.map.as_deref());
     if let Some(map) = remembered {
         answers.map = Some(map.parse().map_err(Problem::storage)?);
+        // The same fields can be those of customers, of their orders or of their parcels.
+        let mode = earlier.first().and_then(|table| table.mode.parse::<TableMode>().ok());
+        answers.mode = answers.mode.or(mode.filter(|mode| !mode.is_about_goods()));
         drop(file);
         file = agora_files::read(&|| Ok(packed.open()), &answers).map_err(Problem::storage)?;
     }

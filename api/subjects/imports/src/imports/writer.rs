@@ -44,6 +44,12 @@ pub enum StepPlan {
     Write(Box<Command>, Done),
 }
 
+/// The plan of a step or the reason why it fails, and its warnings.
+pub type RowPlan = (Result<StepPlan, RowIssue>, Vec<RowIssue>);
+
+/// What became of a step, and the problems of its parts.
+pub type StepResult = (Result<Done, RowIssue>, Vec<RowIssue>);
+
 /// The reason why a whole import does not continue.
 #[derive(Debug)]
 pub enum StoppedImport {
@@ -89,6 +95,8 @@ pub struct ImportWriter {
     /// The sender of the file, to whom the changes of the shop are attributed.
     pub requester: Requester,
     pub pace: Pace,
+    /// Whether the file has personal data.
+    pub has_records: bool,
     /// Whether another node, or this one in an earlier epoch, may have done some of the next steps.
     pub is_resumed: bool,
 }

@@ -23,6 +23,7 @@ use futures_util::{StreamExt, stream::FuturesOrdered};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 use crate::imports::{
+    access,
     categories::Categories,
     issues::IssueLog,
     levels::{self, ShopLocations},
@@ -31,8 +32,9 @@ use crate::imports::{
     pictures::{self, PictureServers},
     price_lists::{self, PriceRules},
     products,
+    records::{self, Records},
     row_issue::RowIssue,
-    writer::{Done, ImportWriter, StoppedImport},
+    writer::{Done, ImportWriter, StepResult, StoppedImport},
 };
 
 /// Interval at which the leader searches for new imports.
@@ -82,11 +84,11 @@ fn next(api: &ApiState, unreadable: &mut BTreeSet<Uid>) -> ApiResult<Option<(Uid
 }
 
 /// Returns the number of steps of an import: products, changes of stock, changes of prices, price
-/// lists, and products with pictures.
+/// lists, products with pictures, and records.
 pub fn steps(catalogue: &Catalogue, with_pictures: bool) -> u64 {
     let pictured = if with_pictures { pictured(catalogue).count() } else { 0 };
     let prices = own_prices(catalogue).count() + catalogue.price_lists().len();
-    (catalogue.products.len() + catalogue.stock_targets().len() + prices + pictured) as u64
+    (catalogue.products.len() + catalogue.stock_targets().len() + prices + pictured + records::count(catalogue)) as u64
 }
 
 /// Returns the positions of the products with pictures.
@@ -107,7 +109,9 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
     let actor = import.created_by.map_or(Actor::Shop, |staff| Actor::Staff(staff.uid()));
     let Origin { actor, address } = origin.unwrap_or(Origin { actor, address: None });
     let requester = Requester { address, ..Requester::of(actor) };
-    let mut writer = ImportWriter { api: api.clone(), import: id, requester, pace: Pace::default(), is_resumed };
+    let has_records = access::kind_of(&import).is_ok_and(access::has_records);
+    let mut writer =
+        ImportWriter { api: api.clone(), import: id, requester, pace: Pace::default(), has_records, is_resumed };
     // From now on, another node knows that some steps may have been done. A new leader can have read
     // an old version of the import: the response has the latest one, and so have the rows after it.
     let import = ImportProgress::after(&import, IssueLog::default()).report(&writer, None).await?;
@@ -168,7 +172,9 @@ pub fn answers_of(import: &Import) -> Option<ImportAnswers> {
         unit: Some(reading.unit.parse().ok()?),
         map: table.and_then(|table| table.map.as_deref()).map(str::parse).transpose().ok()?,
         mode: table.map(|table| table.mode.parse()).transpose().ok()?,
+        dates: reading.dates.as_deref().map(str::parse).transpose().ok()?,
         shop_currency: None,
+        time_zone: reading.time_zone.clone(),
     })
 }
 
@@ -186,8 +192,10 @@ async fn steps_of(
     let Catalogue { products, .. } = &file.catalogue;
     let is_over = progress.done >= products.len() as u64;
     let categories = if is_over { Categories::default() } else { Categories::make(writer, products).await? };
+    let records = Records::prepare(&writer.api, file, writer.requester.actor.to_string()).await?;
     let contents = Contents {
         file,
+        records,
         categories,
         stock: file.catalogue.stock_targets(),
         locations: ShopLocations::of(&writer.api.shop)?,
@@ -229,11 +237,13 @@ enum Subject {
     Price,
     PriceList,
     Picture,
+    Record,
 }
 
 /// The contents of a file, as numbered steps.
 struct Contents<'a> {
     file: &'a ReadFile,
+    records: Records,
     categories: Categories,
     stock: Vec<StockTarget<'a>>,
     locations: ShopLocations,
@@ -251,13 +261,14 @@ impl Contents<'_> {
     }
 
     /// Returns the number of steps of each subject, in the order in which they are done.
-    fn sizes(&self) -> [(Subject, usize); 5] {
+    fn sizes(&self) -> [(Subject, usize); 6] {
         [
             (Subject::Product, self.file.catalogue.products.len()),
             (Subject::Stock, self.stock.len()),
             (Subject::Price, self.prices.len()),
             (Subject::PriceList, self.price_lists.len()),
             (Subject::Picture, self.pictured.len()),
+            (Subject::Record, records::count(&self.file.catalogue)),
         ]
     }
 
@@ -276,7 +287,9 @@ impl Contents<'_> {
     /// Returns how many steps like this one may be in progress, of `writes` that the shop allows.
     fn at_once(&self, number: u64, writes: usize) -> usize {
         match self.subject(number) {
-            Subject::Product | Subject::Stock | Subject::Price => writes,
+            // The row of a parcel depends on the earlier ones of its order.
+            Subject::Record if self.file.kind == ImportKind::Tracking => 1,
+            Subject::Product | Subject::Stock | Subject::Price | Subject::Record => writes,
             // Each counts the lists of the shop before it creates another one.
             Subject::PriceList => 1,
             Subject::Picture => pictures::PRODUCTS_AT_ONCE,
@@ -289,6 +302,7 @@ impl Contents<'_> {
 
     async fn step(&self, writer: &ImportWriter, number: u64) -> Result<StepResult, StoppedImport> {
         let done = match self.place(number) {
+            (Subject::Record, at) => return self.records.write(writer, self.file, at).await,
             (Subject::Picture, at) => {
                 let at = self.pictured[at];
                 return pictures::add(writer, &self.servers, at as u64, &self.file.catalogue.products[at]).await;
@@ -330,9 +344,6 @@ impl Contents<'_> {
         Ok((done, Vec::new()))
     }
 }
-
-/// What became of a step, and the problems of its parts.
-type StepResult = (Result<Done, RowIssue>, Vec<RowIssue>);
 
 /// The end of an import.
 struct End {
@@ -376,6 +387,7 @@ impl ImportProgress {
             // Each list counts as one price.
             Subject::Price | Subject::PriceList => &mut self.results.prices,
             Subject::Picture => &mut self.results.pictures,
+            Subject::Record => &mut self.results.records,
         };
         match done {
             Ok(Done::Created) => counts.created += 1,

@@ -120,7 +120,9 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let written = call.write_once(Command::Buyer(BuyerRequest::Register { email, name, phone, password_hash })).await;
     let written = written.map_err(|problem| match problem.code {
         // The original problem contains the id of the other customer.
-        code @ Code::DuplicateExternalId => Problem::new(code, "this e-mail address is already registered: sign in"),
+        code @ Code::DuplicateExternalId => {
+            Problem::new(code, "this e-mail address is already registered: sign in, or ask the shop for a new password")
+        }
         _ => problem,
     })?;
     // The response shows the account, which this node may not have applied yet.

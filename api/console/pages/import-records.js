@@ -1,0 +1,136 @@
+// The preview of a file with customers, past orders or tracking numbers: what the import will do with each.
+
+import { money, number } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { html } from '../lib/ui.js';
+import { Badge, Time } from '../components/basic.js';
+import { Card, Figure } from '../components/page.js';
+
+/** @typedef {import('../types').ImportPreview} Preview */
+/** @typedef {{ row: number, outcome: string, cells: unknown[] }} Row */
+
+/** @param {Preview} preview */
+export const recordCount = ({ counts }) => counts.customers + counts.orders + counts.parcels;
+
+/** The words for a kind of records, or `undefined` for goods. @param {string} kind @param {number} n */
+export const recordWords = (kind, n = 0) =>
+  ({
+    CUSTOMERS: {
+      name: t('Customers'),
+      start: t('Import {n} customer|Import {n} customers', { n }),
+      effect: t(
+        'Existing customers only get what they lack. A tag that names a level assigns it. To sign in, a customer needs a new password from you.',
+      ),
+      show: t('Show customers'),
+      path: '/customers',
+    },
+    ORDERS: {
+      name: t('Past orders'),
+      start: t('Import {n} past order|Import {n} past orders', { n }),
+      effect: t('Past orders move no stock and no money. Missing customers are created.'),
+      show: t('Show past orders'),
+      path: '/orders/past',
+    },
+    TRACKING: {
+      name: t('Tracking numbers'),
+      start: t('Import {n} tracking number|Import {n} tracking numbers', { n }),
+      effect: t('Orders that wait are shipped, and their stock is deducted. This cannot be undone.'),
+      show: t('Show parcels'),
+      path: '/shipments/parcels',
+    },
+  })[kind];
+
+/** @param {string} kind @returns {Record<string, [label: string, tone: string]>} */
+const outcomes = kind => ({
+  CREATED: [kind === 'TRACKING' ? t('Ships the order') : t('New'), 'good'],
+  CHANGED: [kind === 'TRACKING' ? t('Adds the number') : t('Changed'), 'info'],
+  UNCHANGED: [t('Unchanged'), ''],
+  FAILED: [t('Left out'), 'bad'],
+});
+
+/** @param {{ preview: Preview }} props */
+export function RecordFigures({ preview }) {
+  const { kind, plan, format_name } = preview;
+  const names = outcomes(kind);
+  const parts = [
+    [names.CREATED[0], plan?.created],
+    [names.CHANGED[0], plan?.changed],
+    [names.UNCHANGED[0], plan?.unchanged],
+  ].filter(([, n]) => n);
+  return html`
+    <${Figure} name=${recordWords(kind)?.name} value=${number(recordCount(preview))} note=${format_name} />
+    ${parts.map(([name, n]) => html`
+      <${Figure} key=${name} name=${name} value=${number(Number(n))} />
+    `)}
+  `;
+}
+
+/** @param {Preview} preview @returns {[names: string[], rows: Row[]]} */
+function tableOf({ kind, customers, orders, parcels }) {
+  if (kind === 'CUSTOMERS') {
+    const consent = (/** @type {boolean | null} */ given) =>
+      given === null ? '' : given ? t('Accepts marketing') : t('No marketing');
+    return [
+      [t('Name'), t('Contact'), t('Marketing by e-mail')],
+      customers.map(one => ({ ...one, cells: [one.name, one.email ?? one.phone, consent(one.accepts_marketing)] })),
+    ];
+  }
+  if (kind === 'ORDERS') {
+    const title = (/** @type {{ number: string, name: string }} */ one) => [one.number, one.name].filter(Boolean).join(' · ');
+    return [
+      [t('Order'), t('Date'), t('Total')],
+      orders.map(one => ({ ...one, cells: [title(one), html`<${Time} at=${one.created_at} exact />`, money(one.total)] })),
+    ];
+  }
+  return [
+    [t('Order'), t('Tracking number'), t('Carrier')],
+    parcels.map(one => ({ ...one, cells: [one.order_no, one.tracking_no, one.carrier] })),
+  ];
+}
+
+/** @param {{ preview: Preview }} props */
+export function RecordTable({ preview }) {
+  const [names, rows] = tableOf(preview);
+  const labels = outcomes(preview.kind);
+  const sums = preview.totals.map(sum => money(sum.total)).join(' + ');
+  const note = [
+    recordCount(preview) > rows.length && t('the first {n}', { n: rows.length }),
+    sums && t('{sum} in the whole file', { sum: sums }),
+  ];
+  return (
+    rows.length > 0 && html`
+      <${Card} title=${t('Preview')} note=${note.filter(Boolean).join(' · ') || undefined} flush>
+        <div class="table-box">
+          <table class="table as-cards">
+            <thead>
+              <tr>
+                <th>${names[0]}</th>
+                <th>${names[1]}</th>
+                <th class="end tight">${names[2]}</th>
+                <th class="tight">${t('What will happen')}</th>
+              </tr>
+            </thead>
+            <tbody>
+              ${rows.map(({ row, outcome, cells }, at) => html`
+                <tr key=${`${row} ${at}`}>
+                  <td data-phone="title" class="cut">
+                    ${cells[0]}
+                  </td>
+                  <td data-phone="sub" class="cut">
+                    ${cells[1]}
+                  </td>
+                  <td data-phone="end" class="end tight">
+                    ${cells[2]}
+                  </td>
+                  <td data-phone="state" class="tight">
+                    <${Badge} tone=${labels[outcome][1]}>${labels[outcome][0]}<//>
+                  </td>
+                </tr>
+              `)}
+            </tbody>
+          </table>
+        </div>
+      <//>
+    `
+  );
+}

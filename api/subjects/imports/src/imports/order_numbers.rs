@@ -1,0 +1,74 @@
+//! Finds the orders that a file names: by their number, their id, or the short number of the console.
+//! Other parts of a number are not accepted, because `1001` of another shop could ship a wrong order.
+
+use std::{collections::HashMap, time::Duration};
+
+use agora_api_base::{
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{OrderId, typed::plain_code};
+
+/// Maximum time to wait until the list of orders has the latest ones.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// The lengths of short numbers, from `7ftyx·75` to `01maq 7ftyx·1234abcd`.
+const SHORT_CHARS: std::ops::RangeInclusive<usize> = 7..=18;
+
+fn compact(text: &str) -> String {
+    let text = plain_code(text).to_lowercase();
+    text.strip_prefix("ord_").unwrap_or(&text).chars().filter(|sign| sign.is_alphanumeric()).collect()
+}
+
+/// Returns the ten characters of an order's time, and its sequence number as pages show it.
+fn short_number(order: OrderId) -> String {
+    let number = order.number();
+    let zeros = number[18..24].bytes().take_while(|digit| *digit == b'0').count();
+    format!("{}{}", &number[..10], &number[18 + zeros..])
+}
+
+/// Returns the order of each text, unless it stands for none or for several. An order that is named by
+/// its whole number need not exist.
+///
+/// # Errors
+/// 503 while the list of orders is being built.
+pub async fn resolve(api: &ApiState, texts: Vec<String>) -> ApiResult<Vec<Option<OrderId>>> {
+    let texts: Vec<String> = texts.iter().map(|text| compact(text)).collect();
+    let short = texts.iter().filter(|text| SHORT_CHARS.contains(&text.len()));
+    let mut found: HashMap<String, Vec<OrderId>> = short.map(|text| (text.clone(), Vec::new())).collect();
+    if !found.is_empty() {
+        let index = api.shop.read_local()?.index();
+        api.tables.reach(index, PATIENCE).await;
+        let state = api.clone();
+        let search = api.shop.run_blocking(move || {
+            state.tables.read(move |tables, _| {
+                for order in tables.orders.with_ids(0..u128::MAX) {
+                    let number = short_number(order.id);
+                    for form in [&number[..], &number[5..]] {
+                        if let Some(orders) = found.get_mut(form) {
+                            orders.push(order.id);
+                        }
+                    }
+                }
+                found
+            })
+        });
+        let early = || Problem::new(Code::Syncing, "this node is still preparing its lists: repeat the request");
+        found = search.await.map_err(Problem::storage)?.ok_or_else(early)?;
+    }
+    let order_of = |text: &String| match found.get(text) {
+        Some(orders) => orders.first().copied().filter(|_| orders.len() == 1),
+        None => OrderId::parse_number_or_id(text).ok(),
+    };
+    Ok(texts.iter().map(order_of).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_number_is_that_of_the_console() {
+        let short = short_number(OrderId("01maq7ftyx0000000100000075".parse().unwrap()));
+        assert_eq!((short, compact("7FTYX·75")), (compact("01maq 7ftyx·75"), "7ftyx75".to_owned()));
+    }
+}

@@ -1,0 +1,134 @@
+//! The steps of a file with customers, past orders or tracking numbers. The preview makes the same plans
+//! as the import, and so says what will happen.
+
+use std::sync::Arc;
+
+use agora_actors::{ReadView, ShopRules};
+use agora_api_base::{
+    response::problem::{ApiResult, Problem},
+    state::ApiState,
+};
+use agora_domain::catalogue::ImportCounts;
+use agora_files::{Catalogue, ReadFile};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+
+use super::{
+    customers, order_numbers,
+    parcels::ParcelRows,
+    past_orders,
+    row_issue::RowIssue,
+    writer::{Done, ImportWriter, RowPlan, StepPlan, StepResult, StoppedImport},
+};
+
+/// Maximum number of problems in a preview.
+const ISSUES_MAX: usize = 1_000;
+
+/// Returns the number of steps. A file has only one kind of records.
+pub fn count(catalogue: &Catalogue) -> usize {
+    catalogue.customers.len() + catalogue.orders.len() + catalogue.parcels.len()
+}
+
+/// What the steps need to know of the shop, besides its rows.
+pub struct Records {
+    rules: Arc<ShopRules>,
+    parcels: ParcelRows,
+    /// Who sends the file.
+    by: String,
+}
+
+/// Returns the name of the shop system that has written a file, such as `shopify`.
+fn source(file: &ReadFile) -> &'static str {
+    file.format.split('_').next().unwrap_or_default()
+}
+
+/// Adds the row of a step to its problem, and the value by which people recognise it.
+fn placed(catalogue: &Catalogue, at: usize, issue: RowIssue) -> RowIssue {
+    let (row, line, value) = if let Some(customer) = catalogue.customers.get(at) {
+        (customer.row, customer.line, customer.email.as_ref().unwrap_or(&customer.external_id))
+    } else if let Some(order) = catalogue.orders.get(at) {
+        (order.row, order.line, &order.number)
+    } else {
+        let parcel = &catalogue.parcels[at];
+        (parcel.row, parcel.line, &parcel.order_no)
+    };
+    issue.at(row, line).for_value("", value)
+}
+
+impl Records {
+    /// # Errors
+    /// 500 when the rows cannot be read, 503 while the list of orders is being built.
+    pub async fn prepare(api: &ApiState, file: &ReadFile, by: String) -> ApiResult<Self> {
+        let parcels = &file.catalogue.parcels;
+        let numbers: Vec<String> = parcels.iter().map(|parcel| parcel.order_no.clone()).collect();
+        let orders = order_numbers::resolve(api, numbers).await?;
+        Ok(Self { rules: api.shop.rules()?, parcels: ParcelRows::new(parcels, orders), by })
+    }
+
+    /// Plans the step `at`. The steps from `first` on have not been done yet.
+    fn plan(&self, view: &ReadView, file: &ReadFile, first: usize, at: usize) -> ApiResult<RowPlan> {
+        if let Some(customer) = file.catalogue.customers.get(at) {
+            customers::plan(view, &customers::moved(customer, &self.rules))
+        } else if let Some(order) = file.catalogue.orders.get(at) {
+            past_orders::plan(view, source(file), order)
+        } else {
+            self.parcels.plan(view, &self.rules, first, at, &self.by)
+        }
+    }
+
+    /// # Errors
+    /// [`StoppedImport`]
+    pub async fn write(&self, writer: &ImportWriter, file: &ReadFile, at: usize) -> Result<StepResult, StoppedImport> {
+        let place = |issue: RowIssue| placed(&file.catalogue, at, issue);
+        if let Some(order) = file.catalogue.orders.get(at) {
+            let plan = |view: &ReadView| past_orders::plan_customer(view, source(file), order).map(Ok);
+            if let Err(issue) = writer.write("buyer", at as u64, plan).await? {
+                return Ok((Err(place(issue)), Vec::new()));
+            }
+        }
+        let warnings = Mutex::new(Vec::new());
+        let plan = |view: &ReadView| -> ApiResult<Result<StepPlan, RowIssue>> {
+            let (plan, found) = self.plan(view, file, at, at)?;
+            *warnings.lock() = found;
+            Ok(plan)
+        };
+        let done = writer.write("record", at as u64, plan).await?;
+        Ok((done.map_err(place), warnings.into_inner().into_iter().map(place).collect()))
+    }
+
+    /// Returns the report of a file, with what the import would do in the shop as it is now.
+    ///
+    /// # Errors
+    /// 500 when the rows cannot be read.
+    pub fn preview(&self, view: &ReadView, file: &ReadFile, listed_max: usize) -> ApiResult<Value> {
+        let mut report = serde_json::to_value(file.report(listed_max)).map_err(Problem::storage)?;
+        let mut issues: Vec<Value> = file.problems.kept.iter().map(|problem| json!(problem)).collect();
+        let (mut counts, mut warnings) = (ImportCounts::default(), file.problems.warnings);
+        for at in 0..count(&file.catalogue) {
+            let (plan, found) = self.plan(view, file, 0, at)?;
+            let (outcome, counted) = match &plan {
+                Ok(StepPlan::Write(_, Done::Created)) => ("CREATED", &mut counts.created),
+                Ok(StepPlan::Write(..)) => ("CHANGED", &mut counts.changed),
+                Ok(StepPlan::Nothing) => ("UNCHANGED", &mut counts.unchanged),
+                Err(_) => ("FAILED", &mut counts.failed),
+            };
+            *counted += 1;
+            warnings += found.len() as u64;
+            let kept = plan.err().into_iter().chain(found).take(ISSUES_MAX.saturating_sub(issues.len()));
+            issues.extend(kept.map(|issue| json!(placed(&file.catalogue, at, issue))));
+            for list in ["customers", "orders", "parcels"] {
+                if let Some(listed) = report[list].get_mut(at) {
+                    listed["outcome"] = outcome.into();
+                }
+            }
+        }
+        issues.sort_by_key(|issue| issue["row"].as_u64());
+        let errors = file.problems.errors + counts.failed;
+        report["counts"]["errors"] = errors.into();
+        report["counts"]["warnings"] = warnings.into();
+        report["issues_left_out"] = (errors + warnings).saturating_sub(issues.len() as u64).into();
+        report["issues"] = issues.into();
+        report["plan"] = json!(counts);
+        Ok(report)
+    }
+}
