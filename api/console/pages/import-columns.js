@@ -151,7 +151,7 @@ export function TableColumns({ table, questions, busy, onAnswer }) {
           label=${t('What the table does')}
           value=${mode ? '' : table.mode}
           disabled=${busy}
-          help=${mode && t('The shop has some of these SKUs already, with another stock or price.')}
+          help=${mode && isGoods && t('The shop has some of these SKUs already, with another stock or price.')}
           onInput=${(/** @type {string} */ value) => value && choose(value)}
           options=${[
             ...(mode ? [['', t('Choose…')]] : []),

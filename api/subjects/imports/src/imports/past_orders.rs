@@ -51,16 +51,20 @@ fn shipping_status(order: &ImportedOrder) -> PastShippingStatus {
 
 /// Converts an order, without its customer.
 fn past_order(source: &str, order: &ImportedOrder) -> PastOrder {
+    let has_prices = order.subtotal.0.minor == 0 || order.lines.iter().any(|line| line.total.0.minor > 0);
     let lines = order.lines.iter().map(|line| PastLine {
         name: line.title.clone(),
         sku_code: line.sku_code.clone(),
         quantity: line.quantity,
-        unit_price_minor: Some(line.unit_price.0.minor),
+        unit_price_minor: has_prices.then_some(line.unit_price.0.minor),
     });
-    let parcels = order
-        .tracking_numbers
-        .iter()
-        .map(|number| PastParcel { carrier: order.carrier.clone().unwrap_or_default(), tracking_no: number.clone() });
+    let all_carriers = order.carrier.as_deref().unwrap_or_default();
+    let carriers: Vec<&str> = all_carriers.split("; ").collect();
+    let has_one_each = carriers.len() == order.tracking_numbers.len();
+    let parcels = order.tracking_numbers.iter().enumerate().map(|(at, number)| {
+        let carrier = if has_one_each { carriers[at] } else { all_carriers };
+        PastParcel { carrier: carrier.to_owned(), tracking_no: number.clone() }
+    });
     PastOrder {
         email: order.email.clone().unwrap_or_default(),
         paid_at: order.paid_at.map(|moment| moment.0),
