@@ -17,7 +17,7 @@ export const pageFilters = names => () =>
   Object.fromEntries(Object.entries(route.value.query).filter(([name]) => names.includes(name) || name.startsWith('created_')));
 
 /**
- * @param {{ table: 'products' | 'stock' | 'orders' | 'past-orders' | 'customers' | 'payments' | 'refunds' | 'ledger', query?: () => Record<string, string> }} props
+ * @param {{ table: 'products' | 'stock' | 'prices' | 'redirects' | 'orders' | 'past-orders' | 'customers' | 'payments' | 'refunds' | 'ledger', query?: () => Record<string, string> }} props
  * `query`: filters, for the tables that have some.
  */
 export function Export({ table, query = () => ({}) }) {

@@ -12,5 +12,6 @@ export const warningText = ({ code, value, message }) =>
     NO_SHIPPING_FEES: t('No shipping method has fees in {value}, so buyers can’t order. Change the shipping settings.', {
       value,
     }),
+    MISSING_PAGE: t('The shop has no page at “{value}”, so visitors will see an error.', { value }),
     HIDDEN_CATEGORY: t('“{value}” is hidden, but the promotion applies to its products. Set a start, or pause it.', { value }),
   })[code] ?? message;

@@ -42,6 +42,7 @@ const causes = () => ({
   INVALID_PARCEL: t('The carrier or the tracking number is not valid.'),
   INVALID_PRODUCT: t('The shop cannot store this product.'),
   IN_USE: t('Another product or an order uses a SKU or another value of this product.'),
+  LEADING_ZEROS: t('The shop has this SKU without the leading zeros. If it is the same product, write it that way.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
   MERGED_NUMBER: t('A number in merged cells counts in full for each of their rows.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
@@ -74,6 +75,7 @@ const causes = () => ({
   TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),
   TOTAL_DIFFERS: t('The total is not the sum of its parts.'),
   UNKNOWN_COUNTRY: t('The country is not known. Write its code, such as DE.'),
+  TYPE_AS_CATEGORY: t('The file has no collections, so each product gets the category in this column.'),
   UNKNOWN_CURRENCY: t('The currency is not clear. Write its code, such as EUR.'),
   UNKNOWN_LOCATION: t('The shop has no location with this code or name.'),
   UNKNOWN_ORDER: t('No single order has this number.'),
@@ -100,7 +102,7 @@ const effects = () => ({
 });
 
 /** These are about a file, a sheet or a column, so no effect on one row is named. */
-const OF_MANY_ROWS = ['FILE_LEFT_OUT', 'ROUNDED_BY_FORMAT', 'SHEET_JOINED', 'SHEET_LEFT_OUT'];
+const OF_MANY_ROWS = ['FILE_LEFT_OUT', 'ROUNDED_BY_FORMAT', 'SHEET_JOINED', 'SHEET_LEFT_OUT', 'TYPE_AS_CATEGORY'];
 /** The causes of these say what happens. */
 const WITH_EFFECT = ['CUSTOMER_DIFFERS', 'CUSTOMER_UNVERIFIED', 'FURTHER_PARCEL', 'OLDER_STATUS'];
 

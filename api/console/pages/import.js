@@ -346,7 +346,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
   const open = questions.filter(question => question.is_open);
   const isProducts = preview.kind === 'PRODUCTS';
   const isRecords = !!recordWords(preview.kind);
-  const total = counts.products + counts.stock + counts.prices + recordCount(preview);
+  const total = counts.products + counts.stock + (counts.prices || counts.price_lists) + recordCount(preview);
   return html`
     <div class="figures">
       ${isRecords ? html`

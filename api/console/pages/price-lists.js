@@ -2,6 +2,7 @@ import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { html } from '../lib/ui.js';
 import { labelOf, useLevels } from '../components/choices.js';
+import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
 import { NewRule, ruleColumns } from '../components/rule.js';
 import { Empty } from '../components/state.js';
@@ -17,11 +18,12 @@ export default function PriceLists() {
     <${Page}
       title=${t('Price lists')}
       call=${{ path: '/price-lists' }}
-      actions=${
-        html`<${NewRule} to="/price-lists/new" needs="catalog:write">
+      actions=${html`
+        <${Export} table="prices" />
+        <${NewRule} to="/price-lists/new" needs="catalog:write">
           ${t('New price list')}
-        <//>`
-      }>
+        <//>
+      `}>
       <${DataTable}
         id="price-lists"
         label=${t('All price lists')}

@@ -16,6 +16,7 @@ use crate::{
     problem::shorten,
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
     record_columns,
+    stock_columns::stock_location,
     table::{Cells, ColumnIndex, Columns, key},
 };
 
@@ -212,7 +213,9 @@ impl Assignment {
             if plan.fields[at].is_some() {
                 return Err(wrong("is assigned twice"));
             }
-            if plan.find(*field).is_some() {
+            let has_location = |at: ColumnIndex| stock_location(columns.name(at)).is_some();
+            let is_further_stock = |other| *field == ColumnField::Stock && has_location(at) && has_location(other);
+            if plan.find(*field).is_some_and(|other| !is_further_stock(other)) {
                 return Err(wrong("has the same field as another column"));
             }
             plan.fields[at] = Some(*field);
@@ -337,6 +340,19 @@ impl Assignment {
                 }
             }
         }
+        self.add_locations(columns);
+    }
+
+    /// Assigns the columns with the stock of one location, unless another one has the stock.
+    fn add_locations(&mut self, columns: &Columns) {
+        let free = (0..columns.len()).filter(|at| self.fields[*at].is_none());
+        let found: Vec<_> = free.filter_map(|at| Some((at, stock_location(columns.name(at))?.1))).collect();
+        let is_likely = found.len() > 1 || found.iter().any(|(_, is_certain)| *is_certain);
+        if is_likely && self.find(ColumnField::Stock).is_none() {
+            for (at, is_certain) in found {
+                (self.fields[at], self.is_open[at]) = (Some(ColumnField::Stock), !is_certain);
+            }
+        }
     }
 
     fn add_suggested(&mut self, columns: &Columns, mode: TableMode) {
@@ -380,10 +396,12 @@ impl Survey {
                 }
             }
         }
-        let stock = cells.text(plan.find(ColumnField::Stock));
-        self.stock.add(stock);
-        self.has_bare_stock |= !stock.is_empty() && stock.bytes().all(|byte| byte.is_ascii_digit());
-        self.has_stock_with_point |= stock.contains('.');
+        for at in (0..plan.fields.len()).filter(|at| plan.fields[*at] == Some(ColumnField::Stock)) {
+            let stock = cells.text(Some(at));
+            self.stock.add(stock);
+            self.has_bare_stock |= !stock.is_empty() && stock.bytes().all(|byte| byte.is_ascii_digit());
+            self.has_stock_with_point |= stock.contains('.');
+        }
         // A second column is no alternative if it has the same numbers, or only words.
         for &(rival, chosen) in &plan.rivals {
             let text = cells.text(Some(rival));

@@ -95,6 +95,32 @@ pub struct ImportedProduct {
     /// Addresses of pictures.
     pub pictures: Vec<String>,
     pub variants: Vec<ImportedVariant>,
+    /// Descriptions of pictures, by their addresses.
+    #[serde(skip)]
+    pub picture_texts: BTreeMap<String, String>,
+    /// The external id that it gets in place of `external_id`. Empty for none.
+    #[serde(skip)]
+    pub other_id: Option<String>,
+    /// Whether its only variant is a SKU without a product, whose name is the title.
+    #[serde(skip)]
+    pub is_bare_sku: bool,
+}
+
+/// A category with a row of its own.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ImportedCategory {
+    pub path: String,
+    pub is_hidden: bool,
+    pub schedule: Vec<agora_domain::catalogue::ScheduledStatus>,
+}
+
+/// The policy of a SKU, with the codes of its components.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ImportedPolicy {
+    pub purchase_cap_per_user: Option<u64>,
+    pub backorder_cap: Option<u64>,
+    pub presale_quota: Option<u64>,
+    pub bundle: Vec<(String, u32)>,
 }
 
 /// A variant of a product, which becomes a SKU.
@@ -121,6 +147,11 @@ pub struct ImportedVariant {
     /// A higher price that is shown crossed out.
     pub compare_at: Option<PriceTag>,
     pub sale: Option<SalePrice>,
+    /// The units of `on_hand` that are at named locations. The others are at the default one.
+    #[serde(skip)]
+    pub located: Vec<(String, u64)>,
+    #[serde(skip)]
+    pub policy: Option<Box<ImportedPolicy>>,
 }
 
 impl ImportedVariant {
@@ -142,7 +173,22 @@ impl ImportedVariant {
             weight_g: None,
             compare_at: None,
             sale: None,
+            located: Vec::new(),
+            policy: None,
         }
+    }
+
+    /// Adds units at the location with this code or name. Without one, they are at the default location.
+    pub fn add_stock(&mut self, location: &str, units: u64) {
+        *self.on_hand.get_or_insert(0) += units;
+        if !location.is_empty() && units > 0 {
+            self.located.push((location.to_owned(), units));
+        }
+    }
+
+    /// Returns the units for which the file names no location.
+    pub fn unlocated_units(&self) -> u64 {
+        self.on_hand.unwrap_or(0).saturating_sub(self.located.iter().map(|(_, units)| units).sum())
     }
 }
 
@@ -224,6 +270,29 @@ impl ImportedPrice {
     }
 }
 
+/// A price of an imported list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListedPrice {
+    pub row: u64,
+    pub line: u64,
+    pub sku_code: String,
+    /// Units that an order must have at least.
+    pub min_quantity: u32,
+    pub price_minor: i64,
+}
+
+/// A price list as Agora has exported it. It is only needed in another shop.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExportedPriceList {
+    pub currency: agora_domain::Currency,
+    /// The body of `POST /api/v2/price-lists`.
+    pub body: serde_json::Value,
+    /// Code and id of one of its SKUs. Only the shop that wrote the file has this id.
+    pub sample: Option<(String, String)>,
+    /// The prices that nobody has edited.
+    pub prices: Vec<ListedPrice>,
+}
+
 /// Everything that a file contains.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Catalogue {
@@ -237,6 +306,12 @@ pub struct Catalogue {
     pub unchanged: u64,
     /// Units of SKUs in those rows, by code. They are stock at other locations.
     pub unchanged_units: BTreeMap<String, u64>,
+    /// Whether `stock` is only for SKUs that have never had any.
+    pub is_opening_stock: bool,
+    /// In the order in which they are created, before those that only products name.
+    pub categories: Vec<ImportedCategory>,
+    /// By their codes.
+    pub exported_lists: BTreeMap<String, ExportedPriceList>,
 }
 
 /// The new stock of one SKU at all locations together.
@@ -246,6 +321,8 @@ pub struct StockTarget<'a> {
     pub first: &'a ImportedStock,
     /// All rows that name it.
     pub rows: Vec<&'a ImportedStock>,
+    /// See [`Catalogue::is_opening_stock`].
+    pub is_opening: bool,
     pub quantity: u64,
     /// The stock when the file was exported.
     pub expected_quantity: Option<u64>,
@@ -280,6 +357,31 @@ impl Catalogue {
         problems.sort();
     }
 
+    /// Reports new SKUs such as `000458` if the shop has `458`. `twin` returns that code, and whether it
+    /// belongs to the same product, which is then left out.
+    pub fn check_zeros(&mut self, problems: &mut Problems, mut twin: impl FnMut(&str, &str) -> Option<(String, bool)>) {
+        self.products.retain(|product| {
+            for variant in &product.variants {
+                let Some((bare, is_same)) = twin(&variant.sku_code, &product.title) else { continue };
+                let place = CellPlace { row: variant.row, line: variant.line, column: "SKU", value: &variant.sku_code };
+                if is_same {
+                    problems.skip(&place, ProblemCode::LeadingZeros, Self::zeros_message(&bare));
+                    return false;
+                }
+                let message =
+                    format!("the shop has {bare}, without the leading zeros: check that it is another product");
+                problems.keep(&place, ProblemCode::LeadingZeros, message);
+            }
+            true
+        });
+        problems.sort();
+    }
+
+    /// Says why a product is left out whose SKU the shop has as `bare`.
+    pub fn zeros_message(bare: &str) -> String {
+        format!("the shop has this product with the SKU {bare}, without the leading zeros: write {bare} in the file")
+    }
+
     /// Returns the new stock of each SKU, in the order of the file.
     pub fn stock_targets(&self) -> Vec<StockTarget<'_>> {
         let mut targets: Vec<StockTarget<'_>> = Vec::new();
@@ -290,6 +392,7 @@ impl Catalogue {
                 targets.push(StockTarget {
                     first: row,
                     rows: Vec::new(),
+                    is_opening: self.is_opening_stock,
                     quantity: elsewhere,
                     expected_quantity: Some(elsewhere),
                 });

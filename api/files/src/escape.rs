@@ -33,6 +33,53 @@ pub fn unescape_text(text: &str) -> &str {
     text.strip_prefix('\'').filter(|_| starts_formula(text)).unwrap_or(text)
 }
 
+/// Divides a text at `mark`, unless a backslash is before it. Empty items stay.
+pub fn split_marked(text: &str, mark: char) -> Vec<String> {
+    let mut items = vec![String::new()];
+    let mut letters = text.chars().peekable();
+    while let Some(letter) = letters.next() {
+        let is_escaped = letter == '\\' && letters.peek() == Some(&mark);
+        match items.last_mut() {
+            Some(item) if is_escaped => item.extend(letters.next()),
+            _ if letter == mark => items.push(String::new()),
+            Some(item) => item.push(letter),
+            None => {}
+        }
+    }
+    items.iter().map(|item| item.trim().to_owned()).collect()
+}
+
+/// Returns an item as [`split_marked`] reads it. A blank keeps a last backslash from the next mark.
+fn marked(item: &str, mark: char) -> String {
+    item.replace(mark, &format!("\\{mark}")) + if item.ends_with('\\') { " " } else { "" }
+}
+
+/// Joins a list so that commas inside the items stay.
+pub fn join_list<T: AsRef<str>>(items: impl IntoIterator<Item = T>) -> String {
+    items.into_iter().map(|item| marked(item.as_ref(), ',')).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns `name=value`.
+pub fn join_pair(name: &str, value: &str) -> String {
+    format!("{}={value}", marked(name, '='))
+}
+
+/// Returns the name and the value of [`join_pair`].
+pub fn split_pair(pair: &str) -> Option<(String, &str)> {
+    let (at, _) = pair.match_indices('=').find(|(at, _)| !pair[..*at].ends_with('\\'))?;
+    Some((pair[..at].trim().replace("\\=", "="), pair[at + 1..].trim()))
+}
+
+/// Returns a path such as `Tea > Green`.
+pub fn category_path(names: &[String]) -> String {
+    names.iter().map(|name| marked(name, '>')).collect::<Vec<_>>().join(" > ")
+}
+
+/// Returns the names in a path of categories, from the top.
+pub fn category_levels(path: &str) -> Vec<String> {
+    split_marked(path, '>').into_iter().filter(|name| !name.is_empty()).collect()
+}
+
 /// Returns the character that `_x000D_` at the beginning of a text stands for in a workbook.
 fn coded_character(text: &str) -> Option<char> {
     let digits = text.strip_prefix("_x")?.get(..5)?.strip_suffix('_')?;

@@ -381,8 +381,7 @@ impl TableMode {
         use ColumnField as F;
         let modes: &[Self] = match field {
             F::Sku | F::Price | F::Currency => &[Self::Products, Self::Changes, Self::Orders],
-            F::Stock => &[Self::Products, Self::Changes],
-            F::Location => &[Self::Changes],
+            F::Stock | F::Location => &[Self::Products, Self::Changes],
             F::Title | F::Status => &[Self::Products, Self::Orders],
             F::Tags => &[Self::Products, Self::Customers],
             F::Barcode

@@ -36,6 +36,7 @@ mod number_format;
 pub mod papers;
 mod price_lists;
 mod problem;
+mod product_limits;
 mod question;
 mod record_columns;
 mod records;
@@ -46,6 +47,7 @@ mod sheet;
 mod shelf;
 mod source;
 mod statements;
+mod stock_columns;
 mod table;
 mod workbook;
 mod xml;
@@ -56,16 +58,17 @@ use std::io::{self, Read};
 pub use amount::{BadDecimalMark, DecimalMark};
 pub use assignment::{AssignedColumn, PlainTable};
 pub use catalogue::{
-    Catalogue, ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceAudience, PriceTag, PriceTerms,
-    SalePrice, StockTarget, Visibility,
+    Catalogue, ExportedPriceList, ImportedCategory, ImportedPolicy, ImportedPrice, ImportedProduct, ImportedStock,
+    ImportedVariant, ListedPrice, PriceAudience, PriceTag, PriceTerms, SalePrice, StockTarget, Visibility,
 };
 pub use dates::{BadDateOrder, DateOrder};
 pub use encoding::{BadEncoding, TextEncoding};
 pub use error::FileError;
+pub use escape::{category_levels, category_path};
 pub use fields::{AddressPart, BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
 pub use formats::ImportKind;
 pub use html::plain_text;
-pub use price_lists::{ImportedPriceList, ListedPrice, PriceListChange};
+pub use price_lists::{ImportedPriceList, PriceListChange};
 pub use problem::{Effect, ProblemCode, Problems, RowProblem, Severity};
 pub use question::{AnswerChoice, ImportAnswers, Question, QuestionId};
 pub use records::{

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
-    catalogue::{Catalogue, PriceAudience, PriceTerms},
+    catalogue::{Catalogue, ExportedPriceList, ListedPrice, PriceAudience, PriceTerms},
     request::{ProductRequest, request_key},
 };
 
@@ -28,23 +28,13 @@ const PRICES_BYTES_MAX: usize = BODY_BYTES_MAX - 2_048;
 /// Number of characters of the hash in a code that does not contain its whole name.
 const HASH_CHARS: usize = 8;
 
-/// A price of an imported list.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ListedPrice {
-    pub row: u64,
-    pub line: u64,
-    pub sku_code: String,
-    /// Units that an order must have at least.
-    pub min_quantity: u32,
-    pub price_minor: i64,
-}
-
 /// All prices of a file with the same terms and currency.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportedPriceList {
     pub terms: PriceTerms,
     pub currency: Currency,
     pub prices: Vec<ListedPrice>,
+    pub exported: Option<ExportedPriceList>,
 }
 
 /// A price list that an import creates or changes.
@@ -99,12 +89,30 @@ impl Catalogue {
             };
             add(row.terms.clone(), row.price.0.currency, price);
         }
-        let list = |((terms, currency), prices)| ImportedPriceList { terms, currency, prices };
+        for (code, exported) in &self.exported_lists {
+            let terms = PriceTerms { audience: PriceAudience::List(code.clone()), ..PriceTerms::default() };
+            lists.entry((terms, exported.currency)).or_default();
+        }
+        let list = |((terms, currency), prices): ((PriceTerms, Currency), Vec<ListedPrice>)| {
+            let exported = match &terms.audience {
+                PriceAudience::List(code) => self.exported_lists.get(code).filter(|list| list.currency == currency),
+                PriceAudience::Level(_) | PriceAudience::Everybody => None,
+            };
+            ImportedPriceList { terms, currency, prices, exported: exported.cloned() }
+        };
         lists.into_iter().map(list).collect()
     }
 }
 
 impl ImportedPriceList {
+    /// Returns the list that a shop gets: with all that was exported if it is new there, and
+    /// otherwise with the edited prices only.
+    pub fn for_shop(&self, is_new: bool) -> Self {
+        let exported = self.exported.clone().filter(|_| is_new);
+        let prices = self.prices.iter().chain(exported.iter().flat_map(|list| &list.prices)).cloned().collect();
+        Self { terms: self.terms.clone(), currency: self.currency, prices, exported }
+    }
+
     /// Returns the code of the list with a number, from 1.
     fn code(&self, number: usize) -> String {
         let PriceTerms { audience, from, until, is_sale } = &self.terms;
@@ -144,6 +152,9 @@ impl ImportedPriceList {
     }
 
     fn request(&self, code: &str) -> ProductRequest {
+        if let Some(ExportedPriceList { body, .. }) = &self.exported {
+            return ProductRequest { key: request_key("price list", body), body: body.clone() };
+        }
         let level = match &self.terms.audience {
             PriceAudience::Level(name) => Some(price_code(name, PRICE_CODE_CHARS_MAX)),
             PriceAudience::Everybody | PriceAudience::List(_) => None,
@@ -183,6 +194,9 @@ impl ImportedPriceList {
             let prices = prices.into_iter().map(|price| ((price.sku_id, price.min_quantity), price.price_minor));
             parts.push(ListPart { code, prices: prices.collect(), bytes, is_new: false, is_changed: false });
         }
+        if parts.is_empty() && self.exported.is_some() {
+            parts.push(ListPart::new(self.code(1)));
+        }
         // The first list with room for another price.
         let mut free = 0;
         for ListedPrice { sku_code, min_quantity, price_minor, .. } in &self.prices {
@@ -195,8 +209,7 @@ impl ImportedPriceList {
                 free
             });
             if at == parts.len() {
-                let code = self.code(at + 1);
-                parts.push(ListPart { code, prices: BTreeMap::new(), bytes: 0, is_new: true, is_changed: true });
+                parts.push(ListPart::new(self.code(at + 1)));
             }
             let part = &mut parts[at];
             match part.prices.entry(key) {
@@ -235,6 +248,10 @@ struct ListPart {
 }
 
 impl ListPart {
+    fn new(code: String) -> Self {
+        Self { code, prices: BTreeMap::new(), bytes: 0, is_new: true, is_changed: true }
+    }
+
     fn has_room(&self, bytes: usize) -> bool {
         self.prices.len() < LIST_PRICES_MAX && self.bytes + bytes <= PRICES_BYTES_MAX
     }
@@ -265,7 +282,7 @@ mod tests {
             let (row, sku_code) = (number as u64 + 1, number.to_string());
             ListedPrice { row, line: row, sku_code, min_quantity: 1, price_minor: 900 }
         };
-        ImportedPriceList { terms, currency: Currency::CNY, prices: (1..=count).map(price).collect() }
+        ImportedPriceList { terms, currency: Currency::CNY, prices: (1..=count).map(price).collect(), exported: None }
     }
 
     fn sku_id(code: &str) -> Option<SkuId> {

@@ -1,10 +1,14 @@
-//! Reads a table of redirects: Shopify's file, or any two columns with or without a header.
+//! Reads a table of redirects: Shopify's file, or any two columns with or without a header, as CSV,
+//! XLSX or NDJSON.
 
 use crate::{
+    container::Container,
     delimited::{Delimited, Record},
     encoding::{Decoded, detect},
     error::FileError,
     escape::trim_cell,
+    joined_sheets::JoinedSheets,
+    json_lines::JsonLines,
     table::key,
 };
 
@@ -19,6 +23,8 @@ pub enum RedirectFileError {
     File(#[from] FileError),
     #[error("the file is not a text in a known encoding: save it as CSV in UTF-8")]
     NotText,
+    #[error("the workbook must have one sheet: save the one with the redirects as CSV")]
+    SeveralSheets,
     #[error("the file has more than {} rows: divide it into several files", ROWS_MAX)]
     TooManyRows,
 }
@@ -45,8 +51,20 @@ pub struct RedirectTable {
 /// # Errors
 /// When the file as a whole cannot be read.
 pub fn read_redirects(bytes: &[u8]) -> Result<RedirectTable, RedirectFileError> {
-    // Workbooks in both formats, PDF and gzip.
-    let starts: [&[u8]; 4] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF", b"\x1f\x8b"];
+    if bytes.starts_with(b"PK\x03\x04") {
+        let workbook = Container::new(&|| Ok(Box::new(bytes)))?.workbook.ok_or(RedirectFileError::NotText)?;
+        if workbook.sheets.len() != 1 {
+            return Err(RedirectFileError::SeveralSheets);
+        }
+        let sheet = JoinedSheets::single(0);
+        return table_of(sheet.records(&workbook).map(Ok));
+    }
+    if bytes.starts_with(b"{") {
+        let header = Record { row: 0, line: 0, cells: JsonLines::new(bytes).header()? };
+        return table_of(std::iter::once(Ok(header)).chain(JsonLines::new(bytes)));
+    }
+    // Old workbooks, PDF and gzip.
+    let starts: [&[u8]; 3] = [b"\xd0\xcf\x11\xe0", b"%PDF", b"\x1f\x8b"];
     if starts.iter().any(|start| bytes.starts_with(start)) {
         return Err(RedirectFileError::NotText);
     }
@@ -62,10 +80,13 @@ pub fn read_redirects(bytes: &[u8]) -> Result<RedirectTable, RedirectFileError> 
     let divides =
         |delimiter: &u8| records(*delimiter).next().and_then(Result::ok).is_some_and(|first| first.cells.len() > 1);
     let delimiter = [b'\t', b';', b'|'].into_iter().find(divides).unwrap_or(b',');
+    table_of(records(delimiter))
+}
 
+fn table_of(records: impl Iterator<Item = Result<Record, FileError>>) -> Result<RedirectTable, RedirectFileError> {
     let mut table = RedirectTable::default();
     let (mut from, mut to, mut width) = (0, 1, 2);
-    for (number, record) in records(delimiter).enumerate() {
+    for (number, record) in records.filter(|record| !record.as_ref().is_ok_and(Record::is_blank)).enumerate() {
         let Record { row, cells, .. } = record?;
         let column = |names: &[&str]| cells.iter().position(|name| names.contains(&key(name).as_str()));
         if number == 0

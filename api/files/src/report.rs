@@ -151,7 +151,10 @@ impl ReadFile {
     pub fn report(&self, listed_max: usize) -> FileReport<'_> {
         let Self { catalogue, problems, terms, .. } = self;
         let (prices, lists) = (catalogue.price_range(), catalogue.price_lists());
-        let summary = |list: &ImportedPriceList| PriceListSummary { name: list.name(), prices: list.prices.len() };
+        let summary = |list: &ImportedPriceList| PriceListSummary {
+            name: list.name(),
+            prices: list.prices.len() + list.exported.as_ref().map_or(0, |exported| exported.prices.len()),
+        };
         FileReport {
             kind: self.kind,
             format: self.format,
@@ -220,11 +223,16 @@ impl ReadFile {
     /// Warns once of each location in the file for which `problem` returns a message.
     pub fn check_locations(&mut self, problem: impl Fn(&str) -> Option<&'static str>) {
         let mut seen = HashSet::new();
-        for row in &self.catalogue.stock {
-            if let Some(value) = row.location.as_deref().filter(|name| seen.insert(*name))
+        let changes = self.catalogue.stock.iter().filter_map(|row| Some((row.row, row.line, row.location.as_ref()?)));
+        let opening = self
+            .catalogue
+            .variants()
+            .flat_map(|variant| variant.located.iter().map(move |(location, _)| (variant.row, variant.line, location)));
+        for (row, line, value) in changes.chain(opening) {
+            if seen.insert(value)
                 && let Some(message) = problem(value)
             {
-                let place = CellPlace { row: row.row, line: row.line, column: "Location", value };
+                let place = CellPlace { row, line, column: "Location", value };
                 self.problems.change(&place, ProblemCode::UnknownLocation, message);
             }
         }

@@ -33,7 +33,8 @@ impl ImportedProduct {
                 "barcode": variant.barcode,
                 "weight_g": variant.weight_g,
             });
-            if let Some(on_hand) = variant.on_hand.filter(|units| *units > 0 && variant.is_tracked) {
+            let on_hand = variant.unlocated_units();
+            if on_hand > 0 && variant.is_tracked {
                 fields["on_hand"] = on_hand.into();
             }
             // Defaults are left out, so that the keys of ordinary goods are the same in every release.
@@ -61,7 +62,7 @@ impl ImportedProduct {
             "attributes": self.attributes,
             "options": self.options,
             "variants": variants.collect::<Vec<_>>(),
-            "external_id": self.external_id,
+            "external_id": self.other_id.as_ref().map_or(Some(&self.external_id), |id| (!id.is_empty()).then_some(id)),
         });
         if self.hidden {
             body["hidden"] = true.into();

@@ -1,15 +1,12 @@
 //! Converts cells to values, and collects products and problems. All formats use it, so that the
 //! same cell has the same meaning in each.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use agora_domain::{
     Currency, Money,
-    catalogue::{
-        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, OPTIONS_MAX, PICTURES_MAX, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX,
-        TAGS_MAX, VARIANTS_MAX,
-    },
-    command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
+    catalogue::PRICE_CODE_CHARS_MAX,
+    command::CODE_CHARS_MAX,
     sku::{ON_HAND_UNITS_MAX, QUANTITY_UNITS_MAX},
 };
 use serde::Serialize;
@@ -19,8 +16,7 @@ use crate::{
     amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency, sign_fits},
     catalogue::{Catalogue, ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility, yes_or_no},
     dates::day,
-    escape::{unescape_code, unescape_text},
-    html::plain_text,
+    escape::{split_marked, unescape_code, unescape_text},
     moments::Clock,
     price_lists::LISTED_PRICES_MAX,
     problem::{ProblemCode, Problems, shorten},
@@ -550,156 +546,6 @@ impl Shelf {
     pub fn claim(&mut self, variant: &ImportedVariant) {
         self.codes.insert(variant.sku_code.clone(), variant.row);
     }
-
-    /// Adds a finished product. One without variants had only invalid ones, which are reported.
-    pub fn add(&mut self, mut product: ImportedProduct) {
-        if !product.variants.is_empty() {
-            self.fit(&mut product);
-            self.fit_lists(&mut product);
-            self.distinguish(&mut product);
-            self.catalogue.products.push(product);
-        }
-    }
-
-    /// Adds its code to each variant that has the options of an earlier one, so that buyers can
-    /// choose it. Leaving it out would lose a SKU and its stock.
-    fn distinguish(&mut self, product: &mut ImportedProduct) {
-        let mut report = |variant: &ImportedVariant| {
-            let place = CellPlace { row: variant.row, line: variant.line, column: "SKU", value: &variant.sku_code };
-            let message = "an earlier variant has the same options: the SKU is added to them";
-            self.problems.change(&place, ProblemCode::DuplicateOptions, message);
-        };
-        if product.options.is_empty() && product.variants.len() > 1 {
-            product.options.push(CODE_OPTION.to_owned());
-            product.variants.iter_mut().for_each(|variant| variant.options = vec![variant.sku_code.clone()]);
-            product.variants.iter().skip(1).for_each(&mut report);
-        }
-        let mut seen = HashSet::new();
-        for variant in &mut product.variants {
-            if seen.insert(variant.options.clone()) {
-                continue;
-            }
-            report(variant);
-            if let Some(last) = variant.options.last_mut() {
-                let start: String = last.chars().take(PROPERTY_CHARS_MAX - CODE_CHARS_MAX - " ()".len()).collect();
-                *last = format!("{start} ({})", variant.sku_code).trim_start().to_owned();
-            }
-        }
-    }
-
-    /// Removes repetitions from the lists of a product, and reports what they have no room for.
-    fn fit_lists(&mut self, product: &mut ImportedProduct) {
-        let (row, line) = (product.row, product.line);
-        product.pictures.extend(product.variants.iter().filter_map(|variant| variant.picture.clone()));
-        for (column, items, count_max) in [
-            ("Categories", &mut product.categories, PRODUCT_CATEGORIES_MAX),
-            ("Tags", &mut product.tags, TAGS_MAX),
-            ("Pictures", &mut product.pictures, PICTURES_MAX),
-        ] {
-            let mut seen = HashSet::new();
-            items.retain(|item| !item.is_empty() && seen.insert(item.clone()));
-            if items.len() > count_max {
-                let value = items.split_off(count_max).join(", ");
-                let message = format!(
-                    "a product has at most {count_max} {}. Left out: {}",
-                    column.to_lowercase(),
-                    shorten(&value, 400)
-                );
-                self.problems.change(
-                    &CellPlace { row, line, column, value: &value },
-                    ProblemCode::TooManyValues,
-                    message,
-                );
-            }
-        }
-        if product.options.len() > OPTIONS_MAX {
-            let join = |texts: &mut Vec<String>| {
-                let last = texts.split_off(texts.len().min(OPTIONS_MAX - 1)).join(" / ");
-                texts.push(fit_text(last.trim(), PROPERTY_CHARS_MAX));
-            };
-            join(&mut product.options);
-            product.variants.iter_mut().for_each(|variant| join(&mut variant.options));
-            let place = CellPlace { row, line, column: "Options", value: &product.options[OPTIONS_MAX - 1] };
-            let message = format!("a product has at most {OPTIONS_MAX} options: the last ones are joined");
-            self.problems.change(&place, ProblemCode::TooManyValues, message);
-        }
-    }
-
-    /// Shortens everything that is longer than a product of Agora can hold.
-    fn fit(&mut self, product: &mut ImportedProduct) {
-        let (row, line) = (product.row, product.line);
-        let mut report = |column: &str, value: &str, message: String| {
-            let place = CellPlace { row, line, column, value };
-            self.problems.change(&place, ProblemCode::TextTooLong, message);
-        };
-        // Word writes a line break as a vertical tab. Other control characters show nothing.
-        if product.description.contains(|letter: char| letter.is_control() && !matches!(letter, '\n' | '\t')) {
-            product.description =
-                product.description.replace("\r\n", "\n").replace(['\r', '\u{b}', '\u{c}', '\u{85}'], "\n");
-            product.description.retain(|letter| !letter.is_control() || matches!(letter, '\n' | '\t'));
-        }
-        let title = one_line(product.title.trim());
-        product.title = title.chars().take(NAME_CHARS_MAX).collect::<String>().trim_end().to_owned();
-        if product.title.len() < title.len() {
-            report("Title", &title, format!("a title has at most {NAME_CHARS_MAX} characters: the rest is left out"));
-        }
-        if product.description.len() > DESCRIPTION_CHARS_MAX {
-            let text = match product.is_plain_text {
-                true => product.description.clone(),
-                false => plain_text(&product.description),
-            };
-            if text.chars().count() > DESCRIPTION_CHARS_MAX {
-                let message =
-                    format!("a description has at most {DESCRIPTION_CHARS_MAX} characters: the rest is left out");
-                report("Description", &text, message);
-                product.description = text.chars().take(DESCRIPTION_CHARS_MAX).collect();
-                product.is_plain_text = true;
-            }
-        }
-        product.external_id = fit_text(&one_line(&product.external_id), NAME_CHARS_MAX);
-        let values = product.variants.iter_mut().flat_map(|variant| &mut variant.options);
-        let options = product.options.iter_mut().chain(values).map(|text| ("Options", text));
-        for (column, text) in options.chain(product.tags.iter_mut().map(|tag| ("Tags", tag))) {
-            let whole = one_line(text.trim());
-            *text = whole.chars().take(PROPERTY_CHARS_MAX).collect::<String>().trim_end().to_owned();
-            if text.len() < whole.len() {
-                report(
-                    column,
-                    &whole,
-                    format!("it has more than {PROPERTY_CHARS_MAX} characters: the rest is left out"),
-                );
-            }
-        }
-        for path in &mut product.categories {
-            *path = one_line(path);
-            if path.split('>').any(|name| name.trim().chars().count() > NAME_CHARS_MAX) {
-                report(
-                    "Categories",
-                    path,
-                    format!("a name has at most {NAME_CHARS_MAX} characters: the rest is left out"),
-                );
-            }
-        }
-        for (name, mut value) in std::mem::take(&mut product.attributes) {
-            let name = one_line(name.trim());
-            value.retain(|letter| !letter.is_control() || matches!(letter, '\n' | '\t'));
-            let is_short = name.chars().count().max(value.chars().count()) <= PROPERTY_CHARS_MAX;
-            if is_short && product.attributes.len() < ATTRIBUTES_MAX {
-                product.attributes.insert(name, value);
-            } else {
-                let message = format!(
-                    "a product has at most {ATTRIBUTES_MAX} attributes with {PROPERTY_CHARS_MAX} characters: this one is \
-                     left out"
-                );
-                report(&name, &value, message);
-            }
-        }
-        if product.variants.len() > VARIANTS_MAX {
-            let message = format!("a product has at most {VARIANTS_MAX} variants: the others are left out");
-            report("", &product.title, message);
-            product.variants.truncate(VARIANTS_MAX);
-        }
-    }
 }
 
 /// Returns whether a spreadsheet has changed a long number to a form such as `9.52E+12`.
@@ -726,7 +572,7 @@ fn fit_code(code: &str) -> String {
     fit_text(code, CODE_CHARS_MAX)
 }
 
-fn fit_text(text: &str, chars_max: usize) -> String {
+pub fn fit_text(text: &str, chars_max: usize) -> String {
     if text.chars().count() <= chars_max {
         return text.to_owned();
     }
@@ -750,18 +596,9 @@ pub fn slug(text: &str) -> String {
 
 /// Divides a list at commas. A comma inside a value is written as `\,`.
 pub fn split_list(text: &str) -> Vec<String> {
-    let mut items = vec![String::new()];
-    let mut letters = text.chars().peekable();
-    while let Some(letter) = letters.next() {
-        let is_escaped = letter == '\\' && letters.peek() == Some(&',');
-        match items.last_mut() {
-            Some(item) if is_escaped => item.extend(letters.next()),
-            _ if letter == ',' => items.push(String::new()),
-            Some(item) => item.push(letter),
-            None => {}
-        }
-    }
-    items.iter().map(|item| item.trim()).filter(|item| !item.is_empty()).map(str::to_owned).collect()
+    let mut items = split_marked(text, ',');
+    items.retain(|item| !item.is_empty());
+    items
 }
 
 /// Returns the items of a cell that contains a list.

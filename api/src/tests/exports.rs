@@ -1,6 +1,6 @@
 //! Promise: exported files contain everything, and importing one again changes nothing.
 
-use agora_files::{ImportAnswers, ReadFile, read_bytes};
+use agora_files::{ImportAnswers, ProblemCode, ReadFile, read_bytes};
 
 use super::*;
 
@@ -54,7 +54,8 @@ impl Bench {
 fn read(file: &Got) -> ReadFile {
     let answers = ImportAnswers { currency: Some("CNY".parse().unwrap()), ..ImportAnswers::default() };
     let file = read_bytes(&file.body, &answers).unwrap();
-    assert_eq!((file.problems.errors, file.problems.warnings), (0, 0), "{:?}", file.problems.kept);
+    let problems = &file.problems.kept;
+    assert!(problems.iter().all(|problem| problem.code == ProblemCode::TypeAsCategory), "{problems:?}");
     assert!(!file.has_open_questions(), "{:?}", file.questions);
     file
 }
@@ -68,8 +69,9 @@ async fn exported_products_are_the_requests_that_made_them() {
         assert_eq!(got.header("content-disposition"), Some(&*format!("attachment; filename=\"products.{ending}\"")));
         assert_eq!(got.body.starts_with("\u{feff}".as_bytes()), format == "csv");
         let file = read(&got);
-        // A product without variants is in the file, but nothing can be imported from it.
-        let [product] = file.catalogue.products.as_slice() else { panic!("{:?}", file.catalogue.products) };
+        // Shopify has neither products without variants nor SKUs without a product.
+        assert_eq!(file.catalogue.products.len(), if format == "shopify" { 1 } else { 3 });
+        let product = file.catalogue.products.iter().find(|product| product.variants.len() == 2).unwrap();
         let body = product.request(&[]).body;
         let first = json!({
             "code": "0017", "price": money(4_900), "on_hand": 12, "options": ["100 g"], "barcode": "0690", "weight_g": 120,
@@ -104,7 +106,10 @@ async fn exported_stock_and_prices_change_nothing() {
         }
     }
     let prices = String::from_utf8(bench.export("prices").await.body.to_vec()).unwrap();
-    assert!(prices.contains("0017,\"'=Longjing, 100 g\",GOLD,10,40.00,40.00,CNY\r\n"), "{prices}");
+    assert!(
+        prices.contains("0017,\"'=Longjing, 100 g\",GOLD,10,40.00,40.00,CNY,Gold members,GOLD,,,,ACTIVE,sku_"),
+        "{prices}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -84,7 +84,7 @@ async fn an_imported_export_is_exported_with_the_same_switches() {
         "B,,,5.00,,EUR,0,TRUE,TRUE,TRUE,FALSE,,FALSE,,",
         "C,,,5.00,,EUR,0,TRUE,FALSE,TRUE,TRUE,,FALSE,,",
     ] {
-        assert!(exported.lines().any(|line| line.ends_with(end)), "{end} in {exported}");
+        assert!(exported.lines().any(|line| line.contains(end)), "{end} in {exported}");
     }
 }
 
@@ -142,7 +142,7 @@ async fn products_are_imported_in_the_background_and_only_once() {
     assert_eq!((&import["status"], counts(&import)), (&json!("COMPLETED"), [4, 0, 0, 0]), "{import}");
     assert_eq!((&import["done"], &import["total"], &import["errors"]), (&json!(4), &json!(4), &json!(4)));
     let problems = bench.problems(&import).await;
-    assert_eq!(problems.len(), 6);
+    assert_eq!(problems.len(), 7);
     assert!(problems.iter().all(|problem| problem["row"].as_u64() > Some(0)), "{problems:?}");
 
     let second = bench.import("?currency=EUR", SHOPIFY).await;

@@ -26,6 +26,7 @@ mod listed_prices;
 mod lists;
 mod media;
 mod member_addresses;
+mod moving;
 mod moving_in;
 mod order_steps;
 mod orders;

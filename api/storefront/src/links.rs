@@ -4,7 +4,11 @@
 //! **Invariants.** A chain is followed here, so a browser is redirected once, and a loop is a missing
 //! page. Only the merchant's redirects name another host; a visitor supplies nothing but parameters.
 
-use agora_api_base::{response::problem::ApiResult, web::shop_address};
+use agora_api_base::{
+    response::problem::ApiResult,
+    shared::pages::{FormerPage, name_letters},
+    web::shop_address,
+};
 use agora_domain::{
     catalogue::slug_of,
     shop::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect, WebLink},
@@ -69,46 +73,12 @@ fn next_link(rows: &StoreRows, link: &WebLink) -> ApiResult<Option<WebLink>> {
 
 /// Returns the path for an address of Shopify, WooCommerce or Magento.
 fn former_page(rows: &StoreRows, parts: &[&str]) -> ApiResult<Option<String>> {
-    let parts = match parts {
-        [first, rest @ ..] if is_locale(first) => rest,
-        _ => parts,
-    };
-    let parts = match parts {
-        [list @ .., "page", _] => list,
-        _ => parts,
-    };
-    let mut parts = parts.to_vec();
-    if let Some(&base) = parts.first() {
-        parts[0] = english_base(base);
-    }
-    match &parts[..] {
-        ["cart"] => Ok(Some("/cart".to_owned())),
-        ["checkout"] => Ok(Some("/checkout".to_owned())),
-        ["collections" | "products" | "shop"] | ["collections", "all"] => Ok(Some("/".to_owned())),
-        ["account" | "my-account", ..] => Ok(Some("/account".to_owned())),
-        ["products" | "product", .., name] | ["collections", _, "products", name] => product(rows, name),
-        // A tag may follow.
-        ["collections", name, ..] => category(rows, None, name),
-        ["product-category", above @ .., name] => category(rows, above.last().copied(), name),
-        ["shop", above @ .., name] => product_or_category(rows, above.last().copied(), name),
-        [above @ .., file] => match file.strip_suffix(".html") {
-            Some(name) if !name.is_empty() => product_or_category(rows, above.last().copied(), name),
-            _ => Ok(None),
-        },
-        [] => Ok(None),
-    }
-}
-
-/// Translates the first part of a path of WooCommerce in German, French or Spanish.
-fn english_base(base: &str) -> &str {
-    match base {
-        "produkt" | "produit" | "producto" => "product",
-        "produkt-kategorie" | "categorie-produit" | "categoria-producto" => "product-category",
-        "boutique" | "tienda" => "shop",
-        "warenkorb" | "panier" | "carrito" => "cart",
-        "kasse" | "commander" | "finalizar-compra" => "checkout",
-        "mein-konto" | "mon-compte" | "mi-cuenta" => "my-account",
-        other => other,
+    match FormerPage::of(parts) {
+        Some(FormerPage::Fixed(path)) => Ok(Some(path.to_owned())),
+        Some(FormerPage::Product(name)) => product(rows, name),
+        Some(FormerPage::Category(parent, name)) => category(rows, parent, name),
+        Some(FormerPage::Either(parent, name)) => product_or_category(rows, parent, name),
+        None => Ok(None),
     }
 }
 
@@ -117,11 +87,6 @@ fn product_or_category(rows: &StoreRows, parent: Option<&str>, name: &str) -> Ap
         Some(path) => Ok(Some(path)),
         None => category(rows, parent, name),
     }
-}
-
-/// Whether a part of a path is like `de` or `en-gb`.
-fn is_locale(part: &str) -> bool {
-    part.len() <= 5 && part.split('-').all(|code| code.len() == 2 && code.bytes().all(|byte| byte.is_ascii_lowercase()))
 }
 
 fn product(rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
@@ -134,9 +99,7 @@ fn product(rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
 
 /// Returns the path of the highest visible category with a name, preferably one below `parent`.
 fn category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Option<String>> {
-    // "Men's T-shirts" is `mens-t-shirts` or `mens-tshirts` in other shops.
-    let letters = |text: &str| slug_of(text).replace('-', "");
-    let (name, parent) = (letters(name), parent.map(letters));
+    let (name, parent) = (name_letters(name), parent.map(name_letters));
     if name.is_empty() {
         return Ok(None);
     }
@@ -144,7 +107,7 @@ fn category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Opt
         rows.categories_below(None)?.into_iter().map(|link| (link, None)).collect();
     let (mut first, mut at) = (None, 0);
     while let Some((link, above)) = all.get(at).cloned() {
-        let own = letters(&link.name);
+        let own = name_letters(&link.name);
         if own == name {
             if parent.is_none() || above == parent {
                 return Ok(Some(link.path()));

@@ -44,6 +44,8 @@ pub enum ExportedTable {
     Stock,
     /// Prices of each SKU and of price lists; can be edited and imported
     Prices,
+    /// Old and new addresses of redirects
+    Redirects,
     /// Orders, with one row per line item
     Orders,
     /// Orders that another shop has taken, with one row per line item

@@ -16,7 +16,7 @@ use agora_domain::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use NameCheck::{Country, CurrencyCode, Level, ShippedCurrency, SkuCurrency, TaxClass, VisibleCategory};
+use NameCheck::{Country, CurrencyCode, Level, Page, ShippedCurrency, SkuCurrency, TaxClass, VisibleCategory};
 
 use crate::{
     response::{
@@ -24,6 +24,7 @@ use crate::{
         reply::Reply,
         schema::{about, list, object, one_of, string},
     },
+    shared::pages::ShopPages,
     state::ApiState,
 };
 
@@ -45,6 +46,7 @@ const NAMES: &[(&str, &str, NameCheck)] = &[
     ("Promotion", "/customer_levels/*", Level),
     ("Promotion", "/get_scope/category_ids/*", VisibleCategory),
     ("Promotion", "/scope/category_ids/*", VisibleCategory),
+    ("Redirect", "/to", Page),
     ("Settings", "/currency", CurrencyCode),
     ("Settings", "/currency", ShippedCurrency),
     ("Setup", "/currency", ShippedCurrency),
@@ -73,6 +75,8 @@ pub enum NameCheck {
     /// A country, a region that begins with one, or `*`.
     Country,
     VisibleCategory,
+    /// An address that leads to a page.
+    Page,
 }
 
 impl NameCheck {
@@ -92,7 +96,7 @@ impl NameCheck {
                     active.filter_map(|method| set.shipping_templates.get(&method.template_id.uid())).peekable();
                 templates.peek().is_some() && templates.all(|template| template.currency.as_str() != name)
             }
-            SkuCurrency | VisibleCategory => false,
+            SkuCurrency | VisibleCategory | Page => false,
         }
     }
 
@@ -106,6 +110,7 @@ impl NameCheck {
                 let sku = SkuId::parse_prefixed(name).map_or(Ok(None), |id| rows.sku(id))?;
                 sku.map(|sku| sku.terms.price.currency).filter(|code| !code.is_iso()).map(|code| code.to_string())
             }
+            Page => ShopPages::new(rows).is_missing(name)?.then(|| name.to_owned()),
             VisibleCategory => {
                 let id = DocumentId::<Category>::parse_prefixed(name);
                 let category = id.map_or(Ok(None), |id| rows.content::<Category>(id.uid()))?;
@@ -129,6 +134,7 @@ impl NameCheck {
                 "is the currency of no shipping method, so visitors cannot order in it: change /shipping-templates",
             ),
             Country => ("UNKNOWN_COUNTRY", "is in no country of ISO 3166-1, such as CN: correct it"),
+            Page => ("MISSING_PAGE", "is no page of the shop, so visitors get an error: correct it, or add the page"),
             VisibleCategory => (
                 HIDDEN_CATEGORY,
                 "is a hidden category, but the promotion applies to its products: set starts_at, or pause the promotion",
@@ -157,7 +163,8 @@ pub struct NameWarning {
 /// Returns the schema of a warning with further fields.
 pub fn schema<'a>(more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
     let codes = one_of(
-        &[Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory].map(|one| one.warning("", "").code),
+        &[Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory, Page]
+            .map(|one| one.warning("", "").code),
     );
     let fields = [
         ("code", about(codes, "For programs.")),

@@ -9,6 +9,7 @@ pub mod items;
 pub mod opening_stock;
 pub mod order_lines;
 pub mod order_status;
+pub mod pages;
 pub mod past_orders;
 pub mod postal_address;
 pub mod purchase_body;

@@ -12,10 +12,12 @@ export default {
   'New link': '新网址',
   'A redirect applies where the shop has no page. Product and category links of Shopify and WooCommerce need none.':
     '重定向只对店铺中没有页面的网址生效。Shopify 和 WooCommerce 的商品及分类链接无需设置。',
-  'Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.':
-    'Shopify 的重定向文件，或包含旧网址和新网址两列的表格。UTF-8 编码的 CSV，最多 10,000 行。',
+  'Shopify’s file of redirects, or two columns with the old and the new address. CSV or XLSX, up to 10,000 rows.':
+    'Shopify 的重定向文件，或包含旧网址和新网址两列的表格。CSV 或 XLSX，最多 10,000 行。',
   'This row has too many cells. Put addresses with commas in quotation marks.': '此行的单元格过多。含逗号的网址请加上引号。',
   'This may not have been saved. Import the file again.': '此行可能未保存，请重新导入文件。',
+  'Imported, but the shop has no page at the new link.': '已导入，但店铺中没有新网址对应的页面。',
+  'The shop has no page at “{value}”, so visitors will see an error.': '店铺中没有“{value}”这个页面，访客将看到错误页。',
   'This file can’t be imported.': '无法导入此文件。',
   '{created} new, {changed} changed, {unchanged} unchanged, {failed} not imported':
     '新增 {created} 条，更改 {changed} 条，未变 {unchanged} 条，未导入 {failed} 条',

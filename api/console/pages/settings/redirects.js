@@ -9,6 +9,7 @@ import { Tool } from '../../components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { DropFile } from '../../components/drop-file.js';
 import { useWrite } from '../../components/edit.js';
+import { Export } from '../../components/export.js';
 import { Text } from '../../components/fields.js';
 import { AddButton } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
@@ -21,7 +22,7 @@ const PROBLEMS_SHOWN_MAX = 200;
 
 /** @typedef {{ id?: string, version?: number, from?: string, to?: string }} Redirect */
 /** @typedef {{ row: number, code: string, value: string, message: string }} RowProblem */
-/** @typedef {{ created: number, changed: number, unchanged: number, ignored_columns: string[], problems: RowProblem[] }} Result */
+/** @typedef {{ created: number, changed: number, unchanged: number, ignored_columns: string[], problems: RowProblem[], missing_pages: RowProblem[] }} Result */
 
 export default function Redirects() {
   const [editing, setEditing] = useState(/** @type {Redirect | null} */ (null));
@@ -37,11 +38,10 @@ export default function Redirects() {
         <p class="small dim">
           ${t('A redirect applies where the shop has no page. Product and category links of Shopify and WooCommerce need none.')}
         </p>
-        ${mayWrite && html`
-          <div>
-            <${AddButton} onClick=${() => setEditing({})}>${t('New redirect')}<//>
-          </div>
-        `}
+        <div class="btn-row">
+          ${mayWrite && html`<${AddButton} onClick=${() => setEditing({})}>${t('New redirect')}<//>`}
+          <${Export} table="redirects" />
+        </div>
         <${DataTable}
           id="redirects"
           label=${t('Redirects')}
@@ -118,6 +118,7 @@ function Edit({ old, onClose }) {
 const reason = ({ code, message }) =>
   ({
     TOO_MANY_CELLS: t('This row has too many cells. Put addresses with commas in quotation marks.'),
+    MISSING_PAGE: t('Imported, but the shop has no page at the new link.'),
     NOT_SAVED: t('This may not have been saved. Import the file again.'),
   })[code] ?? fieldFault({ pointer: '', message });
 
@@ -130,13 +131,13 @@ function Import() {
     run(async () => setResult((await sendFile(`${PATH}/import`, {}, file)).body));
   };
   const hint = t(
-    'Shopify’s file of redirects, or two columns with the old and the new address. CSV in UTF-8, up to 10,000 rows.',
+    'Shopify’s file of redirects, or two columns with the old and the new address. CSV or XLSX, up to 10,000 rows.',
   );
   const fault = problem?.body?.errors?.[0];
   return html`
     <${Card} title=${t('Import redirects')}>
       <div class="stack">
-        <${DropFile} accept=".csv,.tsv,.txt" hint=${hint} busy=${busy} onPick=${upload} />
+        <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.ndjson" hint=${hint} busy=${busy} onPick=${upload} />
         ${fault ? html`<${Banner} tone="bad" text=${t('This file can’t be imported.')} detail=${fault.message} />` : html`<${Reason} of=${problem} />`}
         ${result && html`
           <${Banner}
@@ -151,7 +152,7 @@ function Import() {
                 : undefined
             }
           />
-          ${result.problems.slice(0, PROBLEMS_SHOWN_MAX).map(one => html`
+          ${[...result.problems, ...result.missing_pages].slice(0, PROBLEMS_SHOWN_MAX).map(one => html`
             <div key=${one.row}>
               <p>
                 ${t('Row')} ${one.row}: ${reason(one)}

@@ -5,9 +5,13 @@
 
 use std::io::{self, Write};
 
-use agora_domain::Money;
+use agora_domain::{
+    Money, SkuId,
+    catalogue::{PriceList, PriceListStatus},
+};
 
 use super::{TableColumn, TableFormat, TableWriter};
+use crate::escape::join_list;
 
 const STOCK_COLUMNS: &[TableColumn] = &[
     TableColumn::code("SKU"),
@@ -26,6 +30,13 @@ const PRICE_COLUMNS: &[TableColumn] = &[
     TableColumn::number("Price"),
     TableColumn::number("Exported price"),
     TableColumn::code("Currency"),
+    TableColumn::text("List name"),
+    TableColumn::text("Customer levels"),
+    TableColumn::text("Agent tiers"),
+    TableColumn::code("Starts at"),
+    TableColumn::code("Ends at"),
+    TableColumn::code("List status"),
+    TableColumn::code("SKU id"),
 ];
 
 /// Writes the stock of SKUs, one after the other.
@@ -80,6 +91,14 @@ pub struct PriceRow<'a> {
     pub price: Money,
 }
 
+impl PriceRow<'_> {
+    fn cells(&self) -> [String; 7] {
+        let (list, quantity) = self.list.map_or(("", String::new()), |(code, quantity)| (code, quantity.to_string()));
+        let (price, currency) = (self.price.major().to_string(), self.price.currency.to_string());
+        [self.sku_code.to_owned(), self.name.to_owned(), list.to_owned(), quantity, price.clone(), price, currency]
+    }
+}
+
 impl<W: Write> PriceFile<W> {
     /// Begins a file with the names of its columns.
     ///
@@ -92,9 +111,32 @@ impl<W: Write> PriceFile<W> {
     /// # Errors
     /// When the output cannot be written.
     pub fn write(&mut self, row: &PriceRow<'_>) -> io::Result<()> {
-        let (list, quantity) = row.list.map_or(("", String::new()), |(code, quantity)| (code, quantity.to_string()));
-        let price = row.price.major().to_string();
-        self.0.row(&[row.sku_code, row.name, list, &quantity, &price, &price, row.price.currency.as_str()])
+        let mut cells = row.cells().to_vec();
+        cells.resize(PRICE_COLUMNS.len(), String::new());
+        self.0.row(&cells)
+    }
+
+    /// Writes a price with the terms of its list, or these terms alone.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn write_listed(&mut self, list: &PriceList, price: Option<(&PriceRow<'_>, SkuId)>) -> io::Result<()> {
+        let alone = || ["", "", list.code.as_str(), "", "", "", list.currency.as_str()].map(str::to_owned);
+        let mut cells = price.map_or_else(alone, |(row, _)| row.cells()).to_vec();
+        let status = match list.status {
+            PriceListStatus::Active => "ACTIVE",
+            PriceListStatus::Paused => "PAUSED",
+        };
+        cells.extend([
+            list.name.clone(),
+            join_list(&list.customer_levels),
+            join_list(&list.agent_tiers),
+            list.starts_at.map(|at| at.to_string()).unwrap_or_default(),
+            list.ends_at.map(|at| at.to_string()).unwrap_or_default(),
+            status.to_owned(),
+            price.map(|(_, id)| id.to_string()).unwrap_or_default(),
+        ]);
+        self.0.row(&cells)
     }
 
     /// Completes the file.

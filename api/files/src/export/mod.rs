@@ -11,6 +11,7 @@ mod workbook;
 
 use std::io::{self, Write};
 
+use agora_domain::address::Address;
 pub use lists::{PriceFile, PriceRow, StockFile, StockRow};
 pub use products::{ProductFile, ProductLayout};
 
@@ -76,6 +77,13 @@ impl TableFormat {
             Self::Ndjson => "application/x-ndjson",
         }
     }
+}
+
+/// Returns the cells of an address: recipient, telephone number, country, region, city, district, both
+/// lines and postcode.
+pub fn address_cells(address: Address) -> [String; 9] {
+    let Address { name, phone, country, region, city, district, line1, line2, postal_code } = address;
+    [name, phone, country, region.unwrap_or_default(), city, district, line1, line2, postal_code]
 }
 
 /// Writes a table in one of the formats.

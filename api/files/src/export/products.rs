@@ -5,11 +5,12 @@ use std::{
     io::{self, Write},
 };
 
-use agora_domain::Currency;
+use agora_domain::{Currency, catalogue::CategoryStatus};
 
 use super::{TableColumn, TableFormat, TableWriter};
 use crate::{
-    catalogue::{ImportedProduct, ImportedVariant, Visibility},
+    catalogue::{ImportedCategory, ImportedProduct, ImportedVariant, Visibility},
+    escape::{category_levels, join_list, join_pair},
     html::{html_of, plain_text},
 };
 
@@ -53,6 +54,15 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::code("Hidden"),
     TableColumn::code("Tax class"),
     TableColumn::text("Hidden categories"),
+    TableColumn::code("External id"),
+    TableColumn::text("Picture descriptions"),
+    TableColumn::text("Stock by location"),
+    TableColumn::number("Limit per customer"),
+    TableColumn::number("Backorder limit"),
+    TableColumn::number("Presale quota"),
+    TableColumn::text("Bundle"),
+    TableColumn::text("Category schedule"),
+    TableColumn::code("Row type"),
 ];
 
 const SHOPIFY_COLUMNS: &[TableColumn] = &[
@@ -104,9 +114,12 @@ pub struct ProductFile<W: Write> {
 
 type Cell<'a> = Cow<'a, str>;
 
-/// Joins a list so that commas inside the items stay.
-fn join<'a>(items: impl IntoIterator<Item = &'a String>) -> Cell<'static> {
-    items.into_iter().map(|item| item.replace(',', "\\,")).collect::<Vec<_>>().join(", ").into()
+fn join<T: AsRef<str>>(items: impl IntoIterator<Item = T>) -> Cell<'static> {
+    join_list(items).into()
+}
+
+fn pairs<T: ToString>(pairs: &[(String, T)]) -> Cell<'static> {
+    join(pairs.iter().map(|(name, value)| join_pair(name, &value.to_string())))
 }
 
 fn flag(is_set: bool) -> Cell<'static> {
@@ -148,6 +161,30 @@ impl<W: Write> ProductFile<W> {
         Ok(())
     }
 
+    /// Writes a row for a category. Shopify's file has no such rows.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn write_category(&mut self, id: &str, category: &ImportedCategory) -> io::Result<()> {
+        if self.layout != ProductLayout::Agora {
+            return Ok(());
+        }
+        let schedule = category.schedule.iter().map(|change| {
+            let status = match change.status {
+                CategoryStatus::Active => "ACTIVE",
+                CategoryStatus::Hidden => "HIDDEN",
+            };
+            join_pair(&change.at.to_string(), status)
+        });
+        let mut cells = vec![Cell::default(); COLUMNS.len()];
+        cells[position("Product id")] = id.into();
+        cells[position("Categories")] = join([&category.path]);
+        cells[position("Hidden")] = flag(category.is_hidden);
+        cells[position("Category schedule")] = join(schedule);
+        cells[position("Row type")] = "category".into();
+        self.table.row(&cells)
+    }
+
     /// Completes the file.
     ///
     /// # Errors
@@ -155,6 +192,11 @@ impl<W: Write> ProductFile<W> {
     pub fn finish(self) -> io::Result<()> {
         self.table.finish()
     }
+}
+
+/// Returns the position of one of the [`COLUMNS`].
+fn position(name: &str) -> usize {
+    COLUMNS.iter().position(|column| column.name == name).expect("the file has the column")
 }
 
 fn description(product: &ImportedProduct) -> Cell<'_> {
@@ -167,7 +209,6 @@ fn description(product: &ImportedProduct) -> Cell<'_> {
 fn own_cells<'a>(product: &'a ImportedProduct, variant: Option<&'a ImportedVariant>, is_first: bool) -> Vec<Cell<'a>> {
     let mut cells: Vec<Cell<'a>> = vec![product.external_id.as_str().into()];
     if is_first {
-        let pairs: Vec<String> = product.attributes.iter().map(|(name, value)| format!("{name}={value}")).collect();
         cells.extend([
             product.slug.as_deref().unwrap_or_default().into(),
             product.title.as_str().into(),
@@ -175,7 +216,7 @@ fn own_cells<'a>(product: &'a ImportedProduct, variant: Option<&'a ImportedVaria
             product.status.name().into(),
             join(&product.categories),
             join(&product.tags),
-            join(&pairs),
+            join(product.attributes.iter().map(|(name, value)| join_pair(name, value))),
             join(&product.pictures),
         ]);
     } else {
@@ -202,16 +243,25 @@ fn own_cells<'a>(product: &'a ImportedProduct, variant: Option<&'a ImportedVaria
             variant.picture.as_deref().unwrap_or_default().into(),
         ]);
     }
+    cells.resize(position("Hidden"), Cell::default());
     if is_first {
-        let last = [
+        let texts = product.pictures.iter().map(|url| product.picture_texts.get(url).map_or("", String::as_str));
+        cells.extend([
             flag(product.hidden),
             product.tax_class.as_deref().unwrap_or_default().into(),
             join(&product.hidden_categories),
-        ];
-        cells.resize(COLUMNS.len() - last.len(), Cell::default());
-        cells.extend(last);
+            product.other_id.as_deref().unwrap_or(&product.external_id).into(),
+            if product.picture_texts.is_empty() { Cell::default() } else { join(texts) },
+        ]);
     }
-    cells.resize(COLUMNS.len(), Cell::default());
+    cells.resize(position("Stock by location"), Cell::default());
+    cells.extend(variant.map(|variant| pairs(&variant.located)));
+    if let Some(policy) = variant.and_then(|variant| variant.policy.as_deref()) {
+        cells.extend([policy.purchase_cap_per_user, policy.backorder_cap, policy.presale_quota].map(number));
+        cells.push(pairs(&policy.bundle));
+    }
+    cells.resize(position("Row type"), Cell::default());
+    cells.push(if product.is_bare_sku { "sku" } else { "" }.into());
     cells
 }
 
@@ -234,13 +284,13 @@ fn shopify_cells<'a>(
     let attribute = |names: &[&str]| names.iter().find_map(|name| product.attributes.get(*name)).map(String::as_str);
     let handle = product.slug.as_deref().unwrap_or(&product.external_id);
     let mut cells: Vec<Cell<'a>> = if is_first {
-        let category = product.categories.first().and_then(|path| path.rsplit(" > ").next());
+        let category = product.categories.first().and_then(|path| category_levels(path).pop());
         vec![
             product.title.as_str().into(),
             handle.into(),
             html_of(&description(product)).into(),
             attribute(&["Vendor", "Brand"]).unwrap_or_default().into(),
-            attribute(&["Type"]).or(category).unwrap_or_default().into(),
+            attribute(&["Type"]).map(str::to_owned).or(category).unwrap_or_default().into(),
             join(&product.tags),
             flag(product.status == Visibility::Active),
             match product.status {

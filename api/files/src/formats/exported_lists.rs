@@ -2,14 +2,17 @@
 //!
 //! Each row has the exported value next to the one that people edit. If both are the same, the row
 //! changes nothing, whatever has happened in the shop since then. Without that column, all rows count.
+//! Price lists are also kept as a whole, for a shop that does not have them.
 
 use std::collections::HashSet;
 
+use serde_json::json;
+
 use super::{CurrencyRule, ImportKind, Properties, RowReader};
 use crate::{
-    catalogue::{ImportedPrice, ImportedStock, PriceAudience, PriceTerms},
+    catalogue::{ExportedPriceList, ImportedPrice, ImportedStock, ListedPrice, PriceAudience, PriceTerms},
     problem::ProblemCode,
-    shelf::{Shelf, Skipped},
+    shelf::{self, Shelf, Skipped, filled},
     table::{Cells, ColumnIndex, Columns},
 };
 
@@ -33,6 +36,9 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         list: columns.take(&["price list"]),
         quantity: columns.take(&["minimum quantity"]),
         currency: columns.take(&["currency"]),
+        terms: ["list name", "customer levels", "agent tiers", "starts at", "ends at", "list status"]
+            .map(|name| columns.take(&[name])),
+        sku_id: columns.take(&["sku id"]),
         seen: HashSet::new(),
     }))
 }
@@ -45,11 +51,39 @@ struct ExportedList {
     list: Option<ColumnIndex>,
     quantity: Option<ColumnIndex>,
     currency: Option<ColumnIndex>,
+    /// Name, customer levels, agent tiers, start, end and status of the price list.
+    terms: [Option<ColumnIndex>; 6],
+    sku_id: Option<ColumnIndex>,
     /// SKU, price list and minimum quantity of the rows so far.
     seen: HashSet<(String, String, u32)>,
 }
 
 impl ExportedList {
+    /// Keeps the terms of a price list from its first row. Returns whether the row has any.
+    fn read_terms(&self, sku_code: &str, cells: &Cells<'_>, shelf: &mut Shelf) -> bool {
+        let ([name, levels, tiers, start, end, status], code) = (self.terms, cells.text(self.list));
+        let currency = cells.text(self.currency).to_ascii_uppercase().parse::<agora_domain::Currency>().ok();
+        let Some(currency) = currency.filter(|_| !code.is_empty() && !cells.text(status).is_empty()) else {
+            return false;
+        };
+        if !shelf.catalogue.exported_lists.contains_key(code) {
+            let body = json!({
+                "code": code,
+                "name": shelf.text(cells, name),
+                "currency": currency.as_str(),
+                "customer_levels": shelf::list(cells, levels),
+                "agent_tiers": shelf::list(cells, tiers),
+                "starts_at": filled(cells, start),
+                "ends_at": filled(cells, end),
+                "status": cells.text(status).to_ascii_uppercase(),
+            });
+            let sample = filled(cells, self.sku_id).map(|id| (sku_code.to_owned(), id));
+            let exported = ExportedPriceList { currency, body, sample, prices: Vec::new() };
+            shelf.catalogue.exported_lists.insert(code.to_owned(), exported);
+        }
+        true
+    }
+
     fn read_stock(&self, sku_code: String, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
         let exported =
             shelf.whole(cells.text(self.exported)).ok().flatten().and_then(|units| u64::try_from(units).ok());
@@ -81,7 +115,13 @@ impl ExportedList {
         let price = shelf.price_in(cells, self.value, currency)?;
         let exported = shelf.price_in(cells, self.exported, currency)?;
         match price.filter(|price| Some(*price) != exported) {
-            None => shelf.catalogue.unchanged += 1,
+            None => {
+                shelf.catalogue.unchanged += 1;
+                if let Some((price, whole)) = price.zip(shelf.catalogue.exported_lists.get_mut(&list)) {
+                    let (row, line, price_minor) = (cells.record.row, cells.record.line, price.0.minor);
+                    whole.prices.push(ListedPrice { row, line, sku_code, min_quantity, price_minor });
+                }
+            }
             Some(price) => {
                 let is_own = list.is_empty();
                 shelf.catalogue.prices.push(ImportedPrice {
@@ -118,6 +158,10 @@ impl RowReader for ExportedList {
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
         shelf.has_exact_codes = true;
         let sku_code = shelf.code(cells, self.sku);
+        // A price list without prices has a row without a SKU.
+        if self.read_terms(&sku_code, cells, shelf) && cells.are_empty(&[self.sku, self.value]) {
+            return;
+        }
         if sku_code.is_empty() {
             shelf.problems.skip(&cells.place(self.sku), ProblemCode::MissingSku, "the row has no SKU");
             return;

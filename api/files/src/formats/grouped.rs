@@ -6,11 +6,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{CurrencyRule, ImportKind, Properties, RowReader};
+use super::{CurrencyRule, ImportKind, Properties, RowReader, own_columns::OwnColumns};
 use crate::{
     catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
+    escape::{category_path, split_pair},
     problem::ProblemCode,
-    shelf::{Shelf, Skipped, WeightUnit, filled, list},
+    shelf::{Shelf, Skipped, WeightUnit, filled, list, one_line},
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
@@ -66,6 +67,7 @@ struct Grouped {
     tax_class: Option<ColumnIndex>,
     hidden: Option<ColumnIndex>,
     hidden_categories: Option<ColumnIndex>,
+    own: OwnColumns,
     products: Vec<Group>,
     /// Position in `products` by handle.
     by_handle: HashMap<String, usize>,
@@ -76,6 +78,8 @@ struct Group {
     product: ImportedProduct,
     /// Whether the row with the fields of the product was read.
     has_head: bool,
+    /// Whether a row had a variant, which may have been invalid.
+    has_variants: bool,
 }
 
 impl Grouped {
@@ -117,6 +121,7 @@ impl Grouped {
             tax_class: columns.take(&["tax class"]),
             hidden: columns.take(&["hidden"]),
             hidden_categories: columns.take(&["hidden categories"]),
+            own: if is_own { OwnColumns::take(columns) } else { OwnColumns::default() },
             products: Vec::new(),
             by_handle: HashMap::new(),
         };
@@ -133,7 +138,7 @@ impl Grouped {
         let at = *self.by_handle.entry(handle.to_owned()).or_insert_with(|| {
             let (row, line) = (cells.record.row, cells.record.line);
             let product = ImportedProduct { row, line, external_id: handle.to_owned(), ..ImportedProduct::default() };
-            self.products.push(Group { product, has_head: false });
+            self.products.push(Group { product, has_head: false, has_variants: false });
             self.products.len() - 1
         });
         let group = &self.products[at];
@@ -182,11 +187,12 @@ impl Grouped {
                 product.attributes.insert(name.clone(), value);
             }
         }
-        product.attributes.extend(list(cells, self.attribute_list).iter().filter_map(|pair| {
-            pair.split_once('=').map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned()))
-        }));
+        let pairs = list(cells, self.attribute_list);
+        let pairs = pairs.iter().filter_map(|pair| split_pair(pair));
+        product.attributes.extend(pairs.map(|(name, value)| (name, value.to_owned())));
+        self.own.read_head(product, list(cells, self.picture), cells, shelf);
         let names = self.option_names.map(|column| shelf.text(cells, column));
-        let is_default = names[0] == "Title" && cells.text(self.option_values[0]) == "Default Title";
+        let is_default = !self.is_own && names[0] == "Title" && cells.text(self.option_values[0]) == "Default Title";
         product.options = names.into_iter().take_while(|name| !name.is_empty() && !is_default).collect();
     }
 
@@ -194,7 +200,7 @@ impl Grouped {
         let values = self.option_values.map(|column| shelf.text(cells, column));
         let count = values.iter().rposition(|value| !value.is_empty()).map_or(0, |last| last + 1);
         let mut options: Vec<String> = values.into_iter().take(count).collect();
-        if options == ["Default Title"] {
+        if !self.is_own && options == ["Default Title"] {
             options.clear();
         }
         let product = &self.products[at].product;
@@ -206,7 +212,7 @@ impl Grouped {
         let compare_at = shelf.optional_price(cells, self.compare_at).filter(|compare| *compare > price);
         let on_hand = shelf.stock(cells, self.quantity);
         let is_tracked = self.is_own || self.tracker.is_none() || !cells.text(self.tracker).is_empty();
-        let variant = ImportedVariant {
+        let mut variant = ImportedVariant {
             options,
             on_hand,
             is_tracked: shelf.flag(cells, self.counts_stock).unwrap_or(is_tracked),
@@ -219,6 +225,11 @@ impl Grouped {
             compare_at,
             ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
+        // Other programs write 0 for a weight that they do not know.
+        if self.is_own && cells.text(self.weight) == "0" {
+            variant.weight_g = Some(0);
+        }
+        self.own.read_variant(&mut variant, cells, shelf);
         for (column, market) in &self.market_prices {
             if let Ok(Some(price)) = shelf.price(cells, Some(*column)) {
                 let own = ImportedPrice::of_sku((variant.row, variant.line), &variant.sku_code, price);
@@ -254,6 +265,13 @@ impl RowReader for Grouped {
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
         shelf.has_exact_codes = self.is_own;
+        if self.own.is_category(cells) {
+            let is_hidden = shelf.flag(cells, self.hidden).unwrap_or(false);
+            for path in list(cells, self.categories) {
+                self.own.read_category(path, is_hidden, cells, shelf);
+            }
+            return;
+        }
         let handle = cells.text(self.handle).to_owned();
         if handle.is_empty() {
             let message = "the row belongs to no product: it has no handle";
@@ -273,21 +291,52 @@ impl RowReader for Grouped {
         }
         let is_variant = !cells.are_empty(&[self.sku, self.price, self.option_values[0]]);
         if is_variant {
+            self.products[at].has_variants = true;
             // A problem is recorded already, and the other variants are read all the same.
             let _ = self.read_variant(at, cells, shelf);
         }
     }
 
     fn finish(&mut self, shelf: &mut Shelf) {
-        for Group { mut product, has_head } in std::mem::take(&mut self.products) {
+        for Group { mut product, has_head, has_variants } in std::mem::take(&mut self.products) {
             if !has_head {
                 let place = CellPlace { row: product.row, line: product.line, column: "Title", value: "" };
                 let message = format!("no row of {} has a title: its first row is missing", product.external_id);
                 shelf.problems.skip(&place, ProblemCode::OrphanRow, message);
                 continue;
             }
+            if self.is_own && !has_variants && !product.is_bare_sku {
+                shelf.add_any(product);
+                continue;
+            }
+            product.is_bare_sku &= product.variants.len() == 1;
             complete_options(&mut product);
             shelf.add(product);
+        }
+        if !self.is_own {
+            sort_into_types(shelf);
+        }
+    }
+}
+
+/// Gives the products of a file without categories those of their types, because Shopify does not export
+/// its collections. Without any type, its standard categories are used.
+fn sort_into_types(shelf: &mut Shelf) {
+    let products = &mut shelf.catalogue.products;
+    for column in ["Type", "Product category"] {
+        if products.iter().any(|product| !product.categories.is_empty()) {
+            return;
+        }
+        for product in products.iter_mut() {
+            let values = product.attributes.iter().filter(|(name, _)| name.eq_ignore_ascii_case(column));
+            let values = values.map(|(_, value)| one_line(value)).filter(|value| value != "Uncategorized");
+            let path = |value: String| if column == "Type" { category_path(&[value]) } else { value };
+            product.categories = values.take(1).map(path).collect();
+        }
+        if let Some(first) = products.iter().find(|product| !product.categories.is_empty()) {
+            let place = CellPlace { row: first.row, line: first.line, column, value: &first.categories[0] };
+            let message = "the file has no collections: each product gets the category in this column";
+            shelf.problems.keep(&place, ProblemCode::TypeAsCategory, message);
         }
     }
 }

@@ -2,7 +2,8 @@
 //! location, and one row for each location with a column for the new stock.
 //!
 //! `not stocked` and an empty cell change nothing. Many shops have no SKUs, so a variant is also
-//! known by its handle and options.
+//! known by its handle and options. A file in which nobody has entered a new stock is that of a shop
+//! that moves: its current stock is the opening stock.
 
 use super::{ImportKind, Properties, RowReader, grouped::by_name};
 use crate::{
@@ -32,10 +33,12 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         new: columns.take(&["on hand (new)", "on hand"]),
         current: columns.take(&["on hand (current)"]),
         by_location: Vec::new(),
+        unedited: Vec::new(),
     };
     if taken.new.is_none() {
         let known = ["title", "hs code", "coo"];
-        taken.by_location = columns.take_all(|key, name| (!known.contains(&key)).then(|| name.to_owned()));
+        let others = columns.take_all(|key, _| (!known.contains(&key)).then_some(()));
+        taken.by_location = others.into_iter().map(|(column, ())| column).collect();
     }
     Some(Box::new(taken))
 }
@@ -48,12 +51,14 @@ struct Inventory {
     location: Option<ColumnIndex>,
     new: Option<ColumnIndex>,
     current: Option<ColumnIndex>,
-    /// Columns with the stock of one location, and its name.
-    by_location: Vec<(ColumnIndex, String)>,
+    /// Columns with the stock of the location that they name.
+    by_location: Vec<ColumnIndex>,
+    /// Rows with units and without a new stock.
+    unedited: Vec<ImportedStock>,
 }
 
 impl Inventory {
-    fn read_cell(&self, cells: &Cells<'_>, column: ColumnIndex, location: &str, shelf: &mut Shelf) {
+    fn read_cell(&mut self, cells: &Cells<'_>, column: ColumnIndex, location: &str, shelf: &mut Shelf) {
         let is_stocked = |column| !cells.text(column).eq_ignore_ascii_case("not stocked");
         let names = self.option_names.map(|column| cells.text(column).to_owned());
         let values = self.option_values.map(|column| cells.text(column).to_owned());
@@ -66,23 +71,22 @@ impl Inventory {
         let sku_code = if is_code_generated { generated_code(handle, options) } else { given };
         let current = shelf.whole(cells.text(self.current)).ok().flatten().and_then(|units| u64::try_from(units).ok());
         let quantity = if is_stocked(Some(column)) { shelf.new_stock(cells, Some(column)) } else { Ok(None) };
+        let row = |quantity, expected_quantity| ImportedStock {
+            row: cells.record.row,
+            line: cells.record.line,
+            sku_code: sku_code.clone(),
+            is_code_generated,
+            handle: Some(handle.to_owned()),
+            options: by_name(&names[..count], options),
+            location: (!location.is_empty()).then(|| location.to_owned()),
+            quantity,
+            expected_quantity,
+        };
         match quantity {
-            Ok(Some(quantity)) => shelf.catalogue.stock.push(ImportedStock {
-                row: cells.record.row,
-                line: cells.record.line,
-                sku_code,
-                is_code_generated,
-                handle: Some(handle.to_owned()),
-                options: by_name(&names[..count], options),
-                location: (!location.is_empty()).then(|| location.to_owned()),
-                quantity,
-                expected_quantity: current,
-            }),
+            Ok(Some(quantity)) => shelf.catalogue.stock.push(row(quantity, current)),
             Ok(None) => {
                 shelf.catalogue.unchanged += 1;
-                if let Some(units) = current.filter(|units| *units > 0) {
-                    *shelf.catalogue.unchanged_units.entry(sku_code).or_default() += units;
-                }
+                self.unedited.extend(current.filter(|units| *units > 0).map(|units| row(units, None)));
             }
             // The problem is recorded.
             Err(_) => {}
@@ -103,9 +107,23 @@ impl RowReader for Inventory {
         }
         match self.new {
             Some(new) => self.read_cell(cells, new, cells.text(self.location), shelf),
-            None => self.by_location.iter().for_each(|(column, name)| self.read_cell(cells, *column, name, shelf)),
+            None => {
+                for column in self.by_location.clone() {
+                    self.read_cell(cells, column, cells.columns.name(column), shelf);
+                }
+            }
         }
     }
 
-    fn finish(&mut self, _: &mut Shelf) {}
+    fn finish(&mut self, shelf: &mut Shelf) {
+        let (catalogue, unedited) = (&mut shelf.catalogue, std::mem::take(&mut self.unedited));
+        if catalogue.stock.is_empty() && shelf.problems.errors == 0 {
+            catalogue.unchanged -= unedited.len() as u64;
+            (catalogue.stock, catalogue.is_opening_stock) = (unedited, true);
+            return;
+        }
+        for row in unedited {
+            *catalogue.unchanged_units.entry(row.sku_code).or_default() += row.quantity;
+        }
+    }
 }

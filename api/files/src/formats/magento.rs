@@ -347,7 +347,7 @@ impl RowReader for Magento {
             }
         }
         for mut product in products.into_iter().flatten() {
-            // A simple product that is switched off is a draft, and goes on sale when it is published.
+            // The draft status already stops sales. A sellable variant lets publishing start them.
             if product.options.is_empty() && product.status == Visibility::Draft {
                 product.variants.iter_mut().for_each(|variant| variant.sellable = true);
             }

@@ -16,6 +16,7 @@ mod medusa;
 mod merchant_feed;
 mod order_status;
 mod orders;
+mod own_columns;
 mod prestashop;
 pub mod record_tables;
 pub mod spreadsheet;

@@ -13,6 +13,7 @@ use crate::{
     fields::{ColumnField, TableMode, currency_in, title_stem},
     problem::ProblemCode,
     shelf::{Shelf, Skipped, WeightUnit, split_list},
+    stock_columns::stock_location,
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
@@ -38,12 +39,17 @@ pub fn reader(columns: &Columns, fields: &[ColumnField], mode: TableMode, has_ba
     let find = |wanted: ColumnField| fields.iter().position(|field| *field == wanted);
     let options = fields.iter().enumerate().filter(|(_, field)| **field == ColumnField::Option);
     let price = find(ColumnField::Price);
+    let stock: Vec<ColumnIndex> = (0..fields.len()).filter(|at| fields[*at] == ColumnField::Stock).collect();
+    let located = |at: &ColumnIndex| {
+        let named = stock_location(columns.name(*at)).filter(|(_, is_certain)| *is_certain || stock.len() > 1);
+        (*at, named.map(|(location, _)| location.to_owned()))
+    };
     Box::new(Spreadsheet {
         is_catalogue: mode == TableMode::Products,
         has_bare_stock,
         sku: find(ColumnField::Sku),
         title: find(ColumnField::Title),
-        quantity: find(ColumnField::Stock),
+        stock: stock.iter().map(located).collect(),
         price,
         price_currency: price.and_then(|at| currency_in(columns.key(at))),
         currency: find(ColumnField::Currency),
@@ -60,6 +66,7 @@ pub fn reader(columns: &Columns, fields: &[ColumnField], mode: TableMode, has_ba
         products: Vec::new(),
         by_key: HashMap::new(),
         seen: HashSet::new(),
+        by_variant: HashMap::new(),
         new_prices: HashMap::new(),
     })
 }
@@ -69,7 +76,8 @@ struct Spreadsheet {
     has_bare_stock: bool,
     sku: Option<ColumnIndex>,
     title: Option<ColumnIndex>,
-    quantity: Option<ColumnIndex>,
+    /// Columns of stock, each with the location in its name.
+    stock: Vec<(ColumnIndex, Option<String>)>,
     price: Option<ColumnIndex>,
     /// The currency in the name of the column.
     price_currency: Option<Currency>,
@@ -89,12 +97,55 @@ struct Spreadsheet {
     by_key: HashMap<String, usize>,
     /// SKUs and locations of the rows so far.
     seen: HashSet<(String, String)>,
+    /// Positions of product and variant by [`Self::variant_key`].
+    by_variant: HashMap<String, (usize, usize)>,
     /// The first new price of each SKU, with its row. A SKU has one price at all locations.
     new_prices: HashMap<String, (u64, PriceTag)>,
 }
 
 impl Spreadsheet {
+    /// Returns the columns of stock, each with its location in this row.
+    fn locations<'a>(&'a self, cells: &Cells<'a>) -> impl Iterator<Item = (Option<ColumnIndex>, &'a str)> + use<'a> {
+        let of_row = cells.text(self.location);
+        self.stock.iter().map(move |(column, named)| (Some(*column), named.as_deref().unwrap_or(of_row)))
+    }
+
+    fn opening_stock(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<(String, u64)> {
+        let units = |(column, location): (_, &str)| Some((location.to_owned(), shelf.stock(cells, column)?));
+        self.locations(cells).filter_map(units).collect()
+    }
+
+    /// Returns what the rows of one variant share, in a table with a row for each location.
+    fn variant_key(&self, cells: &Cells<'_>) -> Option<String> {
+        self.location?;
+        let names = if cells.text(self.sku).is_empty() { [self.product, self.title] } else { [self.sku, None] };
+        let options = self.options.iter().map(|(column, _)| Some(*column));
+        Some(names.into_iter().chain(options).map(|column| cells.text(column)).collect::<Vec<_>>().join("\n"))
+    }
+
+    /// Adds the stock of a row to the variant of an earlier one at another location, if there is one.
+    fn read_further_location(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> bool {
+        let Some(key) = self.variant_key(cells) else { return false };
+        let earlier = self.by_variant.get(&key).copied();
+        let is_new_location = self.seen.insert((key, cells.text(self.location).to_owned()));
+        let Some((product, at)) = earlier.filter(|_| is_new_location) else { return false };
+        let stock = self.opening_stock(cells, shelf);
+        let variant = &mut self.products[product].variants[at];
+        for (location, units) in stock {
+            variant.add_stock(&location, units);
+        }
+        let price = shelf.price_in(cells, self.price, Some(variant.price.0.currency));
+        if price.is_ok_and(|price| price.is_some_and(|price| price != variant.price)) {
+            let message = format!("row {} has another price of the same SKU, which is used", variant.row);
+            shelf.problems.change(&cells.place(self.price), ProblemCode::DuplicateSku, message);
+        }
+        true
+    }
+
     fn read_product(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
+        if self.read_further_location(cells, shelf) {
+            return Ok(());
+        }
         let mut title = shelf.text(cells, self.title);
         // Many programs write the name only in the first row of a product.
         if let Some(at) = self.by_key.get(cells.text(self.product)).filter(|_| title.is_empty()) {
@@ -109,15 +160,18 @@ impl Spreadsheet {
         let currency = shelf.currency(cells, self.currency)?.or(self.price_currency);
         let price = shelf.required_price(cells, self.price, currency);
         let (sku_code, price) = (code?, price?);
-        let on_hand = shelf.stock(cells, self.quantity);
-        let variant = ImportedVariant {
+        let stock = self.opening_stock(cells, shelf);
+        let mut variant = ImportedVariant {
             options,
-            on_hand,
             barcode: shelf.barcode(cells, self.barcode),
             weight_g: self.weight.and_then(|(column, unit)| shelf.weight_g(cells, Some(column), unit)),
             ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
+        for (location, units) in stock {
+            variant.add_stock(&location, units);
+        }
         shelf.claim(&variant);
+        let variant_key = self.variant_key(cells);
         let has_variants = self.product.is_some() || variant.options.iter().any(|value| !value.is_empty());
         let key = match cells.text(self.product) {
             "" if has_variants => title.clone(),
@@ -131,9 +185,11 @@ impl Spreadsheet {
                 let message = format!("the row is a variant of the product in row {}, whose name is used", product.row);
                 shelf.problems.change(&cells.place(self.title), ProblemCode::DuplicateHandle, message);
             }
+            self.by_variant.extend(variant_key.map(|key| (key, (*at, product.variants.len()))));
             product.variants.push(variant);
             return Ok(());
         }
+        self.by_variant.extend(variant_key.map(|key| (key, (self.products.len(), 0))));
         self.by_key.insert(key.clone(), self.products.len());
         self.products.push(ImportedProduct {
             row: variant.row,
@@ -154,13 +210,13 @@ impl Spreadsheet {
     }
 
     /// Reports a stock such as `2.000` that counts as 2, although others have no decimals.
-    fn check_stock(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
-        let text = cells.text(self.quantity);
+    fn check_stock(&self, cells: &Cells<'_>, column: Option<ColumnIndex>, shelf: &mut Shelf) {
+        let text = cells.text(column);
         let Some(whole) = text.strip_suffix(".000").or_else(|| text.strip_suffix(",000")) else { return };
         let Ok(units) = whole.parse::<i64>() else { return };
         if self.has_bare_stock && (1..1_000).contains(&units) && shelf.whole(text) == Ok(Some(units)) {
             let message = format!("with a decimal {} this is {units}, not {units}000", shelf.terms.mark.name());
-            shelf.problems.keep(&cells.place(self.quantity), ProblemCode::InvalidNumber, message);
+            shelf.problems.keep(&cells.place(column), ProblemCode::InvalidNumber, message);
         }
     }
 
@@ -170,14 +226,28 @@ impl Spreadsheet {
             shelf.problems.skip(&cells.place(self.sku), ProblemCode::MissingSku, "the row has no SKU");
             return;
         }
-        let location = cells.text(self.location).to_owned();
-        if !self.seen.insert((sku_code.clone(), location.clone())) {
+        if !self.seen.insert((sku_code.clone(), cells.text(self.location).to_owned())) {
             let message = "an earlier row has the same SKU, and is used";
             shelf.problems.skip(&cells.place(self.sku), ProblemCode::DuplicateSku, message);
             return;
         }
         let (row, line) = (cells.record.row, cells.record.line);
-        let quantity = shelf.new_stock(cells, self.quantity);
+        let mut has_stock = false;
+        for (column, location) in self.locations(cells) {
+            let quantity = shelf.new_stock(cells, column);
+            has_stock |= quantity != Ok(None);
+            shelf.catalogue.stock.extend(quantity.ok().flatten().map(|quantity| ImportedStock {
+                row,
+                line,
+                sku_code: sku_code.clone(),
+                is_code_generated: false,
+                handle: None,
+                options: Default::default(),
+                location: (!location.is_empty()).then(|| location.to_owned()),
+                quantity,
+                expected_quantity: None,
+            }));
+        }
         let currency = shelf.currency(cells, self.currency);
         let mut price =
             currency.and_then(|currency| shelf.price_in(cells, self.price, currency.or(self.price_currency)));
@@ -197,20 +267,7 @@ impl Spreadsheet {
                 }
             }
         }
-        if let Ok(Some(quantity)) = quantity {
-            shelf.catalogue.stock.push(ImportedStock {
-                row,
-                line,
-                sku_code,
-                is_code_generated: false,
-                handle: None,
-                options: Default::default(),
-                location: (!location.is_empty()).then_some(location),
-                quantity,
-                expected_quantity: None,
-            });
-        }
-        if quantity == Ok(None) && price == Ok(None) {
+        if !has_stock && price == Ok(None) {
             shelf.catalogue.unchanged += 1;
         }
     }
@@ -218,7 +275,7 @@ impl Spreadsheet {
 
 impl RowReader for Spreadsheet {
     fn properties(&self) -> Properties {
-        let kind = match (self.is_catalogue, self.quantity) {
+        let kind = match (self.is_catalogue, self.stock.first()) {
             (true, _) => ImportKind::Products,
             (false, Some(_)) => ImportKind::Stock,
             (false, None) => ImportKind::Prices,
@@ -241,7 +298,9 @@ impl RowReader for Spreadsheet {
             shelf.problems.leave_out(&cells.place(self.sku.or(self.title)), ProblemCode::NotSupported, message);
             return;
         }
-        self.check_stock(cells, shelf);
+        for (column, _) in &self.stock {
+            self.check_stock(cells, Some(*column), shelf);
+        }
         if self.is_catalogue {
             // A problem is recorded already.
             let _ = self.read_product(cells, shelf);

@@ -141,6 +141,33 @@ fn shopify_goods_keep_their_shipping_tax_and_visibility() {
 }
 
 #[test]
+fn shopify_variants_keep_their_pictures() {
+    let file = read(
+        "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Image Src,Variant Image\n\
+         a,A,Size,S,S,5,https://a.example/1,\n\
+         a,,,M,M,5,,https://a.example/2\n",
+    );
+    let product = &file.catalogue.products[0];
+    assert_eq!(product.pictures, ["https://a.example/1", "https://a.example/2"]);
+    assert_eq!((&product.variants[0].picture, product.variants[1].picture.as_ref()), (&None, product.pictures.last()));
+}
+
+#[test]
+fn shopify_types_are_the_categories_of_a_file_without_others() {
+    for (cells, expected, problems) in [
+        ("Cups,Home > Cups,", "Cups", 1),
+        (",Home > Cups,", "Home > Cups", 1),
+        ("Cups,,Kitchen", "Kitchen", 0),
+        (",Uncategorized,", "", 0),
+    ] {
+        let file =
+            read(format!("Handle,Title,Variant SKU,Variant Price,Type,Product Category,Categories\na,A,A,5,{cells}\n"));
+        assert_eq!(file.catalogue.products[0].categories.concat(), expected);
+        assert_eq!(codes(&file), vec![(2, ProblemCode::TypeAsCategory); problems]);
+    }
+}
+
+#[test]
 fn variations_inherit_their_weight_and_can_be_switched_off() {
     let file = sample("woocommerce-variations");
     assert_eq!(variants(&file, "sellable"), json!([null, false, null]));

@@ -7,4 +7,5 @@ mod formats;
 mod papers;
 mod platforms;
 mod records;
+mod saved_forms;
 mod shops;

@@ -12,7 +12,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, count, list, object, one_of, string},
     },
-    shared::redirects::redirect_target,
+    shared::{pages::ShopPages, redirects::redirect_target},
 };
 use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permission, shop::Redirect};
 use agora_files::{RedirectRow, read_redirects};
@@ -33,7 +33,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/redirects/import", "importRedirects", import)
             .requires(Access::Shop)
             .needs(Permission::SettingsWrite)
-            .about("Creates and changes redirects from a CSV file with old and new addresses. Can be repeated.")
+            .about("Creates and changes redirects from a table with old and new addresses. Can be repeated.")
             .takes_file()
             .gives("RedirectImport"),
     ]
@@ -48,10 +48,11 @@ pub fn schemas() -> Value {
             ("unchanged", rows("The number that the shop had already.")),
             ("ignored_columns", about(json!({"type": "array", "items": string()}), "The columns that are not imported.")),
             ("problems", about(list("RedirectProblem"), "The rows that are not imported.")),
+            ("missing_pages", about(list("RedirectProblem"), "The imported rows whose new address has no page.")),
         ]),
         "RedirectProblem": object([
             ("row", rows("The row as a spreadsheet shows it, from 1.")),
-            ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "NOT_SAVED"]), "For programs.")),
+            ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "NOT_SAVED", "MISSING_PAGE"]), "For programs.")),
             ("value", about(string(), "The address that has the problem.")),
             ("message", string()),
         ]),
@@ -65,6 +66,7 @@ struct RedirectImport {
     unchanged: u64,
     ignored_columns: Vec<String>,
     problems: Vec<RedirectProblem>,
+    missing_pages: Vec<RedirectProblem>,
 }
 
 #[derive(Serialize)]
@@ -137,6 +139,7 @@ fn plan(file: &[u8], rows: &ReadView) -> ApiResult<(RedirectImport, Vec<Redirect
         .map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))?;
     let mut result = RedirectImport { ignored_columns: table.ignored_columns, ..RedirectImport::default() };
     let (mut targets, mut writes) = (BTreeMap::<String, String>::new(), Vec::new());
+    let mut accepted = Vec::new();
     for RedirectRow { row, from, to, has_extra_cells } in table.rows {
         let redirect = Redirect::new(&from, &to);
         let target_of = |from: &str| match targets.get(from) {
@@ -157,11 +160,20 @@ fn plan(file: &[u8], rows: &ReadView) -> ApiResult<(RedirectImport, Vec<Redirect
             }
         } else {
             targets.insert(redirect.from.clone(), redirect.to.clone());
+            accepted.push((row, redirect.to.clone()));
             let stored = rows.document_by_code::<Redirect>(&redirect.from)?;
             match stored {
                 Some(stored) if stored.read::<Redirect>()? == redirect => result.unchanged += 1,
                 stored => writes.push(RedirectWrite { row, redirect, stored: stored.map(|one| (one.id, one.version)) }),
             }
+        }
+    }
+    let mut pages = ShopPages::new(rows);
+    for (row, to) in accepted {
+        // The end of a chain is checked in its own row.
+        if !targets.contains_key(&Redirect::new(&to, "").from) && pages.is_missing(&to)? {
+            let message = "is no page of the shop, so visitors get an error".to_owned();
+            result.missing_pages.push(RedirectProblem { row, code: "MISSING_PAGE", value: to, message });
         }
     }
     Ok((result, writes))

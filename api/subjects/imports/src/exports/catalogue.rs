@@ -18,14 +18,16 @@ use agora_api_base::{
     web::shop_address,
 };
 use agora_domain::{
-    Document, Money, Uid,
+    Document, Money, Sku, Uid,
     catalogue::{Category, CategoryStatus, PriceList, Product, ProductStatus},
     document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
+    stock::{Location, SkuPolicy},
 };
 use agora_files::{
-    ImportedProduct, ImportedVariant, PriceTag, Visibility,
+    ImportedCategory, ImportedPolicy, ImportedProduct, ImportedVariant, PriceTag, Visibility, category_levels,
+    category_path,
     export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, TableFormat},
 };
 
@@ -55,6 +57,15 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
             let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
             if let Some(document) = document {
                 file.write(&shop.product(&document)?)?;
+            }
+        }
+        if layout == ProductLayout::Agora {
+            each_sku(rows, |sku| match rows.product_of(sku.id).map_err(io::Error::other)? {
+                Some(_) => Ok(()),
+                None => file.write(&shop.bare_sku(sku)?),
+            })?;
+            for (id, category) in shop.all_categories()? {
+                file.write_category(&id.to_string(), &category)?;
             }
         }
         file.finish()
@@ -87,10 +98,61 @@ impl ExportedShop<'_> {
             next = category.parent_id;
         }
         names.reverse();
-        let hidden: Vec<String> = hidden.iter().map(|below| names[..names.len() - below].join(" > ")).collect();
-        let path = (names.join(" > "), hidden);
+        let hidden: Vec<String> = hidden.iter().map(|below| category_path(&names[..names.len() - below])).collect();
+        let path = (category_path(&names), hidden);
         self.categories.insert(id.uid(), path.clone());
         Ok(path)
+    }
+
+    /// Returns the categories level by level, so that an import creates siblings in their order.
+    fn all_categories(&mut self) -> io::Result<Vec<(CategoryId, ImportedCategory)>> {
+        let (rows, mut all) = (self.rows, Vec::new());
+        for id in rows.document_ids::<Category>(ListKey::ALL, None, false) {
+            let id = id.map_err(io::Error::other)?;
+            let Some(category) = rows.content::<Category>(id.uid()).map_err(io::Error::other)? else { continue };
+            let (is_hidden, schedule) = (category.status == CategoryStatus::Hidden, category.schedule);
+            all.push((id, ImportedCategory { path: self.category(id)?.0, is_hidden, schedule }));
+        }
+        all.sort_by_cached_key(|(_, category)| category_levels(&category.path).len());
+        Ok(all)
+    }
+
+    /// Returns what a SKU says about its variant.
+    fn variant(&self, sku: &Sku, counts_stock: bool) -> io::Result<ImportedVariant> {
+        let mut variant = ImportedVariant::new((0, 0), sku.terms.code.clone(), PriceTag(sku.terms.price));
+        (variant.sellable, variant.is_tracked) = (sku.terms.sellable, counts_stock);
+        if self.has_stock && counts_stock {
+            variant.on_hand = Some(sku.on_hand_units);
+            for stock in sku.locations().iter().filter(|stock| stock.on_hand > 0) {
+                let Some(id) = stock.location.document() else { continue };
+                let location = self.rows.content::<Location>(id).map_err(io::Error::other)?;
+                variant.located.extend(location.map(|location| (location.code, stock.on_hand)));
+            }
+        }
+        let policy = self.rows.content::<SkuPolicy>(sku.id.0).map_err(io::Error::other)?;
+        if let Some(SkuPolicy { purchase_cap_per_user, backorder_cap, presale_quota, bundle: components }) = policy {
+            let mut bundle = Vec::new();
+            for component in components {
+                let sku = self.rows.sku(component.sku_id).map_err(io::Error::other)?;
+                bundle.extend(sku.map(|sku| (sku.terms.code.clone(), component.quantity)));
+            }
+            variant.policy =
+                Some(Box::new(ImportedPolicy { purchase_cap_per_user, backorder_cap, presale_quota, bundle }));
+        }
+        Ok(variant)
+    }
+
+    fn bare_sku(&self, sku: &Sku) -> io::Result<ImportedProduct> {
+        Ok(ImportedProduct {
+            external_id: sku.id.to_string(),
+            other_id: Some(String::new()),
+            title: sku.terms.name.clone(),
+            status: Visibility::Active,
+            hidden: !self.rows.is_listed(sku.id).map_err(io::Error::other)?,
+            variants: vec![self.variant(sku, true)?],
+            is_bare_sku: true,
+            ..ImportedProduct::default()
+        })
     }
 
     fn picture(&self, hash: &str) -> String {
@@ -103,17 +165,16 @@ impl ExportedShop<'_> {
         let paused: Vec<_> = product.paused_skus().collect();
         for variant in product.variants {
             let Some(sku) = self.rows.sku(variant.sku_id).map_err(io::Error::other)? else { continue };
+            let of_sku = self.variant(&sku, variant.counts_stock())?;
             variants.push(ImportedVariant {
-                is_tracked: variant.counts_stock(),
                 can_backorder: variant.can_backorder(),
                 needs_shipping: variant.needs_shipping(),
                 sellable: sku.terms.sellable || paused.contains(&sku.id),
-                on_hand: (self.has_stock && variant.counts_stock()).then_some(sku.on_hand_units),
                 picture: variant.picture.as_deref().map(|hash| self.picture(hash)),
                 options: variant.options,
                 barcode: variant.barcode,
                 weight_g: variant.weight_g.map(u64::from),
-                ..ImportedVariant::new((0, 0), sku.terms.code.clone(), PriceTag(sku.terms.price))
+                ..of_sku
             });
         }
         let (mut categories, mut hidden_categories) = (Vec::new(), BTreeSet::new());
@@ -122,6 +183,7 @@ impl ExportedShop<'_> {
             categories.push(path);
             hidden_categories.extend(hidden);
         }
+        let described = product.media.iter().filter(|media| !media.alt.is_empty());
         Ok(ImportedProduct {
             row: 0,
             line: 0,
@@ -144,12 +206,15 @@ impl ExportedShop<'_> {
             options: product.options,
             pictures: product.media.iter().map(|media| self.picture(&media.hash)).collect(),
             variants,
+            picture_texts: described.map(|media| (self.picture(&media.hash), media.alt.clone())).collect(),
+            other_id: Some(product.external_id.unwrap_or_default()),
+            is_bare_sku: false,
         })
     }
 }
 
 /// Calls `visit` with every SKU, oldest first.
-fn each_sku(rows: &ReadView, mut visit: impl FnMut(&agora_domain::Sku) -> io::Result<()>) -> io::Result<()> {
+fn each_sku(rows: &ReadView, mut visit: impl FnMut(&Sku) -> io::Result<()>) -> io::Result<()> {
     let mut after = None;
     loop {
         let page = rows.skus(after, PAGE).map_err(io::Error::other)?;
@@ -194,14 +259,18 @@ pub async fn prices(call: Call) -> ApiResult<Reply> {
             let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
             let Some(document) = document else { continue };
             let list: PriceList = document.read().map_err(io::Error::other)?;
+            if list.prices.is_empty() {
+                file.write_listed(&list, None)?;
+            }
             for entry in &list.prices {
                 let Some(sku) = rows.sku(entry.sku_id).map_err(io::Error::other)? else { continue };
-                file.write(&PriceRow {
+                let row = PriceRow {
                     sku_code: &sku.terms.code,
                     name: &sku.terms.name,
                     list: Some((&list.code, entry.min_quantity)),
                     price: Money::new(entry.price_minor, list.currency),
-                })?;
+                };
+                file.write_listed(&list, Some((&row, sku.id)))?;
             }
         }
         file.finish()

@@ -14,7 +14,7 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{AccountKind, Currency, Money, buyers::Customer};
-use agora_files::export::{TableColumn, TableWriter};
+use agora_files::export::{TableColumn, TableWriter, address_cells};
 use agora_views::ShopTables;
 use tokio::runtime::Handle;
 
@@ -71,7 +71,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                 let customer = customer.unwrap_or_else(|| Customer::of_account(account.id));
                 let address = customer.addresses.into_iter().next().map(|saved| saved.address);
                 let address = caller.shown_address(address.unwrap_or_default());
-                file.row(&[
+                let mut cells = vec![
                     account.id.to_string(),
                     customer.name.unwrap_or_else(|| account.name.clone()),
                     zone.local_text(account.created_ms),
@@ -83,16 +83,9 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     caller.shown_email(customer.email.unwrap_or_default()),
                     caller.shown_phone(customer.phone),
                     rows.customer_level(&rules, account.id).map_err(io::Error::other)?.unwrap_or_default(),
-                    address.name,
-                    address.phone,
-                    address.country,
-                    address.region.unwrap_or_default(),
-                    address.city,
-                    address.district,
-                    address.line1,
-                    address.line2,
-                    address.postal_code,
-                ])?;
+                ];
+                cells.extend(address_cells(address));
+                file.row(&cells)?;
             }
             after = page.items.last().map(|account| account.id);
             if !page.more {

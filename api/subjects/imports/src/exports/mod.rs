@@ -1,4 +1,4 @@
-//! `/exports`: products, stock, prices, orders, customers and printed codes as CSV, XLSX or NDJSON.
+//! `/exports`: products, stock, prices, redirects, orders, customers and printed codes as CSV, XLSX or NDJSON.
 //!
 //! Each file shows the shop at one log index, which is in `X-Log-Index`. Only the figures of customers
 //! can be newer.
@@ -6,6 +6,7 @@
 mod catalogue;
 mod coupons;
 mod customers;
+mod redirects;
 
 use agora_api_base::{
     access::auth::Access,
@@ -31,6 +32,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/prices", Access::Shop, "exportPrices", catalogue::prices)
             .needs(Permission::CatalogRead)
             .about("Returns all prices, also those of price lists, as a file that can be edited and imported.")
+            .reads(&["format", "bom"]),
+        Endpoint::get("/api/v2/exports/redirects", Access::Shop, "exportRedirects", redirects::export)
+            .needs(Permission::SettingsRead)
+            .about("Returns all redirects as a file that can be imported.")
             .reads(&["format", "bom"]),
         Endpoint::get("/api/v2/exports/orders", Access::Shop, "exportOrderLines", export_orders)
             .needs(Permission::OrdersRead)

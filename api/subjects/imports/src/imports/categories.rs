@@ -11,7 +11,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
 };
-use agora_files::ImportedProduct;
+use agora_files::{Catalogue, ImportedCategory, ImportedProduct, category_levels};
 
 use super::{
     parts::step_key,
@@ -27,28 +27,28 @@ type CategoryId = DocumentId<Category>;
 #[derive(Default)]
 pub struct Categories(HashMap<String, CategoryId>);
 
-fn levels(path: &str) -> impl Iterator<Item = &str> {
-    path.split('>').map(str::trim).filter(|name| !name.is_empty())
-}
-
 impl Categories {
-    /// Finds or creates the categories that products need. If one cannot be created, its products are
+    /// Finds or creates the categories of a file. If one cannot be created, its products are
     /// in the category above it.
     ///
     /// # Errors
     /// [`StoppedImport`]
-    pub async fn make(writer: &ImportWriter, products: &[ImportedProduct]) -> Result<Self, StoppedImport> {
+    pub async fn make(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Self, StoppedImport> {
+        let Catalogue { products, categories, .. } = catalogue;
         let paths: BTreeSet<&String> = products.iter().flat_map(|product| &product.categories).collect();
         let hidden = products.iter().flat_map(|product| &product.hidden_categories);
-        let hidden: BTreeSet<Vec<&str>> = hidden.map(|path| levels(path).collect()).collect();
+        let hidden: BTreeSet<Vec<String>> = hidden.map(|path| category_levels(path)).collect();
+        let own_rows: HashMap<Vec<String>, &ImportedCategory> =
+            categories.iter().map(|category| (category_levels(&category.path), category)).collect();
+        let paths: Vec<&String> = categories.iter().map(|category| &category.path).chain(paths).collect();
         let mut found: HashMap<String, CategoryId> = HashMap::new();
         // Subcategories by the id of their parent, which is 0 at the top.
         let mut below: HashMap<u128, HashMap<String, CategoryId>> = HashMap::new();
         for (number, path) in (0..).zip(paths) {
             let mut parent: Option<CategoryId> = None;
             let mut names = Vec::new();
-            for (level, name) in (0..).zip(levels(path)) {
-                names.push(name);
+            for (level, name) in (0..).zip(category_levels(path)) {
+                names.push(name.clone());
                 let siblings = match below.entry(parent.map_or(0, |parent| parent.uid().0)) {
                     std::collections::hash_map::Entry::Occupied(known) => known.into_mut(),
                     std::collections::hash_map::Entry::Vacant(place) => {
@@ -60,9 +60,15 @@ impl Categories {
                 let id = match siblings.get(&name) {
                     Some(id) => *id,
                     None => {
-                        let status =
-                            if hidden.contains(&names) { CategoryStatus::Hidden } else { CategoryStatus::Active };
-                        let Some(id) = create(writer, [number, level], &name, parent, status).await? else { break };
+                        let row = own_rows.get(&names);
+                        let is_hidden = row.map_or_else(|| hidden.contains(&names), |row| row.is_hidden);
+                        let category = Category {
+                            name: name.clone(),
+                            parent_id: parent,
+                            status: if is_hidden { CategoryStatus::Hidden } else { CategoryStatus::Active },
+                            schedule: row.map(|row| row.schedule.clone()).unwrap_or_default(),
+                        };
+                        let Some(id) = create(writer, [number, level], &category).await? else { break };
                         siblings.insert(name, id);
                         id
                     }
@@ -99,12 +105,10 @@ fn subcategories(view: &ReadView, parent: Option<CategoryId>) -> ApiResult<HashM
 async fn create(
     writer: &ImportWriter,
     numbers: [u64; 2],
-    name: &str,
-    parent_id: Option<CategoryId>,
-    status: CategoryStatus,
+    category: &Category,
 ) -> Result<Option<CategoryId>, StoppedImport> {
-    let category = Category { name: name.to_owned(), parent_id, status, schedule: Vec::new() };
-    let operation = DocumentOperation::Create(json_text(&category));
+    let name = category.name.as_str();
+    let operation = DocumentOperation::Create(json_text(category));
     let request = DocumentRequest { kind: Category::KIND.number, id: None, if_version: None, operation };
     let command = Command::Document(request);
     let hash = step_key(writer.import, "category", numbers);

@@ -1,15 +1,15 @@
-//! Changes of the stock and the prices of SKUs that the shop has.
+//! Changes of the stock and the prices of SKUs that the shop has, and the opening stock at locations.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use agora_actors::{ReadView, Shop};
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
-    Command,
+    Command, SkuId,
     sku::{LocationId, MoveKind, ON_HAND_UNITS_MAX},
     stock::StockRequest,
 };
-use agora_files::{ImportedPrice, ImportedStock, StockTarget};
+use agora_files::{ImportedPrice, ImportedProduct, ImportedStock, StockTarget};
 
 use super::{
     row_issue::RowIssue,
@@ -91,6 +91,8 @@ pub async fn write_by_location(
 ) -> Result<(Result<Done, RowIssue>, Vec<RowIssue>), StoppedImport> {
     let (mut done, mut issues, mut seen) = (Done::Unchanged, Vec::new(), HashSet::new());
     let actor = writer.requester.actor.to_string();
+    let named: Vec<_> = target.rows.iter().filter_map(|row| locations.find(row.location.as_deref()?)).collect();
+    let opening_at = target.is_opening.then_some(named.as_slice());
     for (at, &row) in target.rows.iter().enumerate() {
         let name = row.location.as_deref();
         let result = match name.map_or(Some(LocationId::DEFAULT), |name| locations.find(name)) {
@@ -99,7 +101,7 @@ pub async fn write_by_location(
                 Err(RowIssue::of("DUPLICATE_SKU", "an earlier row has the same SKU and location, and is used"))
             }
             Some(location) => {
-                let plan = |view: &ReadView| stock_at(view, row, location, &actor);
+                let plan = |view: &ReadView| stock_at(view, row, location, opening_at, &actor);
                 writer.write("stock at a location", (number << 32) | at as u64, plan).await?
             }
         };
@@ -113,25 +115,77 @@ pub async fn write_by_location(
     Ok((result, issues))
 }
 
+/// Brings the units of a product's new SKUs to their locations. `number` is that of its step.
+///
+/// # Errors
+/// [`StoppedImport`]. The result has the problems of rows.
+pub async fn write_opening_stock(
+    writer: &ImportWriter,
+    number: u64,
+    product: &ImportedProduct,
+    locations: &ShopLocations,
+) -> Result<Vec<RowIssue>, StoppedImport> {
+    let (mut issues, mut write) = (Vec::new(), number << 32);
+    // The request that creates a product has the units without a location.
+    for variant in &product.variants {
+        if !variant.is_tracked || !product.is_bare_sku && variant.located.is_empty() {
+            continue;
+        }
+        let place = |issue: RowIssue| issue.at(variant.row, variant.line).for_value("SKU", &variant.sku_code);
+        let mut targets = BTreeMap::from([(LocationId::DEFAULT, variant.unlocated_units())]);
+        for (name, units) in &variant.located {
+            match locations.find(name).or((!locations.has_several).then_some(LocationId::DEFAULT)) {
+                Some(location) => *targets.entry(location).or_default() += units,
+                None => issues.push(place(RowIssue::of("UNKNOWN_LOCATION", NO_LOCATION).for_value("Location", name))),
+            }
+        }
+        let actor = writer.requester.actor.to_string();
+        for (location, units) in targets {
+            let plan = |view: &ReadView| -> ApiResult<Result<StepPlan, RowIssue>> {
+                let sku = view.sku_by_code(&variant.sku_code)?.filter(|sku| sku.id.0 > writer.import);
+                let Some(sku) = sku else { return Ok(Ok(StepPlan::Nothing)) };
+                let on_hand = sku.locations().at(location).on_hand;
+                Ok(Ok(if on_hand < units {
+                    adjusted(sku.id, location, [on_hand, units], &actor)
+                } else {
+                    StepPlan::Nothing
+                }))
+            };
+            issues.extend(writer.write("opening stock", write, plan).await?.err().map(place));
+            write += 1;
+        }
+    }
+    Ok(issues)
+}
+
+/// Changes the units at a location. Both numbers are at most [`ON_HAND_UNITS_MAX`].
+fn adjusted(sku: SkuId, location: LocationId, [from, to]: [u64; 2], actor: &str) -> StepPlan {
+    let lines = vec![(sku, to.cast_signed() - from.cast_signed())];
+    let (reason, actor) = (REASON.to_owned(), actor.to_owned());
+    let request = StockRequest::Move { kind: MoveKind::Adjusted, location, lines, reason, actor };
+    StepPlan::Write(Box::new(Command::Stock(Box::new(request))), Done::Changed)
+}
+
+/// `opening_at` has the locations of all rows of the SKU, if they are opening stock.
 fn stock_at(
     view: &ReadView,
     row: &ImportedStock,
     location: LocationId,
+    opening_at: Option<&[LocationId]>,
     actor: &str,
 ) -> ApiResult<Result<StepPlan, RowIssue>> {
     let Some(sku) = view.sku_by_code(&row.sku_code)? else { return Ok(Err(unknown(view, &row.sku_code)?)) };
     let on_hand = sku.locations().at(location).on_hand;
-    if on_hand == row.quantity {
+    let had_stock = opening_at.is_some_and(|named| {
+        sku.locations().iter().any(|at| at.version > 0 && (at.location == location || !named.contains(&at.location)))
+    });
+    if on_hand == row.quantity || had_stock {
         return Ok(Ok(StepPlan::Nothing));
     }
     if let Some(expected) = row.expected_quantity.filter(|expected| *expected != on_hand) {
         return Ok(Err(changed(expected, on_hand)));
     }
-    // Both are at most `ON_HAND_UNITS_MAX`.
-    let lines = vec![(sku.id, row.quantity.cast_signed() - on_hand.cast_signed())];
-    let (reason, actor) = (REASON.to_owned(), actor.to_owned());
-    let request = StockRequest::Move { kind: MoveKind::Adjusted, location, lines, reason, actor };
-    Ok(Ok(StepPlan::Write(Box::new(Command::Stock(Box::new(request))), Done::Changed)))
+    Ok(Ok(adjusted(sku.id, location, [on_hand, row.quantity], actor)))
 }
 
 /// Sets the stock of a SKU. If it was exported with another stock than the shop has now, units were
@@ -140,7 +194,7 @@ pub fn stock(view: &ReadView, target: &StockTarget<'_>) -> ApiResult<Result<Step
     let code = &target.first.sku_code;
     let Some(sku) = view.sku_by_code(code)? else { return Ok(Err(unknown(view, code)?)) };
     let on_hand = sku.on_hand_units;
-    if on_hand == target.quantity {
+    if on_hand == target.quantity || target.is_opening && sku.stock_version > 0 {
         return Ok(Ok(StepPlan::Nothing));
     }
     if let Some(expected) = target.expected_quantity.filter(|expected| *expected != on_hand) {

@@ -27,6 +27,7 @@ mod parcels;
 pub mod parts;
 mod past_orders;
 pub mod pictures;
+pub mod policies;
 mod preview;
 pub mod price_lists;
 pub mod products;

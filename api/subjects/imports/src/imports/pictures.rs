@@ -81,7 +81,7 @@ pub async fn add(
         match result {
             Ok(hash) => {
                 if !hashes.values().any(|known| *known == hash) {
-                    media.push(json!({"hash": hash}));
+                    media.push(json!({"hash": hash, "alt": product.picture_texts.get(url).map_or("", String::as_str)}));
                 }
                 hashes.insert(url, hash);
             }

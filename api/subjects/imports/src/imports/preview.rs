@@ -123,6 +123,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
         let locations = ShopLocations::of(&shop)?;
         file.check_locations(|name| locations.problem(name));
         products::rehearse(&mut file, &rules);
+        products::compare(&mut file, &shop.read_local()?)?;
         serde_json::to_string(&file.report(listed)).map(Contents::Goods).map_err(Problem::storage)
     });
     let (_, contents) = read.await?;

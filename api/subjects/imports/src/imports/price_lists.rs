@@ -20,7 +20,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     time::Timestamp,
 };
-use agora_files::{ImportedPriceList, PriceListChange, ProductRequest};
+use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest};
 
 use super::{
     levels::unknown,
@@ -83,12 +83,26 @@ pub async fn write(
         }
         if !is_outdated {
             // The list as a whole has failed if the shop has none of its SKUs.
-            let is_failed = issues.iter().filter(|issue| issue.is_error()).count() == list.prices.len();
+            let errors = issues.iter().filter(|issue| issue.is_error()).count();
+            let is_failed = result == Done::Unchanged && errors >= list.prices.len().max(1);
             let result = if is_failed { Err(issues.remove(0)) } else { Ok(result) };
             return Ok((result, issues));
         }
         attempt += 1;
     }
+}
+
+/// Returns whether an exported list comes from another shop, and this one lacks it. So an old file does
+/// not bring back a list that was deleted.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn is_new(view: &ReadView, list: &ExportedPriceList) -> ApiResult<bool> {
+    let is_own = match &list.sample {
+        Some((code, id)) => view.sku_by_code(code)?.is_some_and(|sku| sku.id.to_string() == *id),
+        None => false,
+    };
+    Ok(!is_own && stored_list(view, list.body["code"].as_str().unwrap_or_default())?.is_none())
 }
 
 /// Compares a list with the shop as it is now.
@@ -99,6 +113,7 @@ fn plan(
     rules: PriceRules,
 ) -> ApiResult<Result<PriceListPlan, RowIssue>> {
     let view = api.shop.read_local()?;
+    let list = &list.for_shop(list.exported.as_ref().map_or(Ok(false), |exported| is_new(&view, exported))?);
     let (mut skus, mut plan) = (HashMap::<&str, SkuId>::new(), PriceListPlan::default());
     for price in &list.prices {
         match view.sku_by_code(&price.sku_code)? {
@@ -112,7 +127,7 @@ fn plan(
             Some(_) | None => {}
         }
     }
-    if skus.is_empty() {
+    if skus.is_empty() && !(list.prices.is_empty() && list.exported.is_some()) {
         return Ok(Ok(plan));
     }
     // Ids and versions of the shop's price lists, by code.

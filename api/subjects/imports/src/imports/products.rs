@@ -12,22 +12,24 @@ use agora_api_base::{
 use agora_api_catalogue::product_bodies::ProductBody;
 use agora_domain::{
     Command, Sku, SkuId, Uid,
-    catalogue::{Product, ProductFields, RequestedSku, RequestedVariant},
+    catalogue::{Product, ProductFields, RequestedSku, RequestedVariant, slug_of},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
 };
-use agora_files::{CODE_OPTION, ImportedProduct, ReadFile};
+use agora_files::{CODE_OPTION, Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, ReadFile};
 
 use super::{
     categories::Categories,
+    levels::{self, ShopLocations},
+    price_lists,
     row_issue::RowIssue,
-    writer::{Done, StepPlan},
+    writer::{Done, ImportWriter, StepPlan, StoppedImport},
 };
 
 /// Returns what a request for a new product would contain.
 ///
 /// # Errors
 /// The first value that no product can have.
-pub fn fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
+fn fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
     let body = product.request(&categories.of(product)).body.to_string();
     let fields = parse::<ProductBody>(body.as_bytes()).and_then(ProductBody::into_new);
     fields.map_err(|problem| {
@@ -63,12 +65,116 @@ pub fn rehearse(file: &mut ReadFile, rules: &ShopRules) {
     check_tax_classes(file, rules);
 }
 
+/// Adds to a preview what depends on the contents of the shop.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn compare(file: &mut ReadFile, view: &ReadView) -> ApiResult<()> {
+    let mut failure = None;
+    file.catalogue.check_zeros(&mut file.problems, |code, title| {
+        twin(view, code, title).unwrap_or_else(|problem| {
+            failure = Some(problem);
+            None
+        })
+    });
+    for (code, list) in std::mem::take(&mut file.catalogue.exported_lists) {
+        if price_lists::is_new(view, &list)? {
+            file.catalogue.exported_lists.insert(code, list);
+        }
+    }
+    failure.map_or(Ok(()), Err)
+}
+
+/// Returns `458` for a new code `000458` if the shop has it, and whether its product has this title.
+/// Release 0.7 read the cells of workbooks without the zeros of their format.
+fn twin(view: &ReadView, code: &str, title: &str) -> ApiResult<Option<(String, bool)>> {
+    let bare = code.trim_start_matches('0');
+    if bare == code || !code.bytes().all(|byte| byte.is_ascii_digit()) || view.sku_by_code(code)?.is_some() {
+        return Ok(None);
+    }
+    let Some(sku) = view.sku_by_code(bare)? else { return Ok(None) };
+    let owner = view.product_of(sku.id)?.map(|id| view.document(id)).transpose()?.flatten();
+    let owner = owner.map(|document| document.read::<Product>()).transpose()?;
+    Ok(Some((bare.to_owned(), owner.is_some_and(|owner| owner.title == title))))
+}
+
+/// Writes a product with its opening stock. Returns what became of it, and the problems of its stock.
+///
+/// # Errors
+/// [`StoppedImport`]
+pub async fn write(
+    writer: &ImportWriter,
+    number: u64,
+    product: &ImportedProduct,
+    (categories, locations): (&Categories, &ShopLocations),
+    changes_prices: bool,
+) -> Result<(Result<Done, RowIssue>, Vec<RowIssue>), StoppedImport> {
+    let done = match fields(product, categories) {
+        Ok(fields) => {
+            let plan = |view: &ReadView| match product.variants.first().filter(|_| product.is_bare_sku) {
+                Some(variant) => plan_sku(view, &product.title, variant, changes_prices),
+                None => plan(view, &fields, changes_prices),
+            };
+            writer.write("product", number, plan).await?
+        }
+        Err(issue) => Err(*issue),
+    };
+    let mut issues = match done {
+        Ok(Done::Created | Done::Changed) => levels::write_opening_stock(writer, number, product, locations).await?,
+        Ok(Done::Unchanged) | Err(_) => Vec::new(),
+    };
+    let unlisted = product.variants.first().filter(|_| product.is_bare_sku && product.hidden);
+    if let (Some(variant), Ok(Done::Created | Done::Changed)) = (unlisted, &done) {
+        let written = writer.write("listing", number, |view| unlist(view, writer.import, &variant.sku_code)).await?;
+        issues.extend(written.err().map(|issue| issue.at(variant.row, variant.line)));
+    }
+    Ok((done.map_err(|issue| issue.at(product.row, product.line).for_value("", &product.title)), issues))
+}
+
+/// Hides a SKU from buyers, if this import has created it.
+fn unlist(view: &ReadView, import: Uid, code: &str) -> ApiResult<Result<StepPlan, RowIssue>> {
+    let Some(sku) = view.sku_by_code(code)?.filter(|sku| sku.id.0 > import) else { return Ok(Ok(StepPlan::Nothing)) };
+    let (sku, expected_version) = (sku.id, sku.version);
+    let command = Command::ListSku { sku, expected_version, price: None, name: None, sellable: None, listed: false };
+    Ok(Ok(StepPlan::Write(Box::new(command), Done::Changed)))
+}
+
+/// Returns what has to be done for a SKU without a product.
+fn plan_sku(
+    view: &ReadView,
+    name: &str,
+    variant: &ImportedVariant,
+    changes_prices: bool,
+) -> ApiResult<Result<StepPlan, RowIssue>> {
+    let ImportedVariant { row, line, ref sku_code, price, sellable, .. } = *variant;
+    if view.sku_by_code(sku_code)?.is_none() {
+        let command = Command::CreateSku { code: sku_code.clone(), name: name.to_owned(), price: price.0, sellable };
+        return Ok(Ok(StepPlan::Write(Box::new(command), Done::Created)));
+    }
+    if changes_prices {
+        return levels::price(view, &ImportedPrice::of_sku((row, line), sku_code, price));
+    }
+    Ok(Ok(StepPlan::Nothing))
+}
+
 /// Returns what has to be done for a product. `fields` are those of a new one.
-pub fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiResult<Result<StepPlan, RowIssue>> {
+fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiResult<Result<StepPlan, RowIssue>> {
     let variants = fields.variants.as_deref().unwrap_or_default();
+    // A product without SKUs is known by its slug.
+    if variants.is_empty() {
+        let slug = slug_of(
+            fields.slug.as_deref().filter(|slug| !slug.is_empty()).or(fields.title.as_deref()).unwrap_or_default(),
+        );
+        if view.document_by_code::<Product>(&slug)?.is_some() {
+            return Ok(Ok(StepPlan::Nothing));
+        }
+    }
     let mut known: HashMap<&str, Sku> = HashMap::new();
     for variant in variants {
         let RequestedSku::New { code, .. } = &variant.sku else { continue };
+        if let Some((bare, true)) = twin(view, code, fields.title.as_deref().unwrap_or_default())? {
+            return Ok(Err(RowIssue::of("LEADING_ZEROS", Catalogue::zeros_message(&bare)).for_value("SKU", code)));
+        }
         known.extend(view.sku_by_code(code)?.map(|sku| (code.as_str(), sku)));
     }
     // Some of the SKUs may have been removed from the product.

@@ -30,6 +30,7 @@ use crate::imports::{
     pace::Pace,
     parts::{part_ids, stored_file},
     pictures::{self, PictureServers},
+    policies,
     price_lists::{self, PriceRules},
     products,
     records::{self, Records},
@@ -189,9 +190,8 @@ async fn steps_of(
         file.problems.kept.iter().for_each(|problem| progress.issues.add_problem(problem));
         (progress.errors, progress.warnings) = (file.problems.errors, file.problems.warnings);
     }
-    let Catalogue { products, .. } = &file.catalogue;
-    let is_over = progress.done >= products.len() as u64;
-    let categories = if is_over { Categories::default() } else { Categories::make(writer, products).await? };
+    let is_over = progress.done >= file.catalogue.products.len().max(1) as u64;
+    let categories = if is_over { Categories::default() } else { Categories::make(writer, &file.catalogue).await? };
     let records = Records::prepare(&writer.api, file, writer.requester.actor.to_string()).await?;
     let contents = Contents {
         file,
@@ -221,6 +221,9 @@ async fn steps_of(
             next += 1;
         }
         if pending.is_empty() {
+            if is_open {
+                progress.add_issues(&policies::write(writer, &file.catalogue).await?);
+            }
             return Ok(());
         }
         tokio::select! {
@@ -318,14 +321,8 @@ impl Contents<'_> {
             }
             (Subject::Product, at) => {
                 let product = &self.file.catalogue.products[at];
-                let done = match products::fields(product, &self.categories) {
-                    Ok(fields) => {
-                        let plan = |view: &_| products::plan(view, &fields, self.changes_prices);
-                        writer.write("product", number, plan).await?
-                    }
-                    Err(issue) => Err(*issue),
-                };
-                done.map_err(|issue| issue.at(product.row, product.line).for_value("", &product.title))
+                let known = (&self.categories, &self.locations);
+                return products::write(writer, number, product, known, self.changes_prices).await;
             }
             (Subject::Stock, at) => {
                 let (target, row) = (&self.stock[at], self.stock[at].first);
@@ -399,11 +396,15 @@ impl ImportProgress {
                 self.issues.add_issue(&issue);
             }
         }
-        for issue in &issues {
+        self.add_issues(&issues);
+        self.done += 1;
+    }
+
+    fn add_issues(&mut self, issues: &[RowIssue]) {
+        for issue in issues {
             *(if issue.is_error() { &mut self.errors } else { &mut self.warnings }) += 1;
             self.issues.add_issue(issue);
         }
-        self.done += 1;
     }
 
     /// Stores the progress. Returns the import as it is now.

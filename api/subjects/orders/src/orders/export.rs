@@ -23,7 +23,7 @@ use agora_domain::{
     people::Permission,
     pricing::{Bill, BillLine},
 };
-use agora_files::export::{TableColumn, TableWriter};
+use agora_files::export::{TableColumn, TableWriter, address_cells};
 use agora_views::{OrderQuery, orders::OrderEntry};
 
 use super::{
@@ -99,11 +99,11 @@ const REFUND_COLUMNS: usize = 4;
 const REDUCTION_COLUMNS: usize = 4;
 
 /// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
-fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DETAIL_COLUMNS] {
+fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> Vec<String> {
     let money = |minor| Money::new(minor, order.total.currency).major().to_string();
     let (bill, address) = (order.bill(), caller.shown_order_address(order.address().cloned().unwrap_or_default()));
     let billed = bill.and_then(|bill| bill.lines.get(at));
-    [
+    let mut cells = vec![
         money(billed.map_or(0, BillLine::discount_minor)),
         money(billed.map_or(0, |billed| billed.tax_minor)),
         money(billed.map_or(line.total.minor, |billed| billed.payable_minor)),
@@ -115,16 +115,9 @@ fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> [String; DE
             .or(order.receipts().last().map(|(_, paid)| paid.method))
             .map_or("", |method| method.as_str())
             .to_owned(),
-        address.name,
-        address.phone,
-        address.country,
-        address.region.unwrap_or_default(),
-        address.city,
-        address.district,
-        address.line1,
-        address.line2,
-        address.postal_code,
-    ]
+    ];
+    cells.extend(address_cells(address));
+    cells
 }
 
 /// Returns the cells of the [`REFUND_COLUMNS`].

@@ -1,0 +1,136 @@
+//! The columns that only Agora's own file of products has: stock by location, policies, and the rows
+//! of categories and of SKUs without a product.
+
+use std::collections::HashSet;
+
+use agora_domain::{
+    catalogue::{CategoryStatus, SCHEDULE_MAX, ScheduledStatus},
+    sku::QUANTITY_UNITS_MAX,
+    stock::BUNDLE_COMPONENTS_MAX,
+};
+
+use crate::{
+    catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedVariant},
+    escape::{split_marked, split_pair, unescape_text},
+    problem::ProblemCode,
+    shelf::{Shelf, list, one_line},
+    table::{Cells, ColumnIndex, Columns},
+};
+
+/// Maximum of a limit in a policy, as in the API.
+const LIMIT_UNITS_MAX: u64 = 1_000_000_000;
+
+#[derive(Default)]
+pub struct OwnColumns {
+    external_id: Option<ColumnIndex>,
+    picture_texts: Option<ColumnIndex>,
+    located: Option<ColumnIndex>,
+    /// For each customer, for backorders and for presales.
+    limits: [Option<ColumnIndex>; 3],
+    bundle: Option<ColumnIndex>,
+    schedule: Option<ColumnIndex>,
+    row_type: Option<ColumnIndex>,
+}
+
+/// Returns the items of a cell such as `NORTH=7, HZ=2`, or `None` if one is invalid or there twice.
+fn quantities(cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<Vec<(String, u32)>> {
+    let mut seen = HashSet::new();
+    let item = |pair: &String| {
+        let (name, units) = split_pair(pair)?;
+        let units = units.parse::<u32>().ok()?;
+        (!name.is_empty() && seen.insert(name.clone())).then_some((name, units))
+    };
+    list(cells, column).iter().map(item).collect()
+}
+
+impl OwnColumns {
+    pub fn take(columns: &mut Columns) -> Self {
+        Self {
+            external_id: columns.take(&["external id"]),
+            picture_texts: columns.take(&["picture descriptions"]),
+            located: columns.take(&["stock by location"]),
+            limits: ["limit per customer", "backorder limit", "presale quota"].map(|name| columns.take(&[name])),
+            bundle: columns.take(&["bundle"]),
+            schedule: columns.take(&["category schedule"]),
+            row_type: columns.take(&["row type"]),
+        }
+    }
+
+    pub fn is_category(&self, cells: &Cells<'_>) -> bool {
+        cells.text(self.row_type).eq_ignore_ascii_case("category")
+    }
+
+    pub fn read_category(&self, path: String, is_hidden: bool, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let change = |pair: &String| {
+            let (at, status) = split_pair(pair)?;
+            let statuses = [("ACTIVE", CategoryStatus::Active), ("HIDDEN", CategoryStatus::Hidden)];
+            let (_, status) = statuses.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(status))?;
+            Some(ScheduledStatus { at: at.parse().ok()?, status })
+        };
+        let schedule: Option<Vec<ScheduledStatus>> = list(cells, self.schedule).iter().map(change).collect();
+        let schedule =
+            schedule.filter(|all| all.len() <= SCHEDULE_MAX && all.is_sorted_by(|one, next| one.at < next.at));
+        if schedule.is_none() {
+            let message = format!(
+                "write up to {SCHEDULE_MAX} changes such as 2026-11-10T16:00:00.000Z=HIDDEN, the next one first: the \
+                 schedule is left out"
+            );
+            shelf.problems.change(&cells.place(self.schedule), ProblemCode::InvalidDate, message);
+        }
+        let category = ImportedCategory { path: one_line(&path), is_hidden, schedule: schedule.unwrap_or_default() };
+        shelf.catalogue.categories.push(category);
+    }
+
+    /// Reads the first row of a product, which has the addresses of its `pictures`.
+    pub fn read_head(
+        &self,
+        product: &mut ImportedProduct,
+        pictures: Vec<String>,
+        cells: &Cells<'_>,
+        shelf: &mut Shelf,
+    ) {
+        product.is_bare_sku = cells.text(self.row_type).eq_ignore_ascii_case("sku");
+        let id = shelf.text(cells, self.external_id);
+        product.other_id = (self.external_id.is_some() && id != product.external_id).then_some(id);
+        let texts = split_marked(unescape_text(cells.text(self.picture_texts)), ',');
+        let texts = pictures.into_iter().zip(texts).filter(|(_, text)| !text.is_empty());
+        product.picture_texts = texts.collect();
+    }
+
+    pub fn read_variant(&self, variant: &mut ImportedVariant, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let total = variant.on_hand.unwrap_or(0);
+        let located = quantities(cells, self.located)
+            .map(|all| all.into_iter().map(|(name, units)| (name, u64::from(units))).collect::<Vec<_>>());
+        if let Some(located) = located.filter(|all| all.iter().map(|(_, units)| units).sum::<u64>() <= total) {
+            variant.located = located;
+        } else {
+            variant.on_hand = None;
+            let message = "write parts of the stock as NORTH=7, SOUTH=2: the stock is left out";
+            shelf.problems.change(&cells.place(self.located), ProblemCode::InvalidNumber, message);
+        }
+        if !cells.are_empty(&self.limits) || !cells.are_empty(&[self.bundle]) {
+            variant.policy = self.policy(&variant.sku_code, cells, shelf).map(Box::new);
+            if variant.policy.is_none() {
+                let message = format!(
+                    "limits are whole numbers, and a bundle has up to {BUNDLE_COMPONENTS_MAX} other SKUs, as in CUP=2, \
+                     and no limit for backorders or presales: limits and bundle are left out"
+                );
+                shelf.problems.change(&cells.place(self.bundle), ProblemCode::InvalidNumber, message);
+            }
+        }
+    }
+
+    fn policy(&self, sku_code: &str, cells: &Cells<'_>, shelf: &Shelf) -> Option<ImportedPolicy> {
+        let mut limits = [None; 3];
+        for (limit, column) in limits.iter_mut().zip(self.limits) {
+            if let Some(units) = shelf.whole(cells.text(column)).ok()? {
+                *limit = Some(u64::try_from(units).ok().filter(|units| *units <= LIMIT_UNITS_MAX)?);
+            }
+        }
+        let ([purchase_cap_per_user, backorder_cap, presale_quota], bundle) = (limits, quantities(cells, self.bundle)?);
+        let is_valid = bundle.len() <= BUNDLE_COMPONENTS_MAX
+            && bundle.iter().all(|(code, units)| code != sku_code && (1..=QUANTITY_UNITS_MAX).contains(units))
+            && (bundle.is_empty() || backorder_cap.or(presale_quota).is_none());
+        is_valid.then_some(ImportedPolicy { purchase_cap_per_user, backorder_cap, presale_quota, bundle })
+    }
+}
