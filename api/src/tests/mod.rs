@@ -209,19 +209,7 @@ impl Bench {
     }
 
     pub async fn with(config: ApiConfig) -> Self {
-        Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await.ready().await
-    }
-
-    /// Waits like a client that polls `/readyz`. Before that, a write is treated as in an upgrade.
-    async fn ready(self) -> Self {
-        let shop = self.state.shop.clone();
-        let wait = move || {
-            for _ in (0..30_000).take_while(|_| !shop.cluster().journal().knows_feature_level()) {
-                std::thread::sleep(std::time::Duration::from_millis(1));
-            }
-        };
-        tokio::task::spawn_blocking(wait).await.unwrap();
-        self
+        Self::in_world(config, World::real(Arc::new(MemDisk::new()))).await
     }
 
     pub async fn in_world(config: ApiConfig, world: World) -> Self {
@@ -230,14 +218,25 @@ impl Bench {
 
     pub async fn without_jobs() -> Self {
         let world = World::real(Arc::new(MemDisk::new()));
-        Self::started_by(without_jobs, ApiConfig::default(), world).await.ready().await
+        Self::started_by(without_jobs, ApiConfig::default(), world).await
     }
 
     async fn started_by(start: fn(Shop, ApiConfig) -> ApiState, config: ApiConfig, world: World) -> Self {
         let raft = RaftConfig { node_id: 1, cluster: "test".to_owned(), ..RaftConfig::default() };
         let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
         let boot = Boot::Create { lineage: 7, members: vec![me] };
+        let is_inline = matches!(world.exec, agora_raft::Exec::Inline);
         let shop = Shop::start(world, raft, boot, ShopConfig::default()).await.unwrap();
+        // Like a client that waits for `/readyz`. Before that, a write is treated as in an upgrade.
+        let pause = std::time::Duration::from_millis(1);
+        for _ in (0..30_000).take_while(|_| !shop.cluster().journal().knows_feature_level()) {
+            if is_inline {
+                tokio::time::sleep(pause).await;
+            } else {
+                // Threads need real time, also if the clock of the test is paused.
+                tokio::task::spawn_blocking(move || std::thread::sleep(pause)).await.unwrap();
+            }
+        }
         let config = ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: ADMIN_KEY.to_owned(), ..config };
         let state = start(shop, config);
         Self {
