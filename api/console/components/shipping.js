@@ -105,7 +105,8 @@ async function savePapers(papers, ids, onGaps, layout) {
     download(body, `${papers}-${some[0]}.pdf`);
     const orders = headers.get('x-unprintable-orders');
     const packages = headers.get('x-missing-fonts')?.replaceAll(',', ', ');
-    const advice = packages && t('To print every letter, install {packages} on the shop’s servers and restart them.', { packages });
+    const advice =
+      packages && t('To print every letter, install {packages} on the shop’s servers and restart them.', { packages });
     if (orders) onGaps(orders.split(','), advice);
     else if (advice) toast(advice, { isWarning: true });
   };

@@ -18,12 +18,14 @@ export default function PriceLists() {
     <${Page}
       title=${t('Price lists')}
       call=${{ path: '/price-lists' }}
-      actions=${html`
-        <${Export} table="prices" />
-        <${NewRule} to="/price-lists/new" needs="catalog:write">
-          ${t('New price list')}
-        <//>
-      `}>
+      actions=${
+        html`
+          <${Export} table="prices" />
+          <${NewRule} to="/price-lists/new" needs="catalog:write">
+            ${t('New price list')}
+          <//>
+        `
+      }>
       <${DataTable}
         id="price-lists"
         label=${t('All price lists')}

@@ -493,7 +493,10 @@ function Variants({ values, set, fault, taken, skus, sales }) {
                     ${sale && html`
                       <p class="small dim">
                         ${t('Buyers pay {price} now', { price: money(sale.price) })}
-                        ${sale.price_list_id && html`<br /><a href=${href(`/price-lists/${sale.price_list_id}`)}>${t('Price list')}</a>`}
+                        ${sale.price_list_id && html`
+                          <br />
+                          <a href=${href(`/price-lists/${sale.price_list_id}`)}>${t('Price list')}</a>
+                        `}
                       </p>
                     `}
                   </td>

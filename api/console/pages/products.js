@@ -133,8 +133,13 @@ const columns = () => [
     tight: true,
     phone: 'end',
     cell: (/** @type {Product} */ { price, current_price: current = price, sale_prices: sales, variants }) =>
-      price && current && html`
-        ${sales && current.amount < price.amount && html`<s class="faint"><${Money} of=${price} /></s> `}
+      price &&
+      current && html`
+        ${sales && current.amount < price.amount && html`
+          <s class="faint">
+            <${Money} of=${price} />
+          </s>${' '}
+        `}
         <${Money} of=${current} />
         ${variants.length > 1 ? ' +' : ''}
       `,

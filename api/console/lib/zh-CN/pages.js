@@ -732,7 +732,8 @@ export default {
   'The shop has no tax class of this name. Add it before you sell the product.': '商店没有此名称的税类。请在销售该商品前添加。',
   'The shop has this SKU without the leading zeros. If it is the same product, write it that way.':
     '店铺中已有去掉前导零的同一 SKU。如果是同一商品，请在文件中去掉前导零。',
-  'The file has no collections, so each product gets the category in this column.': '文件中没有商品系列，因此按此列为每个商品设置分类。',
+  'The file has no collections, so each product gets the category in this column.':
+    '文件中没有商品系列，因此按此列为每个商品设置分类。',
   'This word is not known.': '无法识别此词。',
   'The product of this variant is not in the file.': '文件中找不到此规格所属的商品。',
   'There is no such SKU, but there is {code}, without the leading zeros.': '找不到此 SKU，但存在不带前导零的 {code}。',

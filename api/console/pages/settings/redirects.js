@@ -130,9 +130,7 @@ function Import() {
     setResult(null);
     run(async () => setResult((await sendFile(`${PATH}/import`, {}, file)).body));
   };
-  const hint = t(
-    'Shopify’s file of redirects, or two columns with the old and the new address. CSV or XLSX, up to 10,000 rows.',
-  );
+  const hint = t('Shopify’s file of redirects, or two columns with the old and the new address. CSV or XLSX, up to 10,000 rows.');
   const fault = problem?.body?.errors?.[0];
   return html`
     <${Card} title=${t('Import redirects')}>
