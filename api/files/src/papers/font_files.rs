@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{
         OnceLock,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
 };
 
@@ -72,12 +72,15 @@ struct Face {
     /// The scripts for which it has rules.
     scripts: Vec<Tag>,
     font: OnceLock<Option<Font>>,
+    /// Whether embedding it has failed.
+    is_damaged: AtomicBool,
 }
 
 /// A face that is in memory.
 #[derive(Clone, Copy)]
 pub struct LoadedFace<'a> {
     face: &'a Face,
+    pub path: &'a Path,
     pub font: &'a Font,
     pub file: &'a [u8],
 }
@@ -109,11 +112,12 @@ impl FontFiles {
     /// Returns the best face that has all the characters, and the rules of their script.
     pub(super) fn find(&self, characters: &[char], script: Script, style: Style) -> Option<LoadedFace<'_>> {
         let mut fitting: Vec<_> = self.faces().filter(|(_, face)| face.prints(characters, script)).collect();
+        fitting.retain(|(_, face)| !face.is_damaged.load(Ordering::Relaxed));
         fitting.sort_by_cached_key(|(file, face)| (file.priority, face.distance(style), &face.name));
         fitting.into_iter().find_map(|(file, face)| {
             let bytes = file.bytes.get_or_init(|| self.load(file)).as_ref()?;
             let font = face.font.get_or_init(|| Font::new(bytes.clone(), face.index)).as_ref()?;
-            Some(LoadedFace { face, font, file: bytes })
+            Some(LoadedFace { face, path: &file.path, font, file: bytes })
         })
     }
 
@@ -153,6 +157,11 @@ impl LoadedFace<'_> {
     pub fn prints(&self, characters: &[char], script: Script) -> bool {
         self.face.prints(characters, script)
     }
+
+    /// Excludes the face from [`FontFiles::find`]. Its package still counts as installed.
+    pub fn mark_damaged(&self) {
+        self.face.is_damaged.store(true, Ordering::Relaxed);
+    }
 }
 
 impl PartialEq for LoadedFace<'_> {
@@ -184,6 +193,7 @@ impl Face {
             characters: codes.chunk_by(|a, b| b - a <= 1).map(|run| run[0]..=run[run.len() - 1]).collect(),
             scripts: scripts.map(read_fonts::tables::layout::ScriptRecord::script_tag).collect(),
             font: OnceLock::new(),
+            is_damaged: AtomicBool::new(false),
         })
     }
 

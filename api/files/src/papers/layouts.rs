@@ -1,6 +1,6 @@
 //! The layouts of a label and of a packing slip. Neither shows prices, and a label names no goods.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, path::PathBuf};
 
 use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
 use harfrust::Script;
@@ -15,6 +15,9 @@ use super::{
 /// 100 × 150 mm, the usual size for thermal printers.
 const LABEL: PaperSize = PaperSize { width: 283.5, height: 425.2, margin: 14.0 };
 const A4: PaperSize = PaperSize { width: 595.3, height: 841.9, margin: 50.0 };
+/// Maximum number of damaged faces that one batch skips before it is printed without font files. The
+/// faces of a collection fail one after the other.
+const DAMAGED_FACES_MAX: usize = 20;
 
 /// Everything that is printed about one parcel.
 pub struct ParcelPapers {
@@ -36,6 +39,8 @@ pub struct PrintedPapers {
     pub incomplete_orders: BTreeSet<String>,
     /// The packages of Debian and Ubuntu with fonts that would have been embedded.
     pub missing_packages: BTreeSet<&'static str>,
+    /// The files with faces that could not be embedded. Later papers do not try these faces again.
+    pub damaged_fonts: BTreeSet<PathBuf>,
 }
 
 pub struct PackedLine {
@@ -79,7 +84,7 @@ fn print(
     size: PaperSize,
     layout: fn(&mut Sheets, &ParcelPapers, ShopLanguage),
 ) -> PrintedPapers {
-    let with = |fonts: &FontFiles| {
+    let with = |fonts: &FontFiles| -> Result<PrintedPapers, PathBuf> {
         let (mut sheets, mut incomplete_orders) = (Sheets::new(size, fonts), BTreeSet::new());
         let mut language = language;
         // None of the standard fonts is for Japanese.
@@ -93,9 +98,22 @@ fn print(
             incomplete_orders.extend(sheets.note_gaps(GAPS.of(language)).then(|| parcel.order_no.clone()));
         }
         let missing_packages = std::mem::take(&mut sheets.missing_packages);
-        Some(PrintedPapers { pdf: sheets.finish()?, incomplete_orders, missing_packages })
+        let pdf = sheets.finish().map_err(|face| {
+            face.mark_damaged();
+            face.path.to_owned()
+        })?;
+        Ok(PrintedPapers { pdf, incomplete_orders, missing_packages, damaged_fonts: BTreeSet::new() })
     };
-    with(fonts).or_else(|| with(&FontFiles::default())).expect("only font files can fail")
+    let mut damaged_fonts = BTreeSet::new();
+    for _ in 0..DAMAGED_FACES_MAX {
+        match with(fonts) {
+            Ok(papers) => return PrintedPapers { damaged_fonts, ..papers },
+            Err(path) => damaged_fonts.insert(path),
+        };
+    }
+    let papers = with(&FontFiles::default()).expect("only font files can fail");
+    // Without the font files, installed packages would be reported as missing.
+    PrintedPapers { damaged_fonts, missing_packages: BTreeSet::new(), ..papers }
 }
 
 fn has_japanese(fonts: &FontFiles) -> bool {

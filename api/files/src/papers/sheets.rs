@@ -8,7 +8,7 @@ use unicode_bidi::{Direction, Level, get_base_direction};
 
 use super::{
     embedded_fonts::{Cluster, EmbeddedFont, show},
-    font_files::{FontFiles, Style, han_forms},
+    font_files::{FontFiles, LoadedFace, Style, han_forms},
     runs::{Run, is_invisible, runs},
     standard_fonts::{Font, encoded, is_printable, is_western},
     wrapping::{width_em, wrap},
@@ -154,14 +154,14 @@ impl<'a> Sheets<'a> {
         self.skip(3.0);
     }
 
-    /// Returns `None` if a font file turns out to be damaged.
-    pub fn finish(self) -> Option<Vec<u8>> {
+    /// Returns the PDF, or the first face that turns out to be damaged.
+    pub fn finish(self) -> Result<Vec<u8>, LoadedFace<'a>> {
         let (mut pdf, mut next_id) = (Pdf::new(), Ref::new(1));
         let tree = next_id.bump();
         pdf.catalog(next_id.bump()).pages(tree);
         let mut fonts = Vec::from(Font::ALL.map(|font| (font.name(), font.write(&mut pdf, &mut next_id))));
         for font in &self.embedded {
-            fonts.push((Name(font.key.as_bytes()), font.write(&mut pdf, &mut next_id)?));
+            fonts.push((Name(font.key.as_bytes()), font.write(&mut pdf, &mut next_id).ok_or(font.face)?));
         }
         let (paper, mut ids) = (Rect::new(0.0, 0.0, self.size.width, self.size.height), Vec::new());
         for content in self.pages {
@@ -171,7 +171,7 @@ impl<'a> Sheets<'a> {
             ids.push(id);
         }
         pdf.pages(tree).count(ids.len() as i32).kids(ids);
-        Some(pdf.finish())
+        Ok(pdf.finish())
     }
 
     fn glyphs(&mut self, run: &Run<'a>) -> Glyphs {

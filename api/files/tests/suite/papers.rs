@@ -110,6 +110,40 @@ fn a_font_that_is_damaged_or_cannot_join_letters_is_not_used() {
     }
 }
 
+/// Returns a directory with copies of a font that fail only when they are embedded.
+fn damaged_copies(name: &str, count: usize) -> tempfile::TempDir {
+    let mut file = fs::read(Path::new(FONTS).join(name)).unwrap();
+    let at = file.windows(4).position(|tag| tag == b"loca").unwrap();
+    file[at + 3] += 1;
+    let directory = tempfile::tempdir().unwrap();
+    for number in 0..count {
+        fs::write(directory.path().join(format!("{number}.ttf")), &file).unwrap();
+    }
+    directory
+}
+
+#[test]
+fn a_damaged_font_is_reported_once_and_the_next_one_is_used() {
+    let directory = damaged_copies("arabic.ttf", 1);
+    let fonts = FontFiles::new(vec![directory.path().into(), FONTS.into()]);
+    let [first, second] = [(); 2].map(|()| label("محمد ถนน", &fonts));
+    assert!(has(&first, "+NotoSansArabic") && has(&first, "+NotoSansThai"));
+    assert!(first.incomplete_orders.is_empty() && first.missing_packages.is_empty());
+    assert_eq!(Vec::from_iter(first.damaged_fonts), [directory.path().join("0.ttf")]);
+    assert!(second.damaged_fonts.is_empty() && second.pdf == first.pdf);
+}
+
+#[test]
+fn a_batch_skips_a_limited_number_of_damaged_fonts_and_names_no_installed_package() {
+    let directory = damaged_copies("european.ttf", 21);
+    let fonts = FontFiles::new(vec![directory.path().into()]);
+    for damaged in [20, 1, 0] {
+        let papers = label("Київ", &fonts);
+        assert_eq!(papers.damaged_fonts.len(), damaged);
+        assert!(has(&papers, "Teehaus") && papers.missing_packages.is_empty());
+    }
+}
+
 #[test]
 fn a_font_is_read_once_for_all_threads() {
     let directory = tempfile::tempdir().unwrap();

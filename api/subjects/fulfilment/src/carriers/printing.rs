@@ -162,13 +162,17 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
     let api = call.api.clone();
     let render = move || {
         let NodeFonts(fonts) = api.part::<NodeFonts>();
-        match kind {
+        let (papers, name) = match kind {
             PaperKind::Label => (file.unwrap_or_else(|| labels(&parcels, language, fonts)), "labels.pdf"),
             PaperKind::PackingSlip => {
                 let parcels: Vec<_> = parcels.into_iter().map(|parcel| with_return_address(parcel, &rules)).collect();
                 (packing_slips(&parcels, language, fonts), "packing-slips.pdf")
             }
+        };
+        for path in &papers.damaged_fonts {
+            tracing::warn!(path = %path.display(), "font is damaged; printing without it until the next restart");
         }
+        (papers, name)
     };
     let (file, name) = spawn_blocking(render).await.map_err(Problem::storage)?;
     let reply = Reply::stream(file.pdf.into(), "application/pdf")
