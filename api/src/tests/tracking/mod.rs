@@ -276,7 +276,8 @@ async fn papers_with_characters_that_no_font_has_say_so() {
             let got = depot.read(&format!("shipments/{id}/{kind}?language=en")).await;
             assert_eq!(got.header("x-unprintable-orders"), orders, "{street}");
             assert_eq!(printed(&got).contains("not printable"), orders.is_some(), "{street}");
-            assert_eq!(got.header("x-missing-fonts"), Some("fonts-noto-core"), "{street}");
+            // The bench has no fonts, and the recipient's city is in Chinese.
+            assert_eq!(got.header("x-missing-fonts"), Some("fonts-noto-cjk,fonts-noto-core"), "{street}");
         }
     }
 }
