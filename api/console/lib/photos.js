@@ -2,32 +2,56 @@
 
 /** Maximum size of a picture that the API accepts. */
 const BYTES_MAX = 10 * 1_024 * 1_024;
-/** Maximum pixels of a product's picture: phones have no larger canvas. A limit for sides would ruin long strips. */
-const PRODUCT_PIXELS_MAX = 16_000_000;
+/** Maximum pixels of a picture that the API accepts. */
+const PIXELS_MAX = 40_000_000;
+/** Maximum pixels of a converted picture: phones have no larger canvas. A limit for sides would ruin long strips. */
+const CANVAS_PIXELS_MAX = 16_000_000;
+/** Maximum side of a WebP file, in pixels. */
+const WEBP_SIDE_MAX = 16_383;
 
-/** Returns a JPEG file in RGB, on white and never enlarged. @param {ImageBitmap} picture @param {number} factor */
-export function asJpeg(picture, factor) {
+/**
+ * Returns a file in RGB that is never enlarged. JPEG is on white. A browser that cannot write the type writes PNG.
+ * @param {ImageBitmap} picture @param {number} factor @param {string} type
+ */
+function converted(picture, factor, type) {
   const scale = Math.min(1, factor);
   const canvas = new OffscreenCanvas(Math.ceil(picture.width * scale), Math.ceil(picture.height * scale));
   const context = /** @type {OffscreenCanvasRenderingContext2D} */ (canvas.getContext('2d'));
-  context.fillStyle = 'white';
-  context.fillRect(0, 0, canvas.width, canvas.height);
+  if (type === 'image/jpeg') {
+    context.fillStyle = 'white';
+    context.fillRect(0, 0, canvas.width, canvas.height);
+  }
   context.imageSmoothingQuality = 'high';
   context.drawImage(picture, 0, 0, canvas.width, canvas.height);
-  picture.close();
-  return canvas.convertToBlob({ type: 'image/jpeg', quality: 0.85 });
+  return canvas.convertToBlob({ type, quality: 0.85 });
 }
 
+/** Converts the picture and closes it. @param {ImageBitmap} picture @param {number} factor */
+export const asJpeg = (picture, factor) => converted(picture, factor, 'image/jpeg').finally(() => picture.close());
+
 /**
- * Formats that can be transparent or animated stay as they are, unless they are too large. So does a file that
- * the browser cannot read: the API says what is wrong with it.
+ * Formats that can be transparent or animated stay as they are, unless they are too large for the API. So does
+ * a file that the browser cannot convert: the API accepts it, or says what is wrong with it.
  * @param {File} file @returns {Promise<Blob>}
  */
 export async function productPicture(file) {
   const picture = await createImageBitmap(file).catch(() => undefined);
   if (!picture) return file;
-  const factor = Math.sqrt(PRODUCT_PIXELS_MAX / (picture.width * picture.height));
-  if (factor < 1 || file.size > BYTES_MAX || file.type === 'image/jpeg') return asJpeg(picture, factor);
-  picture.close();
-  return file;
+  try {
+    const pixels = picture.width * picture.height;
+    const isJpeg = file.type === 'image/jpeg';
+    if (!isJpeg && pixels <= PIXELS_MAX && file.size <= BYTES_MAX) return file;
+    const transparent = Math.max(picture.width, picture.height) > WEBP_SIDE_MAX ? 'image/png' : 'image/webp';
+    const factor = Math.min(1, Math.sqrt(CANVAS_PIXELS_MAX / pixels));
+    // The last size fits even without compression.
+    for (const share of [1, 0.6, 0.4]) {
+      const result = await converted(picture, factor * share, isJpeg ? file.type : transparent);
+      if (result.size <= BYTES_MAX) return result;
+    }
+    return file;
+  } catch {
+    return file;
+  } finally {
+    picture.close();
+  }
 }

@@ -210,6 +210,34 @@ test('a photo of 48 megapixels is scaled down before it is uploaded', async () =
   await page.getByRole('button', { name: 'Remove', exact: true }).click();
 });
 
+test('a picture stays as it is within the limits, stays transparent beyond them, and survives a failing canvas', async () => {
+  const results = await page.evaluate(async () => {
+    const { productPicture } = await import('/console/lib/photos.js');
+    const blank = async (width, height, type) => {
+      const canvas = new OffscreenCanvas(width, height);
+      canvas.getContext('2d');
+      return canvas.convertToBlob({ type });
+    };
+    const sent = async file => {
+      const result = await productPicture(file);
+      if (result === file) return 'unchanged';
+      const picture = await createImageBitmap(result);
+      const corner = new OffscreenCanvas(1, 1).getContext('2d');
+      corner.drawImage(picture, 0, 0);
+      return `${result.type} ${picture.width}×${picture.height}, alpha ${corner.getImageData(0, 0, 1, 1).data[3]}`;
+    };
+    const padded = async (width, height) => new Blob([await blank(width, height), new Uint8Array(10 << 20)]);
+    const photo = await blank(30, 20, 'image/jpeg');
+    const all = [];
+    for (const file of [await blank(5000, 4000), await padded(30, 20), await padded(20, 17000), photo])
+      all.push(await sent(file));
+    OffscreenCanvas.prototype.getContext = () => null;
+    return [...all, await sent(photo)];
+  });
+  const converted = ['image/webp 30×20, alpha 0', 'image/png 20×17000, alpha 0', 'image/jpeg 30×20, alpha 255'];
+  assert.deepEqual(results, ['unchanged', ...converted, 'unchanged']);
+});
+
 test('a picture is uploaded and shown in lists', async () => {
   const path = `/products/${shop.jasmine.id}`;
   await open(path);
