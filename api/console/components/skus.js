@@ -1,27 +1,20 @@
 // Choosing and showing SKUs. Rules and carts contain only their ids.
 
-import { useResource } from '../lib/api.js';
 import { money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
+import { useSkus } from '../lib/skus.js';
 import { html, useState } from '../lib/ui.js';
 import { Thumb, Tool } from './basic.js';
 import { Stepper } from './fields.js';
 import { Finder } from './finder.js';
 import { Count, Minor } from './inputs.js';
 
+export { useSkus };
+
 /** @typedef {import('../types').StockLevel} StockLevel */
 /** @typedef {{ sku_id: string, quantity: number }} Units */
 
-/** Maximum number of ids in one filter of the API. */
-const IDS_MAX = 200;
 const PAGE_ROWS = 25;
-
-/** Reads SKUs, up to `IDS_MAX`. @param {string[]} ids @returns {Record<string, StockLevel | undefined>} */
-export function useSkus(ids) {
-  const wanted = [...new Set(ids)].slice(0, IDS_MAX).sort();
-  const { data } = useResource(wanted.length > 0 && '/stock', { sku_id_in: wanted.join(','), limit: IDS_MAX });
-  return Object.fromEntries((data?.data ?? []).map((/** @type {StockLevel} */ sku) => [sku.sku_id, sku]));
-}
 
 /** @param {{ onPick: (sku: StockLevel) => void, [more: string]: any }} props */
 export const SkuFinder = props => html`

@@ -132,7 +132,7 @@ const columns = () => [
     end: true,
     tight: true,
     phone: 'end',
-    cell: (/** @type {Product} */ { price, current_price: current = price, sale_prices: sales, variants }) =>
+    cell: (/** @type {Product} */ { price, current_price: current = price ?? undefined, sale_prices: sales, variants }) =>
       price &&
       current && html`
         ${sales && current.amount < price.amount && html`

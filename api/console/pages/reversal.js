@@ -9,12 +9,13 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { Badge, statusBadge } from '../components/basic.js';
+import { statusBadge } from '../components/basic.js';
 import { Text } from '../components/fields.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { copyable, methodName, pageOfDocument, Principal, RecordCard } from '../components/payments.js';
 import { reversalAdvice, reversalTitle } from '../components/reversals.js';
 import { Banner } from '../components/state.js';
+import { OrderBadge, useNeedsNoParcel } from './order/status.js';
 
 /** Returns the usual reasons of Stripe in words, and all others as they are. @param {string} reason */
 const reasonText = reason =>
@@ -33,6 +34,7 @@ export default function ReversalPage({ id }) {
   const [path, back] = [`/reversals/${id}`, ['/reversals', t('Disputes')]];
   const { data, error } = useResource(path);
   const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
+  const needsNoParcel = useNeedsNoParcel(order);
   useChangesOf(id, REVERSAL_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
@@ -90,7 +92,7 @@ export default function ReversalPage({ id }) {
         <${RecordCard}
           of=${reversal}
           more=${[
-            order && [t('Order status'), html`<${Badge} of=${order.status} />`],
+            order && [t('Order status'), html`<${OrderBadge} order=${order} needsNoParcel=${needsNoParcel} />`],
             review && [t('Reviewed by'), html`<${Principal} id=${review.by} />`],
           ]}
         />

@@ -7,10 +7,11 @@ import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Button } from '../components/actions.js';
-import { Badge, OrderNo, Time } from '../components/basic.js';
+import { OrderNo, Time } from '../components/basic.js';
 import { locationFilters, locationName, useLocations } from '../components/locations.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
+import { ListedBadge } from './order/status.js';
 import { BatchDialog } from './shipments/batch.js';
 import { ShipmentsPage } from './shipments/frame.js';
 
@@ -120,7 +121,7 @@ const columns = locations =>
       label: t('Status'),
       tight: true,
       phone: 'state',
-      cell: (/** @type {Pending} */ row) => html`<${Badge} of=${row.order.status} />`,
+      cell: (/** @type {Pending} */ row) => html`<${ListedBadge} order=${row.order} />`,
     },
   ].filter(Boolean);
 

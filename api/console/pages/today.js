@@ -8,11 +8,12 @@ import { AFTER_PAYMENT, NOT_CANCELLED, ORDER_EVENTS } from '../lib/orders.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
-import { Badge, Icon, Money, OrderNo, Thumb, Time } from '../components/basic.js';
+import { Icon, Money, OrderNo, Thumb, Time } from '../components/basic.js';
 import { Chart, Legend } from '../components/chart.js';
 import { Segments } from '../components/fields.js';
 import { Card, Figure, Meter, Page, UnloadedCard } from '../components/page.js';
 import { Empty, Ghost, Loading } from '../components/state.js';
+import { ListedBadge } from './order/status.js';
 import { Protections } from './today/protections.js';
 import { Tasks } from './today/tasks.js';
 
@@ -254,7 +255,7 @@ function Latest() {
                   <${Money} of=${order.totals.grand_total} />
                 </td>
                 <td class="tight not-phone">
-                  <${Badge} of=${order.status} bare />
+                  <${ListedBadge} order=${order} bare />
                 </td>
                 <td class="end tight faint">
                   <${Time} at=${order.created_at} />

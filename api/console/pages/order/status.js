@@ -3,9 +3,9 @@
 import { t } from '../../lib/i18n.js';
 import { hasRecipient } from '../../lib/orders.js';
 import { may } from '../../lib/session.js';
+import { useSkus } from '../../lib/skus.js';
 import { html } from '../../lib/ui.js';
 import { Badge } from '../../components/basic.js';
-import { useSkus } from '../../components/skus.js';
 
 /** @typedef {import('../../types').Order} Order */
 
@@ -25,16 +25,16 @@ const labels = () => ({
   DELIVERED: t('Fulfilled'),
 });
 
-/** @param {{ order: Order, needsNoParcel: boolean }} props */
-export const OrderBadge = ({ order, needsNoParcel }) => html`
-  <${Badge} of=${order.status}>${needsNoParcel ? labels()[order.status] : undefined}<//>
+/** @param {{ order: Order, needsNoParcel: boolean, bare?: boolean }} props */
+export const OrderBadge = ({ order, needsNoParcel, bare }) => html`
+  <${Badge} of=${order.status} bare=${bare}>${needsNoParcel ? labels()[order.status] : undefined}<//>
 `;
 
-/** Reads SKUs only for the few rows that may need other words: not for plain orders. @param {{ order: Order }} props */
-export function ListedBadge({ order }) {
+/** Reads SKUs only for the few rows that may need other words: not for plain orders. @param {{ order: Order, bare?: boolean }} props */
+export function ListedBadge({ order, bare }) {
   const isPlain = !order.address && !order.lines[0]?.line_id;
   const needsNoParcel = useNeedsNoParcel(
     order.status in labels() && !isPlain && !hasRecipient(order) && !order.shipping_method && order,
   );
-  return html`<${OrderBadge} order=${order} needsNoParcel=${needsNoParcel} />`;
+  return html`<${OrderBadge} order=${order} needsNoParcel=${needsNoParcel} bare=${bare} />`;
 }
