@@ -68,7 +68,8 @@ pub struct ShopRules {
 }
 
 impl ShopRules {
-    pub(crate) fn unit_prices(&self) -> &UnitPrices {
+    /// The first call reads all price lists, which takes long.
+    pub fn unit_prices(&self) -> &UnitPrices {
         self.unit_prices.get_or_init(|| UnitPrices::new(&self.pricing))
     }
 

@@ -46,6 +46,7 @@ impl ListedVariant {
 #[derive(Clone, Copy, Debug)]
 pub struct VariantOffer {
     pub unit: UnitPrice,
+    /// False also for a SKU that is only given as a gift.
     pub is_for_sale: bool,
     /// [`UNLIMITED_UNITS`] if there is no limit, and 0 if the variant is not for sale.
     pub units: u64,
@@ -91,7 +92,8 @@ impl GuestPricing {
         self.rules.pricing.set().currency
     }
 
-    /// Whether both give the same prices to all SKUs whose own price is at most `dearest_minor`.
+    /// Whether both give the same prices, if no SKU that [depends on a budget](UnitPrice::depends_on_budget)
+    /// costs more than `dearest_minor` before promotions.
     pub fn agrees_with(&self, other: &Self, dearest_minor: i64) -> bool {
         let is_alike = |(quota, &(used, limit)): (&QuotaKey, &(u64, u64))| {
             let needed = if matches!(quota, QuotaKey::Budget(_)) { dearest_minor.unsigned_abs() } else { 1 };
@@ -129,6 +131,9 @@ impl GuestPricing {
         } else {
             own_price.into()
         };
+        if self.rules.checkout.is_only_gift(self.rules.pricing.set(), unit.before_promotions_minor) {
+            return Ok(VariantOffer { unit, is_for_sale: false, units: 0, is_awaited: false });
+        }
         let OrderableUnits { units, is_awaited } = match self.plain_units(variant) {
             Some(plain) => plain,
             None => orderable_by_guest(rows, &self.rules, sku, handling, unit.is_presale)?,

@@ -133,8 +133,33 @@ fn complete_units(rules: &ShopRules, sku: SkuId, units: impl Fn(SkuId) -> Result
     components.try_fold(u64::MAX, |least, (component, each)| Ok(least.min(units(component)? / each.max(1))))
 }
 
-fn orderable(supply: &Supply<'_>, sku: SkuId) -> Result<u64> {
-    complete_units(supply.rules, sku, |sku| Ok(supply.free_units(sku)?.saturating_add(backorders(supply, sku)?.1)))
+pub(super) struct OrderableUnits {
+    /// [`UNLIMITED_UNITS`] if there is no limit.
+    pub(super) units: u64,
+    /// Whether an order of one unit would wait for stock.
+    pub(super) is_awaited: bool,
+}
+
+/// Returns the units of a SKU or bundle that [`check`] allows, apart from purchase limits.
+fn orderable(supply: &Supply<'_>, sku: SkuId, is_presale: bool) -> Result<OrderableUnits> {
+    let policies = &supply.rules.policies;
+    let mut whole = OrderableUnits { units: UNLIMITED_UNITS, is_awaited: false };
+    for (part, each) in units_of(&supply.rules.policies, [(sku, 1)]) {
+        if supply.handling(part)?.is_uncounted {
+            continue;
+        }
+        let free = supply.free_units(part)?;
+        whole.is_awaited |= free < each;
+        let units = match policies.get(&part).and_then(|policy| policy.presale_quota).filter(|_| is_presale) {
+            Some(limit) => limit.saturating_sub(supply.used(QuotaKey::Presold(part))?),
+            None => match backorders(supply, part)? {
+                (UNLIMITED_UNITS, _) => continue,
+                (_, left) => free.saturating_add(left),
+            },
+        };
+        whole.units = whole.units.min(units / each.max(1));
+    }
+    Ok(whole)
 }
 
 impl ReadView {
@@ -144,15 +169,9 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn orderable_units(&self, rules: &ShopRules, sku: SkuId, buyer: Option<AccountId>) -> Result<u64> {
-        Supply::of_view(self, rules, |supply| supply.for_buyer(buyer, &[(sku, 1)], |supply| orderable(supply, sku)))?
+        let units = |supply: &Supply<'_>| orderable(supply, sku, false).map(|whole| whole.units);
+        Supply::of_view(self, rules, |supply| supply.for_buyer(buyer, &[(sku, 1)], units))?
     }
-}
-
-pub(super) struct OrderableUnits {
-    /// [`UNLIMITED_UNITS`] if there is no limit.
-    pub(super) units: u64,
-    /// Whether an order of one unit would wait for stock.
-    pub(super) is_awaited: bool,
 }
 
 /// Returns the units of a SKU or bundle that [`check`] allows all guests together. The `handling` of
@@ -171,24 +190,11 @@ pub(super) fn orderable_by_guest(
     let exceeds_cap = |id: SkuId, units: u64| {
         rules.policies.get(&id).and_then(|policy| policy.purchase_cap_per_user).is_some_and(|cap| cap < units)
     };
-    let mut whole = OrderableUnits { units: UNLIMITED_UNITS, is_awaited: false };
-    for (part, each) in units_of(&rules.policies, [(sku, 1)]) {
-        if exceeds_cap(sku, 1) || exceeds_cap(part, each) {
-            whole.units = 0;
-        }
-        if supply.handling(part)?.is_uncounted {
-            continue;
-        }
-        let free = supply.free_units(part)?;
-        whole.is_awaited |= free < each;
-        let units = match rules.policies.get(&part).and_then(|policy| policy.presale_quota).filter(|_| is_presale) {
-            Some(limit) => limit.saturating_sub(supply.used(QuotaKey::Presold(part))?),
-            None => match backorders(&supply, part)? {
-                (UNLIMITED_UNITS, _) => continue,
-                (_, left) => free.saturating_add(left),
-            },
-        };
-        whole.units = whole.units.min(units / each.max(1));
+    let mut whole = orderable(&supply, sku, is_presale)?;
+    if exceeds_cap(sku, 1)
+        || units_of(&rules.policies, [(sku, 1)]).into_iter().any(|(part, each)| exceeds_cap(part, each))
+    {
+        whole.units = 0;
     }
     Ok(whole)
 }

@@ -108,10 +108,11 @@ impl ReadView {
     pub fn exchange_choices(&self, sku: SkuId, rules: &ShopRules) -> StorageResult<Vec<SkuId>> {
         let product = self.product_of(sku)?.map_or(Ok(None), |id| self.content::<Product>(id.uid()))?;
         let variants = product.into_iter().flat_map(|product| product.variants).map(|variant| variant.sku_id);
-        let blocks_free = rules.checkout.free_skus_blocked && !rules.pricing.set().trade.allow_free_orders;
         let mut choices = vec![sku];
         for other in variants.filter(|other| *other != sku) {
-            let is_gift = blocks_free && self.sku(other)?.is_some_and(|stored| stored.terms.price.minor == 0);
+            let is_gift = self
+                .sku(other)?
+                .is_some_and(|stored| rules.checkout.is_only_gift(rules.pricing.set(), stored.terms.price.minor));
             if !is_gift && !self.has_purchase_cap(other)? {
                 choices.push(other);
             }

@@ -113,6 +113,12 @@ impl<V: FeedView> Follower<V> {
         self.shared.run(&mut self.shared.activity.lock(), false);
     }
 
+    /// Whether only the catalogue is loaded. The view follows no events until the rest is loaded too.
+    pub fn is_partial(&self) -> bool {
+        let progress = *self.shared.progress.borrow();
+        progress.index > 0 && !progress.is_whole
+    }
+
     /// Calls [`Self::reach_in`] for the whole view.
     pub async fn reach(&self, index: u64, patience: Duration) -> u64 {
         self.reach_in(ViewExtent::Whole, index, patience).await

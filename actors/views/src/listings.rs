@@ -67,8 +67,10 @@ pub(crate) struct ListingCache {
     pricing: Option<GuestPricing>,
     /// Grows whenever all listings become outdated.
     generation: u64,
-    /// The highest own price that was priced in this generation.
+    /// The highest price before promotions among this generation's variants that depend on a budget.
     dearest_minor: i64,
+    /// The row at which the last refresh of all listings was interrupted.
+    pub(crate) next_row: u32,
     /// Each of [`GuestPricing::sources`], with the row of the product that depends on it.
     dependents: BTreeSet<(Uid, u32)>,
 }
@@ -113,11 +115,16 @@ impl ListingCache {
         let (mut listing, mut for_sale) = (ProductListing::default(), Vec::new());
         for variant in variants.filter(|variant| variant.is_for_sale) {
             let offer = pricing.offer(rows, &variant, categories)?;
+            if !offer.is_for_sale {
+                continue;
+            }
             let is_unlimited = offer.units >= UNLIMITED_UNITS;
             listing.is_unlimited |= is_unlimited;
             listing.units = listing.units.saturating_add(if is_unlimited { variant.stock_units } else { offer.units });
             for_sale.push((offer.unit.price, offer.units));
-            self.dearest_minor = self.dearest_minor.max(variant.own_price.minor);
+            if offer.unit.depends_on_budget {
+                self.dearest_minor = self.dearest_minor.max(offer.unit.before_promotions_minor);
+            }
             self.dependents.extend(pricing.sources(&variant).into_iter().map(|source| (source, row)));
         }
         listing.price = shown_prices(&for_sale, Some(pricing.currency())).first().copied();

@@ -142,13 +142,16 @@ impl ProductEntry {
         self.search_text.contains(text) || entries.any(|sku| sku.code_contains(text))
     }
 
+    /// Returns the number by which the product is sorted by price. Products without a price come last.
+    pub fn price_key(&self, descending: bool) -> i64 {
+        self.listing().price.map_or(if descending { i64::MIN } else { i64::MAX }, |price| price.minor)
+    }
+
     /// The number decides, then the text, then the age.
     fn sort_key(&self, score: u32, (sorting, descending): (ProductSorting, bool)) -> (i64, &str) {
         match sorting {
             ProductSorting::Relevance => (score.into(), ""),
-            // Products without a price come last.
-            ProductSorting::Price if descending => (self.listing().price.map_or(i64::MIN, |price| price.minor), ""),
-            ProductSorting::Price => (self.listing().price.map_or(i64::MAX, |price| price.minor), ""),
+            ProductSorting::Price => (self.price_key(descending), ""),
             ProductSorting::Created => (0, ""),
             ProductSorting::LastChanged => (i64::try_from(self.index).unwrap_or(i64::MAX), ""),
             ProductSorting::Title => (0, self.search_text.split('\n').next().unwrap_or_default()),
@@ -366,33 +369,68 @@ impl ProductTable {
         }
     }
 
-    /// Calculates the outdated listings of some active products, or of all. The `rows` must not be older
-    /// than the table, which would miss the changes in between.
+    /// Calculates the outdated listings of some products. The `rows` must not be older than the table,
+    /// which would miss the changes in between.
     ///
     /// # Errors
     /// Storage errors.
     pub fn refresh_listings(
         &self,
-        ids: Option<&[u128]>,
+        ids: &[u128],
         skus: &SkuTable,
         rows: &ReadView,
         pricing: GuestPricing,
     ) -> agora_storage::Result<()> {
         let mut cache = self.listings.lock();
         cache.follow(pricing);
-        let mut refresh = |row: u32| -> agora_storage::Result<()> {
-            let Some(product) = self.products.get(row as usize) else { return Ok(()) };
-            if product.status != ProductStatus::Active || cache.is_valid(&product.listing) {
-                return Ok(());
-            }
-            let categories: Vec<Uid> = product.category_ids.iter().flat_map(|id| self.with_ancestors(*id)).collect();
-            let variants = product.variants.iter().filter_map(|variant| variant.listed(skus));
-            cache.calculate(rows, (row, &product.listing), variants, &categories)
-        };
-        match ids {
-            Some(ids) => ids.iter().filter_map(|id| self.rows.get(&Uid(*id)).copied()).try_for_each(&mut refresh),
-            None => (0..u32::try_from(self.products.len()).unwrap_or(u32::MAX)).try_for_each(&mut refresh),
+        for row in ids.iter().filter_map(|id| self.rows.get(&Uid(*id))) {
+            self.refresh_row(&mut cache, *row, skus, rows)?;
         }
+        Ok(())
+    }
+
+    /// Calculates the outdated listings of all active products, like [`Self::refresh_listings`]. Returns
+    /// false if it has stopped after `variants_max` variants; the next call continues there.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn refresh_all_listings(
+        &self,
+        variants_max: usize,
+        skus: &SkuTable,
+        rows: &ReadView,
+        pricing: GuestPricing,
+    ) -> agora_storage::Result<bool> {
+        let mut cache = self.listings.lock();
+        cache.follow(pricing);
+        let (first, end) = (cache.next_row, u32::try_from(self.products.len()).unwrap_or(u32::MAX));
+        let is_active =
+            |row: &u32| self.products.get(*row as usize).is_some_and(|product| product.status == ProductStatus::Active);
+        let mut variants = 0_usize;
+        for row in (first..end).chain(0..first).filter(is_active) {
+            if variants >= variants_max {
+                cache.next_row = row;
+                return Ok(false);
+            }
+            variants = variants.saturating_add(self.refresh_row(&mut cache, row, skus, rows)?);
+        }
+        Ok(true)
+    }
+
+    /// Returns the number of variants that had to be calculated.
+    fn refresh_row(
+        &self,
+        cache: &mut ListingCache,
+        row: u32,
+        skus: &SkuTable,
+        rows: &ReadView,
+    ) -> agora_storage::Result<usize> {
+        let outdated = self.products.get(row as usize).filter(|product| !cache.is_valid(&product.listing));
+        let Some(product) = outdated else { return Ok(0) };
+        let categories: Vec<Uid> = product.category_ids.iter().flat_map(|id| self.with_ancestors(*id)).collect();
+        let variants = product.variants.iter().filter_map(|variant| variant.listed(skus));
+        cache.calculate(rows, (row, &product.listing), variants, &categories)?;
+        Ok(product.variants.len())
     }
 
     pub fn get(&self, id: Uid) -> Option<&ProductEntry> {
@@ -532,12 +570,13 @@ impl ProductTable {
 
     /// Returns a page of products after the product `after`, the counts of `facets` over all pages,
     /// and how closely the products match the text. If the query [needs them](ProductQuery::needs_listings),
-    /// all listings must have been refreshed.
+    /// all listings must have been refreshed. In a list by price, `after` has the
+    /// [key](ProductEntry::price_key) that the product had on its page.
     pub fn search(
         &self,
         query: &ProductQuery,
         (sorting, descending): (ProductSorting, bool),
-        after: Option<Uid>,
+        after: Option<(Uid, Option<i64>)>,
         limit: usize,
         facets: &[Facet],
     ) -> (SortedPage, Vec<FacetCounts>, Closeness) {
@@ -559,7 +598,10 @@ impl ProductTable {
             .collect();
         let sorting = (sorting, descending);
         // The last product of the previous page may no longer match.
-        let after = after.and_then(|id| {
+        let after = after.and_then(|(id, price_key)| {
+            if let Some(key) = price_key {
+                return Some(((key, ""), id.0));
+            }
             let row = *self.rows.get(&id)? as usize;
             let score = scores.get(row).copied().unwrap_or(0);
             Some((self.products.get(row)?.sort_key(score, sorting), id.0))

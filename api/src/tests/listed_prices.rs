@@ -62,9 +62,15 @@ impl Shelf {
         (shown, index)
     }
 
-    async fn check(&self, bench: &Bench, step: &str) {
+    /// Waits until the search knows all that was written. Returns what quotes say of each product.
+    async fn settle(&self, bench: &Bench) -> Vec<Shown> {
         let (quoted, index) = self.quoted(bench).await;
         bench.until(&format!("{SEARCH}?limit=1"), |page| page["as_of_index"].as_u64() >= Some(index)).await;
+        quoted
+    }
+
+    async fn check(&self, bench: &Bench, step: &str) {
+        let quoted = self.settle(bench).await;
         let filters: [(&str, IsWanted); 4] = [
             ("", |_| true),
             ("available=1", |one| one.2),
@@ -206,4 +212,46 @@ async fn every_list_agrees_with_quotes_while_rules_stock_and_quotas_change() {
     shelf.check(bench, "variant off sale").await;
     change(bench, Method::PATCH, &sale_path, json!({"status": "PAUSED"})).await;
     shelf.check(bench, "paused sale").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_that_is_set_up_does_not_list_a_price_of_zero() {
+    let bench = &Bench::start().await;
+    let mut shelf = Shelf::default();
+    shelf.plain(bench, "cup", &[(0, 5), (2_000, 5)]).await;
+    shelf.plain(bench, "sample", &[(0, 5)]).await;
+    let tea = shelf.plain(bench, "tea", &[(3_000, 5)]).await.remove(0);
+    price_list(bench, "FREE", json!({}), &tea, 0).await;
+    bench.set_up().await;
+    bench.until(SEARCH, |page| page["data"].as_array().is_some_and(|data| data.len() == 3)).await;
+    let listed = async || {
+        let mut listed = found(bench, "sort=price").await;
+        listed.sort();
+        listed.into_iter().map(|(_, price, is_available)| (price, is_available)).collect::<Vec<_>>()
+    };
+    assert_eq!(listed().await, [(Some(2_000), true), (None, false), (None, false)]);
+    let home = page(bench, "/").await;
+    assert!(between(&home, "class=\"tile\" href=\"/p/cup\"", "</li>").contains("20.00"), "{home}");
+    assert!(!page(bench, "/p/sample").await.contains("schema.org/InStock"));
+
+    change(bench, Method::PUT, "/api/v2/config/trade", json!({"allow_free_orders": true})).await;
+    assert_eq!(listed().await, [(Some(0), true); 3]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_by_price_continues_where_it_ended_although_its_last_product_has_moved() {
+    let bench = &Bench::start().await;
+    let mut shelf = Shelf::default();
+    let cups = shelf.plain(bench, "cup", &[(1_000, 1), (9_000, 1)]).await;
+    shelf.plain(bench, "pot", &[(2_000, 1)]).await;
+    shelf.settle(bench).await;
+    let path = format!("{SEARCH}?sort=price&limit=1");
+    let first = bench.send(get(&path)).await.expect(200);
+    assert_eq!(first["data"][0]["slug"], "cup");
+
+    let buyer = bench.account(1_000_000).await;
+    bench.place(&buyer, &[(cups[0].as_str(), 1)]).await.expect(201);
+    shelf.settle(bench).await;
+    let second = bench.send(get(&format!("{path}&cursor={}", text(&first["next_cursor"])))).await.expect(200);
+    assert_eq!(second["data"][0]["slug"], "pot");
 }

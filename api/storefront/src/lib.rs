@@ -244,7 +244,7 @@ async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, reques
     let Ok(Ok(permit)) = tokio::time::timeout(PATIENCE, at_once.acquire_owned()).await else {
         return failed(api, &visit, &Problem::new(Code::Overloaded, "too many pages are being made"));
     };
-    let rows = match StoreRows::open(api).await {
+    let rows = match StoreRows::recent_view(api).await {
         Ok(rows) => rows,
         Err(problem) => return failed(api, &visit, &problem),
     };
@@ -252,7 +252,7 @@ async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, reques
     let made = tokio::task::spawn_blocking(move || {
         // Held until the page is made, also if the client has gone.
         let _permit = permit;
-        let response = make(&shared, kind, &name, &visit, &rows);
+        let response = StoreRows::new(&shared, rows).and_then(|rows| make(&shared, kind, &name, &visit, &rows));
         response.unwrap_or_else(|problem| failed(&shared, &visit, &problem))
     });
     made.await.unwrap_or_else(|error| {
@@ -350,7 +350,7 @@ fn search(
     let text: String = visit.parameter("q").unwrap_or_default().trim().chars().take(SEARCH_CHARS_MAX).collect();
     let query =
         ProductQuery { text: text.clone(), category: None, price_minor: i64::MIN..=i64::MAX, is_available: false };
-    let (sorting, after_id) = ((ProductSorting::Relevance, true), after.map(PrefixedId::uid));
+    let (sorting, after_id) = ((ProductSorting::Relevance, true), after.map(|id| (id.uid(), None)));
     let found = api
         .tables
         .read_in(ViewExtent::Catalogue, |tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]));

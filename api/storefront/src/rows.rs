@@ -152,10 +152,14 @@ pub fn product_path(slug: &str) -> String {
 impl StoreRows {
     /// # Errors
     /// 503 if this node cannot reach the others, so that its rows may be old.
-    pub async fn open(api: &ApiState) -> ApiResult<Self> {
+    pub async fn recent_view(api: &ApiState) -> ApiResult<ReadView> {
         let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
         let consistency = Consistency::Bounded { max_staleness: ROWS_AGE_MAX };
-        let rows = api.shop.read(consistency, None, deadline).await?;
+        Ok(api.shop.read(consistency, None, deadline).await?)
+    }
+
+    /// Blocks, because the first call after a change of the rules indexes all price lists.
+    pub fn new(api: &ApiState, rows: ReadView) -> ApiResult<Self> {
         let settings = settings_in(&rows, &api.shop)?;
         let offers = GuestOffers::new(&api.shop, &rows)?;
         let takes_orders =

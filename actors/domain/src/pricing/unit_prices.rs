@@ -23,14 +23,23 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnitPrice {
     pub price: Money,
+    pub before_promotions_minor: i64,
     /// The list that has the price before promotions.
     pub price_list: Option<Uid>,
     pub is_presale: bool,
+    /// Whether a running promotion with a budget covers the SKU, even if the budget is used up.
+    pub depends_on_budget: bool,
 }
 
 impl From<Money> for UnitPrice {
     fn from(price: Money) -> Self {
-        Self { price, price_list: None, is_presale: false }
+        Self {
+            price,
+            before_promotions_minor: price.minor,
+            price_list: None,
+            is_presale: false,
+            depends_on_budget: false,
+        }
     }
 }
 
@@ -133,6 +142,9 @@ impl UnitPrices {
         positions.sort_unstable();
         positions.dedup();
         let offers: Vec<ActiveOffer> = positions.into_iter().map(|at| self.offers[at].clone()).collect();
+        let depends_on_budget = offers
+            .iter()
+            .any(|offer| offer.promotion.budget_minor.is_some() && offer.promotion.window().check(now_ms).is_ok());
         let article = Article { sku, own_price: listed.price, facts: facts() };
         let basket = Basket {
             admitted: offers.iter().filter(|offer| offer.has_queue).map(|offer| offer.id).collect(),
@@ -142,7 +154,7 @@ impl UnitPrices {
         let Ok(priced) = price_with(&self.settings, &offers, &basket, availability) else { return listed };
         let off_minor: i64 = priced.bill.promotions.iter().map(|applied| applied.amount_minor).sum();
         let price = Money::new(listed.price.minor - off_minor, own_price.currency);
-        UnitPrice { price, is_presale: priced.bill.presale.is_some(), ..listed }
+        UnitPrice { price, is_presale: priced.bill.presale.is_some(), depends_on_budget, ..listed }
     }
 
     fn list_price(&self, sku: SkuId, own_price: Money, at_ms: i64) -> UnitPrice {
@@ -158,7 +170,7 @@ impl UnitPrices {
             return own_price.into();
         };
         let list = lists.iter().find(|(_, list)| chosen.price_list.as_ref() == Some(&list.code));
-        UnitPrice { price: chosen.price, price_list: list.map(|(id, _)| *id), is_presale: false }
+        UnitPrice { price_list: list.map(|(id, _)| *id), ..UnitPrice::from(chosen.price) }
     }
 }
 
@@ -206,6 +218,7 @@ mod tests {
             off_bps: Some(5_000),
             starts_at: Timestamp::from_ms(20),
             ends_at: Timestamp::from_ms(40),
+            budget_minor: Some(10_000),
             ..Promotion::new("HALF", PromotionType::Percent, currency)
         };
         let mut set = RuleSet::new(currency, Rounding::HalfEven);
@@ -214,6 +227,7 @@ mod tests {
         let prices = UnitPrices::new(&PricingRules::new(set));
         let at = |now_ms: i64| {
             let unit = prices.price((sku, Money::new(1_000, currency)), &[], Arc::default, &Unused, now_ms);
+            assert_eq!(unit.depends_on_budget, (20..40).contains(&now_ms));
             (prices.period(now_ms), unit.price.minor)
         };
         assert_eq!(

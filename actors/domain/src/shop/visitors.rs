@@ -23,6 +23,13 @@ pub const SHORT_HOLD_MS: u64 = 60 * 60 * 1_000;
 /// Units of a SKU that unpaid orders may always hold, so that the last ones can be bought in any way.
 const UNPAID_UNITS_MIN: u64 = 5;
 
+impl CheckoutSettings {
+    /// Whether visitors cannot order a SKU that has this price before promotions.
+    pub fn is_only_gift(&self, set: &RuleSet, price_minor: i64) -> bool {
+        price_minor == 0 && self.free_skus_blocked && !set.trade.allow_free_orders
+    }
+}
+
 /// Something without which a parcel, its tax or its fee would be wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeliveryGap {
@@ -209,8 +216,8 @@ impl VisitorRules<'_> {
 
     /// Returns the reasons against an order, besides [`Self::excess_lines`].
     pub fn obstacles(self, bill: &Bill, address: Option<&Address>) -> Vec<CodedRefusal> {
-        let blocks_free = self.settings.free_skus_blocked && !self.set.trade.allow_free_orders;
-        let free = bill.lines.iter().filter(|line| blocks_free && !line.gift && line.unit_price_minor == 0);
+        let free =
+            bill.lines.iter().filter(|line| !line.gift && self.settings.is_only_gift(self.set, line.unit_price_minor));
         let not_sold = |BillLine { sku, .. }: &BillLine| {
             let detail = format!("{sku} has no price and is not sold by itself: order without it");
             let details = json!({"reason": "FREE", "sku_id": sku.to_string(), "sku_ids": [sku.to_string()]});

@@ -2,8 +2,9 @@
 //! cannot be forged.
 //!
 //! Bytes: version (1), hash of the list and its filters (8), sort key (16), log index of the page
-//! (8), creation time in seconds (8). Numbers are big-endian. [`crate::request::seal`] makes the text. The
-//! key is derived from the shop's key, so a cursor is valid on every node.
+//! (8), creation time in seconds (8), and in some lists a rank (8). Numbers are big-endian.
+//! [`crate::request::seal`] makes the text. The key is derived from the shop's key, so a cursor is valid
+//! on every node.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -16,6 +17,7 @@ use crate::{
 pub const CURSOR_TTL_S: u64 = 24 * 3_600;
 const VERSION: u8 = 1;
 const BODY_BYTES: usize = 1 + 8 + 16 + 8 + 8;
+const RANK_BYTES: usize = 8;
 
 /// The clock of the operating system, in seconds. Jobs use the shop's clock instead.
 pub fn now_s() -> u64 {
@@ -48,12 +50,19 @@ impl CursorKey {
 
     /// Encodes a cursor as text. `list` identifies the list and its filters.
     pub fn seal(&self, list: &str, cursor: Cursor, now_s: u64) -> String {
-        let mut bytes = Vec::with_capacity(BODY_BYTES + 16);
+        self.seal_ranked(list, cursor, None, now_s)
+    }
+
+    /// Encodes a cursor with the `rank` of the last item, for a list in which that item can move.
+    /// Release 0.7 cannot read a cursor with a rank.
+    pub fn seal_ranked(&self, list: &str, cursor: Cursor, rank: Option<i64>, now_s: u64) -> String {
+        let mut bytes = Vec::with_capacity(BODY_BYTES + RANK_BYTES + 16);
         bytes.push(VERSION);
         bytes.extend_from_slice(&list_hash(list));
         bytes.extend_from_slice(&cursor.after.to_be_bytes());
         bytes.extend_from_slice(&cursor.index.to_be_bytes());
         bytes.extend_from_slice(&now_s.to_be_bytes());
+        bytes.extend(rank.into_iter().flat_map(i64::to_be_bytes));
         seal::seal(&self.0, bytes)
     }
 
@@ -62,8 +71,17 @@ impl CursorKey {
     /// # Errors
     /// 400 for a text that is not a cursor of this list, 410 for a cursor that is too old.
     pub fn open(&self, list: &str, text: &str, now_s: u64) -> ApiResult<Cursor> {
+        self.open_ranked(list, text, now_s).map(|(cursor, _)| cursor)
+    }
+
+    /// Decodes the text of a cursor, and its rank if it has one.
+    ///
+    /// # Errors
+    /// Those of [`Self::open`].
+    pub fn open_ranked(&self, list: &str, text: &str, now_s: u64) -> ApiResult<(Cursor, Option<i64>)> {
         let body = seal::open(&self.0, text)
-            .filter(|body| body.len() == BODY_BYTES && body[0] == VERSION && body[1..9] == list_hash(list))
+            .filter(|body| [BODY_BYTES, BODY_BYTES + RANK_BYTES].contains(&body.len()))
+            .filter(|body| body[0] == VERSION && body[1..9] == list_hash(list))
             .ok_or_else(|| {
                 let message = "cursor must be a next_cursor of the same list with the same filters";
                 Problem::invalid(FieldError::parameter("cursor", "INVALID", message))
@@ -75,7 +93,8 @@ impl CursorKey {
                 "the cursor is older than 24 hours: start again without one",
             ));
         }
-        Ok(Cursor { after: number::<16>(&body, 9), index: number::<8>(&body, 25) as u64 })
+        let rank = <[u8; RANK_BYTES]>::try_from(&body[BODY_BYTES..]).ok().map(i64::from_be_bytes);
+        Ok((Cursor { after: number::<16>(&body, 9), index: number::<8>(&body, 25) as u64 }, rank))
     }
 }
 
@@ -101,6 +120,15 @@ mod tests {
             let cursor = Cursor { after, index: 120_331 };
             let text = key.seal("orders", cursor, NOW);
             assert_eq!(key.open("orders", &text, NOW + CURSOR_TTL_S).map_err(|problem| problem.code), Ok(cursor));
+        }
+    }
+
+    #[test]
+    fn a_rank_reads_back() {
+        let (key, cursor) = (CursorKey::new("shop"), Cursor { after: 7, index: 9 });
+        for rank in [None, Some(i64::MIN), Some(0), Some(i64::MAX)] {
+            let text = key.seal_ranked("products", cursor, rank, NOW);
+            assert_eq!(key.open_ranked("products", &text, NOW).map_err(|problem| problem.code), Ok((cursor, rank)));
         }
     }
 

@@ -40,6 +40,8 @@ pub async fn catch_up(api: &ApiState, extent: ViewExtent, index: u64, min_index:
         ViewExtent::Catalogue => CATALOGUE_PATIENCE,
         ViewExtent::Whole => BUILD_PATIENCE,
     };
+    // A partial view does not advance, so waiting would only delay the response.
+    let index = if extent == ViewExtent::Catalogue && api.tables.is_partial() { 0 } else { index };
     match api.tables.reach_in(extent, index.max(min_index), patience).await {
         0 => api.tables.reach_in(extent, min_index, build_patience).await,
         reached => reached,

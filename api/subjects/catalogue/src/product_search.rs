@@ -1,6 +1,8 @@
 //! `GET /search/products`: the products that customers can see, by text, category, price and stock.
 
-use agora_actors::GuestPricing;
+use std::sync::Arc;
+
+use agora_actors::{GuestPricing, Shop, ShopRules};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -12,7 +14,7 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page::{self, CountView, CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Success},
+        problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         schema::{about, boolean, count, id, list, object, of, one_of, string},
         text::Text,
@@ -21,7 +23,7 @@ use agora_api_base::{
 use agora_domain::{
     Uid,
     catalogue::Category,
-    document::{DocumentBody, DocumentId},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
     people::Permission,
@@ -32,6 +34,11 @@ use agora_views::{
 };
 use serde::Serialize;
 use serde_json::{Value, json};
+
+/// Number of variants that are priced before the tables are released for their follower and other lists.
+const CHUNK_VARIANTS: usize = 2_000;
+/// Maximum number of chunks for one request. The last one takes all that is left.
+const CHUNKS_MAX: usize = 500;
 
 const FACETS: [(&str, Facet); 3] =
     [("category_id", Facet::Category), ("tag", Facet::Tag), ("attribute", Facet::Attributes)];
@@ -166,6 +173,81 @@ impl From<FacetCounts> for FacetView {
     }
 }
 
+/// The page that a request selects.
+struct ProductSearch {
+    selection: ProductQuery,
+    sorting: (ProductSorting, bool),
+    after: Option<(Uid, Option<i64>)>,
+    limit: usize,
+    facets: Vec<Facet>,
+}
+
+struct FoundPage {
+    data: Vec<FoundProductView>,
+    facets: Vec<FacetView>,
+    /// The last product if more follow, and its key in a list by price.
+    next: Option<(u128, Option<i64>)>,
+    count: usize,
+    closeness: Closeness,
+}
+
+impl ProductSearch {
+    /// Returns the page and the log index of the tables.
+    async fn run(self, call: &Call) -> ApiResult<(FoundPage, u64)> {
+        let search = Arc::new(self);
+        for variants_max in std::iter::repeat_n(CHUNK_VARIANTS, CHUNKS_MAX - 1).chain([usize::MAX]) {
+            let shop = call.api.shop.clone();
+            let prepare = move || -> ApiResult<(Shop, Arc<ShopRules>)> {
+                let rules = shop.rules()?;
+                // Builds the index of the rules while the tables are not locked.
+                rules.unit_prices();
+                Ok((shop, rules))
+            };
+            let (shop, rules) = tokio::task::spawn_blocking(prepare).await.map_err(Problem::storage)??;
+            let search = Arc::clone(&search);
+            let read = move |tables: &ShopTables| search.read(tables, &shop, &rules, variants_max);
+            let (found, index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
+            if let Some(found) = found? {
+                return Ok((found, index));
+            }
+        }
+        Err(Problem::new(Code::Internal, "the last chunk has left prices outdated"))
+    }
+
+    /// Returns `None` if listings may still be outdated after `variants_max` variants were priced.
+    fn read(
+        &self,
+        tables: &ShopTables,
+        shop: &Shop,
+        rules: &Arc<ShopRules>,
+        variants_max: usize,
+    ) -> ApiResult<Option<FoundPage>> {
+        let (products, rows) = (&tables.products, shop.read_local()?);
+        let pricing = || GuestPricing::new(Arc::clone(rules), &rows, now_ms());
+        let (sorting, descending) = self.sorting;
+        let (needs_all, is_by_price) = (self.selection.needs_listings(sorting), sorting == ProductSorting::Price);
+        if is_by_price && let Some((id, None)) = self.after {
+            products.refresh_listings(&[id.0], &tables.skus, &rows, pricing()?)?;
+        }
+        if needs_all && !products.refresh_all_listings(variants_max, &tables.skus, &rows, pricing()?)? {
+            return Ok(None);
+        }
+        let (page, facets, closeness) =
+            products.search(&self.selection, self.sorting, self.after, self.limit, &self.facets);
+        if !needs_all {
+            products.refresh_listings(&page.ids, &tables.skus, &rows, pricing()?)?;
+        }
+        let last = page.ids.last().filter(|_| page.more).and_then(|id| products.get(Uid(*id)));
+        Ok(Some(FoundPage {
+            data: page.ids.iter().filter_map(|id| products.get(Uid(*id))).map(FoundProductView::from).collect(),
+            facets: facets.into_iter().map(FacetView::from).collect(),
+            next: last.map(|last| (last.id.0, is_by_price.then(|| last.price_key(descending)))),
+            count: page.count,
+            closeness,
+        }))
+    }
+}
+
 async fn search(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let (limit, is_counted) = (query.limit()?, is_counted(&query)?);
@@ -193,36 +275,19 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let text = query.search_text()?.unwrap_or_default();
     let selection = ProductQuery { text, category, price_minor, is_available };
     let name = format!("products {selection:?} {sorting:?}");
-    let cursor = call.cursor(&query, &name)?;
-    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    let after = cursor.map(|cursor| Uid(cursor.after));
-    let has_facets = !facets.is_empty();
-    let api = call.api.clone();
-    let read = move |tables: &ShopTables| {
-        let refresh = |ids: Option<&[u128]>| -> ApiResult<()> {
-            let rows = api.shop.read_local()?;
-            let pricing = GuestPricing::new(api.shop.rules()?, &rows, now_ms())?;
-            Ok(tables.products.refresh_listings(ids, &tables.skus, &rows, pricing)?)
-        };
-        let needs_all = selection.needs_listings(sorting.0);
-        if needs_all {
-            refresh(None)?;
-        }
-        let (page, facets, closeness) = tables.products.search(&selection, sorting, after, limit, &facets);
-        if !needs_all {
-            refresh(Some(page.ids.as_slice()))?;
-        }
-        let products = page.ids.iter().filter_map(|id| tables.products.get(Uid(*id)));
-        let data: Vec<FoundProductView> = products.map(FoundProductView::from).collect();
-        let facets: Vec<FacetView> = facets.into_iter().map(FacetView::from).collect();
-        ApiResult::Ok((data, facets, page.ids.last().copied().filter(|_| page.more), page.count, closeness))
-    };
-    let (found, index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
-    let (data, facets, next, count, closeness) = found?;
+    let cursor = query.get("cursor").filter(|text| !text.is_empty());
+    let cursor = cursor.map(|text| call.api.cursors.open_ranked(&name, text, now_s())).transpose()?;
+    let rows = call.view_from(Reading::Many, cursor.map_or(0, |(cursor, _)| cursor.index)).await?;
+    let after = cursor.map(|(cursor, key)| (Uid(cursor.after), key));
+    let (has_facets, is_upgraded) = (!facets.is_empty(), rows.state().feature_level >= AUDIT_LEVEL);
+    let (FoundPage { data, facets, next, count, closeness }, index) =
+        ProductSearch { selection, sorting, after, limit, facets }.run(&call).await?;
     let page = PageView {
         data,
         has_more: next.is_some(),
-        next_cursor: next.map(|after| call.api.cursors.seal(&name, Cursor { after, index }, now_s())),
+        next_cursor: next.map(|(after, key)| {
+            call.api.cursors.seal_ranked(&name, Cursor { after, index }, key.filter(|_| is_upgraded), now_s())
+        }),
         as_of_index: index,
     };
     let count = is_counted.then_some(CountView { value: count as u64, exact: true });

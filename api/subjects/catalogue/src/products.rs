@@ -317,7 +317,12 @@ async fn read(call: Call) -> ApiResult<Reply> {
     };
     let missing = || Problem::not_found(Product::KIND.name, name.chars().take(80).collect::<String>());
     let document = document?.ok_or_else(missing)?;
-    let pricing = GuestPricing::new(call.api.shop.rules()?, &view, now_ms())?;
-    let reply = Reply::json(Success::Ok, &ProductView::read(&view, &pricing, &document)?).version(document.version);
-    Ok(reply.read(view.index(), view.staleness()))
+    let shop = call.api.shop.clone();
+    // A product can have hundreds of variants, and the threads of requests also decide orders.
+    let reply = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+        let pricing = GuestPricing::new(shop.rules()?, &view, now_ms())?;
+        let reply = Reply::json(Success::Ok, &ProductView::read(&view, &pricing, &document)?).version(document.version);
+        Ok(reply.read(view.index(), view.staleness()))
+    });
+    reply.await.map_err(Problem::storage)?
 }
