@@ -258,12 +258,15 @@ fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
         let terms = |body: &str| Product::parse(body).ok().map(without_presentation);
         return before.and_then(terms) != after.and_then(terms);
     }
+    if event.kind() == Customer::KIND.number {
+        // Few customers have a level, and parsing the others would slow down a guest's first order.
+        let level =
+            |body: Option<&str>| Customer::parse(body.filter(|body| body.contains("\"level\":\""))?).ok()?.level;
+        return level(before) != level(after);
+    }
     let parent = |body: &str| Category::parse(body).ok().and_then(|category| category.parent_id);
-    let level = |body: &str| Customer::parse(body).ok().and_then(|customer| customer.level);
-    before.zip(after).is_some_and(|(before, after)| {
-        (event.kind() == Category::KIND.number && parent(before) != parent(after))
-            || (event.kind() == Customer::KIND.number && level(before) != level(after))
-    })
+    event.kind() == Category::KIND.number
+        && before.zip(after).is_some_and(|(before, after)| parent(before) != parent(after))
 }
 
 /// Adds the subjects of a change, and returns its object if that has a list.

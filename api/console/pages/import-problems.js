@@ -20,9 +20,14 @@ const causes = () => ({
   CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
   CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),
+  CUSTOMER_REPLACED: t('The file replaces the name, the telephone number or the default address, which a stranger may have entered.'),
+  CUSTOMER_RESET: t(
+    'Somebody has registered with this address. The account gets the imported data because its password was reset. Unless that was for the real customer, reset it again.',
+  ),
   CUSTOMER_UNVERIFIED: t(
     'Somebody has registered with this address, so the account gets no imported data. Reset its password for the real customer, then import again.',
   ),
+  CUSTOMER_WITHOUT_EMAIL: t('Without an e-mail address, the customer can never sign in.'),
   DUPLICATE_CUSTOMER: t('An earlier row has the same customer.'),
   DUPLICATE_HANDLE: t('An earlier product has the same handle.'),
   DUPLICATE_OPTIONS: t('Another variant has the same options.'),
@@ -104,7 +109,10 @@ const effects = () => ({
 /** These are about a file, a sheet or a column, so no effect on one row is named. */
 const OF_MANY_ROWS = ['FILE_LEFT_OUT', 'ROUNDED_BY_FORMAT', 'SHEET_JOINED', 'SHEET_LEFT_OUT', 'TYPE_AS_CATEGORY'];
 /** The causes of these say what happens. */
-const WITH_EFFECT = ['CUSTOMER_DIFFERS', 'CUSTOMER_UNVERIFIED', 'FURTHER_PARCEL', 'OLDER_STATUS'];
+const WITH_EFFECT = [
+  'CUSTOMER_DIFFERS', 'CUSTOMER_REPLACED', 'CUSTOMER_RESET', 'CUSTOMER_UNVERIFIED', 'CUSTOMER_WITHOUT_EMAIL', 'FURTHER_PARCEL',
+  'OLDER_STATUS',
+];
 
 /** @param {Issue} issue */
 const effect = issue => ([...OF_MANY_ROWS, ...WITH_EFFECT].includes(issue.code) ? '' : effects()[issue.effect]);

@@ -19,7 +19,7 @@ export const recordWords = (kind, n = 0) =>
       name: t('Customers'),
       start: t('Import {n} customer|Import {n} customers', { n }),
       effect: t(
-        'Existing customers only get what they lack. A tag that names a level assigns it. To sign in, a customer needs a new password from you.',
+        'Existing customers only get what they lack. A tag that names a level assigns it. To sign in, a customer needs an e-mail address and a new password from you.',
       ),
       show: t('Show customers'),
       path: '/customers',

@@ -100,7 +100,7 @@ pub(super) fn path(import: &Value) -> String {
 
 impl Bench {
     /// Returns an import after it has ended.
-    async fn ended(&self, import: &Value) -> Value {
+    pub(super) async fn ended(&self, import: &Value) -> Value {
         let begun = Instant::now();
         loop {
             let import = self.write_through(get(&path(import))).await.expect(200);

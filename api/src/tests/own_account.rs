@@ -123,8 +123,18 @@ async fn a_member_of_staff_can_be_restricted_to_one_customer_for_some_time() {
 /// once `support_sees_contact_data_only_masked` covers it.
 #[test]
 fn no_response_contains_unmasked_contact_data_of_customers() {
-    let masked = ["Address", "SavedAddress", "Customer", "Cart", "Order"];
-    let closed_to_support = ["Profile", "CartOrder", "AuditRecord", "ResetCustomer"];
+    let masked = ["Address", "SavedAddress", "Customer", "Cart", "Order", "PastOrder"];
+    // The preview of a file with people needs `customers:write`.
+    let closed_to_support = [
+        "Profile",
+        "MyPastOrder",
+        "CartOrder",
+        "AuditRecord",
+        "ResetCustomer",
+        "ImportedAddress",
+        "ImportedCustomer",
+        "ImportedOrder",
+    ];
     let document = document();
     for (name, schema) in document["components"]["schemas"].as_object().unwrap() {
         // Staff have an e-mail address, and locations are warehouses.

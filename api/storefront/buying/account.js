@@ -1,7 +1,7 @@
 // `/account`: level, wallet, orders, coupons, addresses and password of a customer.
 
 import { Badge, Icon, Thumb } from '../../console/components/basic.js';
-import { Text } from '../../console/components/fields.js';
+import { Check, Text } from '../../console/components/fields.js';
 import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { shortNumber } from '../../console/lib/orders.js';
@@ -130,11 +130,20 @@ function Coupons() {
 
 function Profile() {
   const details = useForm({ name: customer.value.name, phone: customer.value.phone });
+  // Only a consent that was clicked is sent, so that an unknown one stays unknown.
+  const [consents, setConsents] = useState(/** @type {Record<string, boolean>} */ ({}));
+  /** @param {'accepts_marketing' | 'accepts_sms_marketing'} name */
+  const consent = name => ({
+    value: consents[name] ?? customer.value[name],
+    onInput: (/** @type {boolean} */ value) => setConsents({ ...consents, [name]: value }),
+  });
   const password = useForm({});
   const [done, setDone] = useState('');
   const save = async () => {
     setDone('');
-    customer.value = await send('PATCH', '/me/profile', { name: details.values.name.trim(), phone: details.values.phone.trim() });
+    const { name, phone } = details.values;
+    customer.value = await send('PATCH', '/me/profile', { name: name.trim(), phone: phone.trim(), ...consents });
+    setConsents({});
     setDone('details');
   };
   const change = async () => {
@@ -147,6 +156,8 @@ function Profile() {
     <form class="stack narrow" ...${details.submits(save)}>
       <${Text} label=${t('Name')} autocomplete="name" required ...${details.field('name')} />
       <${Text} label=${t('Phone')} type="tel" autocomplete="tel" ...${details.field('phone')} />
+      <${Check} label=${t('Send me offers by e-mail')} ...${consent('accepts_marketing')} />
+      <${Check} label=${t('Send me offers by SMS')} ...${consent('accepts_sms_marketing')} />
       <${Failure} of=${details.problem} />
       ${done === 'details' && html`<${Notice} tone="good" text=${t('Saved')} />`}
       <div>

@@ -159,6 +159,8 @@ export default {
   Checkout: 'Kasse',
   Contact: 'Kontakt',
   'Delivery address': 'Lieferadresse',
+  'Send me offers by e-mail': 'Ich möchte Angebote per E-Mail erhalten',
+  'Send me offers by SMS': 'Ich möchte Angebote per SMS erhalten',
   'Save this address': 'Diese Adresse speichern',
   'Delivery method': 'Versandart',
   'Payment method': 'Zahlungsart',

@@ -161,6 +161,8 @@ export default {
   Checkout: 'Finalizar compra',
   Contact: 'Contacto',
   'Delivery address': 'Dirección de envío',
+  'Send me offers by e-mail': 'Quiero recibir ofertas por correo electrónico',
+  'Send me offers by SMS': 'Quiero recibir ofertas por SMS',
   'Save this address': 'Guardar esta dirección',
   'Delivery method': 'Método de envío',
   'Payment method': 'Método de pago',

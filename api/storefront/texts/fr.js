@@ -161,6 +161,8 @@ export default {
   Checkout: 'Commande',
   Contact: 'Coordonnées',
   'Delivery address': 'Adresse de livraison',
+  'Send me offers by e-mail': 'Je souhaite recevoir des offres par e-mail',
+  'Send me offers by SMS': 'Je souhaite recevoir des offres par SMS',
   'Save this address': 'Enregistrer cette adresse',
   'Delivery method': 'Mode de livraison',
   'Payment method': 'Moyen de paiement',

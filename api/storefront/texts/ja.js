@@ -158,6 +158,8 @@ export default {
   Checkout: 'ご購入手続き',
   Contact: 'ご連絡先',
   'Delivery address': 'お届け先',
+  'Send me offers by e-mail': 'お得な情報をメールで受け取る',
+  'Send me offers by SMS': 'お得な情報をSMSで受け取る',
   'Save this address': 'この住所を保存する',
   'Delivery method': '配送方法',
   'Payment method': 'お支払い方法',

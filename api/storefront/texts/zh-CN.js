@@ -101,6 +101,8 @@ export default {
   Checkout: '结算',
   Contact: '联系方式',
   'Delivery address': '收货地址',
+  'Send me offers by e-mail': '通过邮件接收优惠信息',
+  'Send me offers by SMS': '通过短信接收优惠信息',
   'Save this address': '保存此地址',
   'Delivery method': '配送方式',
   'Payment method': '支付方式',

@@ -9,7 +9,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::moved_customer::{ImportedDetails, MovedCustomer};
+use super::moved_customer::{CustomerOrigin, MovedCustomer};
 use crate::{
     address::Address,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL},
@@ -93,8 +93,21 @@ pub struct Customer {
     code: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password_reset: Option<PasswordReset>,
+    /// Whether the latest reset of the password was made with a key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    reset_by_program: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub imported: Option<ImportedDetails>,
+    pub imported: Option<CustomerOrigin>,
+    /// Consent to marketing by e-mail. `None` if it is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accepts_marketing: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accepts_sms_marketing: Option<bool>,
+    /// Only staff see the tags and the note.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub note: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,6 +129,15 @@ pub enum CustomerAction {
     Manage {
         level: Option<String>,
         status: Option<CustomerStatus>,
+    },
+    /// [`Self::Manage`] with further fields.
+    Annotate {
+        level: Option<String>,
+        status: Option<CustomerStatus>,
+        accepts_marketing: Option<bool>,
+        accepts_sms_marketing: Option<bool>,
+        tags: Option<Vec<String>>,
+        note: Option<String>,
     },
     /// Replaces the address `id`, or adds one.
     SaveAddress {
@@ -147,7 +169,12 @@ impl Customer {
             sign_in_epoch: 0,
             code: None,
             password_reset: None,
+            reset_by_program: false,
             imported: None,
+            accepts_marketing: None,
+            accepts_sms_marketing: None,
+            tags: Vec::new(),
+            note: String::new(),
         }
     }
 
@@ -186,24 +213,47 @@ impl Customer {
 
     /// Whether the shop has decided who uses the account. Only then it may get another shop's data.
     pub fn is_known_to_shop(&self) -> bool {
-        self.imported.is_some() || self.password_reset.is_some()
+        self.imported.is_some() || self.password_reset.is_some() || self.reset_by_program
     }
 
-    /// Returns the customer with those values of another shop that it lacks.
+    /// Returns the customer with those values of another shop that it lacks, and without a consent that
+    /// was withdrawn in either shop.
+    ///
+    /// A stranger may have registered the account. So the first import replaces its name, its telephone
+    /// number and its default address.
     #[must_use]
     pub fn completed(mut self, moved: &MovedCustomer) -> Self {
-        self.imported.get_or_insert_default().complete(&moved.details);
-        self.name = self.name.or_else(|| Some(moved.name.clone()).filter(|name| !name.is_empty()));
+        let (is_first, given) = (self.imported.is_none(), &moved.details);
+        let origin = self.imported.take().unwrap_or_default();
+        self.imported = Some(CustomerOrigin {
+            external_id: origin.external_id.or_else(|| given.origin.external_id.clone()),
+            customer_since: origin.customer_since.or(given.origin.customer_since),
+        });
+        let consent = |own: Option<bool>, given: Option<bool>| if given == Some(false) { given } else { own.or(given) };
+        self.accepts_marketing = consent(self.accepts_marketing, given.accepts_marketing);
+        self.accepts_sms_marketing = consent(self.accepts_sms_marketing, given.accepts_sms_marketing);
         self.level = self.level.or_else(|| moved.level.clone());
-        if self.phone.is_empty() {
+        if self.tags.is_empty() {
+            self.tags.clone_from(&given.tags);
+        }
+        if self.note.is_empty() {
+            self.note.clone_from(&given.note);
+        }
+        if !moved.name.is_empty() && (is_first || self.name.is_none()) {
+            self.name = Some(moved.name.clone());
+        }
+        if !moved.phone.is_empty() && (is_first || self.phone.is_empty()) {
             self.phone.clone_from(&moved.phone);
         }
         // Addresses that the customer has removed do not return.
-        if self.addresses_added == 0 {
+        if is_first || self.addresses_added == 0 {
+            let earlier = std::mem::take(&mut self.addresses);
             for address in moved.addresses.iter().take(ADDRESSES_MAX) {
                 self.addresses_added += 1;
                 self.addresses.push(SavedAddress { id: self.newest_address_id(), address: address.clone() });
             }
+            self.addresses.extend(earlier.into_iter().filter(|saved| !moved.addresses.contains(&saved.address)));
+            self.addresses.truncate(ADDRESSES_MAX);
         }
         self
     }
@@ -283,10 +333,16 @@ impl DocumentBody for Customer {
             ("reset_password", AUDIT_LEVEL),
             ("imported", AUDIT_LEVEL),
             ("complete", AUDIT_LEVEL),
+            ("reset_by_program", AUDIT_LEVEL),
+            ("accepts_marketing", AUDIT_LEVEL),
+            ("accepts_sms_marketing", AUDIT_LEVEL),
+            ("tags", AUDIT_LEVEL),
+            ("note", AUDIT_LEVEL),
+            ("annotate", AUDIT_LEVEL),
         ],
     };
     const SECRETS: &'static [&'static str] =
-        &["addresses_added", "password_hash", "sign_in_epoch", "code", "password_reset"];
+        &["addresses_added", "password_hash", "sign_in_epoch", "code", "password_reset", "reset_by_program"];
     type Action = CustomerAction;
 
     fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
@@ -297,7 +353,7 @@ impl DocumentBody for Customer {
             }
             CustomerAction::ResetPassword { password_hash, by_staff } => {
                 let (customer, verb) = self.perform(CustomerAction::SetPassword { password_hash })?;
-                return Ok((Self { password_reset: by_staff, ..customer }, verb));
+                return Ok((Self { reset_by_program: by_staff.is_none(), password_reset: by_staff, ..customer }, verb));
             }
             CustomerAction::SetPassword { password_hash } => {
                 return Ok((Self { password_hash: Some(password_hash), ..self.signed_out() }, "password_changed"));
@@ -312,6 +368,13 @@ impl DocumentBody for Customer {
                 if let Some(status) = status.filter(|status| *status != self.status) {
                     self = Self { status, ..self.signed_out() };
                 }
+            }
+            CustomerAction::Annotate { level, status, accepts_marketing, accepts_sms_marketing, tags, note } => {
+                self.accepts_marketing = accepts_marketing.or(self.accepts_marketing);
+                self.accepts_sms_marketing = accepts_sms_marketing.or(self.accepts_sms_marketing);
+                self.tags = tags.unwrap_or(self.tags);
+                self.note = note.unwrap_or(self.note);
+                return self.perform(CustomerAction::Manage { level, status });
             }
             CustomerAction::SaveAddress { id, address, is_default } => {
                 let at = self.save_address(id.as_deref(), *address)?;

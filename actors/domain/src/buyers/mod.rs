@@ -13,7 +13,7 @@ pub use self::{
     cart::{Cart, CartAction, CartArea, CartChoice, CartLine, CartStatus, SeenPrice},
     customer::{ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, PasswordReset, Registration, SavedAddress},
     levels::{CustomerLevel, CustomerLevels, LEVELS_MAX},
-    moved_customer::{ImportedDetails, MovedCustomer},
+    moved_customer::{CustomerOrigin, ImportedDetails, MovedCustomer},
     past_order::{
         PAST_LINES_MAX, PAST_PARCELS_MAX, PastLine, PastOrder, PastParcel, PastPaymentStatus, PastShippingStatus,
     },

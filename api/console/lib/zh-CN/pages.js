@@ -267,6 +267,11 @@ export default {
   'The shop has this customer already, and keeps its own values.': '商店已有该客户，将保留现有资料。',
   'Somebody has registered with this address, so the account gets no imported data. Reset its password for the real customer, then import again.':
     '已有人用此邮箱注册，因此该账号不会获得导入的资料。请为客户本人重置密码后再次导入。',
+  'Somebody has registered with this address. The account gets the imported data because its password was reset. Unless that was for the real customer, reset it again.':
+    '已有人用此邮箱注册。因其密码曾被重置，该账号会获得导入的资料。若那次重置不是为客户本人所做，请再次重置。',
+  'The file replaces the name, the telephone number or the default address, which a stranger may have entered.':
+    '姓名、电话或默认地址可能由他人填写，将以文件中的为准。',
+  'Without an e-mail address, the customer can never sign in.': '该客户没有邮箱，因此无法登录。',
   'An earlier row has the same customer.': '前面的行已有同一客户。',
   'An earlier order has the same number.': '前面的订单已使用同一订单号。',
   'An earlier row has the same tracking number.': '前面的行已有同一物流单号。',
@@ -291,8 +296,8 @@ export default {
   'The country is not known. Write its code, such as DE.': '无法识别国家或地区。请填写代码，如 DE。',
   'No single order has this number.': '找不到与此订单号唯一对应的订单。',
   'Import {n} customer|Import {n} customers': '导入 {n} 位客户',
-  'Existing customers only get what they lack. A tag that names a level assigns it. To sign in, a customer needs a new password from you.':
-    '已有客户只会补全缺少的资料。与等级同名的标签会指定该等级。客户需向您获取新密码才能登录。',
+  'Existing customers only get what they lack. A tag that names a level assigns it. To sign in, a customer needs an e-mail address and a new password from you.':
+    '已有客户只会补全缺少的资料。与等级同名的标签会指定该等级。客户需有邮箱，并向您获取新密码才能登录。',
   'Show customers': '查看客户',
   'Import {n} past order|Import {n} past orders': '导入 {n} 个历史订单',
   'Past orders move no stock and no money. Missing customers are created.': '历史订单不影响库存和资金。缺少的客户会自动创建。',
@@ -309,6 +314,9 @@ export default {
   'No marketing': '不接收',
   'Marketing by e-mail': '邮件营销',
   'Marketing by SMS': '短信营销',
+  'Consent, tags and note': '营销许可、标签和备注',
+  'Number in the old shop': '原商店中的编号',
+  'Password reset by a program': '程序重置了密码',
   '{sum} in the whole file': '整个文件合计 {sum}',
   'A table with the order number, the carrier and the tracking number.': '包含订单号、物流公司和物流单号的表格。',
   'Products, customers and past orders from Shopify, WooCommerce and others, or any spreadsheet.':

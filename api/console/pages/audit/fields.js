@@ -288,6 +288,7 @@ export const otherFields = () => ({
   dates: t('Order of day and month'),
   imported: t('Imported'),
   password_reset: t('Password reset by staff'),
+  reset_by_program: t('Password reset by a program'),
   paused_variants: t('Paused variants'),
   pay_no: t('Payment'),
   payable: t('Buyer pays'),

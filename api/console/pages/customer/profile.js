@@ -9,6 +9,7 @@ import { Icon, Time } from '../../components/basic.js';
 import { useLevels } from '../../components/choices.js';
 import { CouponBadge, Issue, Revoke } from '../../components/coupons.js';
 import { FormDialog } from '../../components/dialog-form.js';
+import { Check, Text } from '../../components/fields.js';
 import { AddButton, Optional } from '../../components/inputs.js';
 import { Item, Menu } from '../../components/overlay.js';
 import { Card, Pairs } from '../../components/page.js';
@@ -23,7 +24,19 @@ const consent = (given, label) => typeof given === 'boolean' && [label, given ? 
 
 /** @param {Props} props */
 export const Profile = ({
-  customer: { email, phone, registration, pending_growth, imported, needs_password, addresses = [] },
+  customer: {
+    email,
+    phone,
+    registration,
+    pending_growth,
+    imported,
+    needs_password,
+    accepts_marketing,
+    accepts_sms_marketing,
+    tags,
+    note,
+    addresses = [],
+  },
 }) => html`
   <${Card} title=${t('Contact')} flush>
     <div class="card-body">
@@ -34,16 +47,17 @@ export const Profile = ({
           email && [t('E-mail'), email],
           phone && [t('Phone'), phone],
           pending_growth && [t('Points that count after shipment'), pending_growth],
-          consent(imported?.accepts_marketing, t('Marketing by e-mail')),
-          consent(imported?.accepts_sms_marketing, t('Marketing by SMS')),
-          !!imported?.tags.length && [t('Tags'), imported.tags.join(', ')],
+          consent(accepts_marketing, t('Marketing by e-mail')),
+          consent(accepts_sms_marketing, t('Marketing by SMS')),
+          tags && [t('Tags'), tags.join(', ')],
+          imported?.external_id && [t('Number in the old shop'), imported.external_id],
           imported?.customer_since && [t('In the old shop since'), html`<${Time} at=${imported.customer_since} />`],
         ]}
       />
     </div>
-    ${imported?.note && html`
+    ${note && html`
       <p class="card-part small" style=${{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
-        ${imported.note}
+        ${note}
       </p>
     `}
     ${needs_password && html`
@@ -95,6 +109,38 @@ export function Coupons({ customer }) {
   `;
 }
 
+/** Sends only what was changed, so that an unknown consent stays unknown. @param {Props & { onClose: () => void }} props */
+function Annotate({ customer, onClose }) {
+  const [initial] = useState(
+    /** @type {Record<string, unknown>} */ ({
+      accepts_marketing: !!customer.accepts_marketing,
+      accepts_sms_marketing: !!customer.accepts_sms_marketing,
+      tags: customer.tags?.join(', ') ?? '',
+      note: customer.note ?? '',
+    }),
+  );
+  /** @param {Record<string, any>} values */
+  const write = async values => {
+    const changes = Object.fromEntries(Object.entries(values).filter(([name, value]) => value !== initial[name]));
+    if ('tags' in changes)
+      changes.tags = String(changes.tags)
+        .split(/[,，]/)
+        .map(tag => tag.trim())
+        .filter(Boolean);
+    if (Object.keys(changes).length) await send('PATCH', `/customers/${customer.id}`, changes);
+  };
+  return html`
+    <${FormDialog} title=${t('Consent, tags and note')} note=${customer.name} ...${{ initial, write, onClose }}>
+      ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
+        <${Check} ...${field('accepts_marketing', t('Marketing by e-mail'))} />
+        <${Check} ...${field('accepts_sms_marketing', t('Marketing by SMS'))} />
+        <${Text} ...${field('tags', t('Tags'))} help=${t('Separate them with commas.')} />
+        <${Text} ...${field('note', t('Note'))} lines=${3} />
+      `}
+    <//>
+  `;
+}
+
 /** @param {Props} props */
 export function Manage({ customer }) {
   const path = `/customers/${customer.id}`;
@@ -108,6 +154,9 @@ export function Manage({ customer }) {
     <${Menu} shape="square" title=${t('More actions')} label=${html`<${Icon} name="ellipsis" />`}>
       <${Item} icon="star" onClick=${() => ask('level')}>
         ${t('Change level')}
+      <//>
+      <${Item} icon="pencil" onClick=${() => ask('notes')}>
+        ${t('Consent, tags and note')}
       <//>
       ${customer.registration === 'REGISTERED' && html`
         <${Item} icon="key-round" onClick=${() => ask('password')}>
@@ -135,6 +184,7 @@ export function Manage({ customer }) {
         `}
       <//>
     `}
+    ${asking === 'notes' && html`<${Annotate} customer=${customer} onClose=${close} />`}
     ${asking === 'password' && html`
       <${FormDialog}
         danger

@@ -33,8 +33,8 @@ use agora_api_base::{
 };
 use agora_domain::{
     Account, AccountId, Command, Currency, Uid,
-    buyers::{Customer, CustomerAction, CustomerStatus, ImportedDetails, PasswordReset, Registration},
-    command::CODE_CHARS_MAX,
+    buyers::{Customer, CustomerAction, CustomerOrigin, CustomerStatus, PasswordReset, Registration},
+    command::{CODE_CHARS_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX},
     document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::Permission,
@@ -57,6 +57,9 @@ use crate::{
     wallets::{WalletView, wallets},
 };
 
+/// Maximum number of tags that a request can give a customer.
+const TAGS_MAX: usize = 50;
+
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/customers", Access::Shop, "listCustomers", list)
@@ -72,7 +75,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Customer"),
         Endpoint::write(Method::PATCH, "/api/v2/customers/{account_id}", "changeCustomer", patch)
             .needs(Permission::CustomersWrite)
-            .about("Assigns a level, or disables a customer. A level of `null` restores the level by growth points.")
+            .about("Changes a customer's level, status, consents to marketing, tags or note.")
             .takes("CustomerPatch")
             .gives("Customer"),
         Endpoint::write(
@@ -102,7 +105,14 @@ fn parameter(name: &str) -> Option<Value> {
 pub fn schemas() -> Value {
     let status = || one_of(&["ACTIVE", "DISABLED"]);
     json!({
-        "CustomerPatch": body([("level?", or_null(code(CODE_CHARS_MAX))), ("status?", status())]),
+        "CustomerPatch": body([
+            ("level?", or_null(code(CODE_CHARS_MAX))),
+            ("status?", status()),
+            ("accepts_marketing?", boolean()),
+            ("accepts_sms_marketing?", boolean()),
+            ("tags?", schema::list_of(schema::label(NAME_CHARS_MAX), 0, TAGS_MAX)),
+            ("note?", schema::text(TEXT_CHARS_MAX)),
+        ]),
         "CustomerPassword": object([("password", string())]),
         "Customer": object([
             ("id", id("acc_")),
@@ -124,13 +134,11 @@ pub fn schemas() -> Value {
             ("assigned_level?", string()),
             ("addresses?", schema::list("SavedAddress")),
             ("needs_password?", boolean()),
-            ("imported?", object([
-                ("accepts_marketing", or_null(boolean())),
-                ("accepts_sms_marketing", or_null(boolean())),
-                ("tags", json!({"type": "array", "items": string()})),
-                ("note", string()),
-                ("customer_since", or_null(time())),
-            ])),
+            ("imported?", object([("external_id", or_null(string())), ("customer_since", or_null(time()))])),
+            ("accepts_marketing?", boolean()),
+            ("accepts_sms_marketing?", boolean()),
+            ("tags?", json!({"type": "array", "items": string()})),
+            ("note?", string()),
         ]),
         "CustomerPage": page::counted_schema("Customer"),
     })
@@ -143,6 +151,14 @@ struct CustomerPatch {
     level: Option<Option<String>>,
     #[serde(default, deserialize_with = "present")]
     status: Option<CustomerStatus>,
+    #[serde(default, deserialize_with = "present")]
+    accepts_marketing: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    accepts_sms_marketing: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    tags: Option<Vec<String>>,
+    #[serde(default, deserialize_with = "present")]
+    note: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -186,7 +202,15 @@ struct CustomerPersonView {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     needs_password: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
-    imported: Option<ImportedDetails>,
+    imported: Option<CustomerOrigin>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accepts_marketing: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accepts_sms_marketing: Option<bool>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tags: Vec<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    note: String,
 }
 
 impl CustomerView {
@@ -226,6 +250,10 @@ impl CustomerView {
             addresses,
             password_hash,
             imported,
+            accepts_marketing,
+            accepts_sms_marketing,
+            tags,
+            note,
             ..
         }) = customer
         {
@@ -242,6 +270,10 @@ impl CustomerView {
                 addresses,
                 needs_password,
                 imported,
+                accepts_marketing,
+                accepts_sms_marketing,
+                tags,
+                note,
             });
         }
         Ok(view)
@@ -301,19 +333,36 @@ async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<(Cus
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
-    let CustomerPatch { level, status } = parse(&call.body().await?)?;
+    let CustomerPatch { level, status, accepts_marketing, accepts_sms_marketing, tags, note } =
+        parse(&call.body().await?)?;
     let mut check = Check::default();
-    if level.is_none() && status.is_none() {
+    let annotates = accepts_marketing.or(accepts_sms_marketing).is_some() || tags.is_some() || note.is_some();
+    if level.is_none() && status.is_none() && !annotates {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
     }
     let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));
-    let action = check.done(Some(CustomerAction::Manage { level: level.map(Option::unwrap_or_default), status }))?;
+    let level = level.map(Option::unwrap_or_default);
+    let tags = tags.map(|tags| check_tags(&mut check, &tags));
+    let note = note.and_then(|note| check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX));
+    let action = check.done(Some(if annotates {
+        CustomerAction::Annotate { level, status, accepts_marketing, accepts_sms_marketing, tags, note }
+    } else {
+        CustomerAction::Manage { level, status }
+    }))?;
     let written = perform(&call, id, &action, &action).await?;
     let shown =
         async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
     // The change was applied, so an error must not claim otherwise.
     let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
+}
+
+fn check_tags(check: &mut Check, tags: &[String]) -> Vec<String> {
+    if tags.len() > TAGS_MAX {
+        check.wrong(format_args!("/tags"), "TOO_MANY", format_args!("must have at most {TAGS_MAX} items"));
+    }
+    let tags = tags.iter().take(TAGS_MAX).enumerate();
+    tags.filter_map(|(at, tag)| check.label(format_args!("/tags/{at}"), tag, NAME_CHARS_MAX)).collect()
 }
 
 async fn reset_password(mut call: Call) -> ApiResult<Reply> {

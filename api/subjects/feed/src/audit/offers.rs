@@ -95,9 +95,8 @@ pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> 
     } else if *kind == PriceList::KIND.number {
         offers.push(of_price_list(rows, &parse(body)?)?);
     } else if *kind == Customer::KIND.number
-        && let EarlierState::Content(earlier) = &one.before
         && let Some(level) = parse::<Customer>(body)?.level
-        && parse::<Customer>(earlier)?.level.as_ref() != Some(&level)
+        && earlier_level(&one.before)?.as_ref() != Some(&level)
     {
         return of_level(call, rows, &level);
     } else if let EarlierState::Content(earlier) = &one.before {
@@ -108,6 +107,11 @@ pub fn offers_of(call: &Call, rows: &ReadView, index: u64, one: &AuditEvent) -> 
 
 fn parse<T: DocumentBody>(body: &str) -> ApiResult<T> {
     T::parse(body).map_err(Problem::storage)
+}
+
+fn earlier_level(before: &EarlierState) -> ApiResult<Option<String>> {
+    let EarlierState::Content(earlier) = before else { return Ok(None) };
+    Ok(parse::<Customer>(earlier)?.level)
 }
 
 /// Returns the present offers that name a level.

@@ -42,6 +42,10 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("line1"),
     TableColumn::text("line2"),
     TableColumn::code("postal_code"),
+    TableColumn::code("accepts_marketing"),
+    TableColumn::code("accepts_sms_marketing"),
+    TableColumn::text("tags"),
+    TableColumn::text("note"),
 ];
 
 /// `GET /exports/customers`
@@ -85,6 +89,9 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                     rows.customer_level(&rules, account.id).map_err(io::Error::other)?.unwrap_or_default(),
                 ];
                 cells.extend(address_cells(address));
+                let consents = [customer.accepts_marketing, customer.accepts_sms_marketing];
+                cells.extend(consents.map(|given| given.map_or("", |yes| if yes { "yes" } else { "no" }).to_owned()));
+                cells.extend([customer.tags.join(", "), customer.note]);
                 file.row(&cells)?;
             }
             after = page.items.last().map(|account| account.id);

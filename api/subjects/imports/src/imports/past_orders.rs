@@ -123,7 +123,10 @@ pub fn plan(view: &ReadView, source: &str, order: &ImportedOrder) -> ApiResult<R
         return Ok((Err(RowIssue::of("INVALID_ORDER", message)), warnings));
     }
     match customers::find(view, &buyer(order))? {
-        Some(customer) if customer.is_known_to_shop() => after.customer_id = Some(customer.account_id),
+        Some(customer) if customer.is_known_to_shop() => {
+            after.customer_id = Some(customer.account_id);
+            warnings.extend(customers::only_reset(&customer));
+        }
         Some(_) => warnings.push(customers::unverified()),
         None => {}
     }

@@ -86,14 +86,30 @@ impl Records {
                 return Ok((Err(place(issue)), Vec::new()));
             }
         }
-        let warnings = Mutex::new(Vec::new());
+        let warnings = Mutex::new(None);
         let plan = |view: &ReadView| -> ApiResult<Result<StepPlan, RowIssue>> {
             let (plan, found) = self.plan(view, file, at, at)?;
-            *warnings.lock() = found;
+            *warnings.lock() = Some(found);
             Ok(plan)
         };
         let done = writer.write("record", at as u64, plan).await?;
-        Ok((done.map_err(place), warnings.into_inner().into_iter().map(place).collect()))
+        let warnings = warnings.into_inner().map_or_else(|| self.replayed_warnings(writer, file, at), Ok)?;
+        Ok((done.map_err(place), warnings.into_iter().map(place).collect()))
+    }
+
+    /// Returns the warnings of a step that an earlier leader has done, but has not reported.
+    fn replayed_warnings(
+        &self,
+        writer: &ImportWriter,
+        file: &ReadFile,
+        at: usize,
+    ) -> Result<Vec<RowIssue>, StoppedImport> {
+        let view = writer.api.shop.read_local()?;
+        let (_, warnings) = match file.catalogue.customers.get(at) {
+            Some(customer) => customers::earlier_plan(&view, &customers::moved(customer, &self.rules))?,
+            None => self.plan(&view, file, at, at)?,
+        };
+        Ok(warnings)
     }
 
     /// Returns the report of a file, with what the import would do in the shop as it is now.

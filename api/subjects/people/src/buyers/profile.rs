@@ -9,7 +9,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, body, count, id, label, object, of, or_null, string, text},
+        schema::{self, body, boolean, count, id, label, object, of, or_null, string, text},
         text::Text,
     },
 };
@@ -38,7 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Profile"),
         Endpoint::write(Method::PATCH, PATH, "changeProfile", patch)
             .requires(Access::Customer)
-            .about("Changes the customer's name or telephone number.")
+            .about("Changes the customer's name, telephone number or consents to marketing.")
             .takes("ProfilePatch")
             .gives("Profile"),
     ]
@@ -46,12 +46,19 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     json!({
-            "ProfilePatch": body([("name?", label(NAME_CHARS_MAX)), ("phone?", text(PHONE_CHARS_MAX))]),
+            "ProfilePatch": body([
+                ("name?", label(NAME_CHARS_MAX)),
+                ("phone?", text(PHONE_CHARS_MAX)),
+                ("accepts_marketing?", boolean()),
+                ("accepts_sms_marketing?", boolean()),
+            ]),
             "Profile": object([
                 ("id", id("acc_")),
                 ("email", string()),
                 ("name", string()),
                 ("phone", string()),
+                ("accepts_marketing?", boolean()),
+                ("accepts_sms_marketing?", boolean()),
                 ("level", or_null(string())),
                 ("level_name", or_null(string())),
     ("growth", count()), ("pending_growth", count()),
@@ -68,6 +75,10 @@ struct ProfilePatch {
     name: Option<String>,
     #[serde(default, deserialize_with = "present")]
     phone: Option<String>,
+    #[serde(default, deserialize_with = "present")]
+    accepts_marketing: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    accepts_sms_marketing: Option<bool>,
 }
 
 #[derive(Serialize)]
@@ -76,6 +87,10 @@ pub struct ProfileView {
     email: String,
     name: String,
     phone: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accepts_marketing: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accepts_sms_marketing: Option<bool>,
     level: Option<String>,
     level_name: Option<String>,
     growth: u64,
@@ -99,6 +114,8 @@ impl ProfileView {
             email: customer.email.unwrap_or_default(),
             name: customer.name.unwrap_or(account.name),
             phone: customer.phone,
+            accepts_marketing: customer.accepts_marketing,
+            accepts_sms_marketing: customer.accepts_sms_marketing,
             level_name: defined.map(|level| &level.name).or(level.as_ref()).cloned(),
             level,
             growth,
@@ -135,6 +152,8 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX)));
     let rules = call.api.shop.rules()?;
     changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &rules, &phone)));
+    changes.set("accepts_marketing", given.accepts_marketing);
+    changes.set("accepts_sms_marketing", given.accepts_sms_marketing);
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;
