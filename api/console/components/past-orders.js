@@ -20,7 +20,7 @@ export const pastAmount = ({ currency }, amount) => money({ amount, currency });
 export const pastDate = at => time(at, { dateStyle: 'medium' });
 
 /** @param {PastOrder} order */
-export const recipientOf = order => order.shipping_address?.name || order.billing_address?.name || order.email;
+export const recipientOf = order => order.shipping_address?.name || order.billing_address?.name || order.name || order.email;
 
 /** Nothing is left to do for a past order, so its badges have no colour. @param {{ of: PastOrder }} props */
 export function PastStatus({ of }) {

@@ -77,6 +77,8 @@ const order = () => [
   ['paid_at', t('Date of the payment')],
   ['shipped_at', t('Date of the shipment')],
   ['cancelled_at', t('Date of the cancellation')],
+  ['cancelled', t('Cancelled')],
+  ['source', t('Former shop')],
   ['sku', t('SKU')],
   ['title', t('Product')],
   ['quantity', t('Quantity')],

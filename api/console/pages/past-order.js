@@ -49,10 +49,12 @@ export default function PastOrderPage({ id }) {
           <${Card} title=${t('Customer')}>
             ${order.customer_id && html`
               <p>
-                <a href=${href(`/customers/${order.customer_id}`)}>${recipientOf(order) || order.customer_id}</a>
+                <a href=${href(`/customers/${order.customer_id}`)}>${order.name || recipientOf(order) || order.customer_id}</a>
               </p>
             `}
+            ${!order.customer_id && order.name && html`<p dir="auto">${order.name}</p>`}
             <p class="small dim">${order.email || '–'}</p>
+            ${order.phone && html`<p class="small dim">${order.phone}</p>`}
           <//>
           ${order.shipping_address && html`
             <${Card} title=${t('Shipping address')}>

@@ -126,6 +126,9 @@ pub enum ColumnField {
     PaidAt,
     ShippedAt,
     CancelledAt,
+    Cancelled,
+    /// The shop that has taken an order.
+    Source,
     Quantity,
     LineTotal,
     LineDiscount,
@@ -183,11 +186,12 @@ impl AddressPart {
 
 impl ColumnField {
     #[rustfmt::skip]
-    pub const ALL: [Self; 73] = [
+    pub const ALL: [Self; 75] = [
         Self::Sku, Self::Title, Self::Price, Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
         Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::Categories, Self::Tags, Self::Status, Self::Pictures, Self::Product,
         Self::Option, Self::Id, Self::Email, Self::Phone, Self::Name, Self::FirstName, Self::LastName, Self::Marketing, Self::SmsMarketing,
         Self::Note, Self::Date, Self::OrderNo, Self::PaymentStatus, Self::ShippingStatus, Self::PaidAt, Self::ShippedAt, Self::CancelledAt,
+        Self::Cancelled, Self::Source,
         Self::Quantity, Self::LineTotal, Self::LineDiscount, Self::Discount, Self::ShippingFee, Self::Tax, Self::Total, Self::Refunded,
         Self::Coupons, Self::PaymentMethod, Self::PaymentReference, Self::ShippingMethod, Self::Carrier, Self::TrackingNo,
         Self::Shipping(AddressPart::Name), Self::Shipping(AddressPart::FirstName), Self::Shipping(AddressPart::LastName),
@@ -238,6 +242,8 @@ impl ColumnField {
             Self::PaidAt => ("paid_at", &[]),
             Self::ShippedAt => ("shipped_at", &[]),
             Self::CancelledAt => ("cancelled_at", &[]),
+            Self::Cancelled => ("cancelled", &[]),
+            Self::Source => ("source", &[]),
             Self::Quantity => ("quantity", &[]),
             Self::LineTotal => ("line_total", &[]),
             Self::LineDiscount => ("line_discount", &[]),
@@ -410,6 +416,8 @@ impl TableMode {
             | F::PaidAt
             | F::ShippedAt
             | F::CancelledAt
+            | F::Cancelled
+            | F::Source
             | F::Quantity
             | F::LineTotal
             | F::LineDiscount

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::table::CellPlace;
 
-/// Maximum number of problems that are kept; further ones are only counted.
+/// Maximum number of errors that are kept, and of warnings; further ones are only counted.
 pub const PROBLEMS_MAX: usize = 1_000;
 /// Maximum number of characters that a problem repeats of a cell, and of the name of its column.
 pub const VALUE_CHARS_SHOWN: usize = 80;
@@ -16,6 +16,7 @@ pub enum ProblemCode {
     AmountTooPrecise,
     AnyOption,
     BarcodeDamaged,
+    CellDiffers,
     CellError,
     CodeChanged,
     CodeDamaged,
@@ -126,11 +127,12 @@ impl Problems {
     }
 
     fn add(&mut self, place: &CellPlace<'_>, severity: Severity, effect: Effect, code: ProblemCode, message: String) {
-        match severity {
-            Severity::Error => self.errors += 1,
-            Severity::Warning => self.warnings += 1,
-        }
-        if self.kept.len() < PROBLEMS_MAX {
+        let count = match severity {
+            Severity::Error => &mut self.errors,
+            Severity::Warning => &mut self.warnings,
+        };
+        *count += 1;
+        if *count <= PROBLEMS_MAX as u64 {
             let value = shorten(place.value, VALUE_CHARS_SHOWN);
             let column = shorten(place.column, VALUE_CHARS_SHOWN);
             self.kept.push(RowProblem {

@@ -56,6 +56,7 @@ const ORDERS: &[(Field, &str)] = &[
     (Field::PaidAt, "paid at|paid date|date paid|bezahlt am|date de paiement|fecha de pago|付款时间|支付时间|订单付款时间"),
     (Field::ShippedAt, "fulfilled at|shipped at|ship date|versanddatum|date d'expédition|fecha de envío|发货时间"),
     (Field::CancelledAt, "cancelled at|canceled at|storniert am|date d'annulation|fecha de cancelación|取消时间"),
+    (Field::Cancelled, "cancelled|canceled"),
     (Field::Status, "order status|status|bestellstatus|statut|état|estado|订单状态|状态"),
     (Field::PaymentStatus, "financial status|payment status|zahlungsstatus|statut du paiement|estado del pago|支付状态|付款状态"),
     (Field::ShippingStatus, "fulfillment status|fulfilment status|shipping status|versandstatus|statut de livraison|estado del envío|发货状态"),
@@ -65,7 +66,7 @@ const ORDERS: &[(Field, &str)] = &[
     (Field::Price, "lineitem price|item cost|item price"),
     (Field::LineTotal, "line total|item total|positionssumme|total de la ligne|total de línea|小计|商品金额"),
     (Field::LineDiscount, "lineitem discount|line discount"),
-    (Field::Discount, "cart discount amount|discount total|discount amount|discount|rabatt|remise|descuento|优惠金额|优惠"),
+    (Field::Discount, "cart discount amount|discount total|discount amount|order discount|discount|rabatt|remise|descuento|优惠金额|优惠"),
     (Field::ShippingFee, "order shipping amount|order shipping|shipping total|shipping fee|shipping cost|shipping|versandkosten|versand|\
         frais de port|frais de livraison|gastos de envío|envío|运费|邮费"),
     (Field::Tax, "order total tax amount|order tax|tax total|taxes|tax|vat|order tax amount|mwst|ust|steuer|tva|iva|impuestos|税额|税费"),
@@ -161,8 +162,11 @@ const fn format(
     RecordFormat { name, title, mode, signature, own_names: &[], has_points: false }
 }
 
+/// The name of Agora's export of past orders.
+pub const OWN_PAST_ORDERS: &str = "agora_past_orders";
+
 #[rustfmt::skip]
-static FORMATS: [RecordFormat; 9] = [
+static FORMATS: [RecordFormat; 11] = [
     RecordFormat {
         own_names: &[("name", Field::OrderNo), ("id", Field::Id)],
         has_points: true,
@@ -176,6 +180,17 @@ static FORMATS: [RecordFormat; 9] = [
         own_names: &[("name", Field::Title), ("phone", Field::Shipping(Part::Phone))],
         has_points: true,
         ..format("agora_orders", "Agora orders", TableMode::Orders, &["order_no", "customer_id", "sku_code", "line_total", "order_total"])
+    },
+    RecordFormat {
+        own_names: &[("name", Field::Title), ("phone", Field::Shipping(Part::Phone)), ("source", Field::Source)],
+        has_points: true,
+        ..format(OWN_PAST_ORDERS, "Agora past orders", TableMode::Orders, &["source", "order_no", "cancelled", "sku_code", "order_total"])
+    },
+    // WebToffee's plugin. Its `customer_email` is empty for guests, so `billing_email` is preferred.
+    RecordFormat {
+        own_names: &[("order_id", Field::Id), ("order_currency", Field::Currency), ("customer_email", Field::Email)],
+        has_points: true,
+        ..format("woocommerce_orders", "WooCommerce orders", TableMode::Orders, &["order_number", "order_total", "line_item_1"])
     },
     format("shopify_customers", "Shopify customers", TableMode::Customers, &["first name", "accepts email marketing", "tax exempt"]),
     format("shopify_customers", "Shopify customers", TableMode::Customers, &["first name", "accepts marketing", "tax exempt"]),

@@ -5,7 +5,10 @@
 
 use std::fmt;
 
-use agora_domain::time::Timestamp;
+use agora_domain::{
+    buyers::{PastParcel, PastPaymentStatus, PastShippingStatus},
+    time::Timestamp,
+};
 use serde::{Serialize, Serializer};
 
 use crate::amount::PriceTag;
@@ -84,11 +87,22 @@ pub struct ImportedOrder {
     /// Row and line of its first row.
     pub row: u64,
     pub line: u64,
+    /// All its rows, which can be far apart.
+    #[serde(skip)]
+    pub rows: Vec<u64>,
+    /// The shop that has taken it, if the file says so.
+    pub source: Option<String>,
     /// The id in the file, or else the number.
     pub external_id: String,
-    /// The number that the buyer knows, such as `#1001`. No other order of the file has it.
+    /// The number that the buyer knows, such as `#1001`. No other order of the file has it in the same source.
     pub number: String,
     pub status: ImportedStatus,
+    pub payment_status: PastPaymentStatus,
+    pub shipping_status: PastShippingStatus,
+    pub is_cancelled: bool,
+    /// Whether the file has no word for any status, so that they are assumed.
+    #[serde(skip)]
+    pub is_status_assumed: bool,
     pub created_at: Moment,
     pub paid_at: Option<Moment>,
     pub shipped_at: Option<Moment>,
@@ -118,9 +132,7 @@ pub struct ImportedOrder {
     pub payment_method: Option<String>,
     pub payment_reference: Option<String>,
     pub shipping_method: Option<String>,
-    /// Several are separated by `; `.
-    pub carrier: Option<String>,
-    pub tracking_numbers: Vec<String>,
+    pub parcels: Vec<PastParcel>,
     pub note: String,
 }
 
@@ -133,6 +145,9 @@ pub struct ImportedLine {
     pub title: String,
     /// At least 1.
     pub quantity: u32,
+    /// Without one, the prices are 0.
+    #[serde(skip)]
+    pub has_price: bool,
     pub unit_price: PriceTag,
     /// Price of all units, before discounts.
     pub total: PriceTag,

@@ -28,6 +28,7 @@ mod media;
 mod member_addresses;
 mod moving;
 mod moving_in;
+mod moving_orders;
 mod order_steps;
 mod orders;
 mod own_account;

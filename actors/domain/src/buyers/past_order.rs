@@ -72,6 +72,11 @@ pub struct PastOrder {
     #[serde(default, with = "optional_id")]
     pub customer_id: Option<AccountId>,
     pub email: String,
+    /// Of the buyer, who need not be in an address.
+    #[serde(default)]
+    pub name: String,
+    #[serde(default)]
+    pub phone: String,
     pub placed_at: Timestamp,
     pub paid_at: Option<Timestamp>,
     pub shipped_at: Option<Timestamp>,
@@ -111,6 +116,8 @@ impl PastOrder {
             number: number.to_owned(),
             customer_id: None,
             email: String::new(),
+            name: String::new(),
+            phone: String::new(),
             placed_at,
             paid_at: None,
             shipped_at: None,
@@ -159,6 +166,8 @@ impl PastOrder {
         let mut terms = vec![PastOrderTerm::number(&self.number), PastOrderTerm::email(&self.email)];
         let mut codes = self.parcels.iter().map(|parcel| PastOrderTerm::tracking_no(&parcel.tracking_no));
         terms.extend(codes.next());
+        terms.extend([PastOrderTerm::phone(&self.phone), PastOrderTerm::unspaced_name(&self.name)]);
+        terms.extend(PastOrderTerm::name(&self.name));
         for address in self.addresses() {
             terms.extend([PastOrderTerm::phone(&address.phone), PastOrderTerm::postal_code(&address.postal_code)]);
             terms.extend(PastOrderTerm::name(&address.name).chain([PastOrderTerm::unspaced_name(&address.name)]));

@@ -61,6 +61,7 @@ impl PastOrderSearch {
         let is_in = |list: &PastOrderList| list.contains(&document.keys);
         self.whole.iter().any(is_in)
             || (!self.name.is_empty() && self.name.iter().all(is_in))
+            || is_phone_of(&order.phone, &self.text)
             || order.addresses().any(|address| is_phone_of(&address.phone, &self.text))
     }
 }
@@ -129,6 +130,7 @@ impl PastOrderFilter {
 pub fn shown_past_order(caller: Caller, order: PastOrder) -> PastOrder {
     PastOrder {
         email: caller.shown_email(order.email),
+        phone: caller.shown_phone(order.phone),
         shipping_address: order.shipping_address.map(|address| caller.shown_address(address)),
         billing_address: order.billing_address.map(|address| caller.shown_address(address)),
         ..order

@@ -273,6 +273,7 @@ export default {
     '姓名、电话或默认地址可能由他人填写，将以文件中的为准。',
   'Without an e-mail address, the customer can never sign in.': '该客户没有邮箱，因此无法登录。',
   'An earlier row has the same customer.': '前面的行已有同一客户。',
+  'The order gets this field from another row.': '订单的此字段取自另一行。',
   'An earlier order has the same number.': '前面的订单已使用同一订单号。',
   'An earlier row has the same tracking number.': '前面的行已有同一物流单号。',
   'Another order has the same carrier and tracking number.': '另一订单已使用相同的物流公司和单号。',
@@ -285,8 +286,8 @@ export default {
   'The order has nothing left to ship.': '该订单没有待发货的商品。',
   'An earlier import has a later status of this order, which is kept.': '之前导入的订单状态更新，将予以保留。',
   'The order is cancelled or refunded. Stop the parcel if it has not left.': '订单已取消或已退款。如包裹尚未寄出，请拦截。',
-  'A past order of another day has the same number. Give this one a prefix in the file.':
-    '另一日期的历史订单已使用此订单号。请在文件中为其加上前缀。',
+  'A past order of another day or buyer has the same number. Give this one a prefix in the file.':
+    '另一日期或另一买家的历史订单已使用此订单号。请在文件中为其加上前缀。',
   'The order is on hold. Release it, and import this row again.': '订单已暂停发货。请恢复后再次导入此行。',
   'The order is not paid. Import this row again when it is.': '订单尚未付款。请在付款后再次导入此行。',
   'The order has another tracking number. If that is wrong, correct it on the page of its shipment.':

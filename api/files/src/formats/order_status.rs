@@ -1,5 +1,7 @@
 //! The status of a past order, from the words for the order, its payment and its shipment.
 
+use agora_domain::buyers::{PastPaymentStatus as Payment, PastShippingStatus as Shipping};
+
 use crate::{contacts::FieldRow, fields::ColumnField, problem::ProblemCode, records::ImportedStatus as Status};
 
 #[rustfmt::skip]
@@ -17,6 +19,21 @@ const OF_ORDERS: [(Status, &str); 6] = [
 ];
 const NOT_SHIPPED: &str =
     "unfulfilled|unshipped|not shipped|pending|restocked|offen|nicht versendet|non expédié|no enviado|未发货|待发货";
+const PARTLY_SHIPPED: &str = "partially shipped|partially fulfilled|partial|teilweise versendet|部分发货";
+const PARTLY_PAID: &str = "partially paid|deposit paid|awaiting balance|teilweise bezahlt|部分付款";
+
+pub struct Statuses {
+    pub order: Status,
+    pub payment: Payment,
+    pub shipping: Shipping,
+    pub is_cancelled: bool,
+    /// Whether the row has no word for any status.
+    pub is_assumed: bool,
+}
+
+fn is_among(words: &str, word: &str) -> bool {
+    words.split('|').any(|known| known == word)
+}
 
 fn word(row: &FieldRow<'_>, field: ColumnField) -> String {
     // WooCommerce stores `wc-on-hold`.
@@ -24,27 +41,71 @@ fn word(row: &FieldRow<'_>, field: ColumnField) -> String {
 }
 
 fn meaning(word: &str) -> Option<Status> {
-    OF_ORDERS.iter().find(|(_, words)| words.split('|').any(|known| known == word)).map(|(status, _)| *status)
+    OF_ORDERS.iter().find(|(_, words)| is_among(words, word)).map(|(status, _)| *status)
 }
 
-/// Returns the status of the order in a row. An order of which nothing is said is completed.
-pub fn order_status(row: &mut FieldRow<'_>, is_cancelled: bool) -> Status {
+fn payment_of(word: &str) -> Option<Payment> {
+    Some(match word {
+        "unknown" => Payment::Unknown,
+        "partially refunded" => Payment::PartiallyRefunded,
+        _ if is_among(PARTLY_PAID, word) => Payment::PartiallyPaid,
+        _ => match meaning(word)? {
+            Status::Created | Status::Cancelled => Payment::Unpaid,
+            Status::Paid | Status::Completed => Payment::Paid,
+            Status::Refunded => Payment::Refunded,
+            Status::Shipped => return None,
+        },
+    })
+}
+
+fn shipping_of(word: &str) -> Option<Shipping> {
+    match word {
+        "unknown" => Some(Shipping::Unknown),
+        _ if is_among(NOT_SHIPPED, word) => Some(Shipping::Unshipped),
+        _ if is_among(PARTLY_SHIPPED, word) => Some(Shipping::PartiallyShipped),
+        _ => matches!(meaning(word)?, Status::Shipped | Status::Completed).then_some(Shipping::Shipped),
+    }
+}
+
+/// Returns the statuses of the order in a row. An order of which nothing is said is completed. Payment
+/// and shipment follow from the dates and the status of the order only if they have no word of their own.
+pub fn order_status(row: &mut FieldRow<'_>, [is_paid, is_shipped, has_cancel_date]: [bool; 3]) -> Statuses {
     let fields = [ColumnField::Status, ColumnField::PaymentStatus, ColumnField::ShippingStatus];
     let [order, payment, shipping] = fields.map(|field| word(row, field));
-    let is_unshipped = NOT_SHIPPED.split('|').any(|known| known == shipping);
-    let of_shipping = meaning(&shipping).filter(|status| matches!(status, Status::Shipped | Status::Completed));
+    let is_cancelled = row.shelf.flag(&row.cells, row.fields.find(ColumnField::Cancelled)).unwrap_or(has_cancel_date);
+    let is_assumed = order.is_empty() && payment.is_empty() && shipping.is_empty();
+    let (of_order, stated_payment, stated_shipping) = (meaning(&order), payment_of(&payment), shipping_of(&shipping));
+    let of_shipping = (stated_shipping == Some(Shipping::Shipped)).then_some(Status::Shipped);
     // A completed payment is not a completed order.
     let of_payment = meaning(&payment).map(|status| if status == Status::Completed { Status::Paid } else { status });
-    let status = match meaning(&order) {
+    let status = match of_order {
         _ if is_cancelled && of_payment != Some(Status::Refunded) => Status::Cancelled,
         Some(Status::Cancelled) => Status::Cancelled,
-        None if order.is_empty() && payment.is_empty() && shipping.is_empty() => Status::Completed,
-        of_order => of_order.max(of_payment).max(of_shipping).unwrap_or(Status::Created),
+        _ if is_assumed => Status::Completed,
+        _ => of_order.max(of_payment).max(of_shipping).unwrap_or(Status::Created),
     };
+    let payment_status = stated_payment.unwrap_or(match of_order.unwrap_or(status) {
+        Status::Refunded => Payment::Refunded,
+        _ if is_among(PARTLY_PAID, &order) => Payment::PartiallyPaid,
+        _ if order == "partially refunded" => Payment::PartiallyRefunded,
+        _ if is_paid => Payment::Paid,
+        Status::Paid | Status::Completed => Payment::Paid,
+        Status::Created => Payment::Unpaid,
+        Status::Shipped | Status::Cancelled => Payment::Unknown,
+    });
+    let shipping_status = stated_shipping.unwrap_or(match status {
+        _ if is_among(PARTLY_SHIPPED, &order) => Shipping::PartiallyShipped,
+        _ if is_shipped => Shipping::Shipped,
+        // Shops also close the orders that were never paid.
+        _ if order == "closed" && payment_status == Payment::Unpaid => Shipping::Unknown,
+        Status::Shipped | Status::Completed => Shipping::Shipped,
+        Status::Created | Status::Paid => Shipping::Unshipped,
+        Status::Cancelled | Status::Refunded => Shipping::Unknown,
+    });
     let is_unknown = [
-        !order.is_empty() && meaning(&order).is_none(),
-        !payment.is_empty() && of_payment.is_none() && meaning(&order).is_none(),
-        !shipping.is_empty() && of_shipping.is_none() && !is_unshipped,
+        !order.is_empty() && of_order.is_none(),
+        !payment.is_empty() && stated_payment.is_none() && of_order.is_none(),
+        !shipping.is_empty() && stated_shipping.is_none(),
     ];
     for (field, _) in fields.into_iter().zip(is_unknown).filter(|(_, is_unknown)| *is_unknown) {
         let used = match status {
@@ -57,5 +118,6 @@ pub fn order_status(row: &mut FieldRow<'_>, is_cancelled: bool) -> Status {
         };
         row.change(field, ProblemCode::UnknownWord, format!("Agora has no such status: the order counts as {used}"));
     }
-    status
+    let is_cancelled = is_cancelled || status == Status::Cancelled;
+    Statuses { order: status, payment: payment_status, shipping: shipping_status, is_cancelled, is_assumed }
 }

@@ -5,12 +5,16 @@
 
 use std::collections::HashMap;
 
-use agora_domain::{Currency, Money, money::AMOUNT_MINOR_MAX, sku::QUANTITY_UNITS_MAX, typed::plain_code};
+use agora_domain::{
+    Currency, Money, buyers::PastPaymentStatus, money::AMOUNT_MINOR_MAX, sku::QUANTITY_UNITS_MAX, typed::plain_code,
+};
 
 use super::{
     Properties, RowReader,
+    order_cells::{OrderCells, add_parcels},
     order_status::order_status,
-    tracking::{order_number, tracking_numbers},
+    packed_items,
+    tracking::order_number,
 };
 use crate::{
     catalogue::PriceTag,
@@ -19,9 +23,10 @@ use crate::{
     escape::unescape_code,
     fields::{ColumnField as Field, currency_in},
     problem::ProblemCode,
+    record_columns::OWN_PAST_ORDERS,
     records::{ImportedLine, ImportedOrder, ImportedStatus},
     shelf::{Shelf, Skipped},
-    table::{Cells, Columns, is_total},
+    table::{Cells, ColumnIndex, Columns, is_total},
 };
 
 pub const AMOUNTS: [Field; 8] = [
@@ -54,6 +59,12 @@ const ORDER_ROWS_MAX: usize = 500;
 struct Draft {
     /// The order without its lines.
     order: Option<Box<ImportedOrder>>,
+    /// The cells of the row with the fields of the order.
+    head: OrderCells,
+    /// The whole rows before that one.
+    early: Vec<Record>,
+    /// The items that have a cell each in that row.
+    packed: Vec<Item>,
     /// The [`KEPT`] cells of each row.
     rows: Vec<Record>,
     /// Rows whose problem is recorded, in ascending order.
@@ -63,10 +74,11 @@ struct Draft {
 pub struct Orders {
     properties: Properties,
     fields: FieldColumns,
+    packed_columns: Vec<ColumnIndex>,
     kept_columns: Columns,
     kept_fields: FieldColumns,
     drafts: Vec<Draft>,
-    /// Position in `drafts` by the number of the order, without its `#` and in lower case.
+    /// Position in `drafts` by the source and the number of the order, without its `#` and in lower case.
     by_number: HashMap<String, usize>,
     /// Messages that are reported for the first order only, because they would be true of most.
     told: Vec<&'static str>,
@@ -79,6 +91,7 @@ impl Orders {
         let kept_fields = FieldColumns(kept.iter().map(|(_, field)| *field).enumerate().collect());
         let kept_columns = Columns::new(&names);
         Self {
+            packed_columns: packed_items::columns(columns, &fields, properties.name),
             properties,
             fields,
             kept_columns,
@@ -91,7 +104,8 @@ impl Orders {
 
     /// Adds a row to the draft of its order, and returns the position of the draft.
     fn keep(&mut self, cells: &Cells<'_>, number: &str) -> usize {
-        let key = number.trim_start_matches('#').trim().to_lowercase();
+        let source = cells.text(self.fields.find(Field::Source));
+        let key = format!("{source}\n{}", number.trim_start_matches('#').trim()).to_lowercase();
         let at = *self.by_number.entry(key).or_insert(self.drafts.len());
         if at == self.drafts.len() {
             self.drafts.push(Draft::default());
@@ -126,17 +140,21 @@ impl Orders {
             let message = format!("an order has at most {ORDER_ROWS_MAX} rows");
             return Err(fail(&mut self.row(record, shelf), Field::OrderNo, ProblemCode::TooManyValues, message));
         }
+        // Agora's own records are kept as they are: their prices can be missing, and need not add up.
+        let is_record = self.properties.name == OWN_PAST_ORDERS;
         let mut items = Vec::new();
         for record in &draft.rows {
-            items.push(read_item(&mut self.row(record, shelf), order.total.0.currency).map_err(|Skipped| record.row)?);
+            let item = read_item(&mut self.row(record, shelf), order.total.0.currency, is_record);
+            items.push(item.map_err(|Skipped| record.row)?);
         }
+        items.append(&mut draft.packed);
         let sum = |part: fn(&Item) -> i64| items.iter().map(part).sum::<i64>();
         let (subtotal, line_discounts) = (sum(Item::line_total), sum(|item| item.discount));
         let has_prices = items.iter().any(|item| item.has_price);
         let mut sums = Sums { subtotal, line_discounts, tolerance: sum(|item| item.rounding) };
         let mut has_total = self.fields.has(Field::Total);
         // In many tables, `Total` is that of the row.
-        if items.len() > 1 && items.iter().all(|item| item.total == Some(item.line_total())) {
+        if !is_record && items.len() > 1 && items.iter().all(|item| item.total == Some(item.line_total())) {
             has_total = items.iter().all(|item| item.total == items[0].total) && sums.explain(&order).is_some();
         }
         let differs = |item: &Item| has_total && item.total.is_some_and(|total| total != order.total.0.minor);
@@ -168,7 +186,13 @@ impl Orders {
             return Err(fail(&mut self.row(head, shelf), Field::OrderNo, ProblemCode::InvalidAmount, message));
         }
         order.lines = items.into_iter().filter_map(|item| item.line).collect();
-        self.add_up(&mut order, &sums, has_total, head, shelf);
+        order.rows = draft.rows.iter().map(|record| record.row).collect();
+        if is_record {
+            order.subtotal.0.minor = sums.subtotal;
+            order.is_tax_included = sums.explain(&order).is_some_and(|(_, is_included)| is_included);
+        } else {
+            self.add_up(&mut order, &sums, has_total, head, shelf);
+        }
         Ok(*order)
     }
 
@@ -212,6 +236,11 @@ impl Orders {
             order.refunded = order.total;
         } else if order.status == ImportedStatus::Refunded && order.refunded.0.minor == 0 {
             order.refunded = order.total;
+        }
+        if order.refunded.0.minor > 0 {
+            let is_whole = order.refunded.0.minor == order.total.0.minor;
+            order.payment_status =
+                if is_whole { PastPaymentStatus::Refunded } else { PastPaymentStatus::PartiallyRefunded };
         }
     }
 }
@@ -280,7 +309,7 @@ fn other_currency(row: &mut FieldRow<'_>, field: Field, currency: Currency) -> S
     row.skip(field, ProblemCode::UnknownCurrency, format!("the other amounts of the order are in {currency}"))
 }
 
-fn read_item(row: &mut FieldRow<'_>, currency: Currency) -> Result<Item, Skipped> {
+fn read_item(row: &mut FieldRow<'_>, currency: Currency, may_lack_price: bool) -> Result<Item, Skipped> {
     if row.shelf.currency(&row.cells, row.fields.find(Field::Currency))?.is_some_and(|own| own != currency) {
         return Err(other_currency(row, Field::Currency, currency));
     }
@@ -294,7 +323,7 @@ fn read_item(row: &mut FieldRow<'_>, currency: Currency) -> Result<Item, Skipped
         }
         return Ok(Item { is_empty: true, total, ..Item::default() });
     };
-    if !has_price && (row.fields.has(Field::Price) || row.fields.has(Field::LineTotal)) {
+    if !has_price && !may_lack_price && (row.fields.has(Field::Price) || row.fields.has(Field::LineTotal)) {
         let field = if row.fields.has(Field::Price) { Field::Price } else { Field::LineTotal };
         return Err(row.skip(field, ProblemCode::MissingPrice, "the item has no price"));
     }
@@ -320,7 +349,7 @@ fn read_item(row: &mut FieldRow<'_>, currency: Currency) -> Result<Item, Skipped
     let [unit_price, line_price] = [price.unwrap_or((all_units + units / 2) / units), all_units]
         .map(|minor| PriceTag(Money::new(minor, currency)));
     Ok(Item {
-        line: Some(ImportedLine { sku_code, title, quantity, unit_price, total: line_price }),
+        line: Some(ImportedLine { sku_code, title, quantity, has_price, unit_price, total: line_price }),
         is_empty: false,
         has_price,
         discount: amount(row, Field::LineDiscount, currency)?.unwrap_or(0),
@@ -329,7 +358,25 @@ fn read_item(row: &mut FieldRow<'_>, currency: Currency) -> Result<Item, Skipped
     })
 }
 
-/// Reads the fields of an order, without its lines.
+/// Reads the items that have a cell each.
+fn read_packed(row: &mut FieldRow<'_>, packed: &[ColumnIndex], currency: Currency) -> Result<Vec<Item>, Skipped> {
+    let (whole, mut items) = (row.cells, Vec::new());
+    for place in packed.iter().map(|at| whole.place(Some(*at))).filter(|place| !place.value.is_empty()) {
+        let Some(cells) = packed_items::unpack(place.value) else {
+            let message = "the cell is no item with a name, a quantity and a total: the order is imported without it";
+            row.shelf.problems.change(&place, ProblemCode::NotSupported, message);
+            continue;
+        };
+        let columns = Columns::new(&vec![place.column.to_owned(); cells.len()]);
+        let fields = FieldColumns(packed_items::FIELDS.into_iter().enumerate().collect());
+        let record = Record { row: place.row, line: place.line, cells };
+        let cells = Cells { columns: &columns, record: &record };
+        items.push(read_item(&mut FieldRow { cells, fields: &fields, shelf: &mut *row.shelf }, currency, false)?);
+    }
+    Ok(items)
+}
+
+/// Reads the fields of an order, without its lines and parcels.
 fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Skipped> {
     let Some(created_at) = row.shelf.clock.read(row.raw(Field::Date)) else {
         return Err(row.skip(Field::Date, ProblemCode::InvalidDate, "write the time of the order as 2026-12-31 14:30"));
@@ -347,22 +394,25 @@ fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Sk
         row.change(Field::Email, ProblemCode::InvalidEmail, "the e-mail address cannot exist: it is left out");
         None
     });
-    let tracking_numbers = tracking_numbers(row.raw(Field::TrackingNo)).unwrap_or_else(|(code, message)| {
-        row.change(Field::TrackingNo, code, message);
-        Vec::new()
-    });
-    let mut carriers = row.list(Field::Carrier);
-    carriers.dedup();
-    let (person, cancelled_at) = (row.person(), row.moment(Field::CancelledAt));
+    let person = row.person();
+    let moments = [Field::PaidAt, Field::ShippedAt, Field::CancelledAt].map(|field| row.moment(field));
+    let statuses = order_status(row, moments.map(|moment| moment.is_some()));
+    let [paid_at, shipped_at, cancelled_at] = moments;
     Ok(ImportedOrder {
         row: row.cells.record.row,
         line: row.cells.record.line,
+        rows: Vec::new(),
+        source: row.filled(Field::Source),
         external_id: row.code(Field::Id).unwrap_or_else(|| number.clone()),
         number,
-        status: order_status(row, cancelled_at.is_some()),
+        status: statuses.order,
+        payment_status: statuses.payment,
+        shipping_status: statuses.shipping,
+        is_cancelled: statuses.is_cancelled,
+        is_status_assumed: statuses.is_assumed,
         created_at,
-        paid_at: row.moment(Field::PaidAt),
-        shipped_at: row.moment(Field::ShippedAt),
+        paid_at,
+        shipped_at,
         cancelled_at,
         email,
         phone: person.phone,
@@ -381,10 +431,42 @@ fn read_head(row: &mut FieldRow<'_>, number: String) -> Result<ImportedOrder, Sk
         payment_method: row.filled(Field::PaymentMethod),
         payment_reference: row.code(Field::PaymentReference),
         shipping_method: row.filled(Field::ShippingMethod),
-        carrier: (!carriers.is_empty()).then(|| carriers.join("; ")),
-        tracking_numbers,
+        parcels: Vec::new(),
         note: row.note(),
     })
+}
+
+/// Reads the fields of an order on another row than its head.
+fn read_further(
+    row: &mut FieldRow<'_>,
+    order: &mut ImportedOrder,
+    head: &OrderCells,
+    has_mark: bool,
+) -> Result<(), Skipped> {
+    if has_mark && row.shelf.clock.read(row.raw(Field::Date)).is_some_and(|time| time != order.created_at) {
+        let message = format!("row {} has the same number with another time", order.row);
+        return Err(row.skip(Field::Date, ProblemCode::DuplicateOrder, message));
+    }
+    head.compare(order.row, row);
+    add_parcels(row, &mut order.parcels);
+    Ok(())
+}
+
+impl Draft {
+    /// Reads the row with the fields of the order, and the rows that have waited for it.
+    fn begin(&mut self, row: &mut FieldRow<'_>, number: String, packed: &[ColumnIndex]) -> Result<(), Skipped> {
+        let mut order = read_head(row, number)?;
+        self.packed = read_packed(row, packed, order.total.0.currency)?;
+        self.head = OrderCells::of(row);
+        add_parcels(row, &mut order.parcels);
+        for record in std::mem::take(&mut self.early) {
+            let cells = Cells { columns: row.cells.columns, record: &record };
+            let mut early = FieldRow { cells, fields: row.fields, shelf: &mut *row.shelf };
+            read_further(&mut early, &mut order, &self.head, false)?;
+        }
+        self.order = Some(Box::new(order));
+        Ok(())
+    }
 }
 
 impl RowReader for Orders {
@@ -401,22 +483,19 @@ impl RowReader for Orders {
         let Ok(number) = order_number(&mut row) else { return };
         let (at, mark) = (self.keep(cells, &number), self.mark_of_head());
         let (mut row, draft) = (FieldRow { cells: *cells, fields: &self.fields, shelf }, &mut self.drafts[at]);
-        if row.raw(mark).is_empty() || !draft.failed.is_empty() {
+        if !draft.failed.is_empty() || draft.rows.len() > ORDER_ROWS_MAX {
             return;
         }
-        let Some(order) = &draft.order else {
-            match read_head(&mut row, number) {
-                Ok(order) => draft.order = Some(Box::new(order)),
-                Err(Skipped) => draft.failed.push(cells.record.row),
+        let has_mark = !row.raw(mark).is_empty();
+        let read = match &mut draft.order {
+            Some(order) => read_further(&mut row, order, &draft.head, has_mark),
+            None if has_mark => draft.begin(&mut row, number, &self.packed_columns),
+            None => {
+                draft.early.push(Record { cells: cells.record.cells.clone(), ..*cells.record });
+                Ok(())
             }
-            return;
         };
-        if row.shelf.clock.read(row.raw(Field::Date)).is_some_and(|time| time != order.created_at) {
-            row.skip(
-                Field::Date,
-                ProblemCode::DuplicateOrder,
-                format!("row {} has the same number with another time", order.row),
-            );
+        if read.is_err() {
             draft.failed.push(cells.record.row);
         }
     }

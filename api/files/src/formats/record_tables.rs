@@ -4,7 +4,7 @@ use super::{
     CurrencyRule, ImportKind, Properties, RowReader,
     customers::Customers,
     orders::{AMOUNTS, Orders},
-    spreadsheet,
+    packed_items, spreadsheet,
     tracking::Parcels,
 };
 use crate::{
@@ -38,7 +38,8 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     if !format.mode.is_possible(|field| fields.has(field)) {
         return Some(spreadsheet::unassigned(columns));
     }
-    columns.take_only(|at| fields.0.iter().any(|(taken, _)| *taken == at));
+    let items = packed_items::columns(columns, &fields, format.name);
+    columns.take_only(|at| items.contains(&at) || fields.0.iter().any(|(taken, _)| *taken == at));
     Some(reader(columns, fields, format.mode, Some(format)))
 }
 

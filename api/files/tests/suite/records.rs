@@ -50,6 +50,63 @@ fn orders(file: &ReadFile) -> Vec<String> {
     file.catalogue.orders.iter().map(short).collect()
 }
 
+fn parcels_of(order: &ImportedOrder) -> Vec<String> {
+    order.parcels.iter().map(|parcel| format!("{} {}", parcel.carrier, parcel.tracking_no)).collect()
+}
+
+#[test]
+fn payment_and_shipment_keep_their_own_statuses() {
+    for (words, expected) in [
+        ("CLOSED,UNPAID,", "Unpaid Unknown"),
+        ("completed,unpaid,", "Unpaid Shipped"),
+        ("completed,,unfulfilled", "Paid Unshipped"),
+        ("PARTIALLY_SHIPPED,PAID,", "Paid PartiallyShipped"),
+        (",partially_paid,partial", "PartiallyPaid PartiallyShipped"),
+        (",paid,fulfilled", "Paid Shipped"),
+        (",,", "Paid Shipped"),
+    ] {
+        let file = read(format!("Order,Date,Total,Status,Payment Status,Shipping Status\n1,2026-01-01,5,{words}\n"));
+        let order = &file.catalogue.orders[0];
+        assert_eq!(format!("{:?} {:?}", order.payment_status, order.shipping_status), expected, "{words}");
+        assert_eq!(problems(&file), [], "{words}");
+    }
+}
+
+#[test]
+fn further_rows_of_an_order_add_parcels_and_report_other_values() {
+    let file = read(
+        "Order,Date,Item,Price,Total,Tax,Email,Carrier,Tracking Number\n\
+         1,,Lid,1,,,b@example.com,GLS,E5\n\
+         1,2026-01-01,Cup,5,12,1,a@example.com,DHL; DHL; UPS,A1; B2; C3\n\
+         1,2026-01-01,Pot,4,12,2,A@example.com,DPD,D4\n\
+         1,2026-01-01,Mat,1,12,0,,DPD,D4\n",
+    );
+    assert_eq!(parcels_of(&file.catalogue.orders[0]), ["DHL A1", "DHL B2", "UPS C3", "GLS E5", "DPD D4"]);
+    assert_eq!(problems(&file), [(2, "Email", Code::CellDiffers), (4, "Tax", Code::CellDiffers)]);
+}
+
+#[test]
+fn items_in_one_cell_each_are_read() {
+    let file = read(
+        "order_id,order_number,order_date,status,discount_total,order_total,order_currency,customer_email,billing_email,\
+         line_item_1,line_item_2,line_item_3\n\
+         7,W7,2026-01-01 12:00:00,completed,1.00,12.00,USD,,a@example.com,\
+         name:Cup|product_id:3|sku:A|quantity:2|total:9.00|sub_total:10.00|meta:size:S,\
+         name:Pot | red|product_id:4|sku:|quantity:1|total:3.00|sub_total:3.00,giftcard-name:X|used_balance:0\n",
+    );
+    assert_eq!(orders(&file), ["W7 2026-01-01T11:00 Completed [1300, 100, 0, 0, 1200, 0] 2xA@500 1xPot | red@300"]);
+    assert_eq!((file.format, problems(&file)), ("woocommerce_orders", vec![(2, "line_item_3", Code::NotSupported)]));
+    assert_eq!(file.catalogue.orders[0].email.as_deref(), Some("a@example.com"));
+    assert_eq!(file.ignored_columns, ["customer_email"]);
+}
+
+#[test]
+fn warnings_leave_room_for_errors() {
+    let rows: Vec<String> = (1..=1_001).map(|number| format!("{number},2026-01-01,5,lost\n")).collect();
+    let file = read(format!("Order,Date,Total,Status\n{}X,soon,5,paid\n", rows.concat()));
+    assert_eq!((problems(&file).len(), problems(&file).pop()), (1_001, Some((1_003, "Date", Code::InvalidDate))));
+}
+
 #[test]
 fn shopify_orders_have_their_fields_on_one_row() {
     let text = String::from_utf8(sample("shopify-orders.csv")).unwrap();
@@ -110,7 +167,7 @@ fn agora_reads_its_own_orders_and_customers() {
     assert_eq!(orders(&file), ["20260101 2026-01-01T11:00 Shipped [1200, 100, 0, 100, 1100, 0] 2xA@600"]);
     let order = &file.catalogue.orders[0];
     assert_eq!((file.format, order.is_tax_included, problems(&file)), ("agora_orders", true, vec![]));
-    assert_eq!((order.carrier.as_deref(), order.tracking_numbers.len()), (Some("dhl"), 2));
+    assert_eq!(parcels_of(order), ["dhl A1", "dhl B2"]);
     assert_eq!(order.shipping_address.as_ref().unwrap().name, "Bo");
     let parcels = ImportAnswers { mode: Some(TableMode::Tracking), ..answers() };
     assert_eq!(read_bytes(line.to_string().as_bytes(), &parcels).unwrap().catalogue.parcels.len(), 2);

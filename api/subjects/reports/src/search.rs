@@ -86,7 +86,8 @@ fn orders(
 
 fn past_orders(rows: &ReadView, caller: Caller, text: &str, limit: usize) -> ApiResult<Vec<SearchResultView>> {
     let view = |(document, order): (Document, PastOrder)| {
-        let note = order.addresses().map(|address| address.name.clone()).find(|name| !name.is_empty());
+        let note =
+            order.addresses().map(|address| &address.name).chain([&order.name]).find(|name| !name.is_empty()).cloned();
         let id = DocumentId::<PastOrder>::from(document.id).to_string();
         SearchResultView { kind: "past_order", id, title: order.number, note }
     };

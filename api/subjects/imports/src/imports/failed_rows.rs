@@ -57,7 +57,7 @@ fn table(packed: &PackedFile, file: &ReadFile, errors: &BTreeMap<u64, String>) -
         }
     }
     for order in file.catalogue.orders.iter().filter(|order| errors.contains_key(&order.row)) {
-        wanted.extend(order.row..order.row + order.lines.len() as u64);
+        wanted.extend(&order.rows);
     }
     let PickedRows { header, rows } = pick_rows(&|| Ok(packed.open()), file.encoding, &wanted)?;
     let names: Vec<&str> = header.iter().map(String::as_str).chain([COLUMN]).collect();

@@ -32,7 +32,7 @@ use super::{
     writer::{ImportWriter, StoppedImport},
 };
 
-/// Maximum number of issues of one import that are stored. Further ones are only counted.
+/// Maximum number of errors of one import that are stored, and of warnings. Further ones are only counted.
 const ISSUES_MAX: u64 = 20_000;
 /// Maximum size of the issues in one document as JSON, in bytes.
 const PART_BYTES: usize = 56_000;
@@ -44,7 +44,8 @@ const OF_RECORDS_KEPT_MS: i64 = 7 * 24 * 3_600_000;
 /// Collects issues and stores them.
 #[derive(Default)]
 pub struct IssueLog {
-    stored: u64,
+    errors: u64,
+    warnings: u64,
     pending: Vec<String>,
 }
 
@@ -55,20 +56,22 @@ impl IssueLog {
     /// # Errors
     /// [`StoppedImport`]
     pub async fn resume(writer: &ImportWriter, done: u64) -> Result<Self, StoppedImport> {
-        let (mut stored, mut outdated) = (0, Vec::new());
+        let (mut log, mut outdated) = (Self::default(), Vec::new());
         {
             let view = writer.api.shop.read_local()?;
             for part in parts(&view, writer.import) {
                 let (id, part) = part?;
                 if part.number < done {
-                    stored += part.data.lines().count() as u64;
+                    for line in part.data.lines() {
+                        log.count(line);
+                    }
                 } else {
                     outdated.push(id);
                 }
             }
         }
         writer.remove_parts(outdated).await?;
-        Ok(Self { stored, pending: Vec::new() })
+        Ok(log)
     }
 
     pub fn add_problem(&mut self, problem: &RowProblem) {
@@ -79,8 +82,16 @@ impl IssueLog {
         self.add(json_text(issue));
     }
 
+    /// Counts an issue, and returns the number of those with its severity.
+    fn count(&mut self, line: &str) -> u64 {
+        // Quotation marks in values are escaped.
+        let count = if line.contains(r#""severity":"error""#) { &mut self.errors } else { &mut self.warnings };
+        *count += 1;
+        *count
+    }
+
     fn add(&mut self, line: String) {
-        if self.stored + (self.pending.len() as u64) < ISSUES_MAX {
+        if self.count(&line) <= ISSUES_MAX {
             self.pending.push(line);
         }
     }
@@ -90,7 +101,6 @@ impl IssueLog {
     /// # Errors
     /// [`StoppedImport`]
     pub async fn store(&mut self, writer: &ImportWriter, done: u64) -> Result<(), StoppedImport> {
-        self.stored += self.pending.len() as u64;
         let kept_ms = if writer.has_records { OF_RECORDS_KEPT_MS } else { KEPT_MS };
         for data in chunks(std::mem::take(&mut self.pending), PART_BYTES) {
             let request = write_once(&writer.api, new_part(&writer.api, writer.import, done, data, kept_ms));
@@ -181,6 +191,17 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn warnings_leave_room_for_errors() {
+        let mut log = IssueLog::default();
+        for _ in 0..=ISSUES_MAX {
+            log.add_issue(&RowIssue::warning("X", r#""severity":"error""#));
+        }
+        log.add_issue(&RowIssue::of("LAST", ""));
+        assert_eq!(log.pending.len() as u64, ISSUES_MAX + 1);
+        assert!(log.pending.last().unwrap().contains("LAST"));
+    }
 
     #[test]
     fn issues_are_divided_into_documents_that_are_not_too_large() {

@@ -25,6 +25,7 @@ pub mod pace;
 mod packed;
 mod parcels;
 pub mod parts;
+mod past_order_updates;
 mod past_orders;
 pub mod pictures;
 pub mod policies;

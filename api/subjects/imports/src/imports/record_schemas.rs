@@ -28,8 +28,12 @@ pub fn schemas() -> Value {
         ]),
         "ImportedOrder": record([
             ("external_id", string()),
+            ("source", or_null(string())),
             ("number", string()),
             ("status", one_of(&["CREATED", "PAID", "SHIPPED", "COMPLETED", "CANCELLED", "REFUNDED"])),
+            ("payment_status", one_of(&["UNKNOWN", "UNPAID", "PARTIALLY_PAID", "PAID", "PARTIALLY_REFUNDED", "REFUNDED"])),
+            ("shipping_status", one_of(&["UNKNOWN", "UNSHIPPED", "PARTIALLY_SHIPPED", "SHIPPED"])),
+            ("is_cancelled", boolean()),
             ("created_at", time()),
             ("paid_at", or_null(time())),
             ("shipped_at", or_null(time())),
@@ -51,8 +55,7 @@ pub fn schemas() -> Value {
             ("payment_method", or_null(string())),
             ("payment_reference", or_null(string())),
             ("shipping_method", or_null(string())),
-            ("carrier", or_null(string())),
-            ("tracking_numbers", strings()),
+            ("parcels", json!({"type": "array", "items": object([("carrier", string()), ("tracking_no", string())])})),
             ("note", string()),
         ]),
         "ImportedLine": object([

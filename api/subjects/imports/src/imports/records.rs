@@ -21,8 +21,8 @@ use super::{
     writer::{Done, ImportWriter, RowPlan, StepPlan, StepResult, StoppedImport},
 };
 
-/// Maximum number of problems in a preview.
-const ISSUES_MAX: usize = 1_000;
+/// Maximum number of errors in a preview, and of warnings.
+const ISSUES_MAX: u64 = 1_000;
 
 /// Returns the number of steps. A file has only one kind of records.
 pub fn count(catalogue: &Catalogue) -> usize {
@@ -129,8 +129,10 @@ impl Records {
                 Err(_) => ("FAILED", &mut counts.failed),
             };
             *counted += 1;
+            let error = plan.err().filter(|_| file.problems.errors + counts.failed <= ISSUES_MAX);
+            let room = usize::try_from(ISSUES_MAX.saturating_sub(warnings)).unwrap_or_default();
             warnings += found.len() as u64;
-            let kept = plan.err().into_iter().chain(found).take(ISSUES_MAX.saturating_sub(issues.len()));
+            let kept = error.into_iter().chain(found.into_iter().take(room));
             issues.extend(kept.map(|issue| json!(placed(&file.catalogue, at, issue))));
             for list in ["customers", "orders", "parcels"] {
                 if let Some(listed) = report[list].get_mut(at) {

@@ -84,6 +84,8 @@ fn fields() -> Vec<FormField> {
         ),
         optional("customer_id", ACCOUNT).about("The account in which the order is shown."),
         text("email", "ada@example.com"),
+        text("name", "Ada King").about("The name of the buyer."),
+        text("phone", "+49 30 0000003").about("The telephone number of the buyer."),
         required("placed_at", FieldType::Start).about("When the old shop took the order."),
         optional("paid_at", FieldType::Start).about("When it was paid, if that is known."),
         optional("shipped_at", FieldType::Start).about("When it was shipped, if that is known."),

@@ -1,0 +1,30 @@
+//! Items that have one cell each, in the columns `line_item_1` and so on:
+//! `name:Cup|product_id:7|sku:A|quantity:2|total:9.00|sub_total:10.00`.
+
+use super::spreadsheet;
+use crate::{
+    contacts::FieldColumns,
+    fields::ColumnField as Field,
+    table::{ColumnIndex, Columns},
+};
+
+/// The fields of the cells that [`unpack`] returns.
+pub const FIELDS: [Field; 4] = [Field::Title, Field::Sku, Field::Quantity, Field::LineTotal];
+
+/// Returns the columns with such items. In a plain table, only assigned columns are read.
+pub fn columns(columns: &Columns, fields: &FieldColumns, format: &str) -> Vec<ColumnIndex> {
+    if format == spreadsheet::NAME || fields.has(Field::Title) || !fields.has(Field::OrderNo) {
+        return Vec::new();
+    }
+    let is_item = |key: &str| key.strip_prefix("line_item_").is_some_and(|number| number.parse::<u32>().is_ok());
+    (0..columns.len()).filter(|at| is_item(columns.key(*at))).collect()
+}
+
+/// Returns the cells of an item, or `None` for something else, such as a gift card that was used.
+pub fn unpack(cell: &str) -> Option<Vec<String>> {
+    // Nothing is escaped, and a name can contain the separator.
+    let (name, rest) = cell.strip_prefix("name:")?.split_once("|product_id:")?;
+    let part = |key: &str| rest.split('|').find_map(|part| part.strip_prefix(key));
+    let cells = [name, part("sku:").unwrap_or_default(), part("quantity:")?, part("sub_total:").or(part("total:"))?];
+    Some(cells.map(str::to_owned).into())
+}
