@@ -82,6 +82,11 @@ fn path(args: &ExportArgs, format: ExportedFormat) -> anyhow::Result<String> {
         // It implies all other optional columns.
         path.push_str("&reductions=1");
     }
+    if args.complete {
+        let has_more = [ExportedTable::Products, ExportedTable::Prices].contains(&args.table);
+        ensure!(has_more, "--complete is only for products and prices");
+        path.push_str("&complete=1");
+    }
     if args.no_bom {
         path.push_str("&bom=0");
     }
@@ -144,6 +149,7 @@ mod tests {
         for (line, expected) in [
             ("products", "products?format=csv"),
             ("products --format shopify", "products?format=shopify"),
+            ("prices --complete", "prices?format=csv&complete=1"),
             ("stock -o s.XLSX", "stock?format=xlsx"),
             ("customers --no-bom", "customers?format=csv&bom=0"),
             ("orders --from 2026-11-01", "orders?format=csv&reductions=1&created_gte=2026-11-01"),

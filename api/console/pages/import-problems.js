@@ -46,16 +46,21 @@ const causes = () => ({
   INVALID_NUMBER: t('This is not a valid quantity or weight.'),
   INVALID_ORDER: t('The shop cannot store this order.'),
   INVALID_PARCEL: t('The carrier or the tracking number is not valid.'),
+  INVALID_PRICE_LIST: t('The terms of this price list are not valid.'),
   INVALID_PRODUCT: t('The shop cannot store this product.'),
   IN_USE: t('Another product or an order uses a SKU or another value of this product.'),
   LEADING_ZEROS: t('The shop has this SKU without the leading zeros. If it is the same product, write it that way.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
+  LIST_PAUSED: t('Columns with its terms are missing, so a new price list is paused. Check it before you activate it.'),
   MERGED_NUMBER: t('A number in merged cells counts in full for each of their rows.'),
   MISSING_CURRENCY: t('The price has no currency. Choose one for the import.'),
   MISSING_PRICE: t('The variant has no price.'),
   MISSING_SKU: t('The row has no SKU.'),
   MISSING_TITLE: t('The product has no title.'),
   MISSING_VALUE: t('A required value is missing.'),
+  MISSING_VARIANTS: t(
+    'The file has no combinations, so each product becomes a draft with one variant. Import products with combinations as a table of your own, with one row for each.',
+  ),
   NEGATIVE_STOCK: t('Stock cannot be negative.'),
   NOTHING_TO_SHIP: t('The order has nothing left to ship.'),
   NOT_SUPPORTED: t('This kind of row or value cannot be imported.'),
@@ -68,12 +73,16 @@ const causes = () => ({
   ORPHAN_ROW: t('The row belongs to no product.'),
   OTHER_TRACKING_NO: t('The order has another tracking number. If that is wrong, correct it on the page of its shipment.'),
   PICTURE_MISSING: t('The picture could not be downloaded.'),
+  POLICY_DIFFERS: t('The shop has this SKU already, without the limits or the bundle of the file. Set them on its page.'),
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
   SHEET_JOINED: t('This sheet is imported too. Its rows are counted from this number.'),
   SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),
   STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
+  STOCK_ELSEWHERE: t(
+    'The SKU has received units at another location, so these are not booked. Transfer them, or import a table with SKU, location and stock.',
+  ),
   TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
   TEXT_TOO_LONG: t('The text is too long.'),
   TOO_MANY_CELLS: t('The row has more cells than the header. Put texts with the delimiter in quotation marks.'),
@@ -108,11 +117,19 @@ const effects = () => ({
 });
 
 /** These are about a file, a sheet or a column, so no effect on one row is named. */
-const OF_MANY_ROWS = ['FILE_LEFT_OUT', 'ROUNDED_BY_FORMAT', 'SHEET_JOINED', 'SHEET_LEFT_OUT', 'TYPE_AS_CATEGORY'];
+const OF_MANY_ROWS = [
+  'FILE_LEFT_OUT',
+  'LIST_PAUSED',
+  'MISSING_VARIANTS',
+  'ROUNDED_BY_FORMAT',
+  'SHEET_JOINED',
+  'SHEET_LEFT_OUT',
+  'TYPE_AS_CATEGORY',
+];
 /** The causes of these say what happens. */
 const WITH_EFFECT = [
   'CUSTOMER_DIFFERS', 'CUSTOMER_REPLACED', 'CUSTOMER_RESET', 'CUSTOMER_UNVERIFIED', 'CUSTOMER_WITHOUT_EMAIL', 'FURTHER_PARCEL',
-  'OLDER_STATUS',
+  'OLDER_STATUS', 'POLICY_DIFFERS', 'STOCK_ELSEWHERE',
 ];
 
 /** @param {Issue} issue */

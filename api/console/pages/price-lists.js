@@ -20,7 +20,7 @@ export default function PriceLists() {
       call=${{ path: '/price-lists' }}
       actions=${
         html`
-          <${Export} table="prices" />
+          <${Export} table="prices" query=${() => ({ complete: '1' })} />
           <${NewRule} to="/price-lists/new" needs="catalog:write">
             ${t('New price list')}
           <//>

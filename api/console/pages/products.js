@@ -33,7 +33,7 @@ export default function Products() {
       call=${{ path: '/products', query }}
       actions=${
         html`
-          <${Export} table="products" />
+          <${Export} table="products" query=${() => ({ complete: '1' })} />
           ${may('catalog:write') && add()}
         `
       }>

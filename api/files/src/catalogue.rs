@@ -1,6 +1,9 @@
 //! The contents of a file: products with their variants, changes of stock and prices, and [`crate::records`].
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    sync::Arc,
+};
 
 use serde::Serialize;
 
@@ -210,7 +213,8 @@ pub struct ImportedStock {
     /// Whether the file has no code, and it was made from handle and options.
     pub is_code_generated: bool,
     pub handle: Option<String>,
-    pub options: BTreeMap<String, String>,
+    /// Shared by all locations of a row.
+    pub options: Arc<BTreeMap<String, String>>,
     pub location: Option<String>,
     pub quantity: u64,
     /// The stock when the file was exported.
@@ -287,8 +291,10 @@ pub struct ExportedPriceList {
     pub currency: agora_domain::Currency,
     /// The body of `POST /api/v2/price-lists`.
     pub body: serde_json::Value,
-    /// Code and id of one of its SKUs. Only the shop that wrote the file has this id.
-    pub sample: Option<(String, String)>,
+    /// Row and line of its first row.
+    pub place: (u64, u64),
+    /// The id of a SKU, which only the shop that wrote the file has.
+    pub sample: Option<agora_domain::SkuId>,
     /// The prices that nobody has edited.
     pub prices: Vec<ListedPrice>,
 }

@@ -19,6 +19,11 @@ pub enum FileError {
         "the cells contain more than {max_mib} MiB of text: divide the file into several, each with the header row"
     )]
     TooMuchText { max_mib: usize },
+    #[error(
+        "locations, options and attributes of all rows take more than {max_mib} MiB: shorten their names, or divide the \
+         file into several"
+    )]
+    TooManyCopies { max_mib: usize },
     #[error("the file is {found}: {hint}")]
     OtherType { found: &'static str, hint: &'static str },
     #[error("this is {found}: {hint}")]

@@ -20,6 +20,7 @@ mod assignment;
 mod catalogue;
 mod contacts;
 mod container;
+mod copies;
 mod dates;
 mod delimited;
 mod encoding;

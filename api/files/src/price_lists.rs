@@ -16,7 +16,9 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     catalogue::{Catalogue, ExportedPriceList, ListedPrice, PriceAudience, PriceTerms},
+    problem::{ProblemCode, Problems, VALUE_CHARS_SHOWN, shorten},
     request::{ProductRequest, request_key},
+    table::CellPlace,
 };
 
 /// Maximum number of such prices in a file. A shop finds a price in at most 1,000 active lists.
@@ -102,6 +104,19 @@ impl Catalogue {
         };
         lists.into_iter().map(list).collect()
     }
+
+    /// Reports each list for which `fault` returns a message. It receives the code of the list and the body
+    /// that creates it.
+    pub fn check_price_lists(&self, problems: &mut Problems, fault: impl Fn(&str, &Value) -> Option<String>) {
+        for list in self.price_lists() {
+            let code = list.code(1);
+            let Some(message) = fault(&shorten(&code, VALUE_CHARS_SHOWN), &list.request(&code).body) else { continue };
+            let (row, line) = list.place();
+            let place = CellPlace { row, line, column: "Price list", value: &code };
+            problems.skip(&place, ProblemCode::InvalidPriceList, message);
+        }
+        problems.sort();
+    }
 }
 
 impl ImportedPriceList {
@@ -111,6 +126,12 @@ impl ImportedPriceList {
         let exported = self.exported.clone().filter(|_| is_new);
         let prices = self.prices.iter().chain(exported.iter().flat_map(|list| &list.prices)).cloned().collect();
         Self { terms: self.terms.clone(), currency: self.currency, prices, exported }
+    }
+
+    /// Returns the row and the line of its terms.
+    pub fn place(&self) -> (u64, u64) {
+        let first = self.prices.first().map(|first| (first.row, first.line));
+        self.exported.as_ref().map(|exported| exported.place).or(first).unwrap_or_default()
     }
 
     /// Returns the code of the list with a number, from 1.

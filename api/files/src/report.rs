@@ -12,15 +12,16 @@ use crate::{
     amount::DecimalMark,
     assignment::PlainTable,
     catalogue::{Catalogue, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
-    fields::TableMode,
+    fields::{ColumnField, TableMode},
     formats::ImportKind,
     price_lists::ImportedPriceList,
     problem::{ProblemCode, RowProblem},
-    question::{Question, about_mode},
+    question::{ImportAnswers, Question, QuestionId, about_mode},
     records::{ImportedCustomer, ImportedOrder, ImportedParcel},
     request::ProductRequest,
     shelf::AmountUnit,
     source::ReadFile,
+    stock_columns::stock_location,
     table::CellPlace,
 };
 
@@ -207,6 +208,22 @@ impl ReadFile {
     /// Makes the import wait until the user has chosen between products and changes.
     pub fn ask_for_mode(&mut self, is_open: bool) {
         self.questions.push(about_mode(TableMode::Products, is_open));
+    }
+
+    /// Makes the import wait for the meaning of each column of stock whose location `is_doubtful`.
+    pub fn ask_for_locations(&mut self, is_doubtful: impl Fn(&str) -> bool) {
+        let Some(table) = &mut self.table else { return };
+        let mut has_doubts = false;
+        for column in table.columns.iter_mut().filter(|column| column.field == ColumnField::Stock) {
+            if stock_location(&column.name).is_some_and(|(location, _)| is_doubtful(location)) {
+                (column.is_open, has_doubts) = (true, true);
+            }
+        }
+        table.is_doubtful |= has_doubts;
+        if has_doubts && !self.questions.iter().any(|question| question.id == QuestionId::Map) {
+            let questions = table.questions(&ImportAnswers::default());
+            self.questions.extend(questions.filter(|question| question.id == QuestionId::Map));
+        }
     }
 
     /// Answers the question about the columns with its proposal, if it only chooses among usual names.

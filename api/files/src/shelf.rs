@@ -14,7 +14,10 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency, sign_fits},
-    catalogue::{Catalogue, ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility, yes_or_no},
+    catalogue::{
+        Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility, yes_or_no,
+    },
+    copies::{Copies, ENTRY_BYTES},
     dates::day,
     escape::{split_marked, unescape_code, unescape_text},
     moments::Clock,
@@ -27,6 +30,8 @@ use crate::{
 pub const CODE_OPTION: &str = "SKU";
 /// Maximum number of characters of a tag, and of the name or the value of an option or attribute.
 pub const PROPERTY_CHARS_MAX: usize = 200;
+/// Size in bytes up to which the handle of a product costs no more than the row of a variant.
+const SHORT_HANDLE_BYTES: usize = 1_024;
 /// Maximum weight of a unit: one tonne.
 const WEIGHT_G_MAX: u64 = 1_000_000;
 
@@ -99,9 +104,12 @@ pub struct Shelf {
     pub clock: Clock,
     pub problems: Problems,
     pub catalogue: Catalogue,
+    pub copies: Copies,
     /// Whether the file contains codes exactly as they are, so that only apostrophes before formulas
     /// are removed.
     pub has_exact_codes: bool,
+    /// Number of prices from [`Self::add_price`] that need a price list.
+    listed_prices: usize,
     /// Codes of all variants so far, with the row of each.
     codes: HashMap<String, u64>,
     /// Hashes of the handle and of the options for which a code was returned, by the hash of the code.
@@ -115,7 +123,9 @@ impl Shelf {
             clock,
             problems: Problems::default(),
             catalogue: Catalogue::default(),
+            copies: Copies::default(),
             has_exact_codes: false,
+            listed_prices: 0,
             codes: HashMap::new(),
             origins: HashMap::new(),
         }
@@ -338,6 +348,19 @@ impl Shelf {
         }
     }
 
+    /// Adds one of the many prices that a row can have.
+    pub fn add_price(&mut self, price: ImportedPrice) {
+        self.listed_prices += usize::from(price.list.is_some());
+        let bytes = match &price.list {
+            // One too many stays, so that the limit is reported.
+            Some(_) if self.listed_prices > LISTED_PRICES_MAX + 1 => return,
+            Some(name) => 2 * name.len(),
+            None => 0,
+        };
+        self.copies.add(ENTRY_BYTES + bytes);
+        self.catalogue.prices.push(price);
+    }
+
     /// Limits the number of prices that need a price list.
     pub fn limit_listed_prices(&mut self) {
         let mut room = LISTED_PRICES_MAX;
@@ -493,6 +516,9 @@ impl Shelf {
         handle: &str,
         options: &[String],
     ) -> Result<String, Skipped> {
+        if !self.copies.add(handle.len().saturating_sub(SHORT_HANDLE_BYTES)) {
+            return Err(Skipped);
+        }
         let given = self.code(cells, column);
         let mut code = if given.is_empty() { generated_code(handle, options) } else { given.clone() };
         if code.is_empty() {

@@ -202,9 +202,11 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
                 }
             }
             FileError::check_count(shelf.catalogue.parcels.len() as u64, RECORD_ROWS_MAX, "tracking numbers")?;
+            shelf.copies.check()?;
         }
     }
     reader.finish(&mut shelf);
+    shelf.copies.check()?;
     shelf.limit_listed_prices();
     shelf.problems.sort();
     Ok(ReadFile {

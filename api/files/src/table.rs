@@ -1,6 +1,9 @@
 //! A table with named columns. Cells are found by the name of their column, never by its position.
 
-use crate::{delimited::Record, escape::trim_cell};
+use crate::{delimited::Record, escape::trim_cell, problem::shorten};
+
+/// Maximum number of characters that are kept of the name of a column. No name in a shop is as long.
+const COLUMN_CHARS_MAX: usize = 400;
 
 /// A cell in a file, for problems.
 #[derive(Clone, Copy, Debug)]
@@ -25,8 +28,8 @@ pub struct Columns {
 
 impl Columns {
     pub fn new(header: &[String]) -> Self {
-        let names: Vec<String> = header.iter().map(|name| trim_cell(name).to_owned()).collect();
-        let keys = names.iter().map(|name| key(name)).collect();
+        let names: Vec<String> = header.iter().map(|name| shorten(trim_cell(name), COLUMN_CHARS_MAX)).collect();
+        let keys = header.iter().map(|name| key(trim_cell(name))).collect();
         Self { is_used: vec![false; names.len()], names, keys }
     }
 

@@ -64,7 +64,7 @@ fn read(file: &Got) -> ReadFile {
 async fn exported_products_are_the_requests_that_made_them() {
     let bench = shop().await;
     for format in ["csv", "csv&bom=0", "xlsx", "ndjson", "shopify"] {
-        let got = bench.export(&format!("products?format={format}")).await;
+        let got = bench.export(&format!("products?format={format}&complete=1")).await;
         let ending = if matches!(format, "xlsx" | "ndjson") { format } else { "csv" };
         assert_eq!(got.header("content-disposition"), Some(&*format!("attachment; filename=\"products.{ending}\"")));
         assert_eq!(got.body.starts_with("\u{feff}".as_bytes()), format == "csv");

@@ -7,7 +7,7 @@ use axum::extract::Path;
 use image::ImageFormat;
 
 use super::{
-    imports::{counts, preview},
+    imports::{counts, preview, start},
     *,
 };
 use crate::tests::samples::{encoded, two_colours};
@@ -160,7 +160,8 @@ async fn a_shop_that_imports_the_exports_equals_the_one_that_wrote_them() {
 
     for format in ["csv", "xlsx", "ndjson"] {
         let export = async |what: &str| {
-            let request = get(&format!("/api/v2/exports/{what}?format={format}"));
+            let complete = if what == "redirects" { "" } else { "&complete=1" };
+            let request = get(&format!("/api/v2/exports/{what}?format={format}{complete}"));
             old.send(request.header("host", &format!("127.0.0.1:{port}"))).await.body.to_vec()
         };
         let downloads = DownloadRules { ports: vec![port], private_networks: true };
@@ -198,7 +199,7 @@ async fn only_another_shop_creates_an_exported_price_list() {
 
 /// Returns the units of a SKU at the default location and at `N1`.
 async fn units(bench: &Bench, code: &str) -> [u64; 2] {
-    let rows = bench.exported_rows("products", "").await;
+    let rows = bench.exported_rows("products", "&complete=1").await;
     let row = rows.iter().find(|row| row["SKU"] == code).unwrap();
     let north = text(&row["Stock by location"]).strip_prefix("N1=").map_or(0, |units| units.parse::<u64>().unwrap());
     [row["Stock"].as_u64().unwrap() - north, north]
@@ -230,6 +231,119 @@ async fn new_products_get_their_stock_at_each_location() {
         assert_eq!((&problem["code"], &problem["value"]), (&json!("UNKNOWN_LOCATION"), &json!("South")));
     }
     assert_eq!(units(&bench, "E").await, [0, 7]);
+}
+
+async fn codes(bench: &Bench, import: &Value) -> Vec<String> {
+    bench.problems(import).await.iter().map(|problem| text(&problem["code"])).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_location_that_is_added_later_gets_the_units_that_are_missing() {
+    let bench = Bench::start().await;
+    let file = |code: &str| format!("SKU,Name,Price,Warehouse,Stock\n{code},Cup,5,default,3\n{code},Cup,5,North,7\n");
+    bench.import("?currency=CNY", file("SUMMED")).await;
+    create(&bench, "locations", json!({"code": "S1", "name": "South"})).await;
+    assert_eq!(codes(&bench, &bench.import("?currency=CNY", file("LATE")).await).await, ["UNKNOWN_LOCATION"]);
+    add_north(&bench).await;
+    for expected in [[0, 1, 0, 0], [0, 0, 1, 0]] {
+        assert_eq!(counts(&bench.import("?currency=CNY", file("LATE")).await), expected);
+        assert_eq!(units(&bench, "LATE").await, [3, 7]);
+    }
+    assert_eq!(codes(&bench, &bench.import("?currency=CNY", file("SUMMED")).await).await, ["STOCK_ELSEWHERE"]);
+    assert_eq!(units(&bench, "SUMMED").await, [10, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_column_that_names_no_location_is_not_added_to_the_stock_without_an_answer() {
+    let bench = Bench::start().await;
+    let file = "SKU,Name,Price,Stock: default,Stock: Last year\nA,Cup,5,3,7\n";
+    let shown = bench.send(preview("?currency=CNY", file)).await.expect(200);
+    assert_eq!([3_usize, 4].map(|at| shown["table"]["columns"][at]["is_open"] == true), [false, true]);
+    bench.write(start("?currency=CNY", file)).await.problem(400, "VALIDATION_FAILED");
+    bench.import("?currency=CNY&map=5%3Dignore", file).await;
+    assert_eq!(units(&bench, "A").await, [3, 0]);
+}
+
+const OWN: &str = "Product id,Title,Option 1 value,SKU,Price,Currency";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stock_at_locations_and_of_bare_skus_needs_the_permission_for_stock() {
+    let bench = Bench::start().await;
+    let token = bench.signed_in_as("CATALOG").await;
+    for (end, status) in [("N1=2,", 403), (",sku", 403), (",", 202)] {
+        let file = format!("{OWN},Stock,Stock by location,Row type\na,Cup,,A,5.00,CNY,3,{end}\n");
+        bench.write(sign_in::with(start("", file), &token)).await.expect(status);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limits_are_written_before_pictures_are_downloaded() {
+    let (arrivals, mut arrived) = tokio::sync::mpsc::unbounded_channel();
+    let stalled = axum::routing::get(move || {
+        let _ = arrivals.send(());
+        std::future::pending::<()>()
+    });
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let port = listener.local_addr().unwrap().port();
+    tokio::spawn(async move { axum::serve(listener, Router::new().route("/a.png", stalled)).await });
+    let downloads = DownloadRules { ports: vec![port], private_networks: true };
+    let media = crate::MediaConfig { downloads, ..crate::MediaConfig::default() };
+    let bench = Bench::with(ApiConfig { media, ..ApiConfig::default() }).await;
+    let file = format!("{OWN},Limit per customer,Pictures\na,Cup,,A,5.00,CNY,2,http://127.0.0.1:{port}/a.png\n");
+    bench.write(start("?pictures=true", file)).await.expect(202);
+    tokio::time::timeout(std::time::Duration::from_secs(60), arrived.recv()).await.unwrap();
+    assert_eq!(bench.exported_rows("products", "").await[0]["Limit per customer"], 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_existing_sku_without_the_limits_of_the_file_has_a_warning() {
+    let bench = Bench::start().await;
+    bench.sku("A", 500, 0).await;
+    let import = bench.import("", format!("{OWN},Limit per customer\na,Cup,,A,5.00,CNY,2\n")).await;
+    assert_eq!(codes(&bench, &import).await, ["POLICY_DIFFERS"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_complete_export_has_rows_that_are_no_products_or_prices() {
+    let bench = Bench::start().await;
+    bench.sku("A", 500, 0).await;
+    create(&bench, "categories", json!({"name": "Cups"})).await;
+    create(&bench, "price-lists", json!({"code": "NEXT", "name": "Next"})).await;
+    for (table, query, rows) in
+        [("products", "", 0), ("products", "&complete=1", 2), ("prices", "", 1), ("prices", "&complete=1", 2)]
+    {
+        assert_eq!(bench.exported_rows(table, query).await.len(), rows, "{table}{query}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_price_list_without_prices_does_not_come_back_under_its_former_code() {
+    let bench = Bench::start().await;
+    bench.sku("A", 500, 0).await;
+    let list = create(&bench, "price-lists", json!({"code": "NEXT", "name": "Next"})).await;
+    let file = bench.send(get("/api/v2/exports/prices?complete=1")).await.body.to_vec();
+    let path = format!("/api/v2/price-lists/{}", text(&list["id"]));
+    bench.write(patch(&path, 1, json!({"code": "LATER"}))).await.expect(200);
+    bench.import("", file).await;
+    assert_eq!(read(&bench, "price-lists").await["data"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_price_list_is_paused_if_a_column_of_its_terms_is_missing() {
+    let bench = Bench::start().await;
+    bench.sku("A", 500, 0).await;
+    let file = "SKU,Price list,Minimum quantity,Price,Exported price,Currency,List name,Agent tiers,Starts at,Ends at,\
+                List status\nA,GOLD,1,4.00,4.00,CNY,Gold,,,,ACTIVE\n";
+    assert_eq!(codes(&bench, &bench.import("", file).await).await, ["LIST_PAUSED"]);
+    assert_eq!(read(&bench, "price-lists").await["data"][0]["status"], "PAUSED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_preview_checks_the_terms_of_price_lists() {
+    let bench = Bench::start().await;
+    let file = "SKU,Price list,Price,Exported price,Currency,Ends at,List status\nA,GOLD,4.00,4.00,CNY,soon,PAUSED\n";
+    let problem = bench.send(preview("", file)).await.expect(200)["issues"][0].take();
+    assert_eq!((&problem["code"], &problem["row"]), (&json!("INVALID_PRICE_LIST"), &json!(2)));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,6 +21,9 @@ pub struct ExportArgs {
     /// Write no byte-order mark at the beginning of CSV; Excel then misreads letters such as ü
     #[arg(long)]
     pub no_bom: bool,
+    /// Add rows for categories, SKUs without a product and empty price lists, to move to another shop
+    #[arg(long)]
+    pub complete: bool,
     /// First day of the orders, payments, refunds or postings, such as 2026-11-01
     #[arg(long, value_name = "DATE")]
     pub from: Option<String>,

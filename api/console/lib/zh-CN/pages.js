@@ -704,6 +704,15 @@ export default {
   'The price is in another currency than the existing one.': '币种与现有价格不一致。',
   'An earlier product has the same handle.': '前面已有相同标识（Handle）的商品。',
   'An earlier row has the same SKU.': '前面已有相同 SKU 的行。',
+  'The terms of this price list are not valid.': '此价目表的条件无效。',
+  'Columns with its terms are missing, so a new price list is paused. Check it before you activate it.':
+    '缺少价目表条件的列，因此新建的价目表处于暂停状态。请检查后再启用。',
+  'The file has no combinations, so each product becomes a draft with one variant. Import products with combinations as a table of your own, with one row for each.':
+    '文件不含规格组合，因此每个商品都成为只有一个规格的草稿。有规格组合的商品请用自己的表格导入，每个组合一行。',
+  'The shop has this SKU already, without the limits or the bundle of the file. Set them on its page.':
+    '店铺已有此 SKU，但没有文件中的限额或套装。请在其页面上设置。',
+  'The SKU has received units at another location, so these are not booked. Transfer them, or import a table with SKU, location and stock.':
+    '此 SKU 已在其他仓库入库，因此这些数量未入账。请调拨，或导入包含 SKU、仓库和库存的表格。',
   'The sale has ended already.': '促销期已结束。',
   'This is not a valid price.': '这不是有效的价格。',
   'Write days as 2026-12-31, with the end after the start.': '日期请写成 2026-12-31，且结束须晚于开始。',

@@ -116,13 +116,19 @@ impl<W: Write> PriceFile<W> {
         self.0.row(&cells)
     }
 
-    /// Writes a price with the terms of its list, or these terms alone.
+    /// Writes a price with the terms of its list, or these terms alone. `sku` is that of the price, or any
+    /// other of the shop.
     ///
     /// # Errors
     /// When the output cannot be written.
-    pub fn write_listed(&mut self, list: &PriceList, price: Option<(&PriceRow<'_>, SkuId)>) -> io::Result<()> {
+    pub fn write_listed(
+        &mut self,
+        list: &PriceList,
+        price: Option<&PriceRow<'_>>,
+        sku: Option<SkuId>,
+    ) -> io::Result<()> {
         let alone = || ["", "", list.code.as_str(), "", "", "", list.currency.as_str()].map(str::to_owned);
-        let mut cells = price.map_or_else(alone, |(row, _)| row.cells()).to_vec();
+        let mut cells = price.map_or_else(alone, PriceRow::cells).to_vec();
         let status = match list.status {
             PriceListStatus::Active => "ACTIVE",
             PriceListStatus::Paused => "PAUSED",
@@ -134,7 +140,7 @@ impl<W: Write> PriceFile<W> {
             list.starts_at.map(|at| at.to_string()).unwrap_or_default(),
             list.ends_at.map(|at| at.to_string()).unwrap_or_default(),
             status.to_owned(),
-            price.map(|(_, id)| id.to_string()).unwrap_or_default(),
+            sku.map(|id| id.to_string()).unwrap_or_default(),
         ]);
         self.0.row(&cells)
     }

@@ -6,6 +6,7 @@
 
 use std::collections::HashSet;
 
+use agora_domain::{SkuId, id::PrefixedId};
 use serde_json::json;
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader};
@@ -60,25 +61,34 @@ struct ExportedList {
 
 impl ExportedList {
     /// Keeps the terms of a price list from its first row. Returns whether the row has any.
-    fn read_terms(&self, sku_code: &str, cells: &Cells<'_>, shelf: &mut Shelf) -> bool {
+    fn read_terms(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> bool {
         let ([name, levels, tiers, start, end, status], code) = (self.terms, cells.text(self.list));
         let currency = cells.text(self.currency).to_ascii_uppercase().parse::<agora_domain::Currency>().ok();
         let Some(currency) = currency.filter(|_| !code.is_empty() && !cells.text(status).is_empty()) else {
             return false;
         };
         if !shelf.catalogue.exported_lists.contains_key(code) {
+            let mut list_status = cells.text(status).to_ascii_uppercase();
+            // A deleted column may have limited the list to some customers, days or quantities.
+            if list_status == "ACTIVE" && (self.terms.contains(&None) || self.quantity.is_none()) {
+                "PAUSED".clone_into(&mut list_status);
+                let message = "columns with the terms of the price list are missing: if the shop lacks the list, it is \
+                               created paused. Check its terms before you activate it";
+                shelf.problems.change(&cells.place(self.list), ProblemCode::ListPaused, message);
+            }
             let body = json!({
                 "code": code,
-                "name": shelf.text(cells, name),
+                "name": shelf.text(cells, name.or(self.list)),
                 "currency": currency.as_str(),
                 "customer_levels": shelf::list(cells, levels),
                 "agent_tiers": shelf::list(cells, tiers),
                 "starts_at": filled(cells, start),
                 "ends_at": filled(cells, end),
-                "status": cells.text(status).to_ascii_uppercase(),
+                "status": list_status,
             });
-            let sample = filled(cells, self.sku_id).map(|id| (sku_code.to_owned(), id));
-            let exported = ExportedPriceList { currency, body, sample, prices: Vec::new() };
+            let (place, sample) =
+                ((cells.record.row, cells.record.line), SkuId::parse_prefixed(cells.text(self.sku_id)).ok());
+            let exported = ExportedPriceList { currency, body, place, sample, prices: Vec::new() };
             shelf.catalogue.exported_lists.insert(code.to_owned(), exported);
         }
         true
@@ -159,7 +169,7 @@ impl RowReader for ExportedList {
         shelf.has_exact_codes = true;
         let sku_code = shelf.code(cells, self.sku);
         // A price list without prices has a row without a SKU.
-        if self.read_terms(&sku_code, cells, shelf) && cells.are_empty(&[self.sku, self.value]) {
+        if self.read_terms(cells, shelf) && cells.are_empty(&[self.sku, self.value]) {
             return;
         }
         if sku_code.is_empty() {

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, HashMap};
 use super::{CurrencyRule, ImportKind, Properties, RowReader, own_columns::OwnColumns};
 use crate::{
     catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
+    copies::TEXT_BYTES,
     escape::{category_path, split_pair},
     problem::ProblemCode,
     shelf::{Shelf, Skipped, WeightUnit, filled, list, one_line},
@@ -184,7 +185,7 @@ impl Grouped {
         for (column, name) in &self.attributes {
             let value = shelf.text(cells, Some(*column));
             if !value.is_empty() {
-                product.attributes.insert(name.clone(), value);
+                product.attributes.insert(shelf.copies.of(name), value);
             }
         }
         let pairs = list(cells, self.attribute_list);
@@ -233,7 +234,7 @@ impl Grouped {
         for (column, market) in &self.market_prices {
             if let Ok(Some(price)) = shelf.price(cells, Some(*column)) {
                 let own = ImportedPrice::of_sku((variant.row, variant.line), &variant.sku_code, price);
-                shelf.catalogue.prices.push(own.only_for(market));
+                shelf.add_price(own.only_for(market));
             }
         }
         shelf.claim(&variant);
@@ -310,7 +311,7 @@ impl RowReader for Grouped {
                 continue;
             }
             product.is_bare_sku &= product.variants.len() == 1;
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
         if !self.is_own {
@@ -343,10 +344,15 @@ fn sort_into_types(shelf: &mut Shelf) {
 
 /// Gives every variant one value for each option of its product, which may be empty. An option
 /// without any value is removed.
-pub fn complete_options(product: &mut ImportedProduct) {
+pub fn complete_options(product: &mut ImportedProduct, shelf: &mut Shelf) {
     let most = product.variants.iter().map(|variant| variant.options.len()).max().unwrap_or(0);
     while product.options.len() < most {
         product.options.push(format!("Option {}", product.options.len() + 1));
+    }
+    let missing: usize = product.variants.iter().map(|variant| product.options.len() - variant.options.len()).sum();
+    if !shelf.copies.add(missing * TEXT_BYTES) {
+        product.variants.clear();
+        return;
     }
     let has_value = |at: usize| {
         product.variants.iter().any(|variant| variant.options.get(at).is_some_and(|value| !value.is_empty()))

@@ -5,9 +5,14 @@
 //! known by its handle and options. A file in which nobody has entered a new stock is that of a shop
 //! that moves: its current stock is the opening stock.
 
+use std::sync::Arc;
+
+use agora_domain::sku::ON_HAND_UNITS_MAX;
+
 use super::{ImportKind, Properties, RowReader, grouped::by_name};
 use crate::{
     catalogue::ImportedStock,
+    copies::ENTRY_BYTES,
     problem::ProblemCode,
     shelf::{Shelf, generated_code},
     table::{Cells, ColumnIndex, Columns, is_total},
@@ -58,35 +63,65 @@ struct Inventory {
 }
 
 impl Inventory {
-    fn read_cell(&mut self, cells: &Cells<'_>, column: ColumnIndex, location: &str, shelf: &mut Shelf) {
-        let is_stocked = |column| !cells.text(column).eq_ignore_ascii_case("not stocked");
+    /// Returns what all locations of a row share.
+    fn variant(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> ImportedStock {
         let names = self.option_names.map(|column| cells.text(column).to_owned());
         let values = self.option_values.map(|column| cells.text(column).to_owned());
         let is_default = values[0] == "Default Title";
         let count = if is_default { 0 } else { values.iter().take_while(|value| !value.is_empty()).count() };
         let options = &values[..count];
-        let handle = cells.text(self.handle);
         let given = shelf.code(cells, self.sku);
         let is_code_generated = given.is_empty();
-        let sku_code = if is_code_generated { generated_code(handle, options) } else { given };
-        let current = shelf.whole(cells.text(self.current)).ok().flatten().and_then(|units| u64::try_from(units).ok());
-        let quantity = if is_stocked(Some(column)) { shelf.new_stock(cells, Some(column)) } else { Ok(None) };
-        let row = |quantity, expected_quantity| ImportedStock {
+        ImportedStock {
             row: cells.record.row,
             line: cells.record.line,
-            sku_code: sku_code.clone(),
+            sku_code: if is_code_generated { generated_code(cells.text(self.handle), options) } else { given },
             is_code_generated,
+            handle: None,
+            options: Arc::new(by_name(&names[..count], options)),
+            location: None,
+            quantity: 0,
+            expected_quantity: None,
+        }
+    }
+
+    fn read_cell(
+        &mut self,
+        cells: &Cells<'_>,
+        (column, location): (ColumnIndex, &str),
+        variant: &ImportedStock,
+        shelf: &mut Shelf,
+    ) {
+        let is_stocked = |column| !cells.text(column).eq_ignore_ascii_case("not stocked");
+        let written = if is_stocked(self.current) { shelf.whole(cells.text(self.current)) } else { Ok(None) };
+        let current = written.ok().flatten().and_then(|units| u64::try_from(units).ok());
+        let quantity = if is_stocked(Some(column)) { shelf.new_stock(cells, Some(column)) } else { Ok(None) };
+        let handle = cells.text(self.handle);
+        let row = |quantity, expected_quantity| ImportedStock {
             handle: Some(handle.to_owned()),
-            options: by_name(&names[..count], options),
             location: (!location.is_empty()).then(|| location.to_owned()),
             quantity,
             expected_quantity,
+            ..variant.clone()
         };
         match quantity {
-            Ok(Some(quantity)) => shelf.catalogue.stock.push(row(quantity, current)),
+            Ok(Some(quantity)) => {
+                let bytes = ENTRY_BYTES + variant.sku_code.len() + handle.len() + location.len();
+                if self.new.is_some() || shelf.copies.add(bytes) {
+                    shelf.catalogue.stock.push(row(quantity, current));
+                }
+            }
+            Ok(None) if written.is_err() || current > Some(ON_HAND_UNITS_MAX) => {
+                shelf.problems.skip(
+                    &cells.place(self.current),
+                    ProblemCode::InvalidNumber,
+                    "not a whole number of units",
+                );
+            }
             Ok(None) => {
                 shelf.catalogue.unchanged += 1;
-                self.unedited.extend(current.filter(|units| *units > 0).map(|units| row(units, None)));
+                let units = current.filter(|units| *units > 0 && self.new.is_some());
+                self.unedited.extend(units.map(|units| row(units, None)));
             }
             // The problem is recorded.
             Err(_) => {}
@@ -105,11 +140,12 @@ impl RowReader for Inventory {
             shelf.problems.leave_out(&cells.place(self.handle), ProblemCode::NotSupported, message);
             return;
         }
+        let variant = self.variant(cells, shelf);
         match self.new {
-            Some(new) => self.read_cell(cells, new, cells.text(self.location), shelf),
+            Some(new) => self.read_cell(cells, (new, cells.text(self.location)), &variant, shelf),
             None => {
                 for column in self.by_location.clone() {
-                    self.read_cell(cells, column, cells.columns.name(column), shelf);
+                    self.read_cell(cells, (column, cells.columns.name(column)), &variant, shelf);
                 }
             }
         }
@@ -117,7 +153,7 @@ impl RowReader for Inventory {
 
     fn finish(&mut self, shelf: &mut Shelf) {
         let (catalogue, unedited) = (&mut shelf.catalogue, std::mem::take(&mut self.unedited));
-        if catalogue.stock.is_empty() && shelf.problems.errors == 0 {
+        if catalogue.stock.is_empty() {
             catalogue.unchanged -= unedited.len() as u64;
             (catalogue.stock, catalogue.is_opening_stock) = (unedited, true);
             return;

@@ -113,7 +113,7 @@ impl<P: Platform> RowReader for Listing<P> {
                 shelf.problems.skip(&cells.place(key), ProblemCode::DuplicateHandle, message);
             }
             if let Ok(mut product) = self.platform.product(head, &rows, shelf, &mut self.seen) {
-                complete_options(&mut product);
+                complete_options(&mut product, shelf);
                 shelf.add(product);
             }
         }
@@ -132,8 +132,12 @@ pub struct Seen {
 impl Seen {
     /// Warns about something that concerns the whole file, at its first row.
     pub fn note(&mut self, place: &CellPlace<'_>, message: &'static str, shelf: &mut Shelf) {
+        self.note_as(ProblemCode::NotSupported, place, message, shelf);
+    }
+
+    pub fn note_as(&mut self, code: ProblemCode, place: &CellPlace<'_>, message: &'static str, shelf: &mut Shelf) {
         if self.notes.insert(message) {
-            shelf.problems.change(place, ProblemCode::NotSupported, message);
+            shelf.problems.change(place, code, message);
         }
     }
 
@@ -193,6 +197,7 @@ impl Seen {
         let message = format!("the variants have no SKUs of their own: they are made from {}", model.sku_code);
         shelf.problems.change(&CellPlace { column: "SKU", value: "", ..*stock }, ProblemCode::MissingSku, message);
         for options in all {
+            shelf.copies.add(options.iter().map(String::len).sum());
             let sku_code = shelf.derived_code(&model.sku_code, &options);
             let variant = ImportedVariant { sku_code, options, barcode: None, ..model.clone() };
             shelf.claim(&variant);

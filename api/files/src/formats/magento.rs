@@ -146,11 +146,11 @@ impl Magento {
             let Some((_, sku)) = fields.iter().find(|(name, _)| name == "sku") else { continue };
             let options = fields.iter().filter(|(name, _)| name != "sku");
             if product.options.is_empty() {
-                let label = |name: &String| {
+                let label = |(name, _): &(String, String)| {
                     let known = labels.iter().find(|(key, _)| key == name);
-                    known.map_or_else(|| name.clone(), |(_, label)| label.clone())
+                    shelf.copies.of(known.map_or(name, |(_, label)| label))
                 };
-                product.options = options.clone().map(|(name, _)| label(name)).collect();
+                product.options = options.clone().map(label).collect();
             }
             self.parents.insert(sku.clone(), (at, options.map(|(_, value)| value.clone()).collect()));
         }
@@ -351,7 +351,7 @@ impl RowReader for Magento {
             if product.options.is_empty() && product.status == Visibility::Draft {
                 product.variants.iter_mut().for_each(|variant| variant.sellable = true);
             }
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
     }

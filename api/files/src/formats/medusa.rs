@@ -197,12 +197,13 @@ fn add_price(
 ) {
     if let Ok(Some(PriceTag(price))) = shelf.price_in(cells, Some(column), Some(*currency)) {
         let own = ImportedPrice::of_sku((cells.record.row, cells.record.line), sku_code, PriceTag(price));
-        shelf.catalogue.prices.push(match region {
+        let price = match region {
             Some(region) => own.only_for(region),
             None if shelf.terms.currency == Some(*currency) => own,
             // It applies to all orders in this currency.
             None => ImportedPrice { list: Some(currency.to_string()), ..own },
-        });
+        };
+        shelf.add_price(price);
     }
 }
 
@@ -250,7 +251,7 @@ impl RowReader for Medusa {
 
     fn finish(&mut self, shelf: &mut Shelf) {
         for mut product in std::mem::take(&mut self.products) {
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
     }

@@ -200,7 +200,7 @@ impl RowReader for MerchantFeed {
                     })
                     .collect();
             }
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
     }

@@ -6,10 +6,12 @@
 use std::collections::{HashMap, HashSet, hash_map::Entry};
 
 use agora_domain::Currency;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
     catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag},
+    copies::ENTRY_BYTES,
     fields::{ColumnField, TableMode, currency_in, title_stem},
     problem::ProblemCode,
     shelf::{Shelf, Skipped, WeightUnit, split_list},
@@ -97,8 +99,8 @@ struct Spreadsheet {
     by_key: HashMap<String, usize>,
     /// SKUs and locations of the rows so far.
     seen: HashSet<(String, String)>,
-    /// Positions of product and variant by [`Self::variant_key`].
-    by_variant: HashMap<String, (usize, usize)>,
+    /// Positions of product and variant, and the hash of the title in its row, by [`Self::variant_key`].
+    by_variant: HashMap<String, (usize, usize, u64)>,
     /// The first new price of each SKU, with its row. A SKU has one price at all locations.
     new_prices: HashMap<String, (u64, PriceTag)>,
 }
@@ -111,7 +113,10 @@ impl Spreadsheet {
     }
 
     fn opening_stock(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<(String, u64)> {
-        let units = |(column, location): (_, &str)| Some((location.to_owned(), shelf.stock(cells, column)?));
+        let units = |(column, location): (_, &str)| {
+            let units = shelf.stock(cells, column)?;
+            Some((if units == 0 || location.is_empty() { String::new() } else { shelf.copies.of(location) }, units))
+        };
         self.locations(cells).filter_map(units).collect()
     }
 
@@ -128,16 +133,21 @@ impl Spreadsheet {
         let Some(key) = self.variant_key(cells) else { return false };
         let earlier = self.by_variant.get(&key).copied();
         let is_new_location = self.seen.insert((key, cells.text(self.location).to_owned()));
-        let Some((product, at)) = earlier.filter(|_| is_new_location) else { return false };
-        let stock = self.opening_stock(cells, shelf);
-        let variant = &mut self.products[product].variants[at];
-        for (location, units) in stock {
-            variant.add_stock(&location, units);
+        let Some((product, at, title_hash)) = earlier.filter(|_| is_new_location) else { return false };
+        let ImportedVariant { row, price: first_price, .. } = self.products[product].variants[at];
+        let title = shelf.text(cells, self.title);
+        if !title.is_empty() && xxh3_64(title.as_bytes()) != title_hash && title != self.products[product].title {
+            let message = format!("row {row} has the same SKU with another name");
+            shelf.problems.skip(&cells.place(self.title), ProblemCode::DuplicateSku, message);
+            return true;
         }
-        let price = shelf.price_in(cells, self.price, Some(variant.price.0.currency));
-        if price.is_ok_and(|price| price.is_some_and(|price| price != variant.price)) {
-            let message = format!("row {} has another price of the same SKU, which is used", variant.row);
+        let Ok(price) = shelf.price_in(cells, self.price, Some(first_price.0.currency)) else { return true };
+        if price.is_some_and(|price| price != first_price) {
+            let message = format!("row {row} has another price of the same SKU, which is used");
             shelf.problems.change(&cells.place(self.price), ProblemCode::DuplicateSku, message);
+        }
+        for (location, units) in self.opening_stock(cells, shelf) {
+            self.products[product].variants[at].add_stock(&location, units);
         }
         true
     }
@@ -155,7 +165,8 @@ impl Spreadsheet {
             shelf.problems.skip(&cells.place(self.title), ProblemCode::MissingTitle, "the product has no name");
             return Err(Skipped);
         }
-        let options = self.options.iter().map(|(column, _)| cells.text(Some(*column)).to_owned()).collect::<Vec<_>>();
+        let options =
+            self.options.iter().map(|(column, _)| shelf.copies.of(cells.text(Some(*column)))).collect::<Vec<_>>();
         let code = shelf.variant_code(cells, self.sku, &title, &options);
         let currency = shelf.currency(cells, self.currency)?.or(self.price_currency);
         let price = shelf.required_price(cells, self.price, currency);
@@ -171,7 +182,7 @@ impl Spreadsheet {
             variant.add_stock(&location, units);
         }
         shelf.claim(&variant);
-        let variant_key = self.variant_key(cells);
+        let (variant_key, title_hash) = (self.variant_key(cells), xxh3_64(title.as_bytes()));
         let has_variants = self.product.is_some() || variant.options.iter().any(|value| !value.is_empty());
         let key = match cells.text(self.product) {
             "" if has_variants => title.clone(),
@@ -181,15 +192,18 @@ impl Spreadsheet {
         if let Some(at) = self.by_key.get(&key).filter(|_| has_variants) {
             let product = &mut self.products[*at];
             let stem = |title: &str, of: &ImportedVariant| title_stem(title, of.options.iter().map(String::as_str));
-            if title != product.title && stem(&title, &variant) != stem(&product.title, &product.variants[0]) {
+            if title != product.title
+                && shelf.copies.add(product.title.len())
+                && stem(&title, &variant) != stem(&product.title, &product.variants[0])
+            {
                 let message = format!("the row is a variant of the product in row {}, whose name is used", product.row);
                 shelf.problems.change(&cells.place(self.title), ProblemCode::DuplicateHandle, message);
             }
-            self.by_variant.extend(variant_key.map(|key| (key, (*at, product.variants.len()))));
+            self.by_variant.extend(variant_key.map(|key| (key, (*at, product.variants.len(), title_hash))));
             product.variants.push(variant);
             return Ok(());
         }
-        self.by_variant.extend(variant_key.map(|key| (key, (self.products.len(), 0))));
+        self.by_variant.extend(variant_key.map(|key| (key, (self.products.len(), 0, title_hash))));
         self.by_key.insert(key.clone(), self.products.len());
         self.products.push(ImportedProduct {
             row: variant.row,
@@ -201,7 +215,7 @@ impl Spreadsheet {
             status: shelf.status(cells, self.status).unwrap_or_default(),
             categories: split_list(cells.text(self.categories)),
             tags: split_list(cells.text(self.tags)),
-            options: self.options.iter().map(|(_, name)| name.clone()).collect(),
+            options: self.options.iter().map(|(_, name)| shelf.copies.of(name)).collect(),
             pictures: split_list(cells.text(self.pictures)),
             variants: vec![variant],
             ..ImportedProduct::default()
@@ -236,6 +250,9 @@ impl Spreadsheet {
         for (column, location) in self.locations(cells) {
             let quantity = shelf.new_stock(cells, column);
             has_stock |= quantity != Ok(None);
+            if self.stock.len() > 1 && matches!(quantity, Ok(Some(_))) {
+                shelf.copies.add(ENTRY_BYTES + sku_code.len());
+            }
             shelf.catalogue.stock.extend(quantity.ok().flatten().map(|quantity| ImportedStock {
                 row,
                 line,
@@ -243,7 +260,7 @@ impl Spreadsheet {
                 is_code_generated: false,
                 handle: None,
                 options: Default::default(),
-                location: (!location.is_empty()).then(|| location.to_owned()),
+                location: (!location.is_empty()).then(|| shelf.copies.of(location)),
                 quantity,
                 expected_quantity: None,
             }));
@@ -311,7 +328,7 @@ impl RowReader for Spreadsheet {
 
     fn finish(&mut self, shelf: &mut Shelf) {
         for mut product in std::mem::take(&mut self.products) {
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
     }

@@ -101,11 +101,7 @@ impl Taobao {
         for Packed { price, quantity, code, properties } in packed {
             let options: Vec<String> = properties
                 .iter()
-                .map(|(property, value)| {
-                    aliases
-                        .get(&format!("{property}:{value}"))
-                        .map_or_else(|| (*value).to_owned(), |text| (*text).to_owned())
-                })
+                .map(|(property, value)| shelf.copies.of(aliases.get(&format!("{property}:{value}")).unwrap_or(value)))
                 .collect();
             if product.options.is_empty() {
                 let name = |property: &str| {
@@ -115,7 +111,11 @@ impl Taobao {
                 product.options = properties.iter().map(|(property, _)| name(property)).collect();
             }
             let code = unescape_code(code);
-            let sku_code = if code.is_empty() { generated_code(&product.title, &options) } else { code.to_owned() };
+            let sku_code = if code.is_empty() {
+                generated_code(&shelf.copies.of(&product.title), &options)
+            } else {
+                code.to_owned()
+            };
             let place = cells.place(self.variants);
             let Ok(minor) = parse_decimal(price, shelf.terms.mark, Currency::CNY.exponent()) else {
                 let message = format!("{price} is not a price: the variant {sku_code} is not imported");
@@ -175,7 +175,7 @@ impl RowReader for Taobao {
             ..ImportedProduct::default()
         };
         if self.variants(&mut product, cells, shelf).is_ok() {
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
     }

@@ -10,6 +10,7 @@ use agora_domain::catalogue::VARIANTS_MAX;
 use super::{ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
     catalogue::{ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
+    copies::TEXT_BYTES,
     dates::day,
     escape::{unescape_code, unescape_text},
     html::{decode_references, plain_lines},
@@ -480,8 +481,14 @@ impl Woocommerce {
         options: &[(String, String)],
         shelf: &mut Shelf,
     ) {
+        if !shelf.copies.add(product.options.len() * TEXT_BYTES) {
+            return;
+        }
         for (name, value) in options {
             if !product.options.contains(name) {
+                if !shelf.copies.add(product.variants.len() * TEXT_BYTES) {
+                    return;
+                }
                 product.options.push(name.clone());
                 // An attribute that distinguishes variants is an option.
                 product.attributes.remove(name);
@@ -558,7 +565,7 @@ impl RowReader for Woocommerce {
                     "the product has no valid variation: it is left out",
                 );
             }
-            complete_options(&mut product);
+            complete_options(&mut product, shelf);
             shelf.add(product);
         }
     }

@@ -140,3 +140,28 @@ fn only_a_choice_among_usual_columns_is_accepted_without_an_answer() {
         assert_eq!(open(&file).iter().filter(|question| question.starts_with("map")).count(), questions, "{header}");
     }
 }
+
+#[test]
+fn a_further_location_of_a_sku_has_the_same_name() {
+    let rows = "A,Mug,5,North,1\nA,Plate,5,South,2\nA,Mug,6,East,4\nA,,,West,8\nA,Mug,dear,Depot,16\n";
+    let file = read(&format!("SKU,Name,Price,Warehouse,Stock\n{rows}"), "");
+    let problems: Vec<_> = file.problems.kept.iter().map(|problem| (problem.row, problem.code)).collect();
+    assert_eq!(
+        problems,
+        [(3, ProblemCode::DuplicateSku), (4, ProblemCode::DuplicateSku), (6, ProblemCode::InvalidAmount)]
+    );
+    assert_eq!(file.catalogue.products[0].variants[0].on_hand, Some(13));
+}
+
+#[test]
+fn sums_and_figures_of_stock_are_no_locations() {
+    let file = read("SKU,Stock: North,库存：合计,Bestand: Summe,Stock: Incoming\nA,1,2,3,4\n", "");
+    assert_eq!((stock(&file), file.ignored_columns.len()), (vec![1], 3));
+}
+
+#[test]
+fn a_faulty_row_of_an_inventory_leaves_the_opening_stock_of_the_others() {
+    let rows = "a,,A,Shop,7,\nb,,B,Shop,many,\nc,,C,Shop,#N/A,\nd,,D,Shop,1,,more\n";
+    let file = read(&format!("Handle,Option1 Value,SKU,Location,On hand (current),On hand (new)\n{rows}"), "");
+    assert_eq!((stock(&file), file.catalogue.is_opening_stock, file.problems.errors), (vec![7], true, 3));
+}

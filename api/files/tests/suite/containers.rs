@@ -6,7 +6,7 @@ use std::{
     io::{Cursor, Write},
 };
 
-use agora_files::{ImportAnswers, ProblemCode, ReadFile, TextEncoding, pick_rows, read_bytes};
+use agora_files::{ImportAnswers, ProblemCode, ReadFile, TextEncoding, pick_rows, read_bytes, read_redirects};
 use flate2::{Compression, write::GzEncoder};
 use zip::{CompressionMethod, ZipWriter, write::SimpleFileOptions};
 
@@ -218,6 +218,101 @@ fn a_file_past_a_limit_is_refused() {
     }
 }
 
+#[test]
+fn what_rows_repeat_of_a_header_or_a_product_is_limited() {
+    let long = "x".repeat(500_000);
+    let file = read(format!("SKU,Stock: {long}\nA,1\n").as_bytes());
+    assert!(file.catalogue.stock[0].location.as_ref().unwrap().len() < 500);
+
+    let numbered = |count: usize, text: &dyn Fn(usize) -> String| (0..count).map(text).collect::<String>();
+    let wide = |start: &str, name: &str, row: &str, count: usize| {
+        let names = numbered(1_000, &|at| format!(",{}", name.replace('#', &at.to_string())));
+        let rows = numbered(count, &|at| format!("{}{}\n", row.replace('#', &at.to_string()), ",1".repeat(1_000)));
+        format!("{start}{names}\n{rows}")
+    };
+    let name = "x".repeat(350);
+    for table in [
+        wide("SKU", "Stock: L#", "A#", 500),
+        wide("SKU,Name,Price", &format!("Stock: {name}#"), "A#,Cup,5", 400),
+        wide("Handle,Option1 Value,SKU,COO", "L#", &format!("{long},,A#,CN"), 1),
+        wide("Handle,Title,Variant Price", &format!("{name}# (product.metafields.a.b)"), "a#,Cup,5", 400),
+        format!("title,price,num,skuProps,propAlias\nCup,5,1,{},1:2:{long}\n", "5:1:A:1:2;".repeat(300)),
+        format!(
+            "sku,product_type,configurable_variations,configurable_variation_labels\nA,configurable,\"sku=B{}\",a={long}\n",
+            ",a=1".repeat(300)
+        ),
+    ] {
+        check_refused(table.as_bytes(), "take more than 128 MiB");
+    }
+}
+
+/// Small files of the formats that have no sample.
+const SEEDS: [(&str, &str); 15] = [
+    (
+        "magento_products",
+        "sku,store_view_code,product_type,name,price,special_price,qty,configurable_variations,configurable_variation_labels\n\
+         S,,simple,Tee S,10.50,9,3,,\nT,,configurable,Tee,,,,\"sku=S,size=S|sku=M,size=M\",size=Size\nS,de,simple,,11,,,,\n",
+    ),
+    ("magento_stock", "sku,source_code,quantity\nS,north,9\n"),
+    ("magento_prices", "sku,tier_price_customer_group,tier_price_qty,tier_price\nS,Trade,10,8.50\n"),
+    (
+        "medusa_products",
+        "Product Handle,Product Title,Variant Sku,Option 1 Name,Option 1 Value,Price EUR,Price Asia [USD]\n\
+         tea,Tea,S,size,small,10.50,9\ntea,Tea,L,size,large,20,\n",
+    ),
+    (
+        "taobao_products",
+        "title,price,num,skuProps,propAlias\n衬衫,99,15,99.00:5:A:1:2;3:4;109:10::1:5;3:4;,1:2:绿;1:5:蓝\n",
+    ),
+    (
+        "wix_products",
+        "handleId,fieldType,name,productImageUrl,collection,sku,price,surcharge,visible,discountMode,discountValue,inventory,\
+         productOptionName1,productOptionType1,productOptionDescription1\n\
+         a,Product,Cap,a.png,Hats;New,,20.0,,true,PERCENT,10.0,InStock,Colour,COLOR,#ff0000:Red;blue:Blue\n\
+         a,Variant,,,,R,,-2.0,true,,,4,,,#ff0000:Red\nb,Product,Mat,,,M,9.0,,true,AMOUNT,1.5,3,Size,DROP_DOWN,S;M\n",
+    ),
+    (
+        "squarespace_products",
+        "Product ID [Non Editable],Product Type [Non Editable],Product URL,Title,SKU,Option Name 1,Option Value 1,Price,\
+         Sale Price,On Sale,Stock,Categories,Visible,Hosted Image URLs\n\
+         p,PHYSICAL,coat,Coat,S,Size,S,95.00,70.00,Yes,2,/wear/coats,Yes,\n,,,,M,Size,M,95.00,0.00,No,Unlimited,,,\n",
+    ),
+    (
+        "etsy_listings",
+        "TITLE,PRICE,CURRENCY_CODE,QUANTITY,TAGS,MATERIALS,IMAGE1,VARIATION 1 NAME,VARIATION 1 VALUES,VARIATION 2 NAME,\
+         VARIATION 2 VALUES,SKU\nBowl,26.5,USD,7,new_year,Clay,,Diam&egrave;tre,\"S,M\",Colour,Red,\"B2,B1\"\n",
+    ),
+    (
+        "bigcommerce_products",
+        "Item,ID,Name,Type,SKU,Options,Inventory Tracking,Current Stock,Price,Sale Price,Categories,Is Visible,\
+         Internal Image URL (Export),Image is Thumbnail,Image Sort Order\n\
+         Product,1,Towel,physical,T,,variant,9,49.00,40.00,23,TRUE,,,\n\
+         Variant,1,,,S,Type=Radio|Name=Size|Value=SType=Swatch|Name=Colour|Value=Red[#f00],,4,,,,,,,\n\
+         Image,1,,,,,,,,,,,https://a.example/1,TRUE,0\n",
+    ),
+    (
+        "prestashop_products",
+        "Product ID;Image;Name;Reference;Category;Price (tax excl.);Price (tax incl.);Quantity\n1;;Mug;M;Home;11.90;14.28;30\n",
+    ),
+    (
+        "shopify_inventory",
+        "Handle,Option1 Value,SKU,Location,On hand (current),On hand (new)\na,S,A,North,7,\na,S,A,South,3,\n",
+    ),
+    (
+        "agora_products",
+        "Product id,Title,Categories,Attributes,Option 1 value,SKU,Price,Currency,Stock,Stock by location,Limit per customer,\
+         Bundle,Category schedule,Row type\na,Set,A > B,x=y,,A,5.00,EUR,9,\"N=7, S=1\",2,B=2,,\nb,Cup,,,,B,1.00,EUR,3,,,,,sku\n\
+         c,,A,,,,,,,,,,2090-11-10T16:00:00.000Z=HIDDEN,category\n",
+    ),
+    (
+        "agora_prices",
+        "SKU,Price list,Minimum quantity,Price,Exported price,Currency,Customer levels,Ends at,List status,SKU id\n\
+         A,GOLD,10,4.00,4.50,EUR,VIP,2090-01-01,ACTIVE,sku_00000000000000000000000001\n,NEXT,,,,EUR,,,PAUSED,\n",
+    ),
+    ("agora_stock", "SKU,Stock,Exported stock\nA,9,7\n"),
+    ("spreadsheet", "SKU,Name,Price,Size,Stock: North,Stock at South\nA,Cup,5.50,S,1,2\nB,Cup,6,M,3,\n"),
+];
+
 /// Changes files by a sequence of numbers that is the same in each run.
 struct Mutations(u64);
 
@@ -259,6 +354,15 @@ fn no_changed_file_causes_a_panic() {
     ];
     let mut files = names.map(sample).to_vec();
     files.extend([crate::records::WOOCOMMERCE, crate::records::GERMAN, crate::records::PARCELS].map(Vec::from));
+    for (format, table) in SEEDS {
+        assert_eq!(read(table.as_bytes()).format, format);
+        files.push(table.into());
+    }
+    let redirects: [Vec<u8>; 3] = [
+        "Redirect from,Redirect to\n/a,/b?c=1\n\"/茶,1\",https://a.example/\n".into(),
+        "{\"from\":\"/a\",\"to\":\"/b\"}\n".into(),
+        workbook(&rows(&["from|to", "/a|/b"]), ""),
+    ];
     files.extend([LINES.into(), gzip(TABLE), archive(&[("a.csv", TABLE)])]);
     let row = "<c r='A2' s='2'><v>458</v></c>|<c t='s'><v>0</v></c>|<c s='2'><v>1.5</v></c>|<c s='1'><v>44935</v></c>";
     let sheet = format!("<col min='1' max='2' hidden='1'/>{}<mergeCell ref='B2:B3'/>", rows(&[HEADER, row, "B||7"]));
@@ -273,6 +377,9 @@ fn no_changed_file_causes_a_panic() {
         });
         for bytes in files.iter().map(|file| mutations.apply(file)).chain(workbooks) {
             let _ = read_bytes(&bytes, &ImportAnswers::default());
+        }
+        for file in &redirects {
+            let _ = read_redirects(&mutations.apply(file));
         }
     }
 }

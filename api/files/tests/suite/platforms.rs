@@ -179,5 +179,17 @@ fn the_status_of_prestashop_activates_nothing() {
     );
     assert_eq!(variants(&file), ["MUG [] 1428 30", "PRINT [] 3480 0"]);
     assert!(file.catalogue.products.iter().all(|product| product.status == Visibility::Draft));
-    assert_eq!(codes(&file), [(2, ProblemCode::NotSupported); 2]);
+    assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NotSupported)]);
+}
+
+#[test]
+fn the_import_layout_of_prestashop_says_that_combinations_are_missing() {
+    let file = read(
+        "Product ID;Active (0/1);Name *;Categories (x,y,z...);Price tax excluded;Reference #;EAN13;Quantity;Description\n\
+         1;1;Mug;Home,Gifts;11.90;MUG;4006381333931;30;<p>Large</p>\n",
+        "prestashop_products",
+    );
+    assert_eq!(variants(&file), ["MUG [] 1190 30"]);
+    assert_eq!(file.catalogue.products[0].categories, ["Home", "Gifts"]);
+    assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NotSupported)]);
 }

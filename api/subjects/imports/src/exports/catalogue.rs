@@ -43,6 +43,7 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let is_shopify = query.get("format") == Some("shopify");
     let format = if is_shopify { TableFormat::Csv { has_mark: false } } else { table_format(&query)? };
+    let is_complete = query.read_switch("complete", "SKUs without a product, and categories")?;
     let rows = call.view(Reading::Many).await?;
     let layout = match is_shopify {
         true => ProductLayout::Shopify { currency: settings_in(&rows, &call.api.shop)?.currency },
@@ -59,7 +60,7 @@ pub async fn products(call: Call) -> ApiResult<Reply> {
                 file.write(&shop.product(&document)?)?;
             }
         }
-        if layout == ProductLayout::Agora {
+        if is_complete && layout == ProductLayout::Agora {
             each_sku(rows, |sku| match rows.product_of(sku.id).map_err(io::Error::other)? {
                 Some(_) => Ok(()),
                 None => file.write(&shop.bare_sku(sku)?),
@@ -247,7 +248,8 @@ pub async fn stock(call: Call) -> ApiResult<Reply> {
 
 /// `GET /exports/prices`
 pub async fn prices(call: Call) -> ApiResult<Reply> {
-    let format = table_format(&call.query()?)?;
+    let query = call.query()?;
+    let (format, is_complete) = (table_format(&query)?, query.read_switch("complete", "price lists without prices")?);
     let rows = call.view(Reading::Many).await?;
     download(&call, rows, "prices", format, move |rows, output| {
         let mut file = PriceFile::begin(output, format)?;
@@ -259,8 +261,9 @@ pub async fn prices(call: Call) -> ApiResult<Reply> {
             let document = rows.document(id.map_err(io::Error::other)?).map_err(io::Error::other)?;
             let Some(document) = document else { continue };
             let list: PriceList = document.read().map_err(io::Error::other)?;
-            if list.prices.is_empty() {
-                file.write_listed(&list, None)?;
+            if is_complete && list.prices.is_empty() {
+                let oldest = rows.skus(None, 1).map_err(io::Error::other)?.items.first().map(|sku| sku.id);
+                file.write_listed(&list, None, oldest)?;
             }
             for entry in &list.prices {
                 let Some(sku) = rows.sku(entry.sku_id).map_err(io::Error::other)? else { continue };
@@ -270,7 +273,7 @@ pub async fn prices(call: Call) -> ApiResult<Reply> {
                     list: Some((&list.code, entry.min_quantity)),
                     price: Money::new(entry.price_minor, list.currency),
                 };
-                file.write_listed(&list, Some((&row, sku.id)))?;
+                file.write_listed(&list, Some(&row), Some(sku.id))?;
             }
         }
         file.finish()

@@ -23,7 +23,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/products", Access::Shop, "exportProducts", catalogue::products)
             .needs(Permission::CatalogRead)
             .about("Returns all products as a file that can be imported. `format` can also be `shopify`.")
-            .reads(&["format", "bom"])
+            .reads(&["format", "bom", "complete"])
             .describes(products_parameter),
         Endpoint::get("/api/v2/exports/stock", Access::Shop, "exportStock", catalogue::stock)
             .needs(Permission::StockRead)
@@ -32,7 +32,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/prices", Access::Shop, "exportPrices", catalogue::prices)
             .needs(Permission::CatalogRead)
             .about("Returns all prices, also those of price lists, as a file that can be edited and imported.")
-            .reads(&["format", "bom"]),
+            .reads(&["format", "bom", "complete"])
+            .describes(prices_parameter),
         Endpoint::get("/api/v2/exports/redirects", Access::Shop, "exportRedirects", redirects::export)
             .needs(Permission::SettingsRead)
             .about("Returns all redirects as a file that can be imported.")
@@ -61,7 +62,14 @@ fn coupons_parameter(name: &str) -> Option<Value> {
     (name == "batch").then(|| parameters::like("FLYER", "Selects by the code of the batch, in any case."))
 }
 
+fn prices_parameter(name: &str) -> Option<Value> {
+    (name == "complete").then(|| parameters::switch("1 adds a row without a SKU for each price list without prices."))
+}
+
 fn products_parameter(name: &str) -> Option<Value> {
+    if name == "complete" {
+        return Some(parameters::switch("1 adds a row for each SKU without a product, and for each category."));
+    }
     (name == "format").then(|| {
         parameters::with_default(
             about(one_of(&["csv", "xlsx", "ndjson", "shopify"]), "`shopify` is CSV with the columns of Shopify."),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use agora_actors::{ReadView, Shop};
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
-    Command, SkuId,
+    Command, Sku, SkuId,
     sku::{LocationId, MoveKind, ON_HAND_UNITS_MAX},
     stock::StockRequest,
 };
@@ -18,7 +18,8 @@ use super::{
 
 /// Reason of the stock movements.
 const REASON: &str = "import";
-const NO_LOCATION: &str = "not the code or the name of exactly one location of the shop: its stock is left out";
+const NO_LOCATION: &str = "not the code or the name of exactly one location of the shop: its stock is left out. Add the \
+                           location, and import the file again";
 
 /// Reports a code that the shop lacks. The format of a cell can have added zeros to it.
 ///
@@ -68,6 +69,11 @@ impl ShopLocations {
         self.has_several && target.rows.iter().any(|row| row.location.is_some())
     }
 
+    /// Returns whether the default location would get the units of a location that the shop does not have.
+    pub fn adds_up(&self, name: &str) -> bool {
+        !self.has_several && self.find(name).is_none()
+    }
+
     /// Returns what happens to the rows with a location that the shop does not have.
     pub fn problem(&self, name: &str) -> Option<&'static str> {
         let message = if self.has_several {
@@ -115,17 +121,18 @@ pub async fn write_by_location(
     Ok((result, issues))
 }
 
-/// Brings the units of a product's new SKUs to their locations. `number` is that of its step.
+/// Brings the units of a product's new SKUs to their locations, and those that its other SKUs lack.
+/// `number` is that of its step.
 ///
 /// # Errors
-/// [`StoppedImport`]. The result has the problems of rows.
+/// [`StoppedImport`]. The result says whether units were booked, and has the problems of rows.
 pub async fn write_opening_stock(
     writer: &ImportWriter,
     number: u64,
     product: &ImportedProduct,
     locations: &ShopLocations,
-) -> Result<Vec<RowIssue>, StoppedImport> {
-    let (mut issues, mut write) = (Vec::new(), number << 32);
+) -> Result<(bool, Vec<RowIssue>), StoppedImport> {
+    let (mut has_booked, mut issues, mut write) = (false, Vec::new(), number << 32);
     // The request that creates a product has the units without a location.
     for variant in &product.variants {
         if !variant.is_tracked || !product.is_bare_sku && variant.located.is_empty() {
@@ -142,8 +149,11 @@ pub async fn write_opening_stock(
         let actor = writer.requester.actor.to_string();
         for (location, units) in targets {
             let plan = |view: &ReadView| -> ApiResult<Result<StepPlan, RowIssue>> {
-                let sku = view.sku_by_code(&variant.sku_code)?.filter(|sku| sku.id.0 > writer.import);
-                let Some(sku) = sku else { return Ok(Ok(StepPlan::Nothing)) };
+                let Some(sku) = view.sku_by_code(&variant.sku_code)? else { return Ok(Ok(StepPlan::Nothing)) };
+                if sku.id.0 < writer.import {
+                    return Ok(late_opening(&sku, location, [units, variant.on_hand.unwrap_or(0)], &actor)
+                        .map_err(|issue| *issue));
+                }
                 let on_hand = sku.locations().at(location).on_hand;
                 Ok(Ok(if on_hand < units {
                     adjusted(sku.id, location, [on_hand, units], &actor)
@@ -151,11 +161,34 @@ pub async fn write_opening_stock(
                     StepPlan::Nothing
                 }))
             };
-            issues.extend(writer.write("opening stock", write, plan).await?.err().map(place));
+            let done = writer.write("opening stock", write, plan).await?;
+            has_booked |= done == Ok(Done::Changed);
+            issues.extend(done.err().map(place));
             write += 1;
         }
     }
-    Ok(issues)
+    Ok((has_booked, issues))
+}
+
+/// Books `units` of an older SKU at a location that has never had any, unless the SKU would then have
+/// received more than the `total` of the file: an earlier import may have booked them elsewhere.
+fn late_opening(
+    sku: &Sku,
+    location: LocationId,
+    [units, total]: [u64; 2],
+    actor: &str,
+) -> Result<StepPlan, Box<RowIssue>> {
+    if units == 0 || sku.locations().at(location).version > 0 {
+        return Ok(StepPlan::Nothing);
+    }
+    if i128::from(sku.received_units) + i128::from(sku.adjusted_units) + i128::from(units) <= i128::from(total) {
+        return Ok(adjusted(sku.id, location, [0, units], actor));
+    }
+    let message = format!(
+        "{units} units are not booked at their location, because the SKU has received them or others elsewhere: transfer \
+         them, or import a table with SKU, Location and Stock"
+    );
+    Err(Box::new(RowIssue::warning("STOCK_ELSEWHERE", message)))
 }
 
 /// Changes the units at a location. Both numbers are at most [`ON_HAND_UNITS_MAX`].

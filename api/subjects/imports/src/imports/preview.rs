@@ -18,7 +18,7 @@ use agora_files::{
 };
 use serde_json::Value;
 
-use super::{access, levels::ShopLocations, packed, products, records::Records, tables};
+use super::{access, levels::ShopLocations, packed, price_lists, products, records::Records, tables};
 
 /// Number of listed products, stock rows and price rows without the parameter `products`.
 const LISTED_DEFAULT: usize = 50;
@@ -124,6 +124,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
         file.check_locations(|name| locations.problem(name));
         products::rehearse(&mut file, &rules);
         products::compare(&mut file, &shop.read_local()?)?;
+        price_lists::rehearse(&mut file, &shop)?;
         serde_json::to_string(&file.report(listed)).map(Contents::Goods).map_err(Problem::storage)
     });
     let (_, contents) = read.await?;

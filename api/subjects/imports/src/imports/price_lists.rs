@@ -5,7 +5,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, Shop};
 use agora_api_base::{
     documents::{json_text, own_writes::write_once},
     request::body::parse,
@@ -20,7 +20,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     time::Timestamp,
 };
-use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest};
+use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest, ReadFile};
 
 use super::{
     levels::unknown,
@@ -93,16 +93,34 @@ pub async fn write(
 }
 
 /// Returns whether an exported list comes from another shop, and this one lacks it. So an old file does
-/// not bring back a list that was deleted.
+/// not bring back a list under its former code.
 ///
 /// # Errors
 /// 500 when the rows cannot be read.
 pub fn is_new(view: &ReadView, list: &ExportedPriceList) -> ApiResult<bool> {
-    let is_own = match &list.sample {
-        Some((code, id)) => view.sku_by_code(code)?.is_some_and(|sku| sku.id.to_string() == *id),
+    let is_own = match list.sample {
+        Some(id) => view.sku(id)?.is_some(),
         None => false,
     };
     Ok(!is_own && stored_list(view, list.body["code"].as_str().unwrap_or_default())?.is_none())
+}
+
+/// Adds to a preview the lists whose terms the import would reject.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn rehearse(file: &mut ReadFile, shop: &Shop) -> ApiResult<()> {
+    let settings = settings_in(&shop.read_local()?, shop)?;
+    file.catalogue.check_price_lists(&mut file.problems, |code, body| {
+        let content = parse::<PriceListBody>(body.to_string().as_bytes()).and_then(|body| body.into_new(&settings));
+        content.err().map(|problem| impossible(code, &problem))
+    });
+    Ok(())
+}
+
+fn impossible(code: &str, problem: &Problem) -> String {
+    let message = problem.errors.first().map_or_else(|| problem.detail.to_string(), |error| error.message.clone());
+    format!("the price list {code} is not possible: {message}")
 }
 
 /// Compares a list with the shop as it is now.
@@ -210,12 +228,7 @@ fn new_list(
     let content = parse::<PriceListBody>(new.body.to_string().as_bytes()).and_then(|body| body.into_new(&settings));
     let content = match content {
         Ok(content) => content,
-        Err(problem) => {
-            let message =
-                problem.errors.first().map_or_else(|| problem.detail.to_string(), |error| error.message.clone());
-            let message = format!("the price list {} is not possible: {message}", change.code);
-            return Ok(Err(Box::new(RowIssue::of("INVALID", message))));
-        }
+        Err(problem) => return Ok(Err(Box::new(RowIssue::of("INVALID", impossible(&change.code, &problem))))),
     };
     let list = PriceList::parse(&content).map_err(Problem::storage)?;
     if list.ends_at.is_some_and(|end| end <= Timestamp::clamped(api.shop.wall_ms())) {

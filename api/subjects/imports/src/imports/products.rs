@@ -119,15 +119,16 @@ pub async fn write(
         }
         Err(issue) => Err(*issue),
     };
-    let mut issues = match done {
-        Ok(Done::Created | Done::Changed) => levels::write_opening_stock(writer, number, product, locations).await?,
-        Ok(Done::Unchanged) | Err(_) => Vec::new(),
+    let (has_booked, mut issues) = match done {
+        Ok(_) => levels::write_opening_stock(writer, number, product, locations).await?,
+        Err(_) => (false, Vec::new()),
     };
     let unlisted = product.variants.first().filter(|_| product.is_bare_sku && product.hidden);
     if let (Some(variant), Ok(Done::Created | Done::Changed)) = (unlisted, &done) {
         let written = writer.write("listing", number, |view| unlist(view, writer.import, &variant.sku_code)).await?;
         issues.extend(written.err().map(|issue| issue.at(variant.row, variant.line)));
     }
+    let done = done.map(|done| if has_booked && done == Done::Unchanged { Done::Changed } else { done });
     Ok((done.map_err(|issue| issue.at(product.row, product.line).for_value("", &product.title)), issues))
 }
 

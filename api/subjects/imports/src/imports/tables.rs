@@ -6,7 +6,7 @@ use agora_api_base::response::problem::{ApiResult, Problem};
 use agora_domain::catalogue::{Import, ImportTable};
 use agora_files::{ImportAnswers, ReadFile, TableMode};
 
-use super::packed::PackedFile;
+use super::{levels::ShopLocations, packed::PackedFile};
 
 /// Number of the latest imports with the same header that are read.
 const EARLIER_MAX: usize = 20;
@@ -46,6 +46,10 @@ pub fn complete(
     let has_both_modes = table.mode == TableMode::Products && table.allows(TableMode::Changes);
     // Repeating an import changes nothing, whatever was sold since.
     let is_repeated = earlier.iter().any(|table| table.file == stored.file && table.mode == stored.mode);
+    if answers.map.is_none() {
+        let locations = ShopLocations::of(shop)?;
+        file.ask_for_locations(|name| locations.adds_up(name));
+    }
     // Programs from before these questions cannot answer them.
     let may_wait = update_prices.is_none() && view.is_set_up()?;
     if !may_wait {

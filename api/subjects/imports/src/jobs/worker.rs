@@ -210,7 +210,15 @@ async fn steps_of(
     let mut reports = interval(REPORT_INTERVAL);
     reports.set_missed_tick_behavior(MissedTickBehavior::Delay);
     reports.tick().await;
+    let products = file.catalogue.products.len() as u64;
+    // No report is stored between the last product and the policies.
+    let mut has_policies = progress.done >= products;
     loop {
+        // The products are on sale already, also those of a cancelled import.
+        if !has_policies && pending.is_empty() && (next >= products || !is_open) {
+            progress.add_issues(&policies::write(writer, &file.catalogue).await?);
+            has_policies = true;
+        }
         // Stock and prices may be those of SKUs that the products before them create.
         while is_open
             && next < total
@@ -221,9 +229,6 @@ async fn steps_of(
             next += 1;
         }
         if pending.is_empty() {
-            if is_open {
-                progress.add_issues(&policies::write(writer, &file.catalogue).await?);
-            }
             return Ok(());
         }
         tokio::select! {
@@ -315,7 +320,7 @@ impl Contents<'_> {
                 let changes_prices = self.changes_prices || !is_catalogue;
                 let rules = PriceRules { changes_prices, needs_skus: !is_catalogue };
                 let (done, issues) = price_lists::write(writer, list, rules).await?;
-                let (row, line) = list.prices.first().map_or((0, 0), |first| (first.row, first.line));
+                let (row, line) = list.place();
                 let place = |issue: RowIssue| issue.at(row, line).for_value("", &list.name());
                 return Ok((done.map_err(place), issues.into_iter().map(place).collect()));
             }
