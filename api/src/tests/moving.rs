@@ -267,11 +267,13 @@ async fn a_column_that_names_no_location_is_not_added_to_the_stock_without_an_an
 const OWN: &str = "Product id,Title,Option 1 value,SKU,Price,Currency";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn stock_at_locations_and_of_bare_skus_needs_the_permission_for_stock() {
+async fn stock_at_locations_and_of_bare_skus_needs_the_permission_for_stock_after_the_setup() {
     let bench = Bench::start().await;
+    let setup = json!({"country": "CN", "currency": "CNY", "time_zone": "Asia/Shanghai"});
+    bench.write(post("/api/v2/setup", setup)).await.expect(200);
     let token = bench.signed_in_as("CATALOG").await;
-    for (end, status) in [("N1=2,", 403), (",sku", 403), (",", 202)] {
-        let file = format!("{OWN},Stock,Stock by location,Row type\na,Cup,,A,5.00,CNY,3,{end}\n");
+    for (end, status) in [("3,N1=2,", 403), ("3,,sku", 403), (",,", 202)] {
+        let file = format!("{OWN},Stock,Stock by location,Row type\na,Cup,,A,5.00,CNY,{end}\n");
         bench.write(sign_in::with(start("", file), &token)).await.expect(status);
     }
 }

@@ -28,7 +28,7 @@ use agora_domain::{
     media::FILE_NAME_CHARS_MAX,
     people::Permission,
 };
-use agora_files::{AmountUnit, ImportAnswers, ImportKind, ImportedProduct, ReadFile};
+use agora_files::{AmountUnit, ImportAnswers, ImportKind, ReadFile};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -73,13 +73,13 @@ impl FilePlan {
                 time_zone: given.time_zone.clone().filter(|_| access::has_records(file.kind)),
             },
             total: steps(&file.catalogue, pictures),
-            changes_stock: !file.catalogue.stock.is_empty() || file.catalogue.products.iter().any(adjusts_stock),
+            changes_stock: !file.catalogue.stock.is_empty(),
             has_opening_stock: file
                 .catalogue
                 .products
                 .iter()
                 .flat_map(|product| &product.variants)
-                .any(|variant| variant.on_hand > Some(0)),
+                .any(|variant| variant.on_hand > Some(0) || !variant.located.is_empty()),
             open: open
                 .map(|question| {
                     let name = question.id.name();
@@ -89,14 +89,6 @@ impl FilePlan {
                 .collect(),
         }
     }
-}
-
-/// Returns whether a product has units that the request which creates it cannot contain.
-fn adjusts_stock(product: &ImportedProduct) -> bool {
-    product
-        .variants
-        .iter()
-        .any(|variant| !variant.located.is_empty() || product.is_bare_sku && variant.on_hand > Some(0))
 }
 
 pub async fn start(mut call: Call) -> ApiResult<Reply> {
