@@ -141,6 +141,9 @@ pub fn assign(
     }
 
     let is_possible = plan.allows(mode);
+    if is_possible && mode == TableMode::Tracking {
+        plan.add_carrier(&survey.samples);
+    }
     let fields: Vec<ColumnField> = plan.fields.iter().map(|field| field.unwrap_or(ColumnField::Ignore)).collect();
     let is_imported = |at: ColumnIndex| is_possible && mode.imports(fields[at]);
     columns.take_only(is_imported);
@@ -352,6 +355,15 @@ impl Assignment {
             for (at, is_certain) in found {
                 (self.fields[at], self.is_open[at]) = (Some(ColumnField::Stock), !is_certain);
             }
+        }
+    }
+
+    /// Proposes a column whose cells name carriers, unless another one has the carrier.
+    fn add_carrier(&mut self, samples: &[Vec<String>]) {
+        let carriers = |at: &ColumnIndex| samples[*at].iter().filter(|cell| record_columns::is_carrier(cell)).count();
+        let free = (0..samples.len()).rev().filter(|at| self.fields[*at].is_none() && carriers(at) > 0);
+        if let Some(at) = free.max_by_key(carriers).filter(|_| !self.has(ColumnField::Carrier)) {
+            (self.fields[at], self.is_open[at], self.is_doubtful) = (Some(ColumnField::Carrier), true, true);
         }
     }
 

@@ -352,6 +352,18 @@ impl Catalogue {
         problems.sort();
     }
 
+    /// Reports the first variant that has units although its stock is not counted.
+    pub(crate) fn check_uncounted(&self, problems: &mut Problems) {
+        let mut found = self.variants().filter(|variant| !variant.is_tracked && variant.on_hand > Some(0));
+        let Some(first) = found.next() else { return };
+        let place = CellPlace { row: first.row, line: first.line, column: "SKU", value: &first.sku_code };
+        let message = format!(
+            "the quantities of variants whose stock is not tracked are not used ({} in this file): they never sell out",
+            found.count() + 1
+        );
+        problems.change(&place, ProblemCode::UncountedStock, message);
+    }
+
     /// Leaves out the products for which `fault` returns a message, and reports them.
     pub fn check_products(&mut self, problems: &mut Problems, fault: impl Fn(&ImportedProduct) -> Option<String>) {
         self.products.retain(|product| {

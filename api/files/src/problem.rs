@@ -55,6 +55,7 @@ pub enum ProblemCode {
     TooManyPrices,
     TooManyValues,
     TotalDiffers,
+    UncountedStock,
     UnknownCountry,
     TypeAsCategory,
     UnknownCurrency,

@@ -6,6 +6,8 @@
 
 use std::{collections::HashMap, sync::LazyLock};
 
+use agora_domain::fulfilment::CarrierCode;
+
 use crate::{
     fields::{AddressPart as Part, ColumnField as Field, TableMode, currency_in},
     table::{ColumnIndex, Columns},
@@ -46,8 +48,11 @@ const PARCELS: &[(Field, &str)] = &[
     (Field::TrackingNo, "tracking number|tracking numbers|tracking no|tracking #|tracking code|shipment tracking number|tracking|\
         sendungsnummer|paketnummer|trackingnummer|numéro de suivi|n° de suivi|número de seguimiento|numero de seguimiento|物流单号|快递单号|\
         运单号|伝票番号"),
-    (Field::Carrier, "carrier|carriers|shipment carrier|courier|tracking company|versanddienstleister|paketdienst|transporteur|transportista|\
-        物流公司|快递公司"),
+    (Field::Carrier, "carrier|carriers|shipment carrier|courier|tracking company|shipping carrier|carrier name|carrier code|\
+        shipping company|shipping provider|delivery company|courier name|versanddienstleister|versanddienst|versandunternehmen|\
+        versandpartner|paketdienst|paketdienstleister|lieferdienst|zusteller|spedition|frachtführer|transporteur|nom du transporteur|\
+        société de transport|livreur|transportista|empresa de transporte|agencia de transporte|empresa de envío|mensajería|paquetería|\
+        物流公司|快递公司|承运商|承运公司|物流商|快递名称|配送業者|配送会社|運送会社"),
 ];
 #[rustfmt::skip]
 const ORDERS: &[(Field, &str)] = &[
@@ -99,6 +104,9 @@ const SHIPPING: &str = "shipping|default address|delivery|ship to|lieferung|livr
 const BILLING: &str = "billing|bill to|rechnung|facturation|facturación";
 /// Names of the number of an order that catalogues use for the number of an article.
 const UNCERTAIN_NUMBERS: &str = "bestellnummer|bestellnr|bestell nr|order|bestellung|commande|pedido";
+/// Common carriers whose parcels are not tracked.
+const OTHER_CARRIERS: &str = "hermes|evri|royal mail|parcelforce|tnt|deutsche post|postnl|bpost|colissimo|chronopost|la poste|\
+    mondial relay|correos|seur|mrw|canada post|australia post|yamato|sagawa|japan post|ヤマト運輸|佐川急便|日本郵便";
 /// The rank of a name that is used only if no other column has its field.
 const LAST_RANK: usize = 1_000;
 
@@ -238,6 +246,13 @@ pub fn suggested(key: &str, mode: TableMode) -> Option<Field> {
     let wanted =
         [Field::Email, Field::Phone, Field::TrackingNo, Field::Carrier, Field::Date, Field::Total, Field::OrderNo];
     wanted.into_iter().find(|field| fields.contains(field) && mode.imports(*field))
+}
+
+/// Returns whether a cell names a carrier, or one of its services such as `DHL Paket`.
+pub fn is_carrier(cell: &str) -> bool {
+    let names = [cell, cell.split(' ').next().unwrap_or_default()];
+    let mut codes = names.into_iter().filter_map(|name| name.parse::<CarrierCode>().ok());
+    codes.any(|code| code.known().is_some() || OTHER_CARRIERS.split('|').any(|other| other == code.as_str()))
 }
 
 /// Returns whether the column with the number of an order could also be one of a catalogue.

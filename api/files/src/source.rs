@@ -208,6 +208,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     reader.finish(&mut shelf);
     shelf.copies.check()?;
     shelf.limit_listed_prices();
+    shelf.catalogue.check_uncounted(&mut shelf.problems);
     shelf.problems.sort();
     Ok(ReadFile {
         kind: properties.kind,

@@ -49,11 +49,14 @@ impl Columns {
     /// Returns the first column with one of these names, which are in lower case and in order of
     /// preference.
     pub fn take(&mut self, names: &[&str]) -> Option<ColumnIndex> {
-        let found = names
-            .iter()
-            .find_map(|name| (0..self.keys.len()).find(|at| !self.is_used[*at] && self.keys[*at] == *name))?;
+        let found = self.peek(names)?;
         self.is_used[found] = true;
         Some(found)
+    }
+
+    /// Like [`Self::take`], for a column that is read but not imported: it stays among the unused ones.
+    pub fn peek(&self, names: &[&str]) -> Option<ColumnIndex> {
+        names.iter().find_map(|name| (0..self.keys.len()).find(|at| !self.is_used[*at] && self.keys[*at] == *name))
     }
 
     /// Returns all columns that `select` accepts, with its result. It receives the name in lower

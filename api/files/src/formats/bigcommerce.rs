@@ -19,6 +19,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     if !columns.has_all(&["item", "id", "name", "options", "inventory tracking", "price"]) {
         return None;
     }
+    let compare_at = columns.peek(&["retail price"]);
     let mut take = |name: &str| columns.take(&[name]);
     let platform = BigCommerce {
         item: take("item"),
@@ -38,7 +39,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         stock: take("current stock"),
         price: take("price"),
         sale_price: take("sale price"),
-        compare_at: take("retail price"),
+        compare_at,
         variant_picture: take("variant image url"),
         pictures: ["internal image url (export)", "image url (import)"].map(&mut take),
         is_thumbnail: take("image is thumbnail"),

@@ -18,6 +18,8 @@ use crate::{
 
 /// Maximum number of options of a product in these files.
 const OPTIONS_MAX: usize = 5;
+/// Names of the column with the price that is crossed out. A shop leaves it empty in its own export.
+const COMPARE_AT: &[&str] = &["variant compare at price", "compare-at price", "compare at price"];
 
 /// Recognises a product export of Shopify.
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
@@ -108,7 +110,7 @@ impl Grouped {
             price: columns.take(&["variant price", "price"]),
             currency: columns.take(&["currency"]),
             market_prices: columns.take_all(|_, name| name.strip_prefix("Price / ").map(str::to_owned)),
-            compare_at: columns.take(&["variant compare at price", "compare-at price", "compare at price"]),
+            compare_at: if is_own { columns.take(COMPARE_AT) } else { columns.peek(COMPARE_AT) },
             weight: columns.take(&["variant grams", "weight value (grams)", "weight (g)"]),
             tracker: columns.take(&["variant inventory tracker", "inventory tracker"]),
             quantity: columns.take(&["variant inventory qty", "inventory quantity", "stock"]),

@@ -416,6 +416,21 @@ fn lists(file: &ReadFile) -> Vec<String> {
 }
 
 #[test]
+fn unused_quantities_and_crossed_out_prices_are_named() {
+    let table = "\
+Handle,Title,Variant SKU,Variant Price,Variant Compare At Price,Variant Inventory Tracker,Variant Inventory Qty
+tea,Tea,A-1,9,12,shopify,5
+cup,Cup,A-2,9,,,0
+pot,Pot,A-3,9,,,6
+can,Can,A-4,9,,,1
+";
+    let file = read_bytes(table.as_bytes(), &answers("EUR")).unwrap();
+    assert_eq!(codes(&file), [(4, ProblemCode::UncountedStock)]);
+    assert!(file.problems.kept[0].message.contains("(2 in this file)"));
+    assert_eq!(file.ignored_columns, ["Variant Compare At Price"]);
+}
+
+#[test]
 fn sale_prices_and_prices_for_markets_become_price_lists() {
     let shopify =
         "Handle,Title,Variant SKU,Variant Price,Variant Compare At Price,Price / South America\ntea,Tea,A-1,9,12,8\n";

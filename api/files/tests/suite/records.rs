@@ -334,6 +334,26 @@ fn tracking_numbers_are_exact_or_rejected() {
 }
 
 #[test]
+fn the_carrier_is_found_by_the_name_of_its_column_or_proposed_by_its_values() {
+    let table = |name: &str, value: &str| format!("Bestellnummer;Sendungsnummer;Lager;{name}\n1;A1;Nord;{value}\n");
+    let carrier = |file: &ReadFile| file.catalogue.parcels[0].carrier.clone();
+    for name in ["Versanddienst", "Shipping carrier", "Société de transport", "Mensajería", "承运商", "配送業者"]
+    {
+        let file = read(table(name, "Blitz"));
+        assert_eq!((carrier(&file).as_deref(), open(&file)), (Some("Blitz"), vec![]), "{name}");
+    }
+    for value in ["UPS", "DHL Paket", "顺丰", "Royal Mail"] {
+        let file = read(table("Womit", value));
+        assert_eq!((carrier(&file).as_deref(), open(&file)), (Some(value), vec![QuestionId::Map]), "{value}");
+    }
+    let file = read(table("Womit", "Karton"));
+    assert_eq!((carrier(&file), open(&file)), (None, vec![]));
+    let refused = ImportAnswers { map: Some("4=ignore".parse().unwrap()), ..answers() };
+    let file = read_bytes(table("Womit", "UPS").as_bytes(), &refused).unwrap();
+    assert_eq!((carrier(&file), open(&file)), (None, vec![]));
+}
+
+#[test]
 fn columns_of_records_are_proposed_and_assigned() {
     for (table, map, kind) in [
         ("who,main_email\nAda,a@example.com\n", "1=ignore,2=email", ImportKind::Customers),
