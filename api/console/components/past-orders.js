@@ -47,6 +47,9 @@ export function usePastOrders(query) {
   return data?.data.length ? data : null;
 }
 
+/** Stands in for an empty list of orders above past orders. */
+export const OnlyPastOrders = () => html`<p class="card-foot">${t('Only past orders were found. They are listed below.')}</p>`;
+
 /** The first past orders of a list, with a link to all. Nothing if there are none. @param {{ query: Record<string, string> }} props */
 export function PastOrdersCard({ query }) {
   const page = usePastOrders(query);

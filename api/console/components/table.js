@@ -30,9 +30,10 @@ import { Empty, Fault, Ghost } from './state.js';
 /**
  * @param {{ id: string, path: string, columns: Column[], filters?: Filter[], views?: View[], search?: string, link?: (row: any) => string | undefined, fixed?: object,
  *   sort?: string, rowKey?: string | ((row: any) => string), actions?: (rows: any[], clear: () => void) => any, feed?: string[], empty?: any, limit?: number, label: string, count?: boolean,
- *   tools?: any, searchAs?: string, onOpen?: (row: any) => void }} props
+ *   tools?: any, noMatch?: any, searchAs?: string, onOpen?: (row: any) => void }} props
  *   `fixed`: parameters that are not part of the URL. `feed`: events that add rows. `count`: asks for the number of all rows.
  *   `searchAs`: the parameter of the API that takes the text of the search. `onOpen`: opens a row that has no `link`.
+ *   `noMatch`: replaces the advice for filters that no row matches.
  */
 export function DataTable({
   id,
@@ -50,6 +51,7 @@ export function DataTable({
   actions,
   feed,
   empty,
+  noMatch,
   limit = 50,
   label,
   count = true,
@@ -242,20 +244,20 @@ export function DataTable({
           </table>
           ${data &&
             !rows.length &&
-            (isFiltered ? html`
-              <${Empty}
-                icon="search"
-                title=${t('No results match these filters')}
-                action=${
-                  html`<a class="btn" href=${href(route.value.path)}>
-                    ${t('Clear filters')}
-                  </a>`
-                }>
-                ${t('Remove a filter or try a shorter search term.')}
-              <//>
-            ` : (
-              (empty ?? html`<${Empty} title=${t('Nothing here yet')} />`)
-            ))}
+            (isFiltered
+              ? noMatch || html`
+                  <${Empty}
+                    icon="search"
+                    title=${t('No results match these filters')}
+                    action=${
+                      html`<a class="btn" href=${href(route.value.path)}>
+                        ${t('Clear filters')}
+                      </a>`
+                    }>
+                    ${t('Remove a filter or try a shorter search term.')}
+                  <//>
+                `
+              : (empty ?? html`<${Empty} title=${t('Nothing here yet')} />`))}
         </div>
         ${(rows.length > 0 || data?.has_more) && html`<${Pager} data=${data} size=${rows.length} />`}
       `}

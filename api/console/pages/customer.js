@@ -12,7 +12,7 @@ import { useWrite } from '../components/edit.js';
 import { Amount, Segments, Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Figure, Page, UnloadedCard } from '../components/page.js';
-import { PastOrdersCard } from '../components/past-orders.js';
+import { OnlyPastOrders, pastDate, PastOrdersCard, usePastOrders } from '../components/past-orders.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { Coupons, Manage, Profile } from './customer/profile.js';
@@ -25,6 +25,7 @@ export default function CustomerPage({ id }) {
   const { data: customer, error } = useResource(`/customers/${id}`);
   const [changing, setChanging] = useState(false);
   const levels = useLevels();
+  const hasPastOrders = !!usePastOrders({ customer_id: id });
   const back = /** @type {[string, string]} */ (['/customers', t('Customers')]);
   if (error || !customer)
     return html`
@@ -47,7 +48,7 @@ export default function CustomerPage({ id }) {
       }
       note=${
         html`
-          ${t('Customer since')} <${Time} at=${customer.created_at} exact />
+          ${t('Customer since')} ${pastDate(customer.created_at)}
         `
       }
       call=${{ path: `/customers/${id}` }}
@@ -104,7 +105,7 @@ export default function CustomerPage({ id }) {
             fixed=${{ user_id: id }}
             link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
             columns=${columns()}
-            empty=${html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
+            empty=${hasPastOrders ? html`<${OnlyPastOrders} />` : html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
           />
           <${PastOrdersCard} query=${{ customer_id: id }} />
         </div>

@@ -4,7 +4,7 @@
 
 import { number } from '../lib/format.js';
 import { lang, t } from '../lib/i18n.js';
-import { html } from '../lib/ui.js';
+import { html, useState } from '../lib/ui.js';
 import { Icon } from '../components/basic.js';
 
 /** @typedef {import('../types').ImportIssue} Issue */
@@ -21,7 +21,9 @@ const causes = () => ({
   CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
   CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),
-  CUSTOMER_REPLACED: t('The file replaces the name, the telephone number or the default address, which a stranger may have entered.'),
+  CUSTOMER_REPLACED: t(
+    'The file replaces the name, the telephone number or the default address, which a stranger may have entered.',
+  ),
   CUSTOMER_RESET: t(
     'Somebody has registered with this address. The account gets the imported data because its password was reset. Unless that was for the real customer, reset it again.',
   ),
@@ -70,7 +72,7 @@ const causes = () => ({
   ORDER_NUMBER_TAKEN: t('A past order of another day or buyer has the same number. Give this one a prefix in the file.'),
   ORDER_ON_HOLD: t('The order is on hold. Release it, and import this row again.'),
   ORDER_UNPAID: t('The order is not paid. Import this row again when it is.'),
-  ORPHAN_ROW: t('The row belongs to no product.'),
+  ORPHAN_ROW: t('The row belongs to no product or order that can be imported.'),
   OTHER_TRACKING_NO: t('The order has another tracking number. If that is wrong, correct it on the page of its shipment.'),
   PICTURE_MISSING: t('The picture could not be downloaded.'),
   POLICY_DIFFERS: t('The shop has this SKU already, without the limits or the bundle of the file. Set them on its page.'),
@@ -89,6 +91,7 @@ const causes = () => ({
   TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
   TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),
   TOTAL_DIFFERS: t('The total is not the sum of its parts.'),
+  UNCOUNTED_STOCK: t('The quantities of variants whose stock is not tracked are not used. These variants never sell out.'),
   UNKNOWN_COUNTRY: t('The country is not known. Write its code, such as DE.'),
   TYPE_AS_CATEGORY: t('The file has no collections, so each product gets the category in this column.'),
   UNKNOWN_CURRENCY: t('The currency is not clear. Write its code, such as EUR.'),
@@ -128,8 +131,16 @@ const OF_MANY_ROWS = [
 ];
 /** The causes of these say what happens. */
 const WITH_EFFECT = [
-  'CUSTOMER_DIFFERS', 'CUSTOMER_REPLACED', 'CUSTOMER_RESET', 'CUSTOMER_UNVERIFIED', 'CUSTOMER_WITHOUT_EMAIL', 'FURTHER_PARCEL',
-  'OLDER_STATUS', 'POLICY_DIFFERS', 'STOCK_ELSEWHERE',
+  'CUSTOMER_DIFFERS',
+  'CUSTOMER_REPLACED',
+  'CUSTOMER_RESET',
+  'CUSTOMER_UNVERIFIED',
+  'CUSTOMER_WITHOUT_EMAIL',
+  'FURTHER_PARCEL',
+  'OLDER_STATUS',
+  'POLICY_DIFFERS',
+  'STOCK_ELSEWHERE',
+  'UNCOUNTED_STOCK',
 ];
 
 /** @param {Issue} issue */
@@ -164,6 +175,47 @@ export const issueColumns = () => [
   { id: 'problem', label: t('Problem'), phone: 'state', cell: issue => html`<${Words} of=${issue} />` },
 ];
 
+/** Maximum number of problems of one kind that are shown without being asked for. */
+const UNFOLDED_MAX = 3;
+
+/** Returns the problems of each kind, in the order of their first rows. @param {Issue[]} issues */
+function groupsOf(issues) {
+  /** @type {Map<string, Issue[]>} */
+  const groups = new Map();
+  for (const issue of issues) {
+    const key = [issue.code, issue.cause, issue.severity, issue.effect].join();
+    groups.set(key, [...(groups.get(key) ?? []), issue]);
+  }
+  return [...groups];
+}
+
+/** Problems of one kind. @param {{ issues: Issue[] }} props */
+function IssueRows({ issues }) {
+  const [isOpen, setOpen] = useState(false);
+  const isLong = issues.length > UNFOLDED_MAX;
+  return (isLong && !isOpen ? issues.slice(0, 1) : issues).map((issue, n) => html`
+    <tr key=${n}>
+      <td data-phone="end" class="end tight">
+        ${number(issue.row)}
+      </td>
+      <td data-phone="title" class="tight">
+        ${issue.column}
+      </td>
+      <td data-phone="sub" class="tight mono tiny cut">
+        ${issue.value}
+      </td>
+      <td data-phone="state" class="wrap">
+        <${Words} of=${issue} />
+        ${isLong && n === 0 && html`
+          <button type="button" class="btn" data-size="s" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
+            ${t('{n} more of this kind', { n: issues.length - 1 })}
+          </button>
+        `}
+      </td>
+    </tr>
+  `);
+}
+
 /** The problems that a dry run has found. @param {{ issues: Issue[] }} props */
 export const IssueTable = ({ issues }) => html`
   <div class="table-box">
@@ -177,21 +229,8 @@ export const IssueTable = ({ issues }) => html`
         </tr>
       </thead>
       <tbody>
-        ${issues.map((issue, n) => html`
-          <tr key=${n}>
-            <td data-phone="end" class="end tight">
-              ${number(issue.row)}
-            </td>
-            <td data-phone="title" class="tight">
-              ${issue.column}
-            </td>
-            <td data-phone="sub" class="tight mono tiny cut">
-              ${issue.value}
-            </td>
-            <td data-phone="state" class="wrap">
-              <${Words} of=${issue} />
-            </td>
-          </tr>
+        ${groupsOf(issues).map(([key, group]) => html`
+          <${IssueRows} key=${key} issues=${group} />
         `)}
       </tbody>
     </table>

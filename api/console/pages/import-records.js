@@ -1,13 +1,17 @@
 // The preview of a file with customers, past orders or tracking numbers: what the import will do with each.
 
-import { money, number } from '../lib/format.js';
+import { money, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
-import { Badge, Time } from '../components/basic.js';
+import { Badge } from '../components/basic.js';
 import { Card, Figure } from '../components/page.js';
+import { formatName } from './import-formats.js';
 
 /** @typedef {import('../types').ImportPreview} Preview */
 /** @typedef {{ row: number, outcome: string, cells: unknown[] }} Row */
+
+/** @type {Intl.DateTimeFormatOptions} */
+const WITH_YEAR = { dateStyle: 'medium', timeStyle: 'short' };
 
 /** @param {Preview} preview */
 export const recordCount = ({ counts }) => counts.customers + counts.orders + counts.parcels;
@@ -58,7 +62,7 @@ export function RecordFigures({ preview }) {
     [names.UNCHANGED[0], plan?.unchanged],
   ].filter(([, n]) => n);
   return html`
-    <${Figure} name=${recordWords(kind)?.name} value=${number(recordCount(preview))} note=${format_name} />
+    <${Figure} name=${recordWords(kind)?.name} value=${number(recordCount(preview))} note=${formatName(format_name)} />
     ${parts.map(([name, n]) => html`
       <${Figure} key=${name} name=${name} value=${number(Number(n))} />
     `)}
@@ -79,7 +83,7 @@ function tableOf({ kind, customers, orders, parcels }) {
     const title = (/** @type {{ number: string, name: string }} */ one) => [one.number, one.name].filter(Boolean).join(' · ');
     return [
       [t('Order'), t('Date'), t('Total')],
-      orders.map(one => ({ ...one, cells: [title(one), html`<${Time} at=${one.created_at} exact />`, money(one.total)] })),
+      orders.map(one => ({ ...one, cells: [title(one), time(one.created_at, WITH_YEAR), money(one.total)] })),
     ];
   }
   return [

@@ -18,6 +18,7 @@ import { Banner, Empty, Fault, Reason } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
 import { TableColumns } from './import-columns.js';
+import { formatName } from './import-formats.js';
 import { issueColumns, IssueTable } from './import-problems.js';
 import { recordCount, RecordFigures, RecordTable, recordWords } from './import-records.js';
 
@@ -60,7 +61,7 @@ function Status({ of }) {
 }
 
 /** A file that may not have a name. @param {Import} one */
-const nameOf = one => one.file_name || one.format_name;
+const nameOf = one => one.file_name || formatName(one.format_name);
 
 function Start() {
   const [file, setFile] = useState(/** @type {File | null} */ (null));
@@ -225,7 +226,7 @@ function Progress({ id }) {
       badge=${one && html`<${Status} of=${one} />`}
       note=${
         one && html`
-          ${one.format_name} · <${Time} at=${one.created_at} exact />
+          ${formatName(one.format_name)} · <${Time} at=${one.created_at} exact />
           ${person && ` · ${person}`}
         `
       }
@@ -352,13 +353,13 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       ${isRecords ? html`
         <${RecordFigures} preview=${preview} />
       ` : isProducts ? html`
-        <${Figure} name=${t('Products')} value=${number(counts.products)} note=${preview.format_name} />
+        <${Figure} name=${t('Products')} value=${number(counts.products)} note=${formatName(preview.format_name)} />
         <${Figure} name=${t('Variants')} value=${number(counts.variants)} note=${t('{n} row|{n} rows', { n: preview.file.rows })} />
       ` : html`
         <${Figure}
           name=${preview.kind === 'STOCK' ? t('Stock') : t('Price')}
           value=${number(preview.kind === 'STOCK' ? counts.stock : counts.prices)}
-          note=${preview.format_name}
+          note=${formatName(preview.format_name)}
         />
       `}
       <${Figure}
@@ -444,7 +445,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
                   <td data-phone="sub" class="end tight">
                     ${t('{n} variant|{n} variants', { n: product.variants.length })}
                   </td>
-                  <td class="end tight">${number(product.variants.reduce((sum, one) => sum + (one.on_hand ?? 0), 0))}</td>
+                  <td class="end tight">${onHand(product.variants)}</td>
                   <td data-phone="end" class="end tight">
                     ${product.variants[0]?.price ? html`<${Money} of=${product.variants[0].price} />` : '–'}
                   </td>
@@ -490,6 +491,13 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
       <//>
     `}
   `;
+}
+
+/** The units that a product arrives with. @param {import('../types').ImportedVariant[]} variants */
+function onHand(variants) {
+  const counted = variants.filter(one => one.is_tracked);
+  if (variants.length && !counted.length) return t('Not counted');
+  return number(counted.reduce((sum, one) => sum + (one.on_hand ?? 0), 0));
 }
 
 /** The first changes of stock or prices. @param {{ title?: string, label?: string, name: string, count: number, rows: [row: number, code: string, value: string][] }} props */
@@ -559,7 +567,9 @@ function Run({ file, preview, answers, total, blocked }) {
     }
   };
   const isProducts = preview.kind === 'PRODUCTS';
-  const records = recordWords(preview.kind, total);
+  const { plan, table } = preview;
+  const records = recordWords(preview.kind, plan ? plan.created + plan.changed : total);
+  const lacksCarrier = preview.kind === 'TRACKING' && total > 0 && !table?.columns.some(column => column.field === 'carrier');
   return html`
     <section class="card card-body bare import-run">
       ${isProducts && html`
@@ -572,6 +582,11 @@ function Run({ file, preview, answers, total, blocked }) {
           value=${withPictures}
           onInput=${setWithPictures}
         />
+      `}
+      ${lacksCarrier && html`
+        <p class="small warn">
+          ${t('No column is assigned to “Carrier”. New shipments become “Shop delivery”, and their parcels are not tracked.')}
+        </p>
       `}
       ${records && html`<p class="small dim">${records.effect}</p>`}
       <${Reason} of=${problem} />

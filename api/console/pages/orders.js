@@ -8,7 +8,7 @@ import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Money, OrderNo, Time } from '../components/basic.js';
 import { Export } from '../components/export.js';
 import { Page } from '../components/page.js';
-import { PastOrdersCard, usePastOrders } from '../components/past-orders.js';
+import { OnlyPastOrders, PastOrdersCard, usePastOrders } from '../components/past-orders.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { WithProposals } from './order/ship.js';
@@ -23,6 +23,7 @@ export default function Orders() {
   const { data: tasks } = useResource('/reports/tasks');
   const { q } = route.value.query;
   const hasPastOrders = !!usePastOrders({});
+  const hasPastMatches = !!usePastOrders(q ? { q } : {}) && !!q;
   return html`
     <${Page}
       title=${t('Orders')}
@@ -81,8 +82,9 @@ export default function Orders() {
           may('shipments:write') &&
           ((/** @type {Order[]} */ rows, /** @type {() => void} */ clear) => html`<${Bulk} rows=${rows} clear=${clear} />`)
         }
+        noMatch=${hasPastMatches && html`<${OnlyPastOrders} />`}
         empty=${
-          html`<${Empty} icon="shopping-bag" title=${t('No orders yet')}>
+          html`<${Empty} icon="shopping-bag" title=${hasPastOrders ? t('No new orders yet') : t('No orders yet')}>
             ${t('New orders appear here right away.')}
           <//>`
         }

@@ -36,14 +36,8 @@ export default function PastOrders() {
 
 const columns = () => [
   { id: 'no', label: t('Order'), tight: true, phone: 'title', cell: (/** @type {PastOrder} */ order) => order.number },
-  {
-    id: 'at',
-    label: t('Placed'),
-    tight: true,
-    phone: 'sub',
-    cell: (/** @type {PastOrder} */ order) => pastDate(order.placed_at),
-  },
-  { id: 'customer', label: t('Customer'), cut: true, width: '22%', cell: recipientOf },
+  { id: 'at', label: t('Placed'), tight: true, cell: (/** @type {PastOrder} */ order) => pastDate(order.placed_at) },
+  { id: 'customer', label: t('Customer'), cut: true, width: '22%', phone: 'sub', cell: recipientOf },
   {
     id: 'items',
     label: t('Items'),

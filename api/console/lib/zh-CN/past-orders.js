@@ -3,6 +3,8 @@
 export default {
   'Past order': '历史订单',
   'Past orders': '历史订单',
+  'Only past orders were found. They are listed below.': '只找到历史订单，见下方。',
+  'No new orders yet': '还没有新订单',
   'Former shop': '原店铺',
   'Taken by another shop. It counts in no stock, ledger or report.': '此订单来自其他店铺，不计入库存、账簿和报表。',
   'Taken by another shop. They count in no stock, ledger or report.': '这些订单来自其他店铺，不计入库存、账簿和报表。',
