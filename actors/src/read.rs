@@ -38,6 +38,7 @@ mod order_movements;
 mod other_account;
 mod protections;
 mod reservations;
+mod unbilled_parcels;
 mod waived_shipping;
 mod worth;
 
@@ -49,6 +50,7 @@ pub use ledger::PlacedPosting;
 pub use losses::LOSS_ORDERS_MAX;
 pub(crate) use other_account::OtherAccount;
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
+pub(crate) use unbilled_parcels::ParcelMove;
 pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};
 
 /// Maximum page size.

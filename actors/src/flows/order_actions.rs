@@ -6,12 +6,13 @@ use std::sync::Arc;
 use agora_domain::{
     Order, OrderCommand, OrderId,
     address::Address,
-    document::AUDIT_LEVEL,
+    document::{AUDIT_LEVEL, CodedRefusal, RefusalCode},
     fulfilment::Shipment,
     order::{OrderAction, OrderCorrection, Removal, StaffOrderAction},
     pricing::PlacedGoods,
     transaction::Outcome,
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
@@ -21,7 +22,7 @@ use crate::{
         receipts::record,
     },
     quote::Supply,
-    read::ReadView,
+    read::{ParcelMove, ReadView},
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, id: OrderId, action: &OrderAction) -> FlowResult<Decided> {
@@ -72,15 +73,33 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
     let mut decided = Decided::nothing(Outcome::Order(id), 0);
     // The grant keeps an edit from changing the lines while their price is compared.
     let order = Box::pin(add_step(checkout, id, OrderCommand::Use, &mut decided)).await?.before;
-    let keeps_price = costs_the_same(checkout, &order, &address)?;
+    let mut keeps_price = costs_the_same(checkout, &order, &address)?;
     let is_by_buyer = checkout.requester.actor.is_buyer();
     if is_by_buyer {
         let checked = checkout.applied_rules()?.for_visitors().check_country(&address);
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), 0))?;
+        keeps_price &= check_unbilled_parcel(checkout, &order, &address)?;
     }
     Box::pin(add_step(checkout, id, OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer }, &mut decided))
         .await?;
     Ok(decided)
+}
+
+/// Rejects an address to which a parcel without a shipping method cannot go. Returns whether the
+/// parcel costs no more there.
+fn check_unbilled_parcel(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
+    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
+    match view.unbilled_parcel_move(order, address, rules.pricing.set())? {
+        ParcelMove::Harmless => Ok(true),
+        ParcelMove::HigherFee => Ok(false),
+        ParcelMove::NotDeliverable => {
+            let Address { country, region, .. } = address;
+            let place = region.as_ref().unwrap_or(country);
+            let detail = format!("no shipping method delivers to {place}: give another address");
+            let details = json!({"country": country, "region": region});
+            Err(Halt::Refuse(CodedRefusal::new(RefusalCode::NotDeliverable, detail, &details).into(), 0))
+        }
+    }
 }
 
 fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {

@@ -188,7 +188,7 @@ pub(crate) fn quote(
 fn shipped_goods(supply: &Supply<'_>, bill: &Bill) -> agora_storage::Result<ShippedGoods> {
     let mut shipped = ShippedGoods::Nothing;
     for line in &bill.lines {
-        if !supply.handling(line.sku)?.needs_no_shipping {
+        if supply.needs_shipping(line.sku)? {
             shipped = shipped.max(if line.gift { ShippedGoods::OnlyGifts } else { ShippedGoods::Purchased });
         }
     }

@@ -78,6 +78,7 @@ fn article_of(sku: &Sku, policy: Option<&SkuPolicy>, item: &dyn Fn(SkuId) -> Res
         if !has_weight {
             facts.weight_g = facts.weight_g.saturating_add(own.weight_g.saturating_mul(component.quantity));
         }
+        facts.handling.needs_no_shipping &= own.handling.needs_no_shipping;
         facts.components.push((component.sku_id, own.categories.clone()));
     }
     Ok(Article { sku: sku.id, own_price: sku.terms.price, facts })
@@ -135,6 +136,17 @@ impl<'a> Supply<'a> {
 
     pub(super) fn handling(&self, sku: SkuId) -> Result<Handling> {
         Ok(self.item(sku)?.facts.handling)
+    }
+
+    /// Whether a SKU or one of its components needs shipping.
+    pub(super) fn needs_shipping(&self, sku: SkuId) -> Result<bool> {
+        let components = self.rules.policies.get(&sku).into_iter().flat_map(|policy| &policy.bundle);
+        for part in [sku].into_iter().chain(components.map(|component| component.sku_id)) {
+            if !self.handling(part)?.needs_no_shipping {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     pub(super) fn sku(&self, id: SkuId) -> Result<Option<Sku>> {

@@ -58,6 +58,9 @@ impl ReadView {
             case.flag(CaseFlag::PaymentReversed);
         }
         self.review_level(case, orders, rules)?;
+        if self.adds_unbilled_parcel(case, orders, rules)? {
+            case.flag(CaseFlag::HigherShipping);
+        }
         let Some(bill) = first.bill() else { return Ok(()) };
         if !case.shipped && first.deposit_to_keep().is_some() {
             case.flag(CaseFlag::DepositReturned);

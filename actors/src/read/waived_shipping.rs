@@ -82,7 +82,7 @@ impl ReadView {
 
     /// With `weighs_contents`, a bundle weighs at least as much as its components. `omitted` returns the
     /// units of a line that do not count.
-    fn purchased_articles(
+    pub(super) fn purchased_articles(
         &self,
         order: &Order,
         weighs_contents: bool,

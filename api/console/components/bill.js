@@ -59,6 +59,7 @@ function whyNot({ reason, needed = 0, have = 0, by }, currency) {
     CUSTOMER_LIMIT: t('Exceeds the limit per customer'),
     BUDGET_EXHAUSTED: t('The remaining budget is too small'),
     GIFT_OUT_OF_STOCK: t('The gift is out of stock'),
+    GIFT_NOT_DELIVERABLE: t('No shipping method delivers the gift there'),
     QUEUE_REQUIRED: t('Only for buyers who have queued'),
     UNKNOWN: t('This buyer has no such coupon'),
     COUPON_LOCKED: t('In an unpaid order'),

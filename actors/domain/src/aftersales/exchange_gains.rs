@@ -37,10 +37,11 @@ impl Aftersale {
         articles: &BTreeMap<SkuId, Article>,
         rules: &RuleSet,
     ) -> bool {
-        let weight_g = |sku: SkuId| articles.get(&sku).map_or(0, |article| article.facts.weight_g);
+        // A fee by quantity also counts goods without a weight.
+        let load = |sku: SkuId| articles.get(&sku).map_or((false, 0), |one| (one.needs_shipping(), one.facts.weight_g));
         let mut lines = self.lines.iter();
         let is_heavier =
-            lines.any(|line| line.exchange.as_ref().is_some_and(|new| weight_g(new.sku_id) > weight_g(line.sku_id)));
+            lines.any(|line| line.exchange.as_ref().is_some_and(|new| load(new.sku_id) > load(line.sku_id)));
         let Some(bill) = orders.last().and_then(|first| first.bill()).filter(|_| is_heavier) else { return false };
         let goods_of = |sku: SkuId, quantity: u32| articles.get(&sku).map(|article| (article.clone(), quantity));
         let (mut sold, mut exchanged) = (Vec::new(), Vec::new());
@@ -48,8 +49,8 @@ impl Aftersale {
             let mut rest = line.quantity;
             for kept in units.iter().filter(|kept| kept.line_id == line_id) {
                 let UnitsFate::Kept([held, new]) = kept.fate else { continue };
-                let sku = if weight_g(new) > weight_g(held) { new } else { held };
-                if weight_g(sku) > weight_g(line.sku) {
+                let sku = if load(new) > load(held) { new } else { held };
+                if load(sku) > load(line.sku) {
                     rest = rest.saturating_sub(kept.quantity);
                     exchanged.extend(goods_of(sku, kept.quantity));
                 }

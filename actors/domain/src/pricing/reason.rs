@@ -30,6 +30,8 @@ pub enum RejectionReason {
     NoEffect,
     DiscountCap,
     GiftOutOfStock,
+    /// Only the gift needs shipping, and no method serves the address.
+    GiftNotDeliverable,
     UsesExhausted,
     CustomerLimit,
     BudgetExhausted,
@@ -60,6 +62,7 @@ impl RejectionReason {
         "NO_EFFECT",
         "DISCOUNT_CAP",
         "GIFT_OUT_OF_STOCK",
+        "GIFT_NOT_DELIVERABLE",
         "USES_EXHAUSTED",
         "CUSTOMER_LIMIT",
         "BUDGET_EXHAUSTED",

@@ -111,6 +111,7 @@ export default {
   'Exceeds the limit per customer': '超出每人限额',
   'The remaining budget is too small': '剩余预算不足',
   'The gift is out of stock': '赠品缺货',
+  'No shipping method delivers the gift there': '没有配送方式可将赠品送达该地',
   'Only for buyers who have queued': '需先排队',
   'This buyer has no such coupon': '该买家没有这张优惠券',
   'Another code for the same promotion is used': '已使用同一活动的另一张券',

@@ -314,6 +314,31 @@ async fn exchanges_that_would_have_raised_the_shipping_fee_are_flagged() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn exchanges_of_downloads_for_parcels_are_flagged_unless_these_are_delivered_for_free() {
+    let higher = json!(["HIGHER_SHIPPING"]);
+    for (served, fee_minor, is_mixed, flags) in [
+        ("CN", 500, false, &higher),
+        ("CN", 500, true, &higher),
+        ("DE", 0, false, &higher),
+        ("CN", 0, false, &json!([])),
+    ] {
+        let bench = Bench::start().await;
+        let variant = |code: &str, is_sent: bool| json!({"code": code, "price": money(1_000), "on_hand": 9, "options": [code], "needs_shipping": is_sent});
+        let variants = [variant("EBOOK", false), variant("PAPER", true)];
+        let product = json!({"title": "Book", "status": "ACTIVE", "options": ["Form"], "variants": variants});
+        let product = bench.write(post("/api/v2/products", product)).await.expect(201);
+        let [ebook, paper] = [0, 1].map(|at| text(&product["variants"][at]["sku_id"]));
+        let zone = json!({"regions": [served], "first": 1, "first_fee_minor": fee_minor, "step": 1, "step_fee_minor": fee_minor});
+        let template = json!({"code": "EACH", "by": "QUANTITY", "zones": [zone]});
+        let lines = [(ebook.as_str(), 1), (paper.as_str(), 1)];
+        let bought = by_post(&bench, template, &lines[..=usize::from(is_mixed)]).await;
+        bought.ship().await;
+        let case = bought.open("EXCHANGE", exchange_for(&paper)).await;
+        assert_eq!(&case.read().await["flags"], flags, "{served} {fee_minor} {is_mixed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn prices_that_change_after_an_exchange_hide_no_lost_threshold() {
     for is_fall in [true, false] {
         let bench = Bench::start().await;

@@ -240,6 +240,83 @@ async fn goods_without_shipping_are_sold_only_to_the_listed_countries() {
     guest.check_out(body).await.expect(201);
 }
 
+/// Returns a service in a shop that delivers only to China, for 500.
+async fn lesson_in_china(bench: &Bench) -> Offered<'_> {
+    let template = json!({"code": "POST", "by": "QUANTITY", "zones": [{"regions": ["CN"], "first_fee_minor": 500}]});
+    let template = bench.write(post("/api/v2/shipping-templates", template)).await.expect(201);
+    let method = json!({"code": "POST", "name": "Post", "template_id": template["id"]});
+    bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
+    Offered::new(bench, "lesson", json!({"counts_stock": false, "needs_shipping": false})).await
+}
+
+fn abroad() -> Value {
+    json!({"name": "Ada", "country": "DE", "city": "Berlin", "line1": "Weg 1", "postal_code": "10115"})
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gift_with_a_service_goes_only_where_the_shop_delivers() {
+    let (bench, tea) = open_shop().await;
+    let lesson = lesson_in_china(&bench).await;
+    let promotion = json!({"code": "TEA", "type": "GIFT", "min_minor": 1_000, "gifts": items(&[(&tea, 1)])});
+    bench.write(post("/api/v2/promotions", promotion)).await.expect(201);
+    let delivered = |address: Value| json!({"payment_provider": "mock", "address": address});
+
+    let (bob, _) = Shopper::customer(&bench, "bob@example.com").await;
+    assert_eq!(bob.put(&lesson.sku, 1).await["has_goods_to_ship"], true);
+    bob.check_out(delivered(json!({"country": "CN"}))).await.problem(409, "NOT_DELIVERABLE");
+    let order = bob.check_out(delivered(address())).await.expect(201);
+    assert_eq!(column(&order["lines"], "sku_id"), json!([lesson.sku, tea]));
+    let path = format!("/api/v2/orders/{}/address", text(&order["order_no"]));
+    let move_to = |address: Value| post(&path, json!({"address": address}));
+    bob.send(move_to(abroad())).await.problem(409, "NOT_DELIVERABLE");
+    let nearby = json!({"name": "Ada", "country": "CN", "region": "CN-31", "city": "上海", "line1": "南京路 1"});
+    bob.send(move_to(nearby)).await.expect(200);
+
+    let request = json!({"items": items(&[(&lesson.sku, 1)]), "address": abroad()});
+    let quote = bench.send(post("/api/v2/quotes", request)).await.expect(200);
+    assert_eq!(column(&quote["rejected"], "reason"), json!(["GIFT_NOT_DELIVERABLE"]));
+    let (eve, _) = Shopper::customer(&bench, "eve@example.com").await;
+    eve.put(&lesson.sku, 1).await;
+    let order = eve.check_out(delivered(abroad())).await.expect(201);
+    assert_eq!(column(&order["lines"], "sku_id"), json!([lesson.sku]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn buyers_move_the_replacement_of_a_service_only_where_the_shop_delivers() {
+    let (bench, tea) = open_shop().await;
+    let lesson = lesson_in_china(&bench).await;
+    let (bob, account) = Shopper::customer(&bench, "bob@example.com").await;
+    let credit = json!({"amount": money(1_000), "reason": "top up"});
+    bench.write(post(&format!("/api/v2/wallets/{account}/adjust"), credit)).await.expect(200);
+    let order = bench.place(&account, &[(&lesson.sku, 1)]).await.expect(201);
+    walk(&bench, &order, "pay ship").await;
+    let lines = json!([{"line_id": 1, "quantity": 1, "exchange_sku_id": tea}]);
+    let case = json!({"order_no": order["order_no"], "type": "EXCHANGE", "lines": lines, "reason": "I prefer tea"});
+    let case = bench.write(post("/api/v2/aftersales", case)).await.expect(201);
+    let approval = post(&format!("/api/v2/aftersales/{}/approve", text(&case["id"])), json!({}));
+    let case = bench.write(approval).await.expect(200);
+    assert!(case["flags"].as_array().unwrap().contains(&json!("HIGHER_SHIPPING")), "{case}");
+    let path = format!("/api/v2/orders/{}/address", text(&case["replacement_order_no"]));
+    bob.send(post(&path, json!({"address": abroad()}))).await.problem(409, "NOT_DELIVERABLE");
+    bob.send(post(&path, json!({"address": address()}))).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bundle_needs_shipping_if_a_component_does() {
+    let (bench, tea) = open_shop().await;
+    let lesson = lesson_in_china(&bench).await;
+    let policy = json!({"bundle": items(&[(&tea, 1)])});
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{}/policy", lesson.sku)).json(&policy);
+    bench.write(policy.header("if-match", "\"v0\"")).await.expect(200);
+    let guest = Shopper::guest(&bench).await;
+    assert_eq!(guest.put(&lesson.sku, 1).await["needs_shipping"], true);
+    let mut body = as_guest();
+    guest.check_out(body.clone()).await.problem(400, "VALIDATION_FAILED");
+    let methods = bench.send(get("/api/v2/shipping-methods")).await.expect(200);
+    (body["address"], body["shipping_method_id"]) = (address(), methods["data"][0]["id"].clone());
+    assert_eq!(guest.check_out(body).await.expect(201)["totals"]["grand_total"], money(1_500));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hidden_product_is_sold_only_by_its_address() {
     let bench = Bench::start().await;

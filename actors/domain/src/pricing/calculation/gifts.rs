@@ -16,10 +16,19 @@ impl<'a> Worksheet<'a> {
             let earlier: Vec<_> = earlier.map(|line| (line.sku, line.quantity)).collect();
             let in_stock = self.availability.gift(sku_id, &earlier).filter(|(_, left)| *left >= u64::from(quantity));
             let (article, _) = in_stock.ok_or(Obstacle::MissingGift(sku_id))?;
+            if article.needs_shipping() && !self.can_send_gifts() {
+                return Err(RejectionReason::GiftNotDeliverable.into());
+            }
             let line = self.line_of(&article, quantity).ok_or(RejectionReason::WrongCurrency)?;
             lines.push(BillLine { gift: true, ..line });
         }
         Ok(lines)
+    }
+
+    /// Gifts travel with purchased goods, whose shipping method decides where they can go.
+    fn can_send_gifts(&self) -> bool {
+        let place = self.basket.country.as_deref().map(|country| (country, self.basket.region.as_deref()));
+        self.has_parcel() || self.rules.set().delivers_to(place)
     }
 
     pub fn gift_condition(&self, promotion: &Promotion, lines: &[usize]) -> Option<GiftCondition> {

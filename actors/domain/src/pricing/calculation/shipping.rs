@@ -25,9 +25,13 @@ use crate::{
 pub type PricedPlace<'a> = (&'a str, Option<&'a str>);
 
 impl Worksheet<'_> {
+    /// Whether a purchased line needs shipping.
+    pub fn has_parcel(&self) -> bool {
+        self.basket.lines.iter().any(|(article, _)| article.needs_shipping())
+    }
+
     pub fn add_shipping(&mut self) -> Result<(), Rejection> {
-        let has_parcel = self.basket.lines.iter().any(|(article, _)| article.needs_shipping());
-        let Some(id) = self.basket.shipping_method.filter(|_| has_parcel) else { return Ok(()) };
+        let Some(id) = self.basket.shipping_method.filter(|_| self.has_parcel()) else { return Ok(()) };
         let set = self.rules.set();
         let id_text = || DocumentId::<ShippingMethod>::from(id).to_string();
         let missing = || CodedRefusal::not_found(ShippingMethod::KIND.name, &id_text());
@@ -113,6 +117,15 @@ impl RuleSet {
         };
         let active = self.shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
         method.as_ref().and_then(fee_of).or_else(|| active.filter_map(|(id, _)| fee_of(id)).min())
+    }
+
+    /// Whether an active method serves a place, or any place if none is given. A shop without methods
+    /// delivers everywhere.
+    pub fn delivers_to(&self, place: Option<PricedPlace<'_>>) -> bool {
+        let active = self.shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
+        let mut templates = active.filter_map(|(id, _)| self.template_of(*id));
+        self.shipping_methods.is_empty()
+            || templates.any(|template| place.is_none_or(|(country, region)| template.zone(country, region).is_some()))
     }
 
     /// Whether a method serves a place without ever charging for it.

@@ -116,8 +116,10 @@ impl Call {
         };
         // Only the leader knows the gifts.
         let mut shipped = ShippedGoods::Nothing;
-        for (sku, _) in &purchase.items {
-            if !view.handling_of(*sku)?.needs_no_shipping {
+        let skus = purchase.items.iter().map(|(sku, _)| *sku);
+        let components = skus.clone().filter_map(|sku| rules.policies.get(&sku)).flat_map(|policy| &policy.bundle);
+        for sku in skus.chain(components.map(|component| component.sku_id)) {
+            if !view.handling_of(sku)?.needs_no_shipping {
                 shipped = ShippedGoods::Purchased;
                 break;
             }
