@@ -2,10 +2,10 @@
 // the shop rejects it at any other.
 
 import { Check, Text } from '../../console/components/fields.js';
-import { clock, money } from '../../console/lib/format.js';
+import { clock, money, number } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { addressText } from '../../console/lib/regions.js';
-import { html, useEffect, useLayoutEffect, useState } from '../../console/lib/ui.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
 import { customer, get, send, sleep } from './api.js';
 import { Items, feeText } from './bill.js';
@@ -18,7 +18,7 @@ import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter, useAction
 import { paymentMethod } from './payment.js';
 import { methodReason, warningText } from './reasons.js';
 import { hasWayToPay } from './scenes.js';
-import { Summary, isObstacle, warnings } from './summary.js';
+import { Summary, isObstacle, isRejected, warnings } from './summary.js';
 
 /** Maximum number of queue tokens that the API accepts with an order. */
 const QUEUES_MAX = 10;
@@ -105,20 +105,47 @@ function ShippingMethods({ pricing }) {
   return !pricing.isBusy && html`<${Notice} tone="warn" text=${t('We can’t deliver to this address.')} />`;
 }
 
-/** @param {{ saved: any[], country: string, regions: string, countries: string, destinations: string }} props */
-function Checkout({ saved, country: home, regions, countries, destinations }) {
+/** The terms of the cart's flash sales. @param {{ queues: string, flashMs: string }} props */
+function FlashTerms({ queues, flashMs }) {
+  /** @type {string[]} */
+  const sales = cart.value.quote?.promotions.flatMap((/** @type {any} */ one) => one.flash_sale_id ?? []) ?? [];
+  if (!sales.length) return null;
+  const time = number(Number(flashMs) / 60_000, { style: 'unit', unit: 'minute', unitDisplay: 'long', maximumFractionDigits: 1 });
+  const mustSignIn = !customer.value && sales.some(id => queues.split(' ').includes(id));
+  return html`
+    <div class="flash-terms">
+      ${mustSignIn ? html`
+        <${Notice} tone="warn" text=${t('This flash sale has a queue. Sign in to take your place in it.')}>
+          <${SignInLink} />
+        <//>
+      ` : html`
+        <${Notice} text=${t('Flash sale: after ordering, you have at most {time} to pay.', { time })} />
+      `}
+    </div>
+  `;
+}
+
+/**
+ * @param {{ saved: any[], country: string, regions: string, countries: string, destinations: string, queues: string,
+ *   flashMs: string }} props
+ */
+function Checkout({ saved, country: home, regions, countries, destinations, queues, flashMs }) {
   const served = (cart.value.needs_shipping ? destinations : countries).split(' ').filter(Boolean);
   const country = served.length && !served.includes(home) ? served[0] : home;
   const { quote, payment_methods: methods, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
-  const hasPlace = has_goods_to_ship || cart.value.needs_country;
+  // Without its fields, the address that has cost the gift would be dropped, and the gift would return.
+  const hasMissedGift = useRef(false);
+  hasMissedGift.current ||= isRejected('GIFT_NOT_DELIVERABLE');
+  const hasAddress = has_goods_to_ship || hasMissedGift.current;
+  const hasPlace = hasAddress || cart.value.needs_country;
   const { name, phone } = customer.value ?? {};
   const form = useForm({ name, phone, country, ...cart.value.destination, ...memory.draft.get() });
   const { values } = form;
   const pricing = useAction();
   const [savesAddress, setSavesAddress] = useState(true);
   const [admittedAt, setAdmittedAt] = useState(0);
-  const chosen = has_goods_to_ship ? saved.find(({ id }) => id === (values.address_id ?? saved[0].id)) : undefined;
-  const address = chosen?.address ?? addressIn(has_goods_to_ship ? values : { country: values.country, region: values.region });
+  const chosen = hasAddress ? saved.find(({ id }) => id === (values.address_id ?? saved[0].id)) : undefined;
+  const address = chosen?.address ?? addressIn(hasAddress ? values : { country: values.country, region: values.region });
   /** @type {ReturnType<typeof paymentMethod>[]} */
   const payments = methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote, has_goods_to_ship));
   const isFree = quote?.totals.grand_total.amount === 0;
@@ -130,7 +157,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
   const region = new RegExp(`^${address.country}-[A-Z0-9]{1,3}$`).test(address.region) ? address.region : null;
   const price = () => pricing.run(() => (hasPlace ? deliverTo(address.country, region) : deliverNowhere()));
   useEffect(() => memory.draft.set(values), [values]);
-  useLayoutEffect(() => void price(), [address.country, region, cart.value.id, has_goods_to_ship, hasPlace]);
+  useLayoutEffect(() => void price(), [address.country, region, cart.value.id, hasAddress, hasPlace]);
 
   const place = async () => {
     // The total does not include these coupons, and the summary says why.
@@ -145,8 +172,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
     };
     const no = await checkOutInQueues(details, setAdmittedAt).catch(problem => reopen(form, address, problem));
     // A full address book must not hide the order.
-    if (has_goods_to_ship && customer.value && !chosen && savesAddress)
-      await send('POST', '/me/addresses', { address }).catch(() => {});
+    if (hasAddress && customer.value && !chosen && savesAddress) await send('POST', '/me/addresses', { address }).catch(() => {});
     await showOrder(no);
   };
   const addresses = [
@@ -158,6 +184,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
   return html`
     <h1 class="big">${t('Checkout')}</h1>
     <${LeftOver} />
+    <${FlashTerms} queues=${queues} flashMs=${flashMs} />
     <div class="pay">
       <form id="checkout" class="sections" inert=${admittedAt > 0} ...${form.submits(place)}>
         ${!customer.value && html`
@@ -166,7 +193,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
             <${Contact} form=${form} />
           </fieldset>
         `}
-        ${has_goods_to_ship && html`
+        ${hasAddress && html`
           <fieldset class="stack">
             <legend>${t('Delivery address')}</legend>
             ${saved.length > 0 && html`<${Choices} ...${form.field('address_id')} value=${chosen?.id ?? ''} options=${addresses} />`}
@@ -176,7 +203,7 @@ function Checkout({ saved, country: home, regions, countries, destinations }) {
             `}
           </fieldset>
         `}
-        ${hasPlace && !has_goods_to_ship && html`<${PlaceFields} form=${form} regions=${regions} served=${served} home=${home} />`}
+        ${hasPlace && !hasAddress && html`<${PlaceFields} form=${form} regions=${regions} served=${served} home=${home} />`}
         ${needs_shipping && html`
           <fieldset>
             <legend>${t('Delivery method')}</legend>

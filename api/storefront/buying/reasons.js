@@ -179,6 +179,8 @@ export function couponReason({ reason, needed, have, by }, quote) {
       return t('This coupon can’t be combined with “{name}”.', { name: quote?.promotion_names[by] ?? by });
     case 'GIFT_OUT_OF_STOCK':
       return t('The gift is out of stock.');
+    case 'GIFT_NOT_DELIVERABLE':
+      return t('We can’t send the gift to this address.');
     case 'DISCOUNT_CAP':
       return t('Your order already has the largest possible discount.');
     case 'NO_EFFECT':
@@ -193,6 +195,7 @@ export function missedOffer({ code, coupon_code, reason }, quote) {
   if (coupon_code) return;
   const name = quote.promotion_names[code];
   if (reason === 'CUSTOMER_LIMIT') return t('“{name}” does not apply: this order would exceed its limit per customer.', { name });
+  if (reason === 'GIFT_NOT_DELIVERABLE') return t('“{name}” does not apply: we can’t send the gift to this address.', { name });
   if (['USES_EXHAUSTED', 'BUDGET_EXHAUSTED', 'GIFT_OUT_OF_STOCK'].includes(reason))
     return t('“{name}” does not apply: not enough of this offer is left.', { name });
 }

@@ -4,13 +4,14 @@ import { Icon } from '../../console/components/basic.js';
 import { money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
+import { customer } from './api.js';
 import { Totals } from './bill.js';
 import { cart, changeCart, couponRejection } from './cart.js';
-import { Failure, Notice, useAction } from './page.js';
+import { Failure, Notice, link, useAction } from './page.js';
 import { couponReason, missedOffer } from './reasons.js';
 
-/** Reasons that other items or a shipping method can remove. Such a coupon stays in the cart. */
-const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFECT'];
+/** Reasons that other items, an address or a shipping method can remove. Such a coupon stays in the cart. */
+const WITHIN_REACH = ['MIN_SPEND', 'MIN_QUANTITY', 'NO_MATCHING_ITEM', 'NO_EFFECT', 'GIFT_NOT_DELIVERABLE'];
 
 /** Returns the warnings of the cart and of its quote. @returns {any[]} */
 export const warnings = () =>
@@ -19,6 +20,9 @@ export const warnings = () =>
 /** Whether the items cannot be ordered to any address. @param {{ code: string, reason?: string }} warning */
 export const isObstacle = ({ code, reason }) =>
   reason === 'SHIPPING_PAUSED' || !['PRICE_CHANGED', 'LOW_STOCK', 'NOT_DELIVERABLE'].includes(code);
+
+/** Whether a promotion or a coupon does not apply for this reason. @param {string} reason @returns {boolean} */
+export const isRejected = reason => cart.value.quote?.rejected.some((/** @type {any} */ one) => one.reason === reason) ?? false;
 
 export function Summary() {
   const { quote, needs_shipping } = cart.value;
@@ -29,6 +33,12 @@ export function Summary() {
       ${quote.rejected
         .map((/** @type {any} */ one) => missedOffer(one, quote))
         .map((/** @type {string} */ text) => text && html`<p class="warn">${text}</p>`)}
+      ${isRejected('CUSTOMER_LIMIT') && html`
+        <p class="small dim line">
+          ${t('Unpaid orders count towards the limit. If you have one, pay or cancel it.')}
+          ${customer.value && html`<a href=${`${link('/account')}#orders`}>${t('Orders')}</a>`}
+        </p>
+      `}
       <${Coupons} />
     </div>
   `;

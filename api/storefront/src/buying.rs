@@ -5,7 +5,11 @@ use std::collections::BTreeSet;
 
 use agora_actors::ShopRules;
 use agora_api_base::response::problem::ApiResult;
-use agora_domain::{order::PaymentMethod, pricing::RuleSet};
+use agora_domain::{
+    document::DocumentId,
+    order::PaymentMethod,
+    pricing::{FlashSale, RuleSet},
+};
 use maud::{Markup, html};
 
 use crate::{
@@ -45,6 +49,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
         div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
             data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
             data-destinations=(Vec::from_iter(rules.for_visitors().destinations()).join(" "))
+            data-queues=(queues(set)) data-flash-ms=(rules.checkout.flash_order_overtime.ms)
             data-methods=[methods] data-transfers[has_transfers] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }
         }
@@ -72,6 +77,12 @@ pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules) -> 
 
 fn needs_scripts(visit: &Visit) -> Markup {
     html! { p.banner { (visit.say("Turn on JavaScript to order.", "请启用 JavaScript 后下单。")) } }
+}
+
+/// Returns the ids of the flash sales that have a queue.
+fn queues(set: &RuleSet) -> String {
+    let queued = set.flash_sales.iter().filter(|(_, sale)| sale.queue);
+    queued.map(|(id, _)| DocumentId::<FlashSale>::from(*id).to_string()).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the codes of the places that have a tax rate or a shipping fee of their own.

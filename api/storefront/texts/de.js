@@ -175,6 +175,8 @@ export default {
   'Placing your order…': 'Bestellung wird aufgegeben…',
   'Place order for {amount}': 'Zahlungspflichtig bestellen ({amount})',
   'Place order': 'Zahlungspflichtig bestellen',
+  'Flash sale: after ordering, you have at most {time} to pay.':
+    'Blitzangebot: Nach der Bestellung haben Sie höchstens {time} Zeit zum Bezahlen.',
   'We’ll hold your items while you pay.': 'Wir reservieren Ihre Artikel, während Sie bezahlen.',
   'Please fill this in': 'Bitte füllen Sie dieses Feld aus',
   'Enter an e-mail address such as name@example.com': 'Geben Sie eine E-Mail-Adresse wie name@example.com ein',
@@ -334,6 +336,7 @@ export default {
   'This coupon is not valid for your address.': 'Dieser Gutschein gilt nicht für Ihre Adresse.',
   'This coupon is not valid for the items in your cart.': 'Dieser Gutschein gilt nicht für die Artikel in Ihrem Warenkorb.',
   'This coupon can’t be combined with “{name}”.': 'Dieser Gutschein ist nicht mit „{name}“ kombinierbar.',
+  'We can’t send the gift to this address.': 'An diese Adresse können wir das Geschenk nicht senden.',
   'The gift is out of stock.': 'Das Geschenk ist vergriffen.',
   'Your order already has the largest possible discount.': 'Ihre Bestellung hat bereits den höchstmöglichen Rabatt.',
   'This coupon saves nothing on this order so far.': 'Mit diesem Gutschein sparen Sie bei dieser Bestellung bisher nichts.',
@@ -350,6 +353,10 @@ export default {
     '„{name}“ gilt nicht: Diese Bestellung würde das Limit pro Person überschreiten.',
   'Spend {amount} more for “{name}”': 'Noch {amount} bis „{name}“',
   'Add {n} more for “{name}”': 'Noch {n} Artikel bis „{name}“',
+  '“{name}” does not apply: we can’t send the gift to this address.':
+    '„{name}“ gilt nicht: An diese Adresse können wir das Geschenk nicht senden.',
+  'Unpaid orders count towards the limit. If you have one, pay or cancel it.':
+    'Unbezahlte Bestellungen zählen zum Limit. Falls Sie eine haben, bezahlen oder stornieren Sie sie.',
   '“{name}” does not apply: not enough of this offer is left.':
     '„{name}“ gilt nicht: Das Kontingent dieser Aktion reicht nicht mehr aus.',
   Apply: 'Einlösen',

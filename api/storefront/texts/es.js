@@ -177,6 +177,8 @@ export default {
   'Placing your order…': 'Realizando tu pedido…',
   'Place order for {amount}': 'Comprar y pagar {amount}',
   'Place order': 'Comprar y pagar',
+  'Flash sale: after ordering, you have at most {time} to pay.':
+    'Oferta flash: tras hacer el pedido, tienes como máximo {time} para pagar.',
   'We’ll hold your items while you pay.': 'Reservamos tus artículos mientras pagas.',
   'Please fill this in': 'Completa este campo',
   'Enter an e-mail address such as name@example.com': 'Escribe un correo electrónico, como nombre@example.com',
@@ -331,6 +333,7 @@ export default {
   'This coupon is not valid for your address.': 'Este cupón no es válido para tu dirección.',
   'This coupon is not valid for the items in your cart.': 'Este cupón no es válido para los artículos de tu carrito.',
   'This coupon can’t be combined with “{name}”.': 'Este cupón no se puede combinar con «{name}».',
+  'We can’t send the gift to this address.': 'No podemos enviar el regalo a esta dirección.',
   'The gift is out of stock.': 'El regalo está agotado.',
   'Your order already has the largest possible discount.': 'Tu pedido ya tiene el máximo descuento posible.',
   'This coupon saves nothing on this order so far.': 'Por ahora, este cupón no descuenta nada en este pedido.',
@@ -347,6 +350,10 @@ export default {
     '«{name}» no se aplica: este pedido superaría el límite por cliente.',
   'Spend {amount} more for “{name}”': 'Añade {amount} más para conseguir «{name}»',
   'Add {n} more for “{name}”': 'Añade {n} más para conseguir «{name}»',
+  '“{name}” does not apply: we can’t send the gift to this address.':
+    '«{name}» no se aplica: no podemos enviar el regalo a esta dirección.',
+  'Unpaid orders count towards the limit. If you have one, pay or cancel it.':
+    'Los pedidos sin pagar cuentan para el límite. Si tienes uno, págalo o cancélalo.',
   '“{name}” does not apply: not enough of this offer is left.': '«{name}» no se aplica: no queda suficiente de esta oferta.',
   Apply: 'Aplicar',
   'Enter an amount such as 12.50': 'Escribe un importe, como 12,50',

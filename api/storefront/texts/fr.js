@@ -177,6 +177,8 @@ export default {
   'Placing your order…': 'Commande en cours…',
   'Place order for {amount}': 'Commander et payer {amount}',
   'Place order': 'Commander et payer',
+  'Flash sale: after ordering, you have at most {time} to pay.':
+    'Vente flash : après la commande, vous avez au plus {time} pour payer.',
   'We’ll hold your items while you pay.': 'Nous réservons vos articles pendant le paiement.',
   'Please fill this in': 'Veuillez remplir ce champ',
   'Enter an e-mail address such as name@example.com': 'Saisissez une adresse e-mail, par exemple nom@example.com',
@@ -333,6 +335,7 @@ export default {
   'This coupon is not valid for your address.': 'Ce coupon n’est pas valable pour votre adresse.',
   'This coupon is not valid for the items in your cart.': 'Ce coupon n’est pas valable pour les articles de votre panier.',
   'This coupon can’t be combined with “{name}”.': 'Ce coupon n’est pas cumulable avec « {name} ».',
+  'We can’t send the gift to this address.': 'Nous ne pouvons pas envoyer le cadeau à cette adresse.',
   'The gift is out of stock.': 'Le cadeau est en rupture de stock.',
   'Your order already has the largest possible discount.': 'Votre commande bénéficie déjà de la remise maximale.',
   'This coupon saves nothing on this order so far.': 'Ce coupon n’apporte pour l’instant aucune réduction sur cette commande.',
@@ -349,6 +352,10 @@ export default {
     '« {name} » ne s’applique pas : cette commande dépasserait la limite par client.',
   'Spend {amount} more for “{name}”': 'Plus que {amount} pour profiter de « {name} »',
   'Add {n} more for “{name}”': 'Ajoutez-en {n} pour profiter de « {name} »',
+  '“{name}” does not apply: we can’t send the gift to this address.':
+    '« {name} » ne s’applique pas : nous ne pouvons pas envoyer le cadeau à cette adresse.',
+  'Unpaid orders count towards the limit. If you have one, pay or cancel it.':
+    'Les commandes non payées comptent dans la limite. Si vous en avez une, payez-la ou annulez-la.',
   '“{name}” does not apply: not enough of this offer is left.':
     '« {name} » ne s’applique pas : cette offre n’est plus disponible en quantité suffisante.',
   Apply: 'Appliquer',

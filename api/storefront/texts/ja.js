@@ -174,6 +174,7 @@ export default {
   'Placing your order…': '注文を送信しています…',
   'Place order for {amount}': '注文を確定する（{amount}）',
   'Place order': '注文を確定する',
+  'Flash sale: after ordering, you have at most {time} to pay.': 'タイムセール：ご注文後、{time}以内にお支払いください。',
   'We’ll hold your items while you pay.': 'お支払いの間、商品をお取り置きします。',
   'Please fill this in': '入力してください',
   'Enter an e-mail address such as name@example.com': 'name@example.com の形式で入力してください',
@@ -327,6 +328,7 @@ export default {
   'This coupon is not valid for your address.': 'このクーポンはご指定の住所では使えません。',
   'This coupon is not valid for the items in your cart.': 'このクーポンはカート内の商品には使えません。',
   'This coupon can’t be combined with “{name}”.': 'このクーポンは「{name}」と併用できません。',
+  'We can’t send the gift to this address.': 'この住所にはプレゼントをお届けできません。',
   'The gift is out of stock.': 'プレゼントは在庫切れです。',
   'Your order already has the largest possible discount.': 'すでに割引の上限に達しています。',
   'This coupon saves nothing on this order so far.': '現在のご注文内容では、このクーポンによる割引はありません。',
@@ -343,6 +345,10 @@ export default {
     'お一人様あたりの上限を超えるため、「{name}」は適用されません。',
   'Spend {amount} more for “{name}”': 'あと{amount}で「{name}」が適用されます',
   'Add {n} more for “{name}”': 'あと{n}点で「{name}」が適用されます',
+  '“{name}” does not apply: we can’t send the gift to this address.':
+    'この住所にはプレゼントをお届けできないため、「{name}」は適用されません。',
+  'Unpaid orders count towards the limit. If you have one, pay or cancel it.':
+    '未払いのご注文も上限に含まれます。ある場合は、お支払いいただくかキャンセルしてください。',
   '“{name}” does not apply: not enough of this offer is left.': '残りの枠が足りないため、「{name}」は適用されません。',
   Apply: '適用',
   'Enter an amount such as 12.50': '金額を半角数字で入力してください',
