@@ -4,7 +4,7 @@ use agora_domain::{
     AccountCommand, AccountId, Money, OrderId, OrderStatus, QuotaCommand, Uid,
     document::{CodedRefusal, DocumentRequest, RefusalCode},
     ledger::{self, LedgerAccount},
-    payments::{ApprovalRules, CreditStatus, Refund, WalletCredit, own_request},
+    payments::{ApprovalRules, CreditStatus, Refund, RefundCause, RefundDestination, WalletCredit, own_request},
     quota::{QuotaRefusal, QuotaUse},
     transaction::Outcome,
 };
@@ -43,6 +43,27 @@ pub(super) fn check_order_payout(checkout: &Checkout<'_>, order: OrderId) -> Flo
 pub(super) fn check_refund_payout(checkout: &Checkout<'_>, id: Uid, refund: &Refund) -> FlowResult<()> {
     let is_own = ReadView::of(checkout.rows.as_ref())?.is_own_receipt(&rules(checkout)?, id, refund)?;
     if is_own { Err(refuse(checkout, own_receipt())) } else { Ok(()) }
+}
+
+/// Refuses that staff pay out a won dispute above the limit after they have refunded the order's units.
+/// While the dispute was lost, their refund had no money and needed no approval.
+pub(super) fn check_won_payout(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
+    let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, rules(checkout)?);
+    let Some(name) = rules.supervised_name() else { return Ok(()) };
+    let chargeback = view.content::<Refund>(id)?.filter(|refund| refund.cause == RefundCause::Chargeback);
+    let Some(chargeback) = chargeback else { return Ok(()) };
+    let Some(order) = view.order(chargeback.order_id)? else { return Ok(()) };
+    let limit = rules.refund_limit(order.total.currency, RefundDestination::Original);
+    if !order.was_shipped() || limit.is_none_or(|limit| order.refunded_minor() <= limit) {
+        return Ok(());
+    }
+    for later in order.refunds().skip_while(|refund| refund.id != id) {
+        if view.content::<Refund>(later.id)?.is_some_and(|refund| refund.requested_by.as_ref() == Some(&name)) {
+            let detail = "you refunded these goods during the dispute: another person must pay its money out";
+            return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({}))));
+        }
+    }
+    Ok(())
 }
 
 fn own_receipt() -> CodedRefusal {

@@ -51,6 +51,9 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RefundRequest) ->
             (Refund::id_of(&refund_no).ok_or_else(unknown)?, RefundAction::Report { refund_no, report, now_ms })
         }
     };
+    if matches!(action, RefundAction::Retry { .. } | RefundAction::Confirm { .. }) {
+        approvals::check_won_payout(checkout, id)?;
+    }
     step(checkout, id, action).await
 }
 

@@ -10,8 +10,8 @@ use agora_domain::{
     id::PrefixedId,
     order::{PaymentMethod, ReversalMark},
     payments::{
-        Payment, PaymentAction, PaymentBooks, Payout, PayoutCheck, Refund, RefundAction, Reversal, ReversalBooking,
-        ReversalReport, ReversalRequest, SignOff,
+        Payment, PaymentAction, PaymentBooks, Payout, PayoutCheck, Refund, RefundAction, RefundDestination, Reversal,
+        ReversalBooking, ReversalReport, ReversalRequest, SignOff,
     },
     time::Timestamp,
     transaction::Outcome,
@@ -21,6 +21,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
+        approvals,
         document_grants::failed,
         documents::{create, perform, perform_on, read},
         order_payments,
@@ -72,7 +73,15 @@ pub(super) async fn add_report(
     let is_own = |payout: &&Payout| payout.payment_id == Some(id.into()) && payout.provider == payment.provider;
     let payouts = refunds.iter().filter_map(|(id, refund, _)| Some((*id, refund.payouts.iter().find(is_own)?.clone())));
     let payouts: Vec<_> = payouts.collect();
-    let books = PaymentBooks { id, payment: &payment, order: &order, reversals: &reversals, payouts: &payouts };
+    let approval_above_minor = approvals::rules(checkout)?.refund_limit(payment.currency, RefundDestination::Original);
+    let books = PaymentBooks {
+        id,
+        payment: &payment,
+        order: &order,
+        reversals: &reversals,
+        payouts: &payouts,
+        approval_above_minor,
+    };
     let Some(mut booking) = books.book(report, checkout.now_ms).map_err(|why| refuse(checkout, why))? else {
         return Ok(books.find(report).map(|(id, _)| *id));
     };
@@ -86,7 +95,8 @@ pub(super) async fn add_report(
     perform_on::<Payment>(checkout, id, version, &action, decided).await?;
     if let Some((refund, _, version)) = refunds.iter().find(|(refund, ..)| Some(*refund) == booking.undone) {
         let new_ids = std::array::from_fn(|_| checkout.ids.next(checkout.now_ms, checkout.reign));
-        let undo = OrderCommand::UndoRefund { refund: *refund, lost_minor: booking.lost_minor, new_ids };
+        let undo =
+            OrderCommand::UndoRefund { refund: *refund, lost_minor: booking.lost_minor, new_ids, approval_above_minor };
         Box::pin(add_step(checkout, order_id, undo, decided)).await?;
         // A refund that this step owes reverses its sale, even if the dispute is still lost in part.
         booking.legs.append(&mut decided.legs);

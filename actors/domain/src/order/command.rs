@@ -194,6 +194,8 @@ pub enum OrderCommand {
         lost_minor: i64,
         /// Ids for the refunds of the units that have lost their stock, and of the money that the order owes.
         new_ids: [Uid; 2],
+        /// The sum of the order's refunds above which that money is left for staff to refund.
+        approval_above_minor: Option<i64>,
     },
     MarkReversal {
         mark: ReversalMark,

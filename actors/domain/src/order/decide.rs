@@ -76,7 +76,9 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
             refund(order, request, policies, *approval_above_minor)
         }
         OrderCommand::Reverse { refund, payment, amount_minor } => reverse(order, *refund, *payment, *amount_minor),
-        OrderCommand::UndoRefund { refund, lost_minor, new_ids } => undo(order, *refund, *lost_minor, *new_ids),
+        OrderCommand::UndoRefund { refund, lost_minor, new_ids, approval_above_minor } => {
+            undo(order, *refund, *lost_minor, *new_ids, *approval_above_minor)
+        }
         OrderCommand::MarkReversal { mark: marked, holds } => mark(order, *marked, *holds),
         OrderCommand::AwaitTransit { payment } => await_transit(order, *payment),
         OrderCommand::AwaitTransfer { grace_ms } => Ok(amend(order, "", vec![Part::TransferGrace(*grace_ms)])),

@@ -26,8 +26,9 @@ use crate::{
 
 impl Order {
     /// Returns the order after [`undo`]; `None` if it cannot take the refund back.
-    pub(crate) fn after_undoing(&self, refund: Uid, lost_minor: i64) -> Option<Self> {
-        let events = undo(self, refund, lost_minor, [Uid(0), Uid(1)]).ok().filter(|events| !events.is_empty())?;
+    pub(crate) fn after_undoing(&self, refund: Uid, lost_minor: i64, limit_minor: Option<i64>) -> Option<Self> {
+        let events =
+            undo(self, refund, lost_minor, [Uid(0), Uid(1)], limit_minor).ok().filter(|events| !events.is_empty())?;
         advanced(self, &events).ok()
     }
 
@@ -231,8 +232,15 @@ impl<'a> Win<'a> {
 }
 
 /// Takes a chargeback back. The refund `withdrawal_id` removes the units that can no longer be shipped,
-/// and `owed_id` pays what the order owes because of the win.
-pub(super) fn undo(order: &Order, refund: Uid, lost_minor: i64, [withdrawal_id, owed_id]: [Uid; 2]) -> OrderDecision {
+/// and `owed_id` pays what the order owes because of the win, unless its refunds would then exceed
+/// `limit_minor`: the refunds that have caused the debt had no money, so nobody has approved it.
+pub(super) fn undo(
+    order: &Order,
+    refund: Uid,
+    lost_minor: i64,
+    [withdrawal_id, owed_id]: [Uid; 2],
+    limit_minor: Option<i64>,
+) -> OrderDecision {
     let withdrawal = order.withdrawal(withdrawal_id);
     let mut events = withdrawal.map_or(NO_CHANGE, |planned| record(order, planned, Cause::Request, ""))?;
     let lost = advanced(order, &events)?;
@@ -246,7 +254,11 @@ pub(super) fn undo(order: &Order, refund: Uid, lost_minor: i64, [withdrawal_id, 
             undone = advanced(order, &events)?;
         }
     }
-    if let Some(shares) = win.owed_shares(&undone, &differences) {
+    let is_allowed = |shares: &RefundShares| {
+        let minor = shares.amount_minor();
+        minor == 0 || limit_minor.is_none_or(|limit| undone.refunded_minor() + minor <= limit)
+    };
+    if let Some(shares) = win.owed_shares(&undone, &differences).filter(is_allowed) {
         events.extend(refund_of_shares(&undone, owed_id, shares, "")?);
     }
     Ok(events)

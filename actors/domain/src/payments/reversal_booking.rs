@@ -34,6 +34,8 @@ pub struct PaymentBooks<'a> {
     pub reversals: &'a [(Uid, Reversal)],
     /// The payouts of granted refunds that return the payment through its provider, by refund.
     pub payouts: &'a [(Uid, Payout)],
+    /// The sum of the order's refunds above which a won dispute pays nothing by itself.
+    pub approval_above_minor: Option<i64>,
 }
 
 /// The effects of a report that contains news.
@@ -296,7 +298,9 @@ impl PaymentBooks<'_> {
 
     /// Takes a refund back from order and payment. Returns the order afterwards, or `None` if it cannot.
     fn undo_refund(&self, booking: &mut ReversalBooking, refund: &OrderRefund, lost_minor: i64) -> Option<Order> {
-        let order = self.order.after_undoing(refund.id, lost_minor)?;
+        let order = self.order.after_undoing(refund.id, lost_minor, self.approval_above_minor)?;
+        let paid = self.order.after_undoing(refund.id, lost_minor, None)?;
+        self.leave_unpaid(booking, paid.refunded_minor() - order.refunded_minor());
         booking.lost_minor = lost_minor;
         (booking.undone, booking.undone_minor) = (Some(refund.id), refund.amount_minor());
         if !self.order.was_shipped_before(refund.id) {
@@ -304,6 +308,28 @@ impl PaymentBooks<'_> {
             booking.legs.extend(ledger::transfer(LedgerAccount::Chargebacks, LedgerAccount::TaxPayable, tax));
         }
         Some(order)
+    }
+
+    /// Adds money that the buyer is owed to the reversal's task, unless that names the whole win already.
+    fn leave_unpaid(&self, booking: &mut ReversalBooking, minor: i64) {
+        if booking.id.is_some_and(|id| self.order.settles_win(id)) {
+            booking.reversal.unsettled_minor += minor;
+        }
+    }
+
+    /// Returns the part of `due_minor` that needs no approval. Beyond the excess, it pays for goods of a
+    /// shipped order that stays ended. What earlier parts have paid is a negative excess.
+    fn allowed_minor(&self, booking: &mut ReversalBooking, lost: &Reversal, due_minor: i64) -> i64 {
+        let stays = booking.undone.is_none() && self.order.was_shipped();
+        let Some(chargeback) = lost.refund_id.filter(|_| stays) else { return due_minor };
+        let others = self.order.refunds().filter(|refund| refund.id != chargeback.uid());
+        let sum_minor = others.map(OrderRefund::amount_minor).sum::<i64>() + due_minor - lost.excess_minor;
+        if self.approval_above_minor.is_none_or(|limit| sum_minor <= limit) {
+            return due_minor;
+        }
+        let allowed_minor = due_minor.min(lost.excess_minor.max(0));
+        self.leave_unpaid(booking, due_minor - allowed_minor);
+        allowed_minor
     }
 
     /// Returns the part of a chargeback for which the buyer has no goods, as far as the provider can move it.
@@ -335,7 +361,7 @@ impl PaymentBooks<'_> {
         if let Some(refund) = self.unowed_refund(before)
             && self.undo_refund(booking, refund, 0).is_none()
         {
-            due_minor += self.unkept_minor(refund);
+            due_minor = self.allowed_minor(booking, before, due_minor + self.unkept_minor(refund));
         }
         booking.owe(due_minor, self.payment);
     }
@@ -359,6 +385,7 @@ impl PaymentBooks<'_> {
                 due_minor = (lost.excess_minor + (self.unkept_minor(refund) - held_minor).max(0)).clamp(0, won_minor);
             }
         }
+        let due_minor = self.allowed_minor(booking, lost, due_minor);
         booking.reversal.excess_minor = lost.excess_minor - due_minor;
         booking.holds_order = false;
         booking.post(LedgerAccount::Chargebacks, -won_minor - booking.to_order_minor, self.payment);

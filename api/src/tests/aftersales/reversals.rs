@@ -446,6 +446,53 @@ async fn an_ordinary_win_leaves_nothing_to_settle_by_hand() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_win_pays_for_units_that_were_refunded_without_money_only_up_to_the_limit() {
+    for (is_case, limit_minor, held_minor, unsettled) in
+        [(false, 1_000, 1_000, Value::Null), (false, 999, 2_000, json!(1_000)), (true, 999, 2_000, json!(2_000))]
+    {
+        let bench = Bench::start().await;
+        configure(&bench, "refunds", json!({"approval_above_minor": limit_minor})).await;
+        let (bought, reversals) = paid_online(&bench).await;
+        if is_case {
+            let case = bought.open("RETURN_REFUND", json!({"lines": units(1)})).await;
+            case.walk("approve receive inspect").await;
+            bench.write(dispute(&reversals, "LOST")).await.expect(200);
+            case.walk("refund").await;
+        } else {
+            bench.write(dispute(&reversals, "LOST")).await.expect(200);
+            bought.refund(json!({"lines": units(1)})).await.expect(201);
+        }
+        for _ in 0..2 {
+            bench.write(dispute(&reversals, "WON")).await.expect(200);
+            assert_eq!(bought.held_minor().await, held_minor);
+            assert_eq!(bought.task().await["unsettled_minor"], unsettled);
+        }
+        assert_eq!(bought.refund(json!({"amount": money(1_000)})).await.expect(201)["status"], "REQUESTED");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_who_have_refunded_all_units_without_money_do_not_pay_out_the_win() {
+    let bench = Bench::start().await;
+    let ((bought, reversals), manager) = (paid_online(&bench).await, bench.signed_in_as("MANAGER").await);
+    configure(&bench, "refunds", json!({"approval_above_minor": 600, "four_eyes": true})).await;
+    let by_manager = |ask: Ask| crate::tests::sign_in::with(ask, &manager);
+    bench.write(dispute(&reversals, "LOST")).await.expect(200);
+    let refund = post("/api/v2/refunds", json!({"order_no": bought.order_no, "lines": units(2)}));
+    bench.write(by_manager(refund)).await.expect(201);
+    bench.write(dispute_of(&reversals, "WON", 800)).await.expect(200);
+    assert_eq!(bought.held_minor().await, 800);
+    let task = bought.task().await;
+    assert_eq!(task["unsettled_minor"], 800);
+
+    bench.write(dispute_of(&reversals, "WON", 2_000)).await.expect(200);
+    let retry = || post(&format!("/api/v2/refunds/{}/retry", text(&task["refund_id"])), json!({}));
+    bench.write(by_manager(retry())).await.problem(409, "INVALID_TRANSITION");
+    bench.write(retry()).await.expect(200);
+    assert_eq!(bought.held_minor().await, 0);
+}
+
 impl Bought<'_> {
     /// Returns the order's reversal that waits for a review, or null.
     async fn task(&self) -> Value {
