@@ -147,6 +147,9 @@ impl AuditRows {
                 subjects.push(AuditSubject::Losses);
             }
         }
+        if matches!(actor, Actor::Staff(_)) && changes_address_book(rows, tables, transaction)? {
+            subjects.push(AuditSubject::Losses);
+        }
         if !subjects.is_empty() {
             self.rows.push((first_sub, AuditList::Actor(actor), Before::Nothing));
         }
@@ -227,6 +230,22 @@ fn spends_held_coupon(rows: &dyn Rows, tables: &mut Tables, transaction: &Transa
             && let Some(coupon) = tables.documents.get(rows, id.0)?.and_then(|document| document.read::<Coupon>().ok())
             && coupon.customer_id.is_some()
             && coupon.status == CouponStatus::Available
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Whether a transaction changes the saved addresses of an existing customer, who may then order to them.
+fn changes_address_book(rows: &dyn Rows, tables: &mut Tables, transaction: &Transaction) -> Result<bool> {
+    let addresses = |body: &str| Customer::parse(body).ok().map(|customer| customer.addresses);
+    for change in &transaction.changes {
+        if let Change::Document(id, event) = change
+            && let DocumentEvent::Written { kind, body, .. } = event.as_ref()
+            && *kind == Customer::KIND.number
+            && let Some(before) = tables.documents.get(rows, id.0)?
+            && addresses(&before.body) != addresses(body)
         {
             return Ok(true);
         }

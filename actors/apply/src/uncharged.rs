@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use agora_domain::{
     Order, OrderEvent, OrderId, OrderStatus, SkuId, Uid,
-    catalogue::{PRODUCT_SKUS, Product},
+    catalogue::{PRODUCT_SKUS, Product, ProductVariant},
     claim::claim_id,
     document::{DocumentBody, ListKey},
     id::PrefixedId,
@@ -66,7 +66,10 @@ pub(crate) fn waives_shipping(rows: &dyn Rows, tables: &mut Tables, id: OrderId,
     if order.was_shipped() {
         return Ok(false);
     }
-    let Some(method) = method else { return Ok(order.clone().at_version(1).address() != order.address()) };
+    let Some(method) = method else {
+        let has_moved = order.clone().at_version(1).address() != order.address();
+        return Ok(has_moved || (order.replaces().is_none() && needs_shipping(rows, tables, &order)?));
+    };
     Ok(is_picked_up(rows, tables, &order, method, &methods)? || has_light_bundle(rows, tables, &order)?)
 }
 
@@ -105,11 +108,27 @@ fn has_light_bundle(rows: &dyn Rows, tables: &mut Tables, order: &Order) -> Resu
     Ok(false)
 }
 
+/// Whether any goods of an order need shipping now, also in bundles.
+fn needs_shipping(rows: &dyn Rows, tables: &mut Tables, order: &Order) -> Result<bool> {
+    let bundles = order.bundles();
+    let components = bundles.values().flat_map(|policy| &policy.bundle).map(|one| one.sku_id);
+    for sku in order.lines.iter().map(|line| line.sku).chain(components) {
+        if variant(rows, tables, sku)?.is_none_or(|one| one.needs_shipping()) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 fn weight_g(rows: &dyn Rows, tables: &mut Tables, sku: SkuId) -> Result<u32> {
+    Ok(variant(rows, tables, sku)?.and_then(|one| one.weight_g).unwrap_or(0))
+}
+
+fn variant(rows: &dyn Rows, tables: &mut Tables, sku: SkuId) -> Result<Option<ProductVariant>> {
     let claim = tables.claims.get(rows, claim_id(PRODUCT_SKUS, &sku.to_string()).0.0)?;
-    let Some(product) = claim.map(|claim| claim.owner) else { return Ok(0) };
+    let Some(product) = claim.map(|claim| claim.owner) else { return Ok(None) };
     let variants = content::<Product>(rows, tables, product)?.map(|product| product.variants).unwrap_or_default();
-    Ok(variants.iter().find(|one| one.sku_id == sku).and_then(|one| one.weight_g).unwrap_or(0))
+    Ok(variants.into_iter().find(|one| one.sku_id == sku))
 }
 
 fn content<T: DocumentBody>(rows: &dyn Rows, tables: &mut Tables, id: Uid) -> Result<Option<T>> {

@@ -86,6 +86,31 @@ async fn shipping_is_valued_by_the_real_destination_and_contents() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_parcel_of_an_order_without_a_method_is_listed_as_money() {
+    let bench = Bench::start().await;
+    let tea = weighing(&bench, "TEA", 2_000, 99).await;
+    method(&bench, "PARCEL", 10).await;
+    let (customer, manager) = (bench.account(99_000).await, bench.signed_in_as("MANAGER").await);
+    let mut new = order(&customer, &[(&tea, 1)]);
+    new["address"] = to("FR");
+    let path = format!("/api/v2/orders/{}", text(&create(&bench, "orders", new).await["order_no"]));
+    bench.write(post(&format!("{path}/pay"), json!({"provider": "balance"}))).await.expect(200);
+    bench.write(with(post(&format!("{path}/ship"), json!({})), &manager)).await.expect(200);
+    assert_eq!(bench.latest_amounts("money").await, [amount("SHIPPING_WAIVED", 200)]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_address_that_staff_import_for_an_existing_customer_is_listed_as_money() {
+    let bench = Bench::start().await;
+    let manager = bench.signed_in_as("MANAGER").await;
+    bench.import("?mode=customers", "Email,Name\nbo@example.com,Bo\n").await;
+    let file = "Email,Name,Address,City,Postal code,Country\nbo@example.com,Bo,Weg 9,Berlin,10115,DE\n";
+    let import = bench.write(with(super::imports::start("?mode=customers", file), &manager)).await.expect(202);
+    bench.ended(&import).await;
+    assert!(latest_changes(&bench, "money").await.iter().any(|one| one["after"]["addresses"].is_array()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_removal_or_refund_that_loses_free_shipping_shows_the_fee() {
     let bench = Bench::start().await;
     let methods = json!({"payment_methods": ["balance", "cash_on_delivery"]});
