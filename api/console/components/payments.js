@@ -114,11 +114,13 @@ export const MoneyRow = ({ icon, name, to, note, badge, amount }) => html`
 `;
 
 /** @param {Refund} refund */
-export const refundReason = ({ cause, reason }) =>
+export const refundReason = ({ cause, reason, lines }) =>
   reason ||
   {
     REQUEST: '',
-    CANCELLATION: t('Order cancelled'),
+    // Without units, it pays what a won dispute or a removal has left owing.
+    CANCELLATION:
+      lines.length && lines.every(line => !line.quantity) ? t('For items that the buyer does not keep') : t('Order cancelled'),
     SURPLUS: t('Surplus payment'),
     EXTERNAL: t('Refund at the provider'),
     CHARGEBACK: t('Dispute lost'),

@@ -54,7 +54,9 @@ export function reversalAdvice({ status, respond_by, refund_nos, amount, unsettl
     WON: [
       'good',
       refund_nos.length
-        ? t('The bank has revised its decision, and the money is back. If you never shipped the order, ship or repay it.')
+        ? t(
+            'The bank has revised its decision, and the money is back. Check the order for a hold, or a refund that you still owe.',
+          )
         : t('The money is back. If the order is on hold, you can release it.'),
     ],
   };

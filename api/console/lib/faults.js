@@ -171,7 +171,7 @@ export function rejection({ code, details = {} }) {
   if (code === 'PURCHASE_CAP_EXCEEDED') return t('This customer may buy only {n} more', { n: details.available });
   if (code === 'PRESALE_QUOTA_EXCEEDED') return t('The presale has only {n} left', { n: details.available });
   if (code === 'COUPON_EXHAUSTED' && details.reason === 'CUSTOMER_LIMIT') return t('Exceeds the limit per customer');
-  if (details.invalid_coupons)
+  if (details.invalid_coupons?.length)
     return t('These codes don’t apply: {codes}', {
       codes: details.invalid_coupons.map((/** @type {{ code: string }} */ one) => one.code).join(', '),
     });

@@ -26,7 +26,7 @@ const VALUES_SHOWN = 2;
 /** Secret fields whose change people should notice. */
 const TELLING_SECRETS = ['password_hash', 'encrypted_keys'];
 /** The objects that name a record best, in this order. Others come after them. */
-const HEADLINES = ['aftersale', 'wallet_credit', 'refund', 'order', 'transfer', 'reservation', 'product'];
+const HEADLINES = ['reversal', 'aftersale', 'wallet_credit', 'refund', 'order', 'transfer', 'reservation', 'product'];
 const NAMED_BY_ORDER = ['order', 'aftersale', 'refund'];
 
 const topics = () => ({
@@ -205,7 +205,9 @@ const shortValue = (value, path) =>
 function summary({ changes, coupons }) {
   // The steps of a replacement only follow from those of its case.
   const isOfCase = changes.some(change => change.aggregate === 'aftersale');
-  const telling = changes.filter(change => !isOfCase || change.aggregate !== 'order');
+  // The changes of refunds, payment and order only follow from that of a reversal.
+  const reversals = changes.filter(change => change.aggregate === 'reversal');
+  const telling = reversals.length ? reversals : changes.filter(change => !isOfCase || change.aggregate !== 'order');
   const rows = telling.flatMap(change => differences(change).map(row => ({ ...row, isNew: !change.before })));
   const amounts = [...couponFigures(coupons), ...amountsOf(changes), ...offerFigures(changes).slice(0, 1)].slice(0, VALUES_SHOWN);
   // An offer is the state after a change, so it must not displace the change.
@@ -219,7 +221,7 @@ function summary({ changes, coupons }) {
   const figures = amounts.map(([label, value]) => html`
     <span>
       <b class="strong">${value}</b>
-      ${` ${label}`}
+      ${!changes.some(change => change.offers && change.name === label) && ` ${label}`}
     </span>
   `);
   return html`

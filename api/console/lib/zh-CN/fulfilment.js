@@ -117,6 +117,8 @@ export default {
   'Refund if approved': '批准后退款',
   'with shipping': '含运费',
   'The buyer pays': '买家补差价',
+  'The replacement may be out of stock. “Approve with a message” checks that at once.':
+    '换货商品可能缺货。“批准并留言”会立即检查库存。',
   'Return or exchange': '申请退换货',
   'A replacement is shipped from its case, after the inspection.': '换货商品需在验货后从售后单发出。',
   'Left to ship: {items}': '待发货：{items}',

@@ -1,7 +1,8 @@
 // Simplified Chinese for disputes, refunds at a provider, losses and test payments.
 
 export default {
-  'The buyer may have the money back already: see the order’s disputes.': '买家可能已取回款项，请查看该订单的争议。',
+  'This order was disputed, or refunded at its provider: check what the buyer has got back.':
+    '该订单有争议或渠道侧退款，请核对买家已取回的金额。',
   'Another recent order of this buyer was disputed, or refunded at its provider.':
     '该买家近期另有订单发生争议，或已在支付渠道退款。',
   Loss: '损失',
@@ -40,8 +41,8 @@ export default {
   'The buyer disputes this payment, and the provider withholds the money. Send your evidence there. The order can’t be refunded until the dispute is decided.':
     '买家对这笔付款提出争议，款项已被支付渠道扣留。请在渠道后台提交证据。结果出来前订单不能退款。',
   'The bank has returned the money to the buyer. Do not refund it again.': '银行已将款项退还买家，请勿重复退款。',
-  'The bank has revised its decision, and the money is back. If you never shipped the order, ship or repay it.':
-    '银行已改判，款项已退回。如订单从未发货，请补发或退款。',
+  'The bank has revised its decision, and the money is back. Check the order for a hold, or a refund that you still owe.':
+    '银行已改判，款项已退回。请检查订单是否被挂起，或仍有应退的款项。',
   'The money is back. If the order is on hold, you can release it.': '款项已退回。如订单已挂起，现在可以恢复。',
   '{amount} of this lost dispute has come back, and the buyer may be owed a part of it. Compare what the buyer has paid and got back with the goods that they keep, including replacements. Decide open cases and refunds first. Pay the rest by a refund, a credit to the wallet or a transfer, then mark this as reviewed.':
     '这笔败诉争议已退回 {amount}，其中可能有一部分应退给买家。请将买家的已付和已退金额与其保留的商品（含换货）核对。先处理未结的售后和退款，再通过退款、钱包入账或转账补足差额，然后标记为已审核。',
@@ -86,6 +87,8 @@ export default {
   Disputed: '争议中',
   'Dispute lost': '争议败诉',
   'Dispute won': '争议胜诉',
+  'Order continues': '订单恢复',
+  'For items that the buyer does not keep': '买家未保留商品的款项',
   'Paid back outside the shop': '已在店铺系统外退还',
   'With the buyer’s bank': '买家银行处理中',
   'Simulate a dispute': '模拟争议',

@@ -15,6 +15,7 @@ import { ItemLine } from '../../components/item-line.js';
 import { locationOptions, useLocations } from '../../components/locations.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { parcelFields, usualCarrier } from '../../components/shipping.js';
+import { useSkus } from '../../components/skus.js';
 import { isDecided } from './decisions.js';
 import { PayingDialog } from './paying.js';
 import { obstacleTexts } from './words.js';
@@ -35,8 +36,14 @@ export function CaseSteps({ one, order, replacement, onDecide }) {
   const canDecide = (/** @type {string} */ step) => one.status === 'REQUESTED' && allows(one, step) && !isDecided(one);
   const { data: settings } = useResource(!may('refunds:write') && may('settings:read') && '/config/aftersales');
   const granted = (one.type === 'EXCHANGE' ? valueOf(one) : one.amount).amount + (order?.refunded?.amount ?? 0);
+  const skus = useSkus(canDecide('approve') && may('stock:read') ? one.lines.flatMap(line => line.exchange?.sku_id ?? []) : []);
+  const isShort = one.lines.some(({ exchange, quantity }) => {
+    const stock = exchange && skus[exchange.sku_id];
+    return !!stock && stock.counts_stock !== false && stock.available < quantity;
+  });
+  const isAboveLimit = granted > settings?.support_limit_minor;
   // The server would refuse too, but only after the time for undoing.
-  const canApprove = canDecide('approve') && !(granted > settings?.support_limit_minor);
+  const canApprove = canDecide('approve') && !isAboveLimit && !isShort;
   // A held key or a double click would approve the next case too.
   const approve = (/** @type {any} */ event) =>
     canApprove && !event.repeat && event.detail < 2 && onDecide('approve', { expected_amount: one.amount });
@@ -47,7 +54,9 @@ export function CaseSteps({ one, order, replacement, onDecide }) {
   const hints = [
     awaitsSurcharge && t('The replacement can be shipped when the buyer has paid the difference.'),
     awaitsSurcharge && allows(one, 'refund') && t('If the buyer doesn’t pay, refund instead: that frees the reserved stock.'),
-    canDecide('approve') && (canApprove ? effectOfApproval(one) : t('Somebody who may give refunds has to approve this.')),
+    canDecide('approve') && isShort && t('The replacement may be out of stock. “Approve with a message” checks that at once.'),
+    canDecide('approve') && isAboveLimit && t('Somebody who may give refunds has to approve this.'),
+    canApprove && effectOfApproval(one),
     ...(one.obstacles ?? []).map(obstacle => obstacleTexts()[obstacle]),
   ];
   const hint = hints.filter(Boolean).join(' ');

@@ -42,7 +42,7 @@ const flagTexts = () => ({
   HIGH_RATE: t('Many of this buyer’s recent orders have cases.'),
   REUSED_PHOTO: t('One of the photos is from another order, or from your catalogue.'),
   COMPENSATED: t('The buyer has already received money for these items.'),
-  PAYMENT_REVERSED: t('The buyer may have the money back already: see the order’s disputes.'),
+  PAYMENT_REVERSED: t('This order was disputed, or refunded at its provider: check what the buyer has got back.'),
   EARLIER_REVERSAL: t('Another recent order of this buyer was disputed, or refunded at its provider.'),
   MANY_UNSHIPPED: t('This buyer has so many cancelled or unshipped orders that the earlier ones were not checked.'),
   DEPOSIT_RETURNED: t('This refund includes the deposit. To keep it, reject the request and cancel the order.'),
@@ -55,8 +55,7 @@ const flagTexts = () => ({
 });
 
 /** @param {Case} one */
-export const flagBanner = ({ flags }) =>
-  flags.length > 0 && html`<${Banner} tone="warn" text=${flags.map(flag => flagTexts()[flag]).join(' ')} />`;
+export const flagBanner = ({ flags }) => flags.map(flag => html`<${Banner} key=${flag} tone="warn" text=${flagTexts()[flag]} />`);
 
 /** Says why a step is missing, and who can take it. @returns {Record<string, string>} */
 export const obstacleTexts = () => ({
@@ -92,6 +91,6 @@ export function moneyOfCase(one) {
         ${shipping && ` · ${t('with shipping')}`}
       `,
     ],
-    surcharge.amount > 0 && [t('The buyer pays'), strong(surcharge)],
+    surcharge.amount > 0 && !['REJECTED', 'CANCELLED'].includes(outcomeOf(one)) && [t('The buyer pays'), strong(surcharge)],
   ];
 }

@@ -24,6 +24,9 @@ const INTERNAL = new Set(
   void_successes`.split(/\s+/),
 );
 
+/** Switches that are only stored while they are off. */
+const ON_BY_DEFAULT = ['counts_stock', 'needs_shipping', 'auto_approve_shipped'];
+
 const isMoney = (/** @type {any} */ value) =>
   Number.isInteger(value?.amount) && typeof value.currency === 'string' && Object.keys(value).length === 2;
 
@@ -41,9 +44,11 @@ function compare(before, after, path) {
   }
   const [left, right] = [before, after].map(side => (hasParts(side) ? side : {}));
   const isList = Array.isArray(before) || Array.isArray(after);
-  return [...new Set([...Object.keys(left), ...Object.keys(right)])].flatMap(name =>
-    compare(left[name], right[name], [...path, isList ? String(Number(name) + 1) : name]),
-  );
+  return [...new Set([...Object.keys(left), ...Object.keys(right)])].flatMap(name => {
+    const isOn = before && after && ON_BY_DEFAULT.includes(name);
+    const [old, now] = [left, right].map(side => (isOn ? (side[name] ?? true) : side[name]));
+    return compare(old, now, [...path, isList ? String(Number(name) + 1) : name]);
+  });
 }
 
 /** @param {string} status @param {string} aggregate */
@@ -105,7 +110,9 @@ export function differences({ aggregate, before, after }) {
         path.join('.').match(/^(receipts\.\d+\.amount|history\.\d+\.note|totals\.grand_total|tracking\.(events\.\d+\.)?status)$/)
           ? telling.indexOf(path.at(-1) ?? '')
           : -1;
-      const rank = at < 0 ? lastRank(path[0]) : at;
+      // A changed discount or limit comes directly after the telling fields.
+      const isFigure = before && /(^|_)(off|limit|above|max)_(minor|bps)$/.test(path.at(-1) ?? '');
+      const rank = at >= 0 ? at : isFigure ? telling.length - 0.5 : lastRank(path[0]);
       return { path, before: typed(row.before, path, before), after: typed(row.after, path, after), rank };
     });
   return rows.sort((a, b) => a.rank - b.rank);

@@ -127,6 +127,8 @@ export const names = () =>
     ...edits('payment.reversal', t('Reversal')),
     'payment.reversal.inquired': t('Inquiry'),
     'payment.reversal.disputed': t('Disputed'),
+    'payment.reversal.lost': t('Dispute lost'),
+    'payment.reversal.won': t('Dispute won'),
     ...edits('payment.attempt', t('Payment')),
     ...edits('payment.refund', t('Refund')),
     ...edits('payment.provider_account', t('Provider account')),

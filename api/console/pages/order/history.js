@@ -10,6 +10,7 @@ import { Time } from '../../components/basic.js';
 import { useWrite } from '../../components/edit.js';
 import { Text } from '../../components/fields.js';
 import { Card, Pairs, Steps } from '../../components/page.js';
+import { useOfOrder } from '../../components/payments.js';
 import { Reason } from '../../components/state.js';
 import { Timeline } from '../../components/timeline.js';
 
@@ -61,6 +62,7 @@ export function Deadlines({ order: { deadlines = {}, status, expire_time, replac
 /** @param {Order['history'][number]} entry @param {number} at @param {Order['history']} history @param {boolean} needsNoParcel */
 function described({ status, change, time, log_index, cause, note, shipment, ...actor }, at, history, needsNoParcel) {
   const isRelease = history[at - 1]?.status === 'ON_HOLD' && TO_SHIP.split(',').includes(status);
+  const isResumed = history[at - 1]?.status === 'REFUNDED' && status !== 'REFUNDED';
   const [what, icon, tone] = {
     CREATED: at ? [t('Payment not completed'), 'circle-x'] : [t('Order placed'), 'shopping-bag', 'info'],
     PAYING: [t('Payment started'), 'credit-card'],
@@ -70,6 +72,7 @@ function described({ status, change, time, log_index, cause, note, shipment, ...
     PAID: [t('Payment received'), 'credit-card', 'good'],
     ON_HOLD: [t('On hold'), 'pause', 'warn'],
     RELEASED: [t('Hold released'), 'play'],
+    RESUMED: [t('Order continues'), 'play'],
     PARTIALLY_SHIPPED: [t('Parcel shipped'), 'truck'],
     SHIPMENT: [t('Parcel shipped'), 'truck'],
     SHIPPED: needsNoParcel ? [t('Fulfilled'), 'check', 'good'] : [t('Shipped'), 'truck', 'good'],
@@ -84,8 +87,22 @@ function described({ status, change, time, log_index, cause, note, shipment, ...
     REDUCTION: [t('Amount due lowered'), 'pencil'],
     ADDRESS: [t('Address changed'), 'pencil'],
     PAYMENT: [t('Payment received'), 'credit-card', 'good'],
-  }[change ?? (isRelease ? 'RELEASED' : status)];
+  }[isResumed ? 'RESUMED' : (change ?? (isRelease ? 'RELEASED' : status))];
   return { what, icon, tone, at: time, by: actorName(actor), index: log_index, quote: shipment ? shipment.note : note };
+}
+
+/** Returns the outcomes of an order's disputes as entries of its timeline. @param {Order} order */
+function useDisputes({ reversal_ids, order_no }) {
+  /** @type {import('../../types').Refund[]} */
+  const refunds = useOfOrder('/refunds', reversal_ids && order_no) ?? [];
+  /** @type {import('../../types').Reversal[]} */
+  const reversals = useOfOrder('/reversals', reversal_ids && order_no) ?? [];
+  const lost = refunds.filter(one => one.cause === 'CHARGEBACK');
+  const won = reversals.filter(one => one.status === 'WON');
+  return [
+    ...lost.map(one => ({ what: t('Dispute lost'), icon: 'circle-alert', tone: 'bad', at: one.created_at })),
+    ...won.map(one => ({ what: t('Dispute won'), icon: 'check', tone: 'good', at: one.returned_at ?? one.updated_at })),
+  ];
 }
 
 /** @param {{ order: Order, needsNoParcel: boolean }} props */
@@ -100,7 +117,7 @@ export function History({ order, needsNoParcel }) {
     quote: note.text,
   }));
   const steps = order.history.map((one, at, all) => described(one, at, all, needsNoParcel));
-  const entries = [...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  const entries = [...useDisputes(order), ...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   /** @param {Event} event */
   const add = event => {
     event.preventDefault();

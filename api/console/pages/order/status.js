@@ -12,7 +12,8 @@ import { Badge } from '../../components/basic.js';
 /** Whether no goods of an order need shipping, and none were sent. @param {Order | false | undefined} order */
 export function useNeedsNoParcel(order) {
   const isUnsent = order && !order.replaces && !order.shipments && !order.history.some(one => one.shipment?.tracking_no);
-  const ids = isUnsent && may('stock:read') ? order.lines.map(line => line.sku_id) : [];
+  // A bundle can need shipping for its components, which its own SKU does not show.
+  const ids = isUnsent && !order.shipping_method && may('stock:read') ? order.lines.map(line => line.sku_id) : [];
   const skus = useSkus(ids);
   return ids.length > 0 && ids.every(id => skus[id]?.needs_shipping === false);
 }
@@ -27,7 +28,9 @@ const labels = () => ({
 
 /** @param {{ order: Order, needsNoParcel: boolean, bare?: boolean }} props */
 export const OrderBadge = ({ order, needsNoParcel, bare }) => html`
-  <${Badge} of=${order.status} bare=${bare}>${needsNoParcel ? labels()[order.status] : undefined}<//>
+  <${Badge} of=${order.status} bare=${bare}>
+    ${needsNoParcel ? labels()[order.status] : undefined}
+  <//>
 `;
 
 /** Reads SKUs only for the few rows that may need other words: not for plain orders. @param {{ order: Order, bare?: boolean }} props */
