@@ -575,7 +575,20 @@ impl ProductTable {
     pub fn search(
         &self,
         query: &ProductQuery,
-        (sorting, descending): (ProductSorting, bool),
+        sorting: (ProductSorting, bool),
+        after: Option<(Uid, Option<i64>)>,
+        limit: usize,
+        facets: &[Facet],
+    ) -> (SortedPage, Vec<FacetCounts>, Closeness) {
+        self.search_within(None, query, sorting, after, limit, facets)
+    }
+
+    /// Like [`Self::search`], but a product must also be directly in one of the categories `within`.
+    pub fn search_within(
+        &self,
+        within: Option<&BTreeSet<Uid>>,
+        query: &ProductQuery,
+        sorting: (ProductSorting, bool),
         after: Option<(Uid, Option<i64>)>,
         limit: usize,
         facets: &[Facet],
@@ -584,6 +597,7 @@ impl ProductTable {
         let matches = |product: &ProductEntry| {
             product.status == ProductStatus::Active
                 && !product.hidden
+                && within.is_none_or(|wanted| product.category_ids.iter().any(|id| wanted.contains(id)))
                 && (!query.is_available || product.listing().is_available())
                 && (query.price_minor == (i64::MIN..=i64::MAX)
                     || product.listing().price.is_some_and(|price| query.price_minor.contains(&price.minor)))
@@ -596,7 +610,7 @@ impl ProductTable {
             .zip(scores.iter().copied())
             .filter(|(product, score)| *score > 0 && matches(product))
             .collect();
-        let sorting = (sorting, descending);
+        let (_, descending) = sorting;
         // The last product of the previous page may no longer match.
         let after = after.and_then(|(id, price_key)| {
             if let Some(key) = price_key {

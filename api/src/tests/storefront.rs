@@ -356,6 +356,75 @@ async fn long_lists_continue_on_other_pages() {
     }
 }
 
+/// Returns the titles of a list, and the address of its next page.
+async fn listed_titles(bench: &Bench, path: &str) -> (Vec<String>, Option<String>) {
+    let html = page(&open(bench, path).await, 200);
+    let tiles = html.split("<a class=\"tile\"").skip(1);
+    let titles = tiles.map(|tile| tile.split_once("<b dir=\"auto\">").unwrap().1.split_once('<').unwrap().0.to_owned());
+    let next = html.split_once("rel=\"next\" href=\"").map(|(_, rest)| rest.split_once('"').unwrap().0);
+    (titles.collect(), next.map(|address| address.replace("&amp;", "&")))
+}
+
+/// Waits until the tables of the search contain the product.
+async fn wait_for_search(bench: &Bench, product: &Value) {
+    let index = product["log_index"].to_string();
+    bench.send(super::get("/api/v2/search/products").header("min-index", &index)).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lists_are_sorted_and_filtered_by_what_a_guest_can_buy() {
+    let bench = Bench::start().await;
+    let tea = category(&bench, "Tea", None, "ACTIVE").await;
+    let green = category(&bench, "Green", Some(&tea), "ACTIVE").await;
+    let secret = category(&bench, "Secret", Some(&tea), "HIDDEN").await;
+    let half = json!({"code": "HALF", "type": "PERCENT", "off_bps": 5_000, "scope": {"category_ids": [green]}});
+    bench.write(post("/api/v2/promotions", half)).await.expect(201);
+    product(&bench, "Tea A", &[(2_000, 5)], json!({"category_ids": [tea]})).await;
+    product(&bench, "Tea B", &[(3_000, 5)], json!({"category_ids": [green]})).await;
+    product(&bench, "Tea C", &[(1_800, 0)], json!({"category_ids": [tea]})).await;
+    let last = product(&bench, "Cup", &[(100, 5)], json!({"category_ids": [secret]})).await;
+    wait_for_search(&bench, &last).await;
+
+    let address = format!("/c/tea-{}", tea.trim_start_matches("cat_"));
+    for (query, expected) in [
+        ("sort=price", "Tea B, Tea C, Tea A"),
+        ("sort=-price", "Tea A, Tea C, Tea B"),
+        ("sort=-price&available=1", "Tea A, Tea B"),
+        ("available=1&after_price=7", "Tea B, Tea A"),
+        ("sort=up&available=yes&after=x&after_price=x", "Tea C, Tea B, Tea A"),
+    ] {
+        let path = format!("{address}?{query}");
+        assert_eq!(listed_titles(&bench, &path).await.0.join(", "), expected, "{query}");
+        if !query.contains("after=") {
+            let canonical = format!("<link rel=\"canonical\" href=\"http://shop.example{address}\">");
+            contains(&page(&open(&bench, &path).await, 200), &[&canonical]);
+        }
+    }
+    assert_eq!(listed_titles(&bench, "/search?sort=price&available=1").await.0, ["Cup", "Tea B", "Tea A"]);
+    contains(
+        &page(&open(&bench, "/search?q=tea&sort=price&available=1").await, 200),
+        &["href=\"/search?q=tea&amp;sort=-price&amp;available=1\"", "href=\"/search?q=tea&amp;sort=price\""],
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sorted_list_continues_in_its_order_and_with_its_filter() {
+    let bench = Bench::start().await;
+    let tea = category(&bench, "Tea", None, "ACTIVE").await;
+    for number in 0..25 {
+        product(&bench, &format!("Tea {number}"), &[(1_000 + number, 5)], json!({"category_ids": [tea]})).await;
+    }
+    let sold_out = product(&bench, "Tea tin", &[(9_000, 0)], json!({"category_ids": [tea]})).await;
+    wait_for_search(&bench, &sold_out).await;
+    for list in [format!("/c/tea-{}?", tea.trim_start_matches("cat_")), "/search?q=tea&".to_owned()] {
+        let (first, next) = listed_titles(&bench, &format!("{list}sort=price&available=1")).await;
+        assert_eq!(first, (0..24).map(|number| format!("Tea {number}")).collect::<Vec<_>>());
+        let next = next.unwrap();
+        assert!(next.ends_with("&after_price=1023"), "{next}");
+        assert_eq!(listed_titles(&bench, &next).await, (vec!["Tea 24".to_owned()], None));
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reload_is_cheap_and_the_first_load_small() {
     let bench = Bench::start().await;

@@ -13,7 +13,7 @@
 //! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`] | what pages have in common |
-//! | [`lists`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
+//! | [`lists`] with [`list_choice`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
 //! | [`assets`] | style sheets, scripts, typeface |
 
 mod assets;
@@ -22,6 +22,7 @@ mod formats;
 mod language;
 mod layout;
 mod links;
+mod list_choice;
 mod lists;
 mod offers;
 mod price;
@@ -44,14 +45,12 @@ use agora_api_base::{
         reply::retry_after,
         tables::catch_up,
     },
+    shared::product_search::{ProductMatches, ProductSearch},
     state::ApiState,
     web,
 };
 use agora_domain::{Uid, catalogue::slug_of, id::PrefixedId};
-use agora_views::{
-    Closeness, ViewExtent,
-    products::{ProductQuery, ProductSorting},
-};
+use agora_views::{Closeness, ViewExtent};
 use axum::{
     Router,
     body::Body,
@@ -70,6 +69,7 @@ use tokio::{sync::Semaphore, time::Instant};
 use self::{
     buying::BuyingPage,
     layout::{PageHead, ShopFrame},
+    list_choice::ListChoice,
     lists::TilePage,
     product::ProductPageContent,
     rows::{CategoryLink, ProductId, StoreRows, TILES_MAX, product_path},
@@ -238,7 +238,7 @@ async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, reques
     if let Err(problem) = counted {
         return failed(api, &visit, &problem);
     }
-    if kind == StorePage::Search {
+    if kind == StorePage::Search || (kind == StorePage::Category && !ListChoice::of(&visit, "").is_plain()) {
         catch_up(api, ViewExtent::Catalogue, api.status().applied, 0).await;
     }
     let Ok(Ok(permit)) = tokio::time::timeout(PATIENCE, at_once.acquire_owned()).await else {
@@ -266,10 +266,9 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
     let after = visit.parameter("after").and_then(|id| ProductId::parse_prefixed(&id).ok());
     let shown = match kind {
         StorePage::Home => {
-            let (tiles, has_more) = rows.newest(None, after, TILES_MAX)?;
-            page(lists::home(visit, &shop, &TilePage { tiles, has_more, is_continued: after.is_some() }))
+            page(lists::home(visit, &shop, &TilePage::of_newest(rows.newest(None, after, TILES_MAX)?, after)))
         }
-        StorePage::Category => category(visit, &shop, rows, name, after)?,
+        StorePage::Category => category(api, visit, &shop, rows, name, after)?,
         StorePage::Product => product(visit, &shop, rows, name)?,
         StorePage::Search => search(api, visit, &shop, rows, after)?,
         StorePage::Buying(which) => page(buying::page(visit, which, rows)?),
@@ -297,6 +296,7 @@ fn page((head, main): (PageHead, Markup)) -> Shown {
 }
 
 fn category(
+    api: &ApiState,
     visit: &Visit,
     shop: &ShopFrame,
     rows: &StoreRows,
@@ -310,9 +310,14 @@ fn category(
         return Ok(Shown::Moved(visit.requested().at_path(&address).encoded()));
     }
     let below = rows.categories_below(Some(id))?;
-    let (tiles, has_more) = rows.newest(Some(id), after, TILES_MAX)?;
-    let tiles = TilePage { tiles, has_more, is_continued: after.is_some() };
-    Ok(page(lists::category(visit, shop, &path, &below, &tiles)))
+    let choice = ListChoice::of(visit, "");
+    let tiles = if choice.is_plain() {
+        TilePage::of_newest(rows.newest(Some(id), after, TILES_MAX)?, after)
+    } else {
+        let within = Some(rows.subtree(id)?.into_iter().map(PrefixedId::uid).collect());
+        find(api, rows, &ProductSearch { within, ..choice.search(visit, after) })?.0
+    };
+    Ok(page(lists::category(visit, shop, &path, &below, choice, &tiles)))
 }
 
 fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> ApiResult<Shown> {
@@ -348,25 +353,34 @@ fn search(
     after: Option<ProductId>,
 ) -> ApiResult<Shown> {
     let text: String = visit.parameter("q").unwrap_or_default().trim().chars().take(SEARCH_CHARS_MAX).collect();
-    let query =
-        ProductQuery { text: text.clone(), category: None, price_minor: i64::MIN..=i64::MAX, is_available: false };
-    let (sorting, after_id) = ((ProductSorting::Relevance, true), after.map(|id| (id.uid(), None)));
-    let found = api
-        .tables
-        .read_in(ViewExtent::Catalogue, |tables, _| tables.products.search(&query, sorting, after_id, TILES_MAX, &[]));
-    let Some((found, _, closeness)) = found else {
-        return Err(Problem::new(Code::Syncing, "the search is still being prepared"));
-    };
-    let tiles = rows.tiles(found.ids.into_iter().map(Uid))?;
-    let tiles = TilePage { tiles, has_more: found.more, is_continued: after.is_some() };
-    Ok(page(lists::search(visit, shop, &text, found.count, closeness == Closeness::Exact, &tiles)))
+    let choice = ListChoice::of(visit, &text);
+    let (tiles, found) = find(api, rows, &choice.search(visit, after))?;
+    Ok(page(lists::search(visit, shop, choice, found.page.count, found.closeness == Closeness::Exact, &tiles)))
+}
+
+fn find(api: &ApiState, rows: &StoreRows, search: &ProductSearch) -> ApiResult<(TilePage, ProductMatches)> {
+    for variants_max in ProductSearch::chunks() {
+        // Other lists share the listings, so older rules would outdate them again.
+        let rules = api.shop.rules()?;
+        // Builds the index of the rules while the tables are not locked.
+        rules.unit_prices();
+        let read =
+            api.tables.read_in(ViewExtent::Catalogue, |tables, _| search.read(tables, &api.shop, &rules, variants_max));
+        let read = read.ok_or_else(|| Problem::new(Code::Syncing, "the search is still being prepared"))?;
+        if let Some(found) = read? {
+            let tiles = rows.tiles(found.page.ids.iter().copied().map(Uid))?;
+            let next = found.next.map(|(last, price)| (ProductId::from(last), price));
+            return Ok((TilePage { tiles, next, is_continued: search.after.is_some() }, found));
+        }
+    }
+    Err(Problem::new(Code::Internal, "the last chunk has left prices outdated"))
 }
 
 /// `name` is the last part of the address.
 fn missing(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> ApiResult<Shown> {
     let text: String = slug_of(name).replace('-', " ");
     let (tiles, _) = rows.newest(None, None, RELATED_MAX)?;
-    let tiles = TilePage { tiles, has_more: false, is_continued: false };
+    let tiles = TilePage { tiles, next: None, is_continued: false };
     let (head, main) = lists::missing(visit, shop, Some(text.as_str()).filter(|text| !text.is_empty()), &tiles);
     Ok(Shown::Page(StatusCode::NOT_FOUND, Box::new(head), main))
 }

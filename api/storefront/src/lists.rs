@@ -5,7 +5,8 @@ use maud::{Markup, html};
 
 use crate::{
     layout::{MENU_MAX, PageHead, ShopFrame, icon},
-    rows::{CategoryLink, ProductTile},
+    list_choice::ListChoice,
+    rows::{CategoryLink, ProductId, ProductTile},
     tiles::{picture_path, shelf},
     visit::Visit,
 };
@@ -16,9 +17,18 @@ const HERO_PICTURES: usize = 3;
 /// A part of a list of products.
 pub struct TilePage {
     pub tiles: Vec<ProductTile>,
-    pub has_more: bool,
+    /// The last product if more follow, and its key in a list by price.
+    pub next: Option<(ProductId, Option<i64>)>,
     /// Whether the list began on another page.
     pub is_continued: bool,
+}
+
+impl TilePage {
+    /// Takes the result of [`crate::rows::StoreRows::newest`].
+    pub fn of_newest((tiles, has_more): (Vec<ProductTile>, bool), after: Option<ProductId>) -> Self {
+        let next = tiles.last().filter(|_| has_more).map(|last| (last.id, None));
+        Self { tiles, next, is_continued: after.is_some() }
+    }
 }
 
 pub fn home(visit: &Visit, shop: &ShopFrame, page: &TilePage) -> (PageHead, Markup) {
@@ -30,7 +40,8 @@ pub fn home(visit: &Visit, shop: &ShopFrame, page: &TilePage) -> (PageHead, Mark
                 @if page.is_continued { h1 { (visit.say("All products", "全部商品")) } }
                 @else { h2 { (visit.say("New in the shop", "新品上架")) } }
             }
-            (tile_page(visit, shop, page, "/"))
+            @if !page.tiles.is_empty() { (ListChoice::PLAIN.links(visit, "/search")) }
+            (tile_page(visit, shop, page, "/", ListChoice::PLAIN))
         }
     };
     let description = visit.fill(
@@ -85,6 +96,7 @@ pub fn category(
     shop: &ShopFrame,
     path: &[CategoryLink],
     below: &[CategoryLink],
+    choice: ListChoice<'_>,
     page: &TilePage,
 ) -> (PageHead, Markup) {
     let Some((category, above)) = path.split_last() else { return missing(visit, shop, None, page) };
@@ -98,7 +110,10 @@ pub fn category(
         }
         h1.big dir="auto" { (category.name) }
         (chips(visit, below))
-        section { (tile_page(visit, shop, page, &category.path())) }
+        section {
+            @if !page.tiles.is_empty() || choice.only_available { (choice.links(visit, &category.path())) }
+            (tile_page(visit, shop, page, &category.path(), choice))
+        }
     };
     let description = visit.fill(
         "{category} at {shop}: products with prices and stock.",
@@ -107,7 +122,8 @@ pub fn category(
     );
     let head = PageHead {
         title: Some(category.name.clone()),
-        parameters: after(visit),
+        // A position in another order or selection is no page of the plain list.
+        parameters: if choice.is_plain() { after(visit) } else { Vec::new() },
         category: path.first().map(|topmost| topmost.id),
         ..PageHead::new(category.path(), description)
     };
@@ -118,11 +134,12 @@ pub fn category(
 pub fn search(
     visit: &Visit,
     shop: &ShopFrame,
-    text: &str,
+    choice: ListChoice<'_>,
     count: usize,
     is_exact: bool,
     page: &TilePage,
 ) -> (PageHead, Markup) {
+    let text = choice.text;
     let counted = visit.fill("{n} product|{n} products", "{n} 件商品", &[("n", &count)]);
     let heading = if text.is_empty() {
         visit.say("All products", "全部商品").to_owned()
@@ -138,6 +155,7 @@ pub fn search(
             @if !is_exact {
                 p { (visit.say("Nothing matches exactly. These products come closest.", "没有完全匹配的商品，以下是最接近的结果。")) }
             }
+            @if !page.tiles.is_empty() || choice.only_available { (choice.links(visit, "/search")) }
             @if page.tiles.is_empty() {
                 div.empty {
                     (icon("search"))
@@ -146,7 +164,7 @@ pub fn search(
                     a.btn href=(visit.link("/", &[])) { (visit.say("See all products", "查看全部商品")) }
                 }
             } @else {
-                (tile_page(visit, shop, page, "/search"))
+                (tile_page(visit, shop, page, "/search", choice))
             }
         }
     };
@@ -219,22 +237,26 @@ fn chips(visit: &Visit, categories: &[CategoryLink]) -> Markup {
 }
 
 /// A list with a link to its next part.
-fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str) -> Markup {
-    let last = page.tiles.last().filter(|_| page.has_more).map(|last| last.id.to_string());
-    let text = visit.parameter("q");
+fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str, choice: ListChoice<'_>) -> Markup {
+    let next = page.next.map(|(last, price)| {
+        let (last, price) = (last.to_string(), price.map(|minor| minor.to_string()));
+        let mut parameters = choice.parameters();
+        parameters.push(("after", last.as_str()));
+        parameters.extend(price.as_deref().map(|minor| ("after_price", minor)));
+        visit.link(path, &parameters)
+    });
     html! {
         @if page.tiles.is_empty() {
             div.empty {
                 (icon("package"))
-                h2 { (visit.say("There are no products here yet", "这里还没有商品")) }
+                @if choice.only_available { h2 { (visit.say("No products found", "没有找到商品")) } }
+                @else { h2 { (visit.say("There are no products here yet", "这里还没有商品")) } }
             }
         }
         (shelf(visit, shop, &page.tiles))
-        @if let Some(last) = last {
-            @let parameters: Vec<(&str, &str)> =
-                text.as_deref().map(|text| ("q", text)).into_iter().chain([("after", last.as_str())]).collect();
+        @if let Some(next) = next {
             p.more {
-                a.btn data-size="l" rel="next" href=(visit.link(path, &parameters)) {
+                a.btn data-size="l" rel="next" href=(next) {
                     (visit.say("More products", "更多商品"))
                 }
             }

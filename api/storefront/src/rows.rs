@@ -226,7 +226,7 @@ impl StoreRows {
     }
 
     /// Returns a category and the visible ones below it.
-    fn subtree(&self, root: CategoryId) -> ApiResult<Vec<CategoryId>> {
+    pub fn subtree(&self, root: CategoryId) -> ApiResult<Vec<CategoryId>> {
         let (mut all, mut at) = (vec![root], 0);
         while at < all.len() && all.len() < SUBTREE_MAX {
             all.extend(self.categories_below(Some(all[at]))?.iter().map(|link| link.id));

@@ -13,7 +13,7 @@ use http::{HeaderMap, Uri, request::Parts};
 use crate::{formats::LocalFormats, language, texts};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
-const PARAMETERS: &[&str] = &["lang", "q", "after", "sku", "picture", "next"];
+const PARAMETERS: &[&str] = &["lang", "q", "sort", "available", "after", "after_price", "sku", "picture", "next"];
 
 pub struct Visit {
     pub language: ShopLanguage,

@@ -12,6 +12,7 @@ pub mod order_status;
 pub mod pages;
 pub mod past_orders;
 pub mod postal_address;
+pub mod product_search;
 pub mod purchase_body;
 pub mod queue_tokens;
 pub mod redirects;

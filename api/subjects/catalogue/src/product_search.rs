@@ -19,6 +19,7 @@ use agora_api_base::{
         schema::{about, boolean, count, id, list, object, of, one_of, string},
         text::Text,
     },
+    shared::product_search::{ProductMatches, ProductSearch},
 };
 use agora_domain::{
     Uid,
@@ -34,11 +35,6 @@ use agora_views::{
 };
 use serde::Serialize;
 use serde_json::{Value, json};
-
-/// Number of variants that are priced before the tables are released for their follower and other lists.
-const CHUNK_VARIANTS: usize = 2_000;
-/// Maximum number of chunks for one request. The last one takes all that is left.
-const CHUNKS_MAX: usize = 500;
 
 const FACETS: [(&str, Facet); 3] =
     [("category_id", Facet::Category), ("tag", Facet::Tag), ("attribute", Facet::Attributes)];
@@ -173,79 +169,41 @@ impl From<FacetCounts> for FacetView {
     }
 }
 
-/// The page that a request selects.
-struct ProductSearch {
-    selection: ProductQuery,
-    sorting: (ProductSorting, bool),
-    after: Option<(Uid, Option<i64>)>,
-    limit: usize,
-    facets: Vec<Facet>,
-}
-
 struct FoundPage {
     data: Vec<FoundProductView>,
-    facets: Vec<FacetView>,
-    /// The last product if more follow, and its key in a list by price.
-    next: Option<(u128, Option<i64>)>,
-    count: usize,
-    closeness: Closeness,
+    matches: ProductMatches,
 }
 
-impl ProductSearch {
-    /// Returns the page and the log index of the tables.
-    async fn run(self, call: &Call) -> ApiResult<(FoundPage, u64)> {
-        let search = Arc::new(self);
-        for variants_max in std::iter::repeat_n(CHUNK_VARIANTS, CHUNKS_MAX - 1).chain([usize::MAX]) {
-            let shop = call.api.shop.clone();
-            let prepare = move || -> ApiResult<(Shop, Arc<ShopRules>)> {
-                let rules = shop.rules()?;
-                // Builds the index of the rules while the tables are not locked.
-                rules.unit_prices();
-                Ok((shop, rules))
-            };
-            let (shop, rules) = tokio::task::spawn_blocking(prepare).await.map_err(Problem::storage)??;
-            let search = Arc::clone(&search);
-            let read = move |tables: &ShopTables| search.read(tables, &shop, &rules, variants_max);
-            let (found, index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
-            if let Some(found) = found? {
-                return Ok((found, index));
+/// Returns the page and the log index of the tables.
+async fn run(search: ProductSearch, call: &Call) -> ApiResult<(FoundPage, u64)> {
+    let search = Arc::new(search);
+    for variants_max in ProductSearch::chunks() {
+        let shop = call.api.shop.clone();
+        let prepare = move || -> ApiResult<(Shop, Arc<ShopRules>)> {
+            let rules = shop.rules()?;
+            // Builds the index of the rules while the tables are not locked.
+            rules.unit_prices();
+            Ok((shop, rules))
+        };
+        let (shop, rules) = tokio::task::spawn_blocking(prepare).await.map_err(Problem::storage)??;
+        let search = Arc::clone(&search);
+        let read = move |tables: &ShopTables| -> ApiResult<Option<FoundPage>> {
+            let Some(matches) = search.read(tables, &shop, &rules, variants_max)? else { return Ok(None) };
+            let (products, ids) = (&tables.products, &matches.page.ids);
+            if !search.selection.needs_listings(search.sorting.0) {
+                let rows = shop.read_local()?;
+                let pricing = GuestPricing::new(rules, &rows, now_ms())?;
+                products.refresh_listings(ids, &tables.skus, &rows, pricing)?;
             }
+            let data = ids.iter().filter_map(|id| products.get(Uid(*id))).map(FoundProductView::from).collect();
+            Ok(Some(FoundPage { data, matches }))
+        };
+        let (found, index) = call.tables_in(ViewExtent::Catalogue, 0, read).await?;
+        if let Some(found) = found? {
+            return Ok((found, index));
         }
-        Err(Problem::new(Code::Internal, "the last chunk has left prices outdated"))
     }
-
-    /// Returns `None` if listings may still be outdated after `variants_max` variants were priced.
-    fn read(
-        &self,
-        tables: &ShopTables,
-        shop: &Shop,
-        rules: &Arc<ShopRules>,
-        variants_max: usize,
-    ) -> ApiResult<Option<FoundPage>> {
-        let (products, rows) = (&tables.products, shop.read_local()?);
-        let pricing = || GuestPricing::new(Arc::clone(rules), &rows, now_ms());
-        let (sorting, descending) = self.sorting;
-        let (needs_all, is_by_price) = (self.selection.needs_listings(sorting), sorting == ProductSorting::Price);
-        if is_by_price && let Some((id, None)) = self.after {
-            products.refresh_listings(&[id.0], &tables.skus, &rows, pricing()?)?;
-        }
-        if needs_all && !products.refresh_all_listings(variants_max, &tables.skus, &rows, pricing()?)? {
-            return Ok(None);
-        }
-        let (page, facets, closeness) =
-            products.search(&self.selection, self.sorting, self.after, self.limit, &self.facets);
-        if !needs_all {
-            products.refresh_listings(&page.ids, &tables.skus, &rows, pricing()?)?;
-        }
-        let last = page.ids.last().filter(|_| page.more).and_then(|id| products.get(Uid(*id)));
-        Ok(Some(FoundPage {
-            data: page.ids.iter().filter_map(|id| products.get(Uid(*id))).map(FoundProductView::from).collect(),
-            facets: facets.into_iter().map(FacetView::from).collect(),
-            next: last.map(|last| (last.id.0, is_by_price.then(|| last.price_key(descending)))),
-            count: page.count,
-            closeness,
-        }))
-    }
+    Err(Problem::new(Code::Internal, "the last chunk has left prices outdated"))
 }
 
 async fn search(call: Call) -> ApiResult<Reply> {
@@ -280,17 +238,18 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |(cursor, _)| cursor.index)).await?;
     let after = cursor.map(|(cursor, key)| (Uid(cursor.after), key));
     let (has_facets, is_upgraded) = (!facets.is_empty(), rows.state().feature_level >= AUDIT_LEVEL);
-    let (FoundPage { data, facets, next, count, closeness }, index) =
-        ProductSearch { selection, sorting, after, limit, facets }.run(&call).await?;
+    let (FoundPage { data, matches }, index) =
+        run(ProductSearch { selection, within: None, sorting, after, limit, facets }, &call).await?;
+    let ProductMatches { page: found, facets, next, closeness } = matches;
     let page = PageView {
         data,
         has_more: next.is_some(),
-        next_cursor: next.map(|(after, key)| {
+        next_cursor: next.map(|(Uid(after), key)| {
             call.api.cursors.seal_ranked(&name, Cursor { after, index }, key.filter(|_| is_upgraded), now_s())
         }),
         as_of_index: index,
     };
-    let count = is_counted.then_some(CountView { value: count as u64, exact: true });
+    let count = is_counted.then_some(CountView { value: found.count as u64, exact: true });
     let second_try = match closeness {
         Closeness::Exact => None,
         Closeness::Corrected => Some("corrected"),
@@ -298,7 +257,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
     };
     let body = FoundProductsView {
         page: CountedPageView { page, count },
-        facets: Some(facets).filter(|_| has_facets),
+        facets: has_facets.then(|| facets.into_iter().map(FacetView::from).collect()),
         second_try,
     };
     Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
