@@ -134,6 +134,13 @@ impl OrderId {
     pub fn number(self) -> String {
         self.0.to_string()
     }
+
+    /// The number by which people name the order, such as `7ftyx·75`.
+    pub fn short_number(self) -> String {
+        let number = self.number();
+        let zeros = number[18..24].bytes().take_while(|digit| *digit == b'0').count();
+        format!("{}·{}", &number[5..10], &number[18 + zeros..])
+    }
 }
 
 impl PrefixedId for SkuId {

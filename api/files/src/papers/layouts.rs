@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, path::PathBuf};
 
-use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use agora_domain::{Money, OrderId, address::Address, fulfilment::Tracking, shop::ShopLanguage};
 use harfrust::Script;
 
 use super::{
@@ -52,7 +52,11 @@ pub struct PackedLine {
 impl ParcelPapers {
     fn reference(&self, language: ShopLanguage) -> String {
         let [order, parcel] = [ORDER.of(language), PARCEL.of(language)];
-        format!("{order} {}\n{parcel} {} · {}", self.order_no, self.position, self.date)
+        let numbers = match OrderId::parse_number_or_id(&self.order_no) {
+            Ok(id) => format!("{} ({})", id.short_number(), self.order_no),
+            Err(_) => self.order_no.clone(),
+        };
+        format!("{order} {numbers}\n{parcel} {} · {}", self.position, self.date)
     }
 
     fn carrier(&self, language: ShopLanguage) -> &str {
@@ -193,4 +197,25 @@ fn masked(address: &Address) -> Address {
 
 fn address_text(address: &Address, other: &Address) -> String {
     [address.name.clone(), address.lines_seen_from(&other.country).join("\n"), address.phone.clone()].join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn papers_name_an_order_by_its_short_and_its_whole_number() {
+        let parcel = ParcelPapers {
+            order_no: "01maq7ftyx0000000100000075".into(),
+            position: 1,
+            date: "2026-01-02".into(),
+            tracking: Tracking::new("dhl".parse().unwrap(), None, &[], 0),
+            sender: Address::default(),
+            recipient: Address::default(),
+            lines: Vec::new(),
+            cash_on_delivery: None,
+        };
+        let expected = "Bestellung 7ftyx·75 (01maq7ftyx0000000100000075)\nPaket 1 · 2026-01-02";
+        assert_eq!(parcel.reference(ShopLanguage::German), expected);
+    }
 }

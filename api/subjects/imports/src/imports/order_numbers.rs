@@ -21,9 +21,7 @@ fn compact(text: &str) -> String {
 
 /// Returns the ten characters of an order's time, and its sequence number as pages show it.
 fn short_number(order: OrderId) -> String {
-    let number = order.number();
-    let zeros = number[18..24].bytes().take_while(|digit| *digit == b'0').count();
-    format!("{}{}", &number[..10], &number[18 + zeros..])
+    format!("{}{}", &order.number()[..5], order.short_number().replace('·', ""))
 }
 
 /// Returns the order of each text, unless it stands for none or for several. An order that is named by
