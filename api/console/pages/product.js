@@ -491,12 +491,12 @@ function Variants({ values, set, fault, taken, skus, sales }) {
                       />
                     `}
                     ${sale && html`
-                      <p class="small dim">
+                      <p class="small dim nowrap">
                         ${t('Buyers pay {price} now', { price: money(sale.price) })}
-                        ${sale.price_list_id && html`
-                          <br />
-                          <a href=${href(`/price-lists/${sale.price_list_id}`)}>${t('Price list')}</a>
-                        `}
+                        <br />
+                        ${sale.price_list_id && html`<a href=${href(`/price-lists/${sale.price_list_id}`)}>${t('Price list')}</a>`}
+                        ${sale.price_list_id && sale.has_promotion && ' + '}
+                        ${sale.has_promotion && t('Promotion')}
                       </p>
                     `}
                   </td>

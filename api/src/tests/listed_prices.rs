@@ -191,7 +191,10 @@ async fn every_list_agrees_with_quotes_while_rules_stock_and_quotas_change() {
     shelf.check(bench, "all rules").await;
     let product = bench.send(get("/api/v2/products/lamp")).await.expect(200);
     assert_eq!((&product["price"], &product["current_price"]), (&money(10_000), &money(1_900)));
-    assert_eq!(product["sale_prices"], json!([{"sku_id": lamp, "price": money(1_900), "price_list_id": sale}]));
+    assert_eq!(
+        product["sale_prices"],
+        json!([{"sku_id": lamp, "price": money(1_900), "price_list_id": sale, "has_promotion": true}])
+    );
     for (slug, availability) in [("set", "InStock"), ("mat", "BackOrder"), ("vase", "PreOrder")] {
         let html = page(bench, &format!("/p/{slug}")).await;
         assert!(html.contains(&format!("schema.org/{availability}")), "{html}");

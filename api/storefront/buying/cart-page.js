@@ -5,6 +5,7 @@ import { Stepper } from '../../console/components/fields.js';
 import { money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
+import { customer } from './api.js';
 import { cart, loadCart, setQuantity } from './cart.js';
 import { LeftOver } from './left-over.js';
 import { EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
@@ -76,6 +77,8 @@ function Line({ line, quote }) {
   const { amount, currency } = priced?.list_price ?? line.unit_price;
   const before = amount * line.quantity;
   const after = priced ? priced.total.amount - priced.discount.amount : before;
+  const each = money(priced?.price_list ? priced.unit_price : { amount, currency });
+  const isOwnPrice = customer.value && priced?.price_list && !priced.discount.amount;
   return html`
     <li aria-busy=${isBusy}>
       <${Thumb} of=${line.picture} name=${name} />
@@ -84,9 +87,7 @@ function Line({ line, quote }) {
           ${name}
         </a>
         <span class="dim small">
-          ${priced?.price_list
-            ? t('Your price: {amount} each', { amount: money(priced.unit_price) })
-            : t('{amount} each', { amount: money({ amount, currency }) })}
+          ${isOwnPrice ? t('Your price: {amount} each', { amount: each }) : t('{amount} each', { amount: each })}
         </span>
         ${priced?.discounts.map((/** @type {any} */ one) => html`
           <span class="good small">${`${quote.promotion_names[one.code]} · −${money(one.amount)}`}</span>

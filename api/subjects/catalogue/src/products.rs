@@ -160,7 +160,7 @@ pub fn schemas() -> Value {
             ("sale_prices?", list("SalePrice")),
             ("skus?", count()),
         ])),
-        "SalePrice": object([("sku_id", id("sku_")), ("price", of("Money")), ("price_list_id?", id("prl_"))]),
+        "SalePrice": object([("sku_id", id("sku_")), ("price", of("Money")), ("price_list_id?", id("prl_")), ("has_promotion?", boolean())]),
     })
 }
 
@@ -171,6 +171,8 @@ struct SalePriceView {
     price: MoneyView,
     #[serde(skip_serializing_if = "Option::is_none")]
     price_list_id: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_promotion: bool,
 }
 
 /// A product with what is known of its SKUs.
@@ -206,6 +208,7 @@ impl ProductView {
                     sku_id: sku.id.to_string(),
                     price: offer.unit.price.into(),
                     price_list_id: offer.unit.price_list.map(|id| DocumentId::<PriceList>::from(id).to_string()),
+                    has_promotion: offer.unit.price.minor < offer.unit.before_promotions_minor,
                 });
             }
         }
