@@ -120,6 +120,7 @@ def country(code: str, source: dict[str, str], phones: Any) -> dict[str, object]
         "latin_layout": layout(source["lfmt"]) if source.get("lfmt", source["fmt"]) != source["fmt"] else "",
         "postal_shapes": sorted(shapes(PARSER.parse(source["zip"]))) if "zip" in source else [],
         "postal_example": source.get("zipex", "").split(",")[0],
+        "postal_kind": source["zip_name_type"] if source["zip_name_type"] != "postal" else "",
         "calling_code": str(phone.country_code) if phone else "",
         "phone_digits_min": min((n for n in lengths if n > 0), default=0),
         "abbreviates": code in ABBREVIATING,

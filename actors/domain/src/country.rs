@@ -23,7 +23,8 @@ struct CountryFile {
 
 /// Fields have letters: `1` and `2` for the lines of the street, `D` for the district, `C` for the
 /// city, `S` for the region and `Z` for the postal code. Only the pages read `region_kind`, which
-/// says what the country calls its regions, unless they are provinces.
+/// says what the country calls its regions, unless they are provinces, and `postal_kind`, which
+/// says what it calls its postal codes.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Country {

@@ -111,7 +111,12 @@ export const PlaceFields = ({ form, regions, served, home }) => html`
 /** The country, the recipient, and then the fields in the order in which the country writes them. @param {PlaceProps} props */
 export function AddressFields({ form, regions, served, home }) {
   const { country, district, postal_code } = form.values;
-  const { fields = '', required = '', layout, postal_example: example } = formatOf(country);
+  const { fields = '', required = '', layout, postal_example: example = '', postal_kind: kind = '' } = formatOf(country);
+  /** @type {Record<string, string>} */
+  const postalLabels = { zip: t('ZIP code'), pin: t('PIN code'), eircode: 'Eircode' };
+  const postalAdvice = kind
+    ? t('Enter a code such as {example}', { example })
+    : t('Enter a postal code such as {example}', { example });
   const need = (/** @type {boolean} */ isRequired) => (isRequired ? { required: true } : { placeholder: t('Optional') });
   /** By their signs in a layout. Keys keep the inputs while autofill changes the country. @type {Record<string, any>} */
   const inputs = {
@@ -120,7 +125,7 @@ export function AddressFields({ form, regions, served, home }) {
         <${Text}
           label=${t('Street address')}
           autocomplete="street-address"
-          placeholder=${t('Street, number, flat')}
+          placeholder=${t('Street, number, apartment')}
           required
           ...${form.field('line1')}
         />
@@ -142,10 +147,10 @@ export function AddressFields({ form, regions, served, home }) {
     '%Z': Boolean(fields.includes('Z') || postal_code) && html`
       <${Text}
         key="postal"
-        label=${t('Postal code')}
+        label=${postalLabels[kind] ?? t('Postal code')}
         autocomplete="postal-code"
         ...${need(required.includes('Z'))}
-        ...${form.field('postal_code', t('Enter a postal code such as {example}', { example: example ?? '' }))}
+        ...${form.field('postal_code', postalAdvice)}
       />
     `,
   };
