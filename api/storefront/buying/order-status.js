@@ -36,8 +36,9 @@ export function statusOf(order) {
     CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
   };
   if (hasNoDelivery(order)) {
-    texts.CONFIRMED = [t('Confirmed'), 'info', t('Confirmed')];
-    if (texts.PAID === packing) texts.PAID = [t('Paid'), 'info', t('Paid')];
+    const preparing = t('Thank you. We’re preparing your order.');
+    texts.CONFIRMED = [t('Confirmed'), 'info', preparing];
+    if (texts.PAID === packing) texts.PAID = [t('Paid'), 'info', preparing];
     texts.SHIPPED = texts.DELIVERED = [t('Fulfilled'), 'good', t('We have fulfilled your order.')];
     texts.COMPLETED = [t('Completed'), 'good', t('Your order is complete.')];
     if (texts.CLOSED === arrived) texts.CLOSED = texts.COMPLETED;

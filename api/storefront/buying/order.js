@@ -21,7 +21,10 @@ import { Refunds } from './refunds.js';
 
 /** @param {{ order: any }} props */
 function Stages({ order }) {
-  if (hasNoDelivery(order)) return null;
+  if (hasNoDelivery(order)) {
+    const isNext = ['PAID', 'CONFIRMED'].includes(order.status) && !order.replaces && !order.awaited_stock?.length;
+    return isNext && html`<${Notice} text=${t('There is no parcel to wait for. This page shows when we have fulfilled your order.')} />`;
+  }
   const stages = [
     ['receipt-text', t('Ordered'), order.created_at],
     ['credit-card', stepTo(order, 'CONFIRMED') ? t('Confirmed') : t('Paid'), stepTo(order, 'PAID', 'CONFIRMED')?.time],

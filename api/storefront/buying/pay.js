@@ -9,6 +9,7 @@ import { send } from './api.js';
 import { hasExpired, isOpen, useAttempt, useExpiry } from './attempt.js';
 import { Choices } from './choices.js';
 import { HuabeiChoice } from './huabei.js';
+import { ibanIn } from './iban.js';
 import { Countdown, Failure, Notice, useAction } from './page.js';
 import { paymentMethod } from './payment.js';
 import { QrCode } from './qr-code.js';
@@ -55,12 +56,16 @@ export function Due({ bank, transfers, ...props }) {
   const kind = order.payments?.[isFirst ? 0 : 1]?.kind;
   // A replacement has had no checkout in which the buyer could choose a transfer.
   const mayTransfer = !!order.replaces && transfers !== undefined;
+  const iban = ibanIn(bank ?? '');
   const transfer = html`
     <div class="transfer">
       <b>${t('Transfer {amount}', { amount })}</b>
       <p class="as-typed">${bank}</p>
       <p>${t('Reference: {no}', { no: order.order_no })}</p>
-      <${CopyReference} text=${order.order_no} />
+      <div class="btn-row">
+        ${bank && html`<${CopyButton} text=${iban ?? bank} label=${iban ? t('Copy the IBAN') : t('Copy the bank details')} />`}
+        <${CopyButton} text=${order.order_no} label=${t('Copy the reference')} />
+      </div>
     </div>
   `;
   return html`
@@ -91,12 +96,12 @@ export function Due({ bank, transfers, ...props }) {
   `;
 }
 
-/** @param {{ text: string }} props */
-function CopyReference({ text }) {
+/** @param {{ text: string, label: string }} props */
+function CopyButton({ text, label }) {
   const [isCopied, setCopied] = useState(false);
   return html`
     <button type="button" class="btn" aria-live="polite" onClick=${() => copyText(text).then(() => setCopied(true))}>
-      ${isCopied ? t('Copied') : t('Copy the reference')}
+      ${isCopied ? t('Copied') : label}
     </button>
   `;
 }

@@ -1,0 +1,13 @@
+// The IBAN that the page of an order offers to copy.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ibanIn } from '../../storefront/buying/iban.js';
+
+test('only a single valid IBAN is taken from bank details', () => {
+  assert.equal(ibanIn('Teehaus\nIBAN: DE89 3704 0044 0532 0130 00\nBIC COBADEFFXXX'), 'DE89370400440532013000');
+  assert.equal(ibanIn('AT61 1904 3002 3457 3201 BIC BKAUATWW'), 'AT611904300234573201');
+  assert.equal(ibanIn('GB29NWBK60161331926819, Tea Ltd'), 'GB29NWBK60161331926819');
+  for (const details of ['', '6222 0210 0112 3456', 'DE88370400440532013000', 'DE89370400440532013000, AT611904300234573201'])
+    assert.equal(ibanIn(details), undefined, details);
+});

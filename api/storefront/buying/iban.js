@@ -1,0 +1,13 @@
+// Finds the IBAN in bank details, which are free text.
+
+const IBAN = /\b[A-Z]{2}\d{2}(?: ?(?!BIC\b|SWIFT\b)[A-Z\d]{4}){2,7}(?: ?(?!BIC\b)[A-Z\d]{1,3})?\b/g;
+
+/** Checks the digits of ISO 13616. @param {string} iban */
+const isValid = iban =>
+  BigInt((iban.slice(4) + iban.slice(0, 4)).replace(/[A-Z]/g, letter => String(parseInt(letter, 36)))) % 97n === 1n;
+
+/** Returns the IBAN without blanks, unless there is none or a choice. @param {string} details */
+export function ibanIn(details) {
+  const found = (details.normalize('NFKC').match(IBAN) ?? []).map(iban => iban.replaceAll(' ', '')).filter(isValid);
+  return found.length === 1 ? found[0] : undefined;
+}
