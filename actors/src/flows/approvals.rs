@@ -50,15 +50,21 @@ pub(super) fn check_refund_payout(checkout: &Checkout<'_>, id: Uid, refund: &Ref
 pub(super) fn check_won_payout(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
     let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, rules(checkout)?);
     let Some(name) = rules.supervised_name() else { return Ok(()) };
-    let chargeback = view.content::<Refund>(id)?.filter(|refund| refund.cause == RefundCause::Chargeback);
-    let Some(chargeback) = chargeback else { return Ok(()) };
-    let Some(order) = view.order(chargeback.order_id)? else { return Ok(()) };
+    let is_won = |refund: &Refund| {
+        matches!(refund.cause, RefundCause::Chargeback | RefundCause::Surplus)
+            && refund.payouts.iter().any(|payout| payout.bounced)
+    };
+    let Some(won) = view.content::<Refund>(id)?.filter(is_won) else { return Ok(()) };
+    let Some(order) = view.order(won.order_id)? else { return Ok(()) };
     let limit = rules.refund_limit(order.total.currency, RefundDestination::Original);
     if !order.was_shipped() || limit.is_none_or(|limit| order.refunded_minor() <= limit) {
         return Ok(());
     }
-    for later in order.refunds().skip_while(|refund| refund.id != id) {
-        if view.content::<Refund>(later.id)?.is_some_and(|refund| refund.requested_by.as_ref() == Some(&name)) {
+    let mut is_lost = false;
+    for recorded in order.refunds() {
+        let Some(refund) = view.content::<Refund>(recorded.id)? else { continue };
+        is_lost |= refund.cause == RefundCause::Chargeback;
+        if is_lost && refund.requested_by.as_ref() == Some(&name) {
             let detail = "you refunded these goods during the dispute: another person must pay its money out";
             return Err(refuse(checkout, CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({}))));
         }

@@ -6,7 +6,7 @@
 
 use agora_domain::{
     OrderCommand, OrderId, Uid,
-    document::{CodedRefusal, RefusalCode},
+    document::{CodedRefusal, DocumentBody, RefusalCode},
     id::PrefixedId,
     order::{PaymentMethod, ReversalMark},
     payments::{
@@ -106,7 +106,12 @@ pub(super) async fn add_report(
     Box::pin(change_payouts(checkout, &booking, &refunds, decided)).await?;
     if booking.owed_minor > 0 {
         let owed = checkout.ids.next(checkout.now_ms, checkout.reign);
-        let refund = Refund::of_undone_reversal(owed, id, &payment, booking.owed_minor, checkout.now_ms);
+        let mut refund = Refund::of_undone_reversal(owed, id, &payment, booking.owed_minor, checkout.now_ms);
+        if booking.awaits_staff {
+            let bounce =
+                RefundAction::Bounce { refund_no: refund.payouts[0].refund_no.clone(), now_ms: checkout.now_ms };
+            refund = refund.perform(bounce).map_err(|why| refuse(checkout, why))?.0;
+        }
         Box::pin(create(checkout, owed, &refund, decided)).await?;
     }
     decided.legs = booking.posting(&decided.legs, order.was_shipped());

@@ -63,6 +63,8 @@ pub struct ReversalBooking {
     pub excess_minor: i64,
     /// Money that the shop owes without a refund of the order, such as a set-off of an excess that is undone.
     pub owed_minor: i64,
+    /// Whether that money is above the limit for approvals, so that only staff can send it.
+    pub awaits_staff: bool,
     /// The postings besides those of the refunds that the reversal pays.
     pub legs: Vec<Leg>,
 }
@@ -135,6 +137,7 @@ impl PaymentBooks<'_> {
             set_off: None,
             excess_minor: self.payment.excess_minor,
             owed_minor: 0,
+            awaits_staff: false,
             legs: Vec::new(),
         };
         if let Some((id, lost)) = known.filter(|(_, known)| known.status == ReversalStatus::Lost) {
@@ -300,7 +303,10 @@ impl PaymentBooks<'_> {
     fn undo_refund(&self, booking: &mut ReversalBooking, refund: &OrderRefund, lost_minor: i64) -> Option<Order> {
         let order = self.order.after_undoing(refund.id, lost_minor, self.approval_above_minor)?;
         let paid = self.order.after_undoing(refund.id, lost_minor, None)?;
-        self.leave_unpaid(booking, paid.refunded_minor() - order.refunded_minor());
+        // Otherwise the task names the whole win already.
+        if booking.id.is_some_and(|id| self.order.settles_win(id)) {
+            booking.reversal.unsettled_minor += paid.refunded_minor() - order.refunded_minor();
+        }
         booking.lost_minor = lost_minor;
         (booking.undone, booking.undone_minor) = (Some(refund.id), refund.amount_minor());
         if !self.order.was_shipped_before(refund.id) {
@@ -310,26 +316,14 @@ impl PaymentBooks<'_> {
         Some(order)
     }
 
-    /// Adds money that the buyer is owed to the reversal's task, unless that names the whole win already.
-    fn leave_unpaid(&self, booking: &mut ReversalBooking, minor: i64) {
-        if booking.id.is_some_and(|id| self.order.settles_win(id)) {
-            booking.reversal.unsettled_minor += minor;
-        }
-    }
-
-    /// Returns the part of `due_minor` that needs no approval. Beyond the excess, it pays for goods of a
-    /// shipped order that stays ended. What earlier parts have paid is a negative excess.
-    fn allowed_minor(&self, booking: &mut ReversalBooking, lost: &Reversal, due_minor: i64) -> i64 {
-        let stays = booking.undone.is_none() && self.order.was_shipped();
-        let Some(chargeback) = lost.refund_id.filter(|_| stays) else { return due_minor };
+    /// Whether `due_minor` is above the limit for approvals. Beyond the excess, it pays for goods of a
+    /// shipped order that stays ended. What earlier parts have owed is a negative excess.
+    fn exceeds_limit(&self, lost: &Reversal, due_minor: i64) -> bool {
+        let pays_for_goods = self.order.was_shipped() && due_minor > lost.excess_minor;
+        let Some(chargeback) = lost.refund_id.filter(|_| pays_for_goods) else { return false };
         let others = self.order.refunds().filter(|refund| refund.id != chargeback.uid());
         let sum_minor = others.map(OrderRefund::amount_minor).sum::<i64>() + due_minor - lost.excess_minor;
-        if self.approval_above_minor.is_none_or(|limit| sum_minor <= limit) {
-            return due_minor;
-        }
-        let allowed_minor = due_minor.min(lost.excess_minor.max(0));
-        self.leave_unpaid(booking, due_minor - allowed_minor);
-        allowed_minor
+        self.approval_above_minor.is_some_and(|limit| sum_minor > limit)
     }
 
     /// Returns the part of a chargeback for which the buyer has no goods, as far as the provider can move it.
@@ -361,7 +355,8 @@ impl PaymentBooks<'_> {
         if let Some(refund) = self.unowed_refund(before)
             && self.undo_refund(booking, refund, 0).is_none()
         {
-            due_minor = self.allowed_minor(booking, before, due_minor + self.unkept_minor(refund));
+            due_minor += self.unkept_minor(refund);
+            booking.awaits_staff = self.exceeds_limit(before, due_minor);
         }
         booking.owe(due_minor, self.payment);
     }
@@ -385,7 +380,7 @@ impl PaymentBooks<'_> {
                 due_minor = (lost.excess_minor + (self.unkept_minor(refund) - held_minor).max(0)).clamp(0, won_minor);
             }
         }
-        let due_minor = self.allowed_minor(booking, lost, due_minor);
+        booking.awaits_staff = booking.undone.is_none() && self.exceeds_limit(lost, due_minor);
         booking.reversal.excess_minor = lost.excess_minor - due_minor;
         booking.holds_order = false;
         booking.post(LedgerAccount::Chargebacks, -won_minor - booking.to_order_minor, self.payment);

@@ -482,15 +482,20 @@ async fn staff_who_have_refunded_all_units_without_money_do_not_pay_out_the_win(
     let refund = post("/api/v2/refunds", json!({"order_no": bought.order_no, "lines": units(2)}));
     bench.write(by_manager(refund)).await.expect(201);
     bench.write(dispute_of(&reversals, "WON", 800)).await.expect(200);
-    assert_eq!(bought.held_minor().await, 800);
-    let task = bought.task().await;
-    assert_eq!(task["unsettled_minor"], 800);
+    assert_eq!(bench.books().await["provider_clearing:mock"], 800);
+    assert_eq!(bought.task().await["unsettled_minor"], Value::Null);
 
-    bench.write(dispute_of(&reversals, "WON", 2_000)).await.expect(200);
-    let retry = || post(&format!("/api/v2/refunds/{}/retry", text(&task["refund_id"])), json!({}));
-    bench.write(by_manager(retry())).await.problem(409, "INVALID_TRANSITION");
-    bench.write(retry()).await.expect(200);
-    assert_eq!(bought.held_minor().await, 0);
+    // The chargeback is lowered by the part that was paid before.
+    for cause in ["SURPLUS", "CHARGEBACK"] {
+        let refunds = bench.send(get(&format!("/api/v2/refunds?order_no={}", bought.order_no))).await.expect(200);
+        let failed = refunds["data"].as_array().unwrap().iter().find(|one| one["status"] == "FAILED").unwrap();
+        assert_eq!(failed["cause"], cause);
+        let retry = || post(&format!("/api/v2/refunds/{}/retry", text(&failed["id"])), json!({}));
+        bench.write(by_manager(retry())).await.problem(409, "INVALID_TRANSITION");
+        bench.write(retry()).await.expect(200);
+        assert_eq!(bought.held_minor().await, 0);
+        bench.write(dispute_of(&reversals, "WON", 2_000)).await.expect(200);
+    }
 }
 
 impl Bought<'_> {
