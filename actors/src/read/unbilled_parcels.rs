@@ -43,7 +43,9 @@ impl ReadView {
     pub(crate) fn unbilled_parcel_move(&self, order: &Order, to: &Address, rules: &RuleSet) -> Result<ParcelMove> {
         let originals = order.replaces().map_or(Ok(Vec::new()), |case| self.order_with_originals(case.order))?;
         let sale = originals.last().map_or(order, Arc::as_ref);
-        if !self.is_sold_without_parcel(sale)? {
+        // Staff may have accepted a place that no method serves, and the buyer can still correct the street.
+        let stays = order.address().is_some_and(|old| old.country == to.country && old.region == to.region);
+        if stays || !self.is_sold_without_parcel(sale)? {
             return Ok(ParcelMove::Harmless);
         }
         let mut goods = Vec::new();

@@ -76,7 +76,7 @@ pub enum CaseFlag {
     EarlierReversal,
     /// The buyer has so many unshipped orders that earlier ones were not searched for patterns.
     ManyUnshipped,
-    /// The shipping fee would have been higher for the SKUs of an exchange.
+    /// The shipping fee would have been higher for the SKUs of an exchange, or no method delivers them.
     HigherShipping,
     /// The refund lowers the growth points, and a later order has the prices of a level.
     LevelLost,

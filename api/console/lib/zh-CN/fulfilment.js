@@ -177,8 +177,8 @@ export default {
   'Items are missing from this return. You may have a claim against the carrier.': '此次退货有商品缺失，可考虑向承运商索赔。',
   'This buyer has so many cancelled or unshipped orders that the earlier ones were not checked.':
     '该买家已取消或未发货的订单过多，更早的订单未经检查。',
-  'The shipping fee would have been higher for the new items. The exchange does not charge it.':
-    '按换货后的商品计算，运费会更高。换货不会补收这部分运费。',
+  'The shipping fee would have been higher for the new items, or no shipping method delivers them to this address. The exchange charges no shipping.':
+    '换货后的商品运费会更高，或没有配送方式可送达该地址。换货不会补收运费。',
   'This refund lowers the buyer’s growth points, and a later order may owe its prices to them.':
     '这笔退款会扣减买家的成长值，而之后的订单可能凭这些成长值享受了会员等级价格。',
   'Many of this buyer’s recent orders have cases.': '该买家近期订单的售后比例偏高。',

@@ -49,7 +49,9 @@ const flagTexts = () => ({
   THRESHOLD_LOST: t(
     'After all requests for this order, the kept items may not have earned its discount, special price or free shipping.',
   ),
-  HIGHER_SHIPPING: t('The shipping fee would have been higher for the new items. The exchange does not charge it.'),
+  HIGHER_SHIPPING: t(
+    'The shipping fee would have been higher for the new items, or no shipping method delivers them to this address. The exchange charges no shipping.',
+  ),
   LEVEL_LOST: t('This refund lowers the buyer’s growth points, and a later order may owe its prices to them.'),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });

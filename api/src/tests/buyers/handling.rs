@@ -299,6 +299,12 @@ async fn buyers_move_the_replacement_of_a_service_only_where_the_shop_delivers()
     let path = format!("/api/v2/orders/{}/address", text(&case["replacement_order_no"]));
     bob.send(post(&path, json!({"address": abroad()}))).await.problem(409, "NOT_DELIVERABLE");
     bob.send(post(&path, json!({"address": address()}))).await.expect(200);
+
+    // Where staff have sent it, the buyer can still correct the street.
+    let mut moved = json!({"address": abroad()});
+    bench.write(post(&path, moved.clone())).await.expect(200);
+    moved["address"]["line1"] = json!("Weg 2");
+    bob.send(post(&path, moved)).await.expect(200);
 }
 
 #[tokio::test(flavor = "multi_thread")]
