@@ -3,12 +3,19 @@
 //! Rows move from memory to the store every two seconds, and the freed memory is needed again two
 //! seconds later. By default mimalloc returns it to the kernel after 10 ms, which then clears each
 //! page before it is used again: 5 % of a busy node's time. Keeping it for [`KEPT_MS`] makes an
-//! order 7 to 11 % cheaper.
+//! order 7 to 11 % cheaper. Imports and exports free far more than they need again, so memory is
+//! returned at once while an import is open or the node is not busy.
 //!
 //! This is the only unsafe code of the crate.
 #![allow(unsafe_code)]
 
-use std::ffi::{c_int, c_long};
+use std::{
+    ffi::{c_int, c_long},
+    time::Duration,
+};
+
+use agora_actors::{JobResult, Shop};
+use agora_domain::catalogue::Import;
 
 /// Orders make many small allocations that are freed on another thread. This allocator is designed
 /// for that.
@@ -22,13 +29,48 @@ const PURGE_DELAY: c_int = 15;
 /// memory. For a whole free region of 32 MiB, mimalloc waits ten times as long.
 const KEPT_MS: c_long = 10_000;
 
-/// Keeps freed memory for [`KEPT_MS`], unless `MIMALLOC_PURGE_DELAY` is set. Called once, when a
-/// node starts.
-pub fn keep_freed_memory() {
+/// Interval between two checks of the load.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// Minimum number of log entries between two checks at which a node counts as busy.
+const BUSY_ENTRIES_MIN: u64 = 10;
+
+/// Starts the job that sets how long freed memory is kept, unless `MIMALLOC_PURGE_DELAY` is set.
+pub fn start(shop: &Shop) {
     if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
-        // SAFETY: sets a number in a static table, which is allowed at any time.
-        unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, KEPT_MS) }
+        let own = shop.clone();
+        let may_use_huge_pages = may_use_huge_pages();
+        shop.start_node_job("allocator", move || follow_load(own.clone(), may_use_huge_pages));
     }
+}
+
+async fn follow_load(shop: Shop, may_use_huge_pages: bool) -> JobResult {
+    let mut index = 0;
+    loop {
+        let is_busy = shop.read_local().is_ok_and(|view| {
+            let entries = view.index().saturating_sub(std::mem::replace(&mut index, view.index()));
+            entries >= BUSY_ENTRIES_MIN && view.document_ids::<Import>(Import::OPEN, None, false).next().is_none()
+        });
+        keep_freed_memory(if is_busy { KEPT_MS } else { 0 });
+        if may_use_huge_pages {
+            // A huge page takes 2 MiB also if one small block of it is used.
+            #[cfg(target_os = "linux")]
+            let _ = rustix::thread::disable_transparent_huge_pages(!is_busy);
+        }
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+}
+
+/// Returns false if the operator has disabled huge pages for this process.
+fn may_use_huge_pages() -> bool {
+    #[cfg(target_os = "linux")]
+    return rustix::thread::transparent_huge_pages_are_disabled() == Ok(false);
+    #[cfg(not(target_os = "linux"))]
+    false
+}
+
+fn keep_freed_memory(delay_ms: c_long) {
+    // SAFETY: stores one aligned number in a static table. Other threads work with either value.
+    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, delay_ms) }
 }
 
 #[cfg(test)]
@@ -40,7 +82,7 @@ mod tests {
         // SAFETY: reads a number from a static table, which is allowed at any time.
         let delay = || unsafe { libmimalloc_sys::mi_option_get(PURGE_DELAY) };
         assert_eq!(delay(), 10, "the default of version 2, in milliseconds: has the table of options changed?");
-        keep_freed_memory();
+        keep_freed_memory(KEPT_MS);
         assert_eq!(delay(), KEPT_MS);
     }
 }

@@ -51,7 +51,6 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 pub fn run(args: &StartArgs) -> anyhow::Result<()> {
     let mut config = Config::load(&args.config)?;
     let tls = NodeTls::load(&config.tls).map_err(|problems| ConfigError::new(&args.config, problems))?;
-    allocator::keep_freed_memory();
     logs::start(&config);
     abort_on_panic();
     for warning in &config.warnings {
@@ -141,6 +140,7 @@ async fn serve(
     let settings = ApiConfig { https, certificates: Some(tls), ..api_config(config)? };
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
+    allocator::start(&shop);
     let closing = async move {
         // A dropped sender means the same as a message.
         let _ = closed.await;

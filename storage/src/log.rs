@@ -56,7 +56,7 @@ const STATE_VERSION: u8 = 1;
 
 /// Size of the log's page cache, in bytes. It serves followers that lag; callers keep the newest
 /// entries in memory themselves.
-pub const LOG_CACHE_BYTES_MAX: usize = 32 * 1024 * 1024;
+pub const LOG_CACHE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Maximum size of a log entry, in bytes: an encoded [`crate::entry`] plus what the raft crate
 /// adds.

@@ -154,7 +154,7 @@ pub struct RowOptions {
     pub overlay_ms: u64,
     /// Size of the block cache, in bytes. Default 64 MiB.
     pub cache_bytes: u64,
-    /// Size at which a keyspace's memtable is flushed, in bytes. Default 32 MiB.
+    /// Size at which a keyspace's memtable is flushed, in bytes. Default 16 MiB.
     pub memtable_bytes: u64,
     /// Size at which the memtable of an Outcomes bucket is flushed, in bytes. Default 16 MiB.
     pub outcomes_memtable_bytes: u64,
@@ -176,7 +176,7 @@ impl Default for RowOptions {
             overlay_bytes: 32 * 1024 * 1024,
             overlay_ms: 2_000,
             cache_bytes: 64 * 1024 * 1024,
-            memtable_bytes: 32 * 1024 * 1024,
+            memtable_bytes: 16 * 1024 * 1024,
             outcomes_memtable_bytes: 16 * 1024 * 1024,
             journal_bytes_max: 256 * 1024 * 1024,
             worker_threads: 1,

@@ -24,8 +24,9 @@ use agora_storage::{Batch, Keyspace, Result, RowMark, rows::Rows};
 
 use crate::schema::{self, MOVES_MAX, Moves};
 
-/// Approximate maximum number of decoded rows of one kind that are kept between entries.
-pub const CACHED_ROWS_MAX: usize = 131_072;
+/// Approximate maximum number of decoded rows of one kind that are kept between entries. Half of it
+/// and the rows of one entry fit into a map with 65,536 places; the next size would double the memory.
+pub const CACHED_ROWS_MAX: usize = 98_304;
 /// Approximate maximum size of the rows of one kind that are kept between entries, in bytes as
 /// stored. Decoded, they take about twice as much memory.
 pub const CACHED_BYTES_MAX: usize = 16 * 1024 * 1024;

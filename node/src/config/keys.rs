@@ -436,7 +436,7 @@ pub const KEYS: &[Key] = &[
     number(
         "storage",
         "memtable_bytes",
-        32 * MIB,
+        16 * MIB,
         MIB,
         4 * GIB,
         "bytes",
