@@ -29,6 +29,7 @@ enum Packing {
     Plain,
     Gzip,
     Zip { archive: Archive, part: usize },
+    Pair { archive: Archive, parts: [usize; 2] },
 }
 
 /// A file that may contain a table.
@@ -60,8 +61,10 @@ impl<'a> Container<'a> {
                     if is_packed {
                         break;
                     }
-                    let (part, other_files) = only_table(&archive)?;
-                    (container.packing, container.other_files) = (Packing::Zip { archive, part }, other_files);
+                    (container.packing, container.other_files) = find_tables(archive)?;
+                    if container.pair().is_some() {
+                        return Ok(container);
+                    }
                 }
                 [0x1f, 0x8b, ..] if is_packed => break,
                 [0x1f, 0x8b, ..] => {
@@ -75,13 +78,26 @@ impl<'a> Container<'a> {
         Err(FileError::OtherType { found: "an archive in an archive", hint: UNPACK })
     }
 
-    /// Opens the text of a file that is no workbook.
+    /// Opens the text of a file that is no workbook. Two texts follow each other.
     pub fn open(&self) -> io::Result<Box<dyn Read + '_>> {
         Ok(match &self.packing {
             Packing::Plain => (self.file)()?,
             Packing::Gzip => Box::new(gunzip((self.file)()?)),
             Packing::Zip { archive, part } => Box::new(archive.parts[*part].content(&archive.bytes)),
+            Packing::Pair { .. } => Box::new(self.open_text(0)?.chain(self.open_text(1)?)),
         })
+    }
+
+    /// Opens text 0 or 1 of a pair, or else the only one.
+    pub fn open_text(&self, number: usize) -> io::Result<Box<dyn Read + '_>> {
+        let Packing::Pair { archive, parts } = &self.packing else { return self.open() };
+        Ok(Box::new(archive.parts[parts[number]].content(&archive.bytes)))
+    }
+
+    /// Returns the names of the texts of an archive that has two. They may belong together.
+    pub fn pair(&self) -> Option<[String; 2]> {
+        let Packing::Pair { archive, parts } = &self.packing else { return None };
+        Some(parts.map(|at| shorten(&archive.parts[at].name, NAME_CHARS_SHOWN)))
     }
 }
 
@@ -92,8 +108,8 @@ fn refuse(other: OtherType) -> Result<(), FileError> {
     other.map_or(Ok(()), |(found, hint)| Err(FileError::OtherType { found, hint }))
 }
 
-/// Returns the position of the table in an archive, and the names of the other files.
-fn only_table(archive: &Archive) -> Result<(usize, Option<String>), FileError> {
+/// Returns where the table or the two texts of an archive are, and the names of the other files.
+fn find_tables(archive: Archive) -> Result<(Packing, Option<String>), FileError> {
     let name = |at: usize| archive.parts[at].name.as_str();
     let names = |files: &[usize]| {
         let shown: Vec<_> = files.iter().take(NAMES_SHOWN).map(|at| shorten(name(*at), NAME_CHARS_SHOWN)).collect();
@@ -106,17 +122,23 @@ fn only_table(archive: &Archive) -> Result<(usize, Option<String>), FileError> {
         |at: usize, ending: &str| name(at).rsplit('.').next().is_some_and(|end| end.eq_ignore_ascii_case(ending));
     let mut tables = files.clone();
     tables.retain(|at| files.len() == 1 || TABLE_ENDINGS.iter().any(|ending| has_ending(*at, ending)));
-    match tables[..] {
-        [table] if archive.parts[table].size > TEXT_BYTES_MAX => {
-            Err(FileError::TooLarge { max_mib: TEXT_BYTES_MAX >> 20 })
-        }
-        [table] => {
-            files.retain(|at| *at != table);
-            Ok((table, (!files.is_empty()).then(|| names(&files))))
-        }
-        [] => Err(FileError::OtherType { found: "a ZIP archive without a CSV or XLSX file", hint: UNPACK }),
-        _ => Err(FileError::SeveralTables { names: names(&tables) }),
+    let is_text = |at: usize| has_ending(at, "csv") || has_ending(at, "tsv");
+    let (part, second) = match tables[..] {
+        [table] => (table, None),
+        [table, second] if is_text(table) && is_text(second) => (table, Some(second)),
+        [] => return Err(FileError::OtherType { found: "a ZIP archive without a CSV or XLSX file", hint: UNPACK }),
+        _ => return Err(FileError::SeveralTables { names: names(&tables) }),
+    };
+    if tables.iter().map(|at| archive.parts[*at].size).fold(0, u64::saturating_add) > TEXT_BYTES_MAX {
+        return Err(FileError::TooLarge { max_mib: TEXT_BYTES_MAX >> 20 });
     }
+    files.retain(|at| !tables.contains(at));
+    let other_files = (!files.is_empty()).then(|| names(&files));
+    let packing = match second {
+        Some(second) => Packing::Pair { archive, parts: [part, second] },
+        None => Packing::Zip { archive, part },
+    };
+    Ok((packing, other_files))
 }
 
 /// Recognises documents that are ZIP archives.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::{
     delimited::Record,
+    paired_tables::TablePlace,
     problem::{ProblemCode, Problems},
     table::{CellPlace, Columns, key},
     workbook::Workbook,
@@ -33,6 +34,17 @@ fn sorted(header: &[String]) -> (Vec<String>, Vec<usize>) {
 impl JoinedSheets {
     pub fn single(number: usize) -> Self {
         Self(vec![JoinedSheet { number, header_row: 0, offset: 0, columns: Vec::new() }])
+    }
+
+    /// Returns two sheets with different columns, for [`Self::report`].
+    pub fn pair(sheets: [&Self; 2], places: &[TablePlace; 2]) -> Self {
+        let both = sheets.into_iter().zip(places).map(|(sheet, place)| JoinedSheet {
+            number: sheet.0[0].number,
+            header_row: place.header_row,
+            offset: place.offset,
+            columns: place.columns.clone().collect(),
+        });
+        Self(both.collect())
     }
 
     /// Adds the later sheets that have this header, in any order, in one of their first rows.

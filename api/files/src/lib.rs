@@ -34,6 +34,7 @@ mod joined_sheets;
 mod json_lines;
 mod moments;
 mod number_format;
+mod paired_tables;
 pub mod papers;
 mod price_lists;
 mod problem;

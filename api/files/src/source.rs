@@ -18,10 +18,11 @@ use crate::{
     delimited::{Delimited, ROWS_MAX, Record},
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
-    formats::{self, ImportKind, Recognise, RowReader, record_tables},
+    formats::{self, ImportKind, Recognise, RowReader, prestashop, prestashop_combinations, record_tables},
     joined_sheets::JoinedSheets,
     json_lines::JsonLines,
     moments::DateEvidence,
+    paired_tables::{PAIRED_COLUMNS_MAX, TablePlace},
     problem::{ProblemCode, Problems, shorten},
     question::{ImportAnswers, Question, about_dates, about_encoding, about_numbers},
     shelf::{Shelf, Terms},
@@ -91,10 +92,23 @@ type Records<'a> = Box<dyn Iterator<Item = Result<Record, FileError>> + 'a>;
 
 /// Where the rows of a file are.
 enum Layout {
-    Text { delimiter: u8 },
+    /// `number` is 1 for the second text of an archive.
+    Text {
+        number: usize,
+        delimiter: u8,
+    },
     Feed,
     JsonLines,
     Sheets(JoinedSheets),
+    /// Products and their combinations.
+    Pair(Box<[Layout; 2]>, [TablePlace; 2]),
+}
+
+impl Layout {
+    /// Returns the layout of the first table of a pair, or else itself.
+    fn first(&self) -> &Self {
+        if let Self::Pair(both, _) = self { &both[0] } else { self }
+    }
 }
 
 /// A file whose type and encoding are known.
@@ -112,19 +126,52 @@ impl Input<'_> {
     fn layouts(&self) -> Vec<Layout> {
         match &self.file.workbook {
             Some(workbook) => (0..workbook.sheets.len()).map(JoinedSheets::single).map(Layout::Sheets).collect(),
-            None => DELIMITERS.map(|delimiter| Layout::Text { delimiter }).into(),
+            None => (0..=usize::from(self.file.pair().is_some()))
+                .flat_map(|number| DELIMITERS.map(|delimiter| Layout::Text { number, delimiter }))
+                .collect(),
         }
     }
 
     fn records<'a>(&'a self, layout: &'a Layout) -> Result<Records<'a>, FileError> {
         Ok(match layout {
-            Layout::Text { delimiter } => Box::new(Delimited::new(self.text()?, *delimiter)),
+            Layout::Text { number, delimiter } => {
+                Box::new(Delimited::new(Decoded::new(self.file.open_text(*number)?, self.encoding), *delimiter))
+            }
             Layout::Feed => Box::new(FeedEntries::new(self.text()?)),
             Layout::JsonLines => Box::new(JsonLines::new(self.text()?)),
             Layout::Sheets(sheets) => {
                 Box::new(self.file.workbook.iter().flat_map(|workbook| sheets.records(workbook)).map(Ok))
             }
+            Layout::Pair(both, places) => {
+                let [first, second] = [0, 1].map(|at: usize| {
+                    let moved = move |record: Result<Record, FileError>| {
+                        record.map(|record| places[at].moved(record)).transpose()
+                    };
+                    self.records(&both[at]).map(|records| records.filter_map(moved))
+                });
+                Box::new(first?.chain(second?))
+            }
         })
+    }
+
+    /// Names the sheets and files that are left out, or whose rows are counted on.
+    fn report(&self, layout: &Layout, columns: &Columns, problems: &mut Problems) {
+        if let (Layout::Sheets(sheets), Some(workbook)) = (layout, &self.file.workbook) {
+            sheets.report(workbook, columns, problems);
+        }
+        if let Layout::Pair(both, places) = layout {
+            if let ([Layout::Sheets(first), Layout::Sheets(second)], Some(workbook)) = (&**both, &self.file.workbook) {
+                JoinedSheets::pair([first, second], places).report(workbook, columns, problems);
+            } else if let (Layout::Text { number, .. }, Some(names)) = (&both[1], self.file.pair()) {
+                let (value, row) = (names[*number].as_str(), places[1].offset + 1);
+                let message = format!("the file \"{value}\" is imported too: its first row counts as row {row}");
+                problems.keep(&CellPlace { row, line: 1, column: "", value }, ProblemCode::SheetJoined, message);
+            }
+        }
+        if let Some(value) = &self.file.other_files {
+            let message = format!("only the table in the archive is imported, not {value}");
+            problems.leave_out(&CellPlace { row: 1, line: 1, column: "", value }, ProblemCode::FileLeftOut, message);
+        }
     }
 }
 
@@ -152,13 +199,13 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     let mut questions: Vec<Question> = about_encoding(&detected).into_iter().collect();
     let input = Input { file, encoding: detected.encoding };
     let Header { layout, row: header_row, mut columns, mut reader, .. } = any_header(&input)?;
-    let has_commas = matches!(layout, Layout::Text { delimiter: b',' });
+    let has_commas = matches!(layout.first(), Layout::Text { delimiter: b',', .. });
     let table = assign((header_row, &mut columns, &mut reader), input.records(&layout)?, has_commas, answers)?;
     questions.extend(table.iter().flat_map(|table| table.questions(answers)));
     let hints = table.as_ref().map(|table| table.hints.clone()).unwrap_or_default();
     let mut properties = reader.properties();
     // Numbers in a workbook and in JSON are stored with a point.
-    properties.has_points |= matches!(layout, Layout::Sheets(_) | Layout::JsonLines);
+    properties.has_points |= matches!(layout.first(), Layout::Sheets(_) | Layout::JsonLines);
 
     let mut evidence = Evidence::default();
     let mut dates = DateEvidence::default();
@@ -181,13 +228,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     questions.extend(about_dates);
 
     let mut shelf = Shelf::new(terms, clock);
-    if let (Layout::Sheets(sheets), Some(workbook)) = (&layout, &input.file.workbook) {
-        sheets.report(workbook, &columns, &mut shelf.problems);
-    }
-    if let Some(value) = &input.file.other_files {
-        let message = format!("only the table in the archive is imported, not {value}");
-        shelf.problems.leave_out(&CellPlace { row: 1, line: 1, column: "", value }, ProblemCode::FileLeftOut, message);
-    }
+    input.report(&layout, &columns, &mut shelf.problems);
     let unused: BTreeSet<String> = columns.unused().into_iter().collect();
     for record in input.records(&layout)? {
         let record = record?;
@@ -215,7 +256,11 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         format: properties.name,
         format_title: properties.title,
         encoding: input.encoding,
-        delimiter: if let Layout::Text { delimiter } = layout { Some(char::from(delimiter)) } else { None },
+        delimiter: if let Layout::Text { delimiter, .. } = layout.first() {
+            Some(char::from(*delimiter))
+        } else {
+            None
+        },
         header_row: (header_row > 0).then_some(header_row),
         rows,
         ignored_columns: columns.unused(),
@@ -312,9 +357,42 @@ fn without_header(input: &Input<'_>, start: &str) -> Result<Option<(Layout, Vec<
     })
 }
 
+/// Returns the first table of a pair or a workbook whose header is accepted, and that header.
+fn find_table(input: &Input<'_>, accepts: fn(&Columns) -> bool) -> Option<(Layout, Record)> {
+    input.layouts().into_iter().find_map(|layout| {
+        let is_header =
+            |record: &Record| record.cells.len() <= PAIRED_COLUMNS_MAX && accepts(&Columns::new(&record.cells));
+        let header = input.records(&layout).ok()?.take(HEADER_ROWS_MAX).map_while(Result::ok).find(is_header)?;
+        Some((layout, header))
+    })
+}
+
+/// Returns one header for the products of `PrestaShop` and their combinations, if the file has both.
+fn paired_header(input: &Input<'_>) -> Result<Option<Header>, FileError> {
+    let both = find_table(input, prestashop_combinations::is_table)
+        .and_then(|second| Some((find_table(input, prestashop::is_table)?, second)));
+    let Some(((first, products), (second, combinations))) = both else { return Ok(None) };
+    let last_row = input.records(&first)?.try_fold(0, |_, record| record.map(|record| record.row))?;
+    let places = TablePlace::both([&products, &combinations], last_row);
+    let mut names = products.cells;
+    names.extend(combinations.cells.iter().map(|name| prestashop_combinations::paired_name(name)));
+    let mut columns = Columns::new(&names);
+    let layout = Layout::Pair(Box::new([first, second]), places);
+    Ok(prestashop::recognise(&mut columns).map(|reader| Header { layout, row: products.row, names, columns, reader }))
+}
+
 /// Returns the header of a known format, or else that of the widest table, whose columns the user
 /// assigns.
 fn any_header(input: &Input<'_>) -> Result<Header, FileError> {
+    let pair = input.file.pair();
+    if (pair.is_some() || input.file.workbook.is_some())
+        && let Some(header) = paired_header(input)?
+    {
+        return Ok(header);
+    }
+    if let Some(names) = pair {
+        return Err(FileError::SeveralTables { names: names.join(", ") });
+    }
     let error = match find_header(input, formats::recognise) {
         // Quotation marks seem to stay open with a wrong delimiter.
         Err(error @ (FileError::NoHeader { .. } | FileError::OpenQuote { .. } | FileError::LongCell { .. })) => error,

@@ -28,8 +28,8 @@ pub trait Platform {
         true
     }
 
-    /// Returns the column that all rows of a product share. Without one, rows follow their product.
-    fn key(&self) -> Option<ColumnIndex> {
+    /// Returns the column with the text that all rows of a product share. Without one, rows follow their product.
+    fn key(&self, _cells: &Cells<'_>) -> Option<ColumnIndex> {
         None
     }
 
@@ -75,7 +75,7 @@ impl<P: Platform> RowReader for Listing<P> {
     }
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
-        let column = self.platform.key();
+        let column = self.platform.key(cells);
         if column.is_none() && self.platform.is_head(cells) {
             self.finish(shelf);
         }
@@ -98,19 +98,19 @@ impl<P: Platform> RowReader for Listing<P> {
     fn finish(&mut self, shelf: &mut Shelf) {
         self.by_key.clear();
         self.held = 0;
-        let key = self.platform.key();
         for records in std::mem::take(&mut self.groups) {
             let all = records.iter().map(|record| Cells { columns: &self.columns, record });
             let (heads, rows): (Vec<_>, Vec<_>) = all.partition(|cells| self.platform.is_head(cells));
             let Some((head, others)) = heads.split_first() else {
                 for cells in rows {
-                    shelf.problems.skip(&cells.place(key), ProblemCode::OrphanRow, "the row of its product is missing");
+                    let place = cells.place(self.platform.key(&cells));
+                    shelf.problems.skip(&place, ProblemCode::OrphanRow, "the row of its product is missing");
                 }
                 continue;
             };
             for cells in others {
                 let message = format!("row {} is a product with the same handle", head.record.row);
-                shelf.problems.skip(&cells.place(key), ProblemCode::DuplicateHandle, message);
+                shelf.problems.skip(&cells.place(self.platform.key(cells)), ProblemCode::DuplicateHandle, message);
             }
             if let Ok(mut product) = self.platform.product(head, &rows, shelf, &mut self.seen) {
                 complete_options(&mut product, shelf);

@@ -19,7 +19,8 @@ mod order_status;
 mod orders;
 mod own_columns;
 mod packed_items;
-mod prestashop;
+pub mod prestashop;
+pub mod prestashop_combinations;
 pub mod record_tables;
 pub mod spreadsheet;
 mod squarespace;
@@ -165,5 +166,9 @@ const OTHER_CONTENTS: [(&[&str], &str, &str); 5] = [
 
 /// Recognises files with other contents. Returns what they are and what the user can do.
 pub fn other_content(columns: &Columns) -> Option<(&'static str, &'static str)> {
+    if prestashop_combinations::is_table(columns) {
+        let hint = "put it into one ZIP file with the CSV file of the products, and import that";
+        return Some(("PrestaShop's table of combinations, which has no names or full prices", hint));
+    }
     OTHER_CONTENTS.iter().find(|(names, ..)| columns.has_all(names)).map(|(_, found, hint)| (*found, *hint))
 }

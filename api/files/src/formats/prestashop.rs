@@ -1,35 +1,51 @@
 //! The two tables of products of `PrestaShop`, with column names in English: the export of its list, and
-//! the layout of its own import, which export modules write.
+//! the layout of its own import, which export modules write. Either can be paired with the table of combinations.
 //!
-//! Neither has combinations, so all products become drafts. The column `Status` of the list could not be
-//! read anyway: `PrestaShop` 1.7 writes 1 there for a product that is sold out, not for one that is active.
+//! All products become drafts, because their combinations or their tax may be missing. The column `Status`
+//! of the list could not be read anyway: `PrestaShop` 1.7 writes 1 there for a product that is sold out, not for
+//! one that is active.
+
+use agora_domain::{Currency, Money, money::AMOUNT_MINOR_MAX};
 
 use super::{
     ImportKind, Properties, RowReader,
     listing::{Platform, Seen, priced, reader, variant},
+    prestashop_combinations::Combinations,
 };
 use crate::{
-    catalogue::{ImportedProduct, ImportedVariant},
+    amount::{parse_decimal, separate_currency, sign_fits},
+    catalogue::{ImportedProduct, ImportedVariant, PriceTag},
+    escape::unescape_code,
     problem::ProblemCode,
-    shelf::{Shelf, Skipped, list},
-    table::{Cells, ColumnIndex, Columns},
+    shelf::{AmountUnit, Shelf, Skipped, list},
+    table::{CellPlace, Cells, ColumnIndex, Columns},
 };
 
 const GROSS: [&str; 3] = ["price (tax incl.)", "final price", "price tax included"];
-const NET: &str = "price tax excluded";
+const NET: [&str; 3] = ["price tax excluded", "price (tax excl.)", "base price"];
+
+fn is_list(columns: &Columns) -> bool {
+    columns.has_all(&["image", "name", "reference", "category"])
+        && columns.has_any(&NET[1..])
+        && columns.has_any(&GROSS)
+}
+
+/// Returns whether these are the columns of a table of products.
+pub fn is_table(columns: &Columns) -> bool {
+    let has_price = columns.has_any(&GROSS) || columns.has(NET[0]);
+    is_list(columns) || columns.has_all(&["active (0/1)", "name", "reference #"]) && has_price
+}
 
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
-    let is_list = columns.has_all(&["image", "name", "reference", "category"])
-        && columns.has_any(&["price (tax excl.)", "base price"])
-        && columns.has_any(&GROSS);
-    let is_import =
-        columns.has_all(&["active (0/1)", "name", "reference #"]) && (columns.has_any(&GROSS) || columns.has(NET));
-    if !is_list && !is_import {
+    if !is_table(columns) {
         return None;
     }
-    let gross = columns.take(&GROSS);
+    let combinations = Combinations::take(columns);
+    // Impacts on prices are without tax, and no table has the rate.
+    let gross = if combinations.is_some() && columns.has_any(&NET) { None } else { columns.take(&GROSS) };
     let platform = PrestaShop {
-        is_list,
+        combinations,
+        is_list: is_list(columns),
         is_gross: gross.is_some(),
         id: columns.take(&["product id", "id"]),
         picture: columns.take(&["image", "image urls (x,y,z...)"]),
@@ -39,13 +55,14 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         barcode: columns.take(&["ean13", "ean-13"]),
         category: columns.take(&["category", "categories (x,y,z...)"]),
         tags: columns.take(&["tags (x,y,z...)"]),
-        price: gross.or_else(|| columns.take(&[NET])),
+        price: gross.or_else(|| columns.take(&NET)),
         stock: columns.take(&["quantity"]),
     };
     Some(reader(platform, columns))
 }
 
 struct PrestaShop {
+    combinations: Option<Combinations>,
     /// Whether it is the export of the list, which has one category and one picture.
     is_list: bool,
     is_gross: bool,
@@ -65,13 +82,27 @@ impl Platform for PrestaShop {
     fn properties(&self) -> Properties {
         let properties = Properties::new("prestashop_products", "PrestaShop products", ImportKind::Products);
         // Prices can be written as the language of the shop shows them.
-        Properties { prices: self.price.into_iter().collect(), has_points: false, ..properties }
+        let impact = self.combinations.as_ref().and_then(|combinations| combinations.impact);
+        Properties { prices: self.price.into_iter().chain(impact).collect(), has_points: false, ..properties }
+    }
+
+    fn is_head(&self, cells: &Cells<'_>) -> bool {
+        self.combinations.as_ref().is_none_or(|combinations| !combinations.has_row(cells))
+    }
+
+    fn key(&self, cells: &Cells<'_>) -> Option<ColumnIndex> {
+        let combinations = self.combinations.as_ref()?;
+        if !self.is_head(cells) {
+            return combinations.product;
+        }
+        // A product without an id is imported alone.
+        if cells.text(self.id).is_empty() { self.title } else { self.id }
     }
 
     fn product(
         &self,
         head: &Cells<'_>,
-        _rows: &[Cells<'_>],
+        rows: &[Cells<'_>],
         shelf: &mut Shelf,
         seen: &mut Seen,
     ) -> Result<ImportedProduct, Skipped> {
@@ -81,19 +112,131 @@ impl Platform for PrestaShop {
             false => (list(head, self.category), list(head, self.picture)),
         };
         product.tags = list(head, self.tags);
-        let message = "the file has no combinations, so each product becomes a draft with one variant. Remove products \
-                       with combinations from it, and import them as a table of your own: one row for each combination, \
-                       with the name, options, SKU, full price and stock";
-        seen.note_as(ProblemCode::MissingVariants, &head.place(self.title), message, shelf);
+        if self.combinations.is_none() {
+            let message = "the file has no combinations, so each product becomes a draft with one variant. If some \
+                           have combinations, import one ZIP file with this table and that of the combinations";
+            seen.note_as(ProblemCode::MissingVariants, &head.place(self.title), message, shelf);
+        }
         let message = match self.is_gross {
             true => "the prices with tax are used: for those without tax, assign the columns yourself",
             false => "the prices are without tax: check that those of the shop are too",
         };
         seen.note(&head.place(self.price), message, shelf);
-        let price = shelf.required_price(head, self.price, None)?;
-        let (on_hand, barcode) = (shelf.stock(head, self.stock), shelf.barcode(head, self.barcode));
-        let model = ImportedVariant { on_hand, barcode, ..priced(head, price) };
-        product.variants.push(variant(head, self.sku, &product, model, shelf)?);
+        let base = FinePrice::read(head, self.price, shelf)?;
+        match &self.combinations {
+            Some(combinations) if !rows.is_empty() => {
+                for cells in rows {
+                    let found = self.combination(combinations, cells, base, &mut product, shelf, seen);
+                    product.variants.extend(found.ok());
+                }
+            }
+            _ => {
+                let price = base.rounded(&head.place(self.price), shelf, seen)?;
+                let (on_hand, barcode) = (shelf.stock(head, self.stock), shelf.barcode(head, self.barcode));
+                let model = ImportedVariant { on_hand, barcode, ..priced(head, price) };
+                product.variants.push(variant(head, self.sku, &product, model, shelf)?);
+            }
+        }
         Ok(product)
+    }
+}
+
+impl PrestaShop {
+    fn combination(
+        &self,
+        columns: &Combinations,
+        cells: &Cells<'_>,
+        base: FinePrice,
+        product: &mut ImportedProduct,
+        shelf: &mut Shelf,
+        seen: &mut Seen,
+    ) -> Result<ImportedVariant, Skipped> {
+        let impact = cells.place(columns.impact);
+        if columns.impact.is_none() {
+            seen.note(&impact, "there is no column Impact on price: combinations cost what their product does", shelf);
+        }
+        let sum = base.plus(&impact, shelf)?;
+        if self.is_gross && sum.millionths != base.millionths {
+            let message = "the impact is without tax, and the price of the product is with tax: export the products \
+                           with the column Price tax excluded";
+            shelf.problems.skip(&impact, ProblemCode::InvalidAmount, message);
+            return Err(Skipped);
+        }
+        let price = sum.rounded(&impact, shelf, seen)?;
+        // The list has only the cover, whose position is not known.
+        let pictures: &[String] = if self.is_list { &[] } else { &product.pictures };
+        let model = ImportedVariant {
+            picture: columns.picture(cells, pictures, shelf),
+            options: columns.options(cells, &mut product.options, shelf)?,
+            on_hand: shelf.stock(cells, columns.stock),
+            barcode: shelf.barcode(cells, columns.barcode),
+            ..priced(cells, price)
+        };
+        variant(cells, columns.sku, product, model, shelf)
+    }
+}
+
+/// A price with the six decimals that `PrestaShop` keeps, so that a sum is rounded only once.
+#[derive(Clone, Copy)]
+struct FinePrice {
+    millionths: i128,
+    currency: Currency,
+    /// Number of decimals of a price in the shop.
+    decimals: u32,
+}
+
+impl FinePrice {
+    const DECIMALS: u32 = 6;
+
+    fn zero(currency: Currency, shelf: &Shelf) -> Self {
+        let decimals = if shelf.terms.unit == AmountUnit::Major { currency.exponent() } else { 0 };
+        Self { millionths: 0, currency, decimals }
+    }
+
+    /// Returns the millionths in the smallest amount of the currency.
+    fn step(self) -> i128 {
+        10_i128.pow(Self::DECIMALS.saturating_sub(self.decimals))
+    }
+
+    fn read(cells: &Cells<'_>, column: Option<ColumnIndex>, shelf: &mut Shelf) -> Result<Self, Skipped> {
+        let text = cells.text(column);
+        let written = separate_currency(text);
+        let currency = written.currency.or(shelf.terms.currency).filter(|currency| sign_fits(text, *currency));
+        if let (Some(currency), Ok(fine @ 0..)) =
+            (currency, parse_decimal(written.number, shelf.terms.mark, Self::DECIMALS))
+        {
+            return Ok(Self { millionths: i128::from(fine), ..Self::zero(currency, shelf) });
+        }
+        let PriceTag(price) = shelf.required_price(cells, column, None)?;
+        let zero = Self::zero(price.currency, shelf);
+        Ok(Self { millionths: i128::from(price.minor) * zero.step(), ..zero })
+    }
+
+    /// Adds the amount in a cell, which can be empty or negative.
+    fn plus(self, place: &CellPlace<'_>, shelf: &mut Shelf) -> Result<Self, Skipped> {
+        let text = Some(unescape_code(place.value)).filter(|text| !text.is_empty()).unwrap_or("0");
+        let mark = shelf.terms.mark;
+        let parse = |decimals: u32| parse_decimal(text, mark, decimals).ok().map(i128::from);
+        // A large amount has no room for six decimals.
+        let Some(more) = parse(Self::DECIMALS).or_else(|| Some(parse(self.decimals)? * self.step())) else {
+            let message = format!("not a number with a decimal {} and up to six decimals", mark.name());
+            shelf.problems.skip(place, ProblemCode::InvalidAmount, message);
+            return Err(Skipped);
+        };
+        Ok(Self { millionths: self.millionths + more, ..self })
+    }
+
+    fn rounded(self, place: &CellPlace<'_>, shelf: &mut Shelf, seen: &mut Seen) -> Result<PriceTag, Skipped> {
+        let step = self.step();
+        let minor = i64::try_from((self.millionths + step / 2) / step).ok();
+        let Some(minor) = minor.filter(|minor| self.millionths >= 0 && *minor <= AMOUNT_MINOR_MAX) else {
+            shelf.problems.skip(place, ProblemCode::InvalidAmount, "the price would be negative or too large");
+            return Err(Skipped);
+        };
+        if self.millionths % step != 0 {
+            let message = "prices with more decimals than the currency has are rounded, here and in later rows";
+            seen.note_as(ProblemCode::AmountTooPrecise, place, message, shelf);
+        }
+        Ok(PriceTag(Money::new(minor, self.currency)))
     }
 }

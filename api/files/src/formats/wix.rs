@@ -200,7 +200,7 @@ impl Platform for Wix {
         cells.text(self.kind).eq_ignore_ascii_case("product")
     }
 
-    fn key(&self) -> Option<ColumnIndex> {
+    fn key(&self, _cells: &Cells<'_>) -> Option<ColumnIndex> {
         self.handle
     }
 

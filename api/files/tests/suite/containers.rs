@@ -36,7 +36,7 @@ fn gzip(content: impl AsRef<[u8]>) -> Vec<u8> {
 }
 
 /// Returns the XML of rows whose cells are divided by `|`. A cell that is no XML is a text.
-fn rows(rows: &[&str]) -> String {
+pub fn rows(rows: &[&str]) -> String {
     let cell = |cell: &str| {
         if cell.starts_with('<') { cell.to_owned() } else { format!("<c t='inlineStr'><is><t>{cell}</t></is></c>") }
     };
@@ -44,7 +44,7 @@ fn rows(rows: &[&str]) -> String {
 }
 
 /// Returns the files of a workbook that counts days from 1904. Style 1 is a day, style 2 has six digits.
-fn workbook_parts(sheets: &[(&str, &str)], shared: &str) -> Vec<(&'static str, String)> {
+pub fn workbook_parts(sheets: &[(&str, &str)], shared: &str) -> Vec<(&'static str, String)> {
     let mut parts = Vec::new();
     let (mut listed, mut targets) = (String::new(), String::new());
     for (path, (attributes, xml)) in ["xl/a.xml", "xl/b.xml", "xl/c.xml", "xl/d.xml"].into_iter().zip(sheets) {
@@ -247,7 +247,7 @@ fn what_rows_repeat_of_a_header_or_a_product_is_limited() {
 }
 
 /// Small files of the formats that have no sample.
-const SEEDS: [(&str, &str); 15] = [
+const SEEDS: [(&str, &str); 16] = [
     (
         "magento_products",
         "sku,store_view_code,product_type,name,price,special_price,qty,configurable_variations,configurable_variation_labels\n\
@@ -293,6 +293,12 @@ const SEEDS: [(&str, &str); 15] = [
     (
         "prestashop_products",
         "Product ID;Image;Name;Reference;Category;Price (tax excl.);Price (tax incl.);Quantity\n1;;Mug;M;Home;11.90;14.28;30\n",
+    ),
+    (
+        "prestashop_products",
+        "ID;Active (0/1);Name;Price tax excluded;Reference #;Combinations: Product ID;\
+         Combinations: Attribute (Name:Type:Position);Combinations: Value (Value:Position);Combinations: Impact on price\n\
+         1;1;Rope;8.264463;R\n;;;;;1;Length:select:0,Colour:color:1;1,5 m:0,Red:1;-2.5\n",
     ),
     (
         "shopify_inventory",
@@ -364,6 +370,7 @@ fn no_changed_file_causes_a_panic() {
         workbook(&rows(&["from|to", "/a|/b"]), ""),
     ];
     files.extend([LINES.into(), gzip(TABLE), archive(&[("a.csv", TABLE)])]);
+    files.push(archive(&crate::platforms::PRESTASHOP));
     let row = "<c r='A2' s='2'><v>458</v></c>|<c t='s'><v>0</v></c>|<c s='2'><v>1.5</v></c>|<c s='1'><v>44935</v></c>";
     let sheet = format!("<col min='1' max='2' hidden='1'/>{}<mergeCell ref='B2:B3'/>", rows(&[HEADER, row, "B||7"]));
     let parts = workbook_parts(&[("name='A'", &sheet), ("name='B'", &sheet)], "Cup");

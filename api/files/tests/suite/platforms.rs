@@ -5,9 +5,11 @@ use std::fmt::Write;
 
 use agora_files::{ImportAnswers, ProblemCode, ReadFile, Visibility, read_bytes};
 
-fn read(text: &str, format: &str) -> ReadFile {
+use crate::containers::{archive, rows, workbook_parts};
+
+fn read(text: &(impl AsRef<[u8]> + ?Sized), format: &str) -> ReadFile {
     let answers = ImportAnswers { currency: Some("EUR".parse().unwrap()), ..ImportAnswers::default() };
-    let file = read_bytes(text.as_bytes(), &answers).unwrap();
+    let file = read_bytes(text.as_ref(), &answers).unwrap();
     assert_eq!(file.format, format);
     file
 }
@@ -192,4 +194,69 @@ fn the_import_layout_of_prestashop_says_that_combinations_are_missing() {
     assert_eq!(variants(&file), ["MUG [] 1190 30"]);
     assert_eq!(file.catalogue.products[0].categories, ["Home", "Gifts"]);
     assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NotSupported)]);
+}
+
+pub const PRESTASHOP: [(&str, &str); 2] = [
+    (
+        "combinations.csv",
+        "Product ID*;Attribute (Name:Type:Position)*;Value (Value:Position)*;Reference;Impact on price;Quantity;\
+         Image position\n\
+         1;Length:select:0, Colour:color:1;1,5 m:0, Red:1;ROPE-R;0;4;2\n\
+         9;Size:select:0;S:0;LOST;0;1;\n\
+         1;Colour:color:1~~Length:select:0;Blue:0~~3 m:1;ROPE-B;-1.004;5;\n\
+         1;Length:select:0,Colour:color:1;5 m:2;HALF;0;1;\n\
+         1;Length:select:0,Colour:color:1;5 m:2,Red:1;FREE;-9;1;\n",
+    ),
+    (
+        "products.csv",
+        "ID,Active (0/1),Name *,Price tax excluded,Reference #,Quantity,\"Image URLs (x,y,z...)\"\n\
+         1,1,Rope,8.267,ROPE,9,\"https://a.example/1,https://a.example/2\"\n\
+         2,1,Hook,2.50,HOOK,7,\n",
+    ),
+];
+
+#[test]
+fn prestashop_combinations_are_read_with_their_products() {
+    let file = read(&archive(&PRESTASHOP), "prestashop_products");
+    assert_eq!(variants(&file), ["ROPE-R [1,5 m/Red] 827 4", "ROPE-B [3 m/Blue] 726 5", "HOOK [] 250 7"]);
+    let rope = &file.catalogue.products[0];
+    assert_eq!(rope.options, ["Length", "Colour"]);
+    assert_eq!(rope.variants[0].picture.as_deref(), Some("https://a.example/2"));
+    assert_eq!(
+        codes(&file),
+        [
+            (2, ProblemCode::NotSupported),
+            (4, ProblemCode::SheetJoined),
+            (5, ProblemCode::AmountTooPrecise),
+            (6, ProblemCode::OrphanRow),
+            (8, ProblemCode::MissingValue),
+            (9, ProblemCode::InvalidAmount)
+        ]
+    );
+    let error = read_bytes(PRESTASHOP[0].1.as_bytes(), &ImportAnswers::default()).unwrap_err().to_string();
+    assert!(error.contains("one ZIP file with the CSV file of the products"), "{error}");
+}
+
+/// prestashop/prestashop#25746, prestashop/prestashop#25733
+#[test]
+fn an_impact_without_tax_is_never_added_to_a_price_with_tax() {
+    let combinations = rows(&[
+        "Id del Producto|Atributo (Nombre:Tipo:Posicion)*|Valor (Valor:Posicion)*|Referencia|Impacto en el precio",
+        "1|Talla:select:0|S:0|CAP-S|0",
+        "1|Talla:select:0|L:1|CAP-L|5",
+    ]);
+    let with = |products: &[&str]| {
+        let products = rows(products);
+        let sheets = [("name='Sizes'", combinations.as_str()), ("name='Caps'", products.as_str())];
+        read(&archive(&workbook_parts(&sheets, "")), "prestashop_products")
+    };
+    let both =
+        with(&["Product ID|Image|Name|Reference|Category|Price (tax excl.)|Price (tax incl.)", "1||Cap|C|Hats|10|12"]);
+    assert_eq!(variants(&both), ["CAP-S [S] 1000 0", "CAP-L [L] 1500 0"]);
+    let gross = with(&["ID|Active (0/1)|Name|Reference #|Price tax included", "1|1|Cap|C|12"]);
+    assert_eq!(variants(&gross), ["CAP-S [S] 1200 0"]);
+    assert_eq!(
+        codes(&gross),
+        [(2, ProblemCode::NotSupported), (3, ProblemCode::SheetJoined), (5, ProblemCode::InvalidAmount)]
+    );
 }
