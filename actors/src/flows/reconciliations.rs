@@ -8,8 +8,8 @@ use agora_domain::{
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
     id::PrefixedId,
     payments::{
-        Comparison, DIFFERENCES_MAX, Difference, DifferenceStatus, ReconciledPeriod, Reconciliation,
-        ReconciliationRequest, ReversalReport, SignOff, StatementSource,
+        Comparison, DIFFERENCES_MAX, Difference, DifferenceStatus, OPEN_DIFFERENCES_MAX, ReconciledPeriod,
+        Reconciliation, ReconciliationRequest, ReversalReport, SignOff, StatementSource,
     },
     transaction::Outcome,
 };
@@ -55,8 +55,9 @@ impl ReconciliationFlow<'_> {
     }
 
     /// Differences that are found again keep their id and their resolution. Open ones that are no
-    /// longer found are removed. One that only an upload has shown is confirmed when a statement
-    /// that needs no second person has it too.
+    /// longer found are removed, and resolved ones if a download disproves them or their place is
+    /// needed. One that only an upload has shown is confirmed when a statement that needs no second
+    /// person has it too.
     async fn record(&self, id: Uid, if_version: Option<u64>, comparison: &Comparison) -> FlowResult<Decided> {
         let mut reconciliation: Reconciliation = self.read(id)?;
         let version = self.version(id)?;
@@ -65,39 +66,53 @@ impl ReconciliationFlow<'_> {
             return Err(self.refuse(CodedRefusal::new(RefusalCode::VersionMismatch, detail, &json!({}))));
         }
         let reconciliation_id = DocumentId::<Reconciliation>::from(id).to_string();
-        let (mut new, mut obsolete) = (comparison.mismatches.clone(), Vec::new());
-        let (mut open, mut resolved, mut unbooked) = (0, 0, 0);
-        let is_upload = comparison.summary.source == StatementSource::Upload;
-        reconciliation.uploaded_by = approvals::rules(self.checkout)?.supervised_name().filter(|_| is_upload);
-        let mut confirmed = Vec::new();
-        for stored_id in self.view.document_ids::<Difference>(Difference::of(&reconciliation_id), None, false) {
-            let stored_id = stored_id?.uid();
-            let stored: Difference =
-                self.view.content(stored_id)?.ok_or_else(|| failed(format!("{stored_id} has no row")))?;
-            let found = new.iter().position(|mismatch| mismatch.is_same(&stored.mismatch)).map(|at| new.remove(at));
-            let is_unbooked = found.as_ref().is_some_and(|mismatch| mismatch.reversal().is_some());
-            unbooked += u64::from(is_unbooked && stored.status == DifferenceStatus::Resolved);
-            if found.is_some() && stored.uploaded_by.is_some() && reconciliation.uploaded_by.is_none() {
-                confirmed.push((stored_id, Difference { uploaded_by: None, ..stored.clone() }));
-            }
-            match (stored.status, found) {
-                (DifferenceStatus::Resolved, _) => resolved += 1,
-                (DifferenceStatus::Open, Some(_)) => open += 1,
-                (DifferenceStatus::Open, None) => obsolete.push(stored_id),
+        let source = comparison.summary.source;
+        let uploader = approvals::rules(self.checkout)?.supervised_name();
+        reconciliation.uploaded_by = uploader.filter(|_| source == StatementSource::Upload);
+        let (open, resolved): (Vec<_>, Vec<_>) = self
+            .differences(&reconciliation_id)?
+            .into_iter()
+            .partition(|(_, one)| one.status == DifferenceStatus::Open);
+        let mut new = comparison.mismatches.clone();
+        let (mut found, mut outdated, mut obsolete, mut unbooked) = (Vec::new(), Vec::new(), Vec::new(), 0);
+        for (stored_id, stored) in resolved {
+            let is_bookable = stored.mismatch.reversal().is_some();
+            let needs_evidence = stored.reversal_id.is_none() && (is_bookable || stored.uploaded_by.is_some());
+            if let Some(at) = new.iter().position(|mismatch| mismatch.is_same(&stored.mismatch)) {
+                new.remove(at);
+                unbooked += u64::from(is_bookable);
+                found.push((stored_id, stored));
+            } else if needs_evidence && source == StatementSource::Download {
+                obsolete.push(stored_id);
+            } else {
+                outdated.push(stored_id);
             }
         }
-        let unlisted = new.split_off(new.len().min(DIFFERENCES_MAX.saturating_sub(open + resolved)));
-        reconciliation.open_differences = (open + new.len()) as u64;
+        let unlisted = new.split_off(new.len().min(OPEN_DIFFERENCES_MAX));
+        let room = DIFFERENCES_MAX.saturating_sub(found.len() + new.len());
+        obsolete.extend(outdated.drain(..outdated.len().saturating_sub(room)));
+        reconciliation.open_differences = new.len() as u64;
+        reconciliation.resolved_differences = (found.len() + outdated.len()) as u64;
         reconciliation.unbooked_differences = unbooked;
         reconciliation.unlisted_differences = comparison.unlisted + unlisted.len() as u64;
+        for (stored_id, stored) in open {
+            if let Some(at) = new.iter().position(|mismatch| mismatch.is_same(&stored.mismatch)) {
+                new.remove(at);
+                found.push((stored_id, stored));
+            } else {
+                obsolete.push(stored_id);
+            }
+        }
         let legs = reconciliation.record(comparison.summary.clone()).map_err(|refusal| self.refuse(refusal))?;
 
         let mut decided = self.write(id, &reconciliation).await?;
         for difference in obsolete {
             self.change_difference(difference, DocumentOperation::Remove, &mut decided).await?;
         }
-        for (id, difference) in confirmed {
-            self.change_difference(id, DocumentOperation::Put(json_of(&difference)?), &mut decided).await?;
+        for (id, mut difference) in found {
+            if reconciliation.uploaded_by.is_none() && difference.uploaded_by.take().is_some() {
+                self.change_difference(id, DocumentOperation::Put(json_of(&difference)?), &mut decided).await?;
+            }
         }
         for mismatch in new {
             let reconciliation_id = reconciliation_id.clone();
@@ -160,6 +175,16 @@ impl ReconciliationFlow<'_> {
     async fn change_difference(&self, id: Uid, operation: DocumentOperation, decided: &mut Decided) -> FlowResult<()> {
         let request = DocumentRequest { kind: Difference::KIND.number, id: Some(id), if_version: None, operation };
         documents::write_also(self.checkout, id, &request, decided).await
+    }
+
+    fn differences(&self, reconciliation_id: &str) -> FlowResult<Vec<(Uid, Difference)>> {
+        let mut stored = Vec::new();
+        for id in self.view.document_ids::<Difference>(Difference::of(reconciliation_id), None, false) {
+            let id = id?.uid();
+            let difference: Difference = self.view.content(id)?.ok_or_else(|| failed(format!("{id} has no row")))?;
+            stored.push((id, difference));
+        }
+        Ok(stored)
     }
 
     fn version(&self, id: Uid) -> FlowResult<u64> {

@@ -80,7 +80,7 @@ pub enum StatementSource {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Comparison {
     pub summary: ComparisonSummary,
-    /// At most [`DIFFERENCES_MAX`]; rows that the shop does not know come last.
+    /// At most [`DIFFERENCES_MAX`]: the largest first, and rows that the shop does not know last.
     pub mismatches: Vec<Mismatch>,
     /// Number of further mismatches.
     pub unlisted: u64,
@@ -260,9 +260,10 @@ impl Comparison {
     }
 
     fn report(&mut self, mismatch: Mismatch) {
-        if self.mismatches.len() < DIFFERENCES_MAX {
-            self.mismatches.push(mismatch);
-        } else {
+        let at = self.mismatches.partition_point(|listed| listed.rank() <= mismatch.rank());
+        self.mismatches.insert(at, mismatch);
+        if self.mismatches.len() > DIFFERENCES_MAX {
+            self.mismatches.pop();
             self.unlisted += 1;
         }
     }
@@ -370,6 +371,12 @@ mod tests {
     #[test]
     fn rows_of_other_systems_do_not_hide_the_differences_of_the_shop() {
         let comparison = compare(&[(Payment, "a", BOOKED)], &[(Payment, "till", 1); 1_000], MIDNIGHT_MS);
-        assert_eq!((comparison.mismatches[0].number.as_str(), comparison.unlisted), ("a", 801));
+        assert_eq!((comparison.mismatches[0].number.as_str(), comparison.unlisted), ("a", 601));
+    }
+
+    #[test]
+    fn small_differences_do_not_hide_a_large_one() {
+        let rows = [vec![(Reversal, "small", 1); 1_000], vec![(Reversal, "large", 500)]].concat();
+        assert_eq!(compare(&[], &rows, MIDNIGHT_MS).mismatches[0].number, "large");
     }
 }

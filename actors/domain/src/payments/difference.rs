@@ -1,5 +1,7 @@
 //! A payment or refund about which the shop and its provider disagree.
 
+use std::cmp::Reverse;
+
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -15,8 +17,10 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-/// Maximum number of differences that one reconciliation stores. Further ones are only counted.
-pub const DIFFERENCES_MAX: usize = 200;
+/// Maximum number of open differences of one reconciliation. Further ones are only counted.
+pub const OPEN_DIFFERENCES_MAX: usize = 200;
+/// Maximum number of differences that one reconciliation stores, including resolved ones.
+pub const DIFFERENCES_MAX: usize = 2 * OPEN_DIFFERENCES_MAX;
 
 /// Changes only together with its reconciliation, which counts its differences.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +112,13 @@ impl Mismatch {
     pub fn reversal(&self) -> Option<(Uid, ReversalReport)> {
         let (status, _) = BOOKINGS.into_iter().find(|(_, action)| *action == self.suggested_action)?;
         Some((self.number.parse().ok()?, ReversalReport::new(&self.provider_ref, status, self.remote)))
+    }
+
+    /// Sorts the largest first, and rows that the shop does not know last. An unknown amount may be large.
+    pub(super) fn rank(&self) -> (bool, Reverse<i64>) {
+        let is_foreign = self.suggested_action == SuggestedAction::FindOrigin && self.order_no.is_none();
+        let largest = self.local.into_iter().chain(self.remote).map(|amount| amount.minor).max();
+        (is_foreign, Reverse(largest.unwrap_or(i64::MAX)))
     }
 
     /// Whether another comparison has found the same, perhaps in a file with another order of rows.

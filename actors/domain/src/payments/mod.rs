@@ -30,7 +30,7 @@ pub use account::ProviderAccount;
 pub use account_options::{AccountOptions, HUABEI_MONTHS, HuabeiPlan};
 pub use approval::{ApprovalRules, own_request};
 pub use comparison::{Comparison, LocalBooks, LocalTransfer, StatementSource, TOLERANCE_MS, TransferProgress};
-pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus};
+pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus, OPEN_DIFFERENCES_MAX};
 pub use payment::{Payment, PaymentAction, PaymentCall};
 pub use payment_request::{
     AttemptChoices, NewPayment, Payer, PayerAction, PaymentCommand, PaymentReport, PaymentScene,

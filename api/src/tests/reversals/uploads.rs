@@ -42,12 +42,38 @@ async fn staff_cannot_book_a_row_that_only_their_upload_has() {
     let book = post(&resolve, json!({"book": true}));
     shop.write(with(book.clone(), &finance)).await.problem(409, "INVALID_TRANSITION");
 
-    // An accepted difference outlasts the provider's own file.
     shop.write(with(post(&resolve, json!({"note": "Later"})), &finance)).await.expect(200);
-    assert_eq!(compare(&shop, "stripe", "date", "today").await.1.get("uploaded_by"), None);
     shop.write(with(book.clone(), &finance)).await.problem(409, "INVALID_TRANSITION");
+
+    // After the provider's own file, nobody can.
+    let day = compare(&shop, "stripe", "date", "today").await.1;
+    assert!(day.get("uploaded_by").is_none() && day["resolved_differences"] == 0, "{day}");
+    shop.write(book).await.expect(404);
     assert_eq!(sale.state().await, "PAID 0");
-    assert!(shop.write(book).await.expect(200)["reversal_id"].is_string());
+}
+
+#[tokio::test]
+async fn accepted_differences_leave_room_for_an_open_one() {
+    let shop = office(Brand::Stripe).await;
+    let (sale, finance) = (Sale::paid(&shop, Brand::Stripe).await, finance(&shop).await);
+    let (path, day) = compare(&shop, "stripe", "date", "today").await;
+    let row = invented_refund(&sale, &day).await.replace(HEADER, "");
+    let rows = (0..201).map(|n| row.replace("txn_1", &format!("txn_{n}")).replace("re_x1", &format!("re_x{n}")));
+    let file = [HEADER.to_owned(), rows.collect()].concat();
+    assert_eq!(upload(&shop, &path, file.clone(), &finance).await["open_differences"], 200);
+    let page = shop.send(get(&format!("{path}/differences?limit=200"))).await.expect(200);
+    for one in page["data"].as_array().unwrap() {
+        let resolve = post(&format!("{path}/differences/{}/resolve", text(&one["id"])), json!({"note": "Known"}));
+        shop.write(resolve).await.expect(200);
+    }
+    let day = upload(&shop, &path, file, &finance).await;
+    assert!(day["resolved_differences"] == 200 && day["unlisted_differences"] == 0, "{day}");
+
+    shop.fake.refund_in_dashboard(&sale.pay_no, 1_000);
+    let day = compare(&shop, "stripe", "date", "today").await.1;
+    assert!(day["open_differences"] == 1 && day["resolved_differences"] == 0, "{day}");
+    shop.write(post(&bookings(&shop, &path).await[0], json!({"book": true}))).await.expect(200);
+    assert_eq!(sale.state().await, "ON_HOLD 1000");
 }
 
 #[tokio::test]
