@@ -41,7 +41,8 @@ pub trait PaymentProvider: Send + Sync {
     /// Fails with [`ProviderError::Refused`] if the provider does not know the refund.
     fn query_refund<'a>(&'a self, refund: &'a ProviderRefund, now_ms: i64) -> ProviderCall<'a, RefundReport>;
 
-    /// Returns what a query shows of the reversals of a paid payment.
+    /// Returns what a query shows of the reversals of a paid payment. Those with a `refund_no` may be
+    /// the shop's own refunds.
     fn reversals<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, Vec<ReversalReport>>;
 
     /// Returns the account's reversals that began at a time or later, each with the transaction id

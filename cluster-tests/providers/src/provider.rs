@@ -194,6 +194,11 @@ impl FakeProvider {
         (refund_no, self.brand.protocol().refund_callback(&records, &refund))
     }
 
+    /// Refunds a trade at Stripe as another program would, with a `refund_no` in the metadata.
+    pub fn refund_with_number(&self, pay_no: &str, refund_no: &str, amount_minor: i64) {
+        self.records.lock().add_refund("re_", pay_no, refund_no, amount_minor).expect("money that is left");
+    }
+
     /// Returns the event `charge.refunded` of a trade at Stripe.
     pub fn charge_refunded(&self, pay_no: &str) -> Callback {
         let records = self.records.lock();

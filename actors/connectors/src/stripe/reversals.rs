@@ -1,4 +1,4 @@
-//! Stripe's disputes, and its refunds that the shop has not requested, as reports of reversals.
+//! Stripe's disputes and refunds as reports of reversals.
 
 use agora_domain::{
     Money,
@@ -23,15 +23,16 @@ pub struct StripeReversal {
     pub payment_intent: Option<String>,
     #[serde(default)]
     evidence_details: Value,
+    #[serde(default)]
+    metadata: Value,
     /// The withdrawal of the disputed amount, and its return.
     #[serde(default)]
     balance_transactions: Vec<Value>,
 }
 
 impl StripeReversal {
-    /// Whether an object is a dispute, or a refund without the shop's number.
     pub fn is(object: &Value) -> bool {
-        object["object"] == "dispute" || (object["object"] == "refund" && object["metadata"]["refund_no"].is_null())
+        object["object"] == "dispute" || object["object"] == "refund"
     }
 
     pub fn report(self, amount: Money) -> ReversalReport {
@@ -63,6 +64,7 @@ impl StripeReversal {
             returned_ms: moved_ms(1),
             won_minor: won_part(amount.minor, &self.balance_transactions).unwrap_or(0),
             respond_by_ms: time_ms(&self.evidence_details["due_by"]),
+            refund_no: self.metadata["refund_no"].as_str().filter(|_| self.object == "refund").map(str::to_owned),
             reason: self.reason.unwrap_or_default(),
             ..ReversalReport::new(self.id, status, Some(amount))
         }

@@ -129,6 +129,9 @@ pub struct ReversalReport {
     pub won_minor: i64,
     /// `None` if the report does not name it. See [`Reversal::fee_minor`].
     pub fee_minor: Option<i64>,
+    /// The number under which a queried refund claims to be the shop's. It is checked before the report is sent.
+    #[serde(skip)]
+    pub refund_no: Option<String>,
 }
 
 impl ReversalReport {
@@ -144,6 +147,7 @@ impl ReversalReport {
             respond_by_ms: None,
             won_minor: 0,
             fee_minor: None,
+            refund_no: None,
         }
     }
 }

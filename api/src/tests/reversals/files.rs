@@ -153,6 +153,20 @@ async fn a_window_books_a_refund_or_does_not_match() {
 }
 
 #[tokio::test]
+async fn a_refund_with_a_number_that_the_shop_has_not_issued_is_booked() {
+    let shop = office(Brand::Stripe).await;
+    let sale = Sale::paid(&shop, Brand::Stripe).await;
+    sale.refund(json!({"amount": money(100)})).await.expect(201);
+    let own = text(&sale.refund_reaches("SUCCEEDED").await["payouts"][0]["refund_no"]);
+    shop.fake.refund_with_number(&sale.pay_no, "whatever", 1_000);
+    compare(&shop, "stripe", "window", "1h").await;
+    assert_eq!(sale.state().await, "ON_HOLD 1100");
+    shop.fake.refund_with_number(&sale.pay_no, &own.replace("P0R0", "P0R7"), 500);
+    assert_eq!(sale.query().await["refunded"], money(1_600));
+    assert_eq!(sale.listed("reversals").await.len(), 2);
+}
+
+#[tokio::test]
 async fn a_window_is_provisional_if_its_queries_cannot_show_every_refund() {
     for brand in Brand::ALL {
         let shop = office(brand).await;

@@ -1,6 +1,6 @@
 //! Writes what a provider has reported about the reversals of a payment, from a callback or a query.
 
-use agora_actors::WriteRequest;
+use agora_actors::{Consistency, WriteRequest};
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
     endpoint::written_document,
@@ -10,7 +10,8 @@ use agora_api_base::{
 use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment};
 use agora_domain::{
     Command, Uid,
-    payments::{Payment, PaymentCommand, PaymentReport, ReversalReport, ReversalRequest},
+    id::PrefixedId,
+    payments::{Payment, PaymentCommand, PaymentReport, Refund, ReversalReport, ReversalRequest},
     people::{Actor, Requester},
 };
 use tokio::time::Instant;
@@ -46,6 +47,7 @@ pub async fn record_reversals(
     reports: Vec<ReversalReport>,
     deadline: Instant,
 ) -> ApiResult<bool> {
+    let reports = without_own_refunds(api, payment, reports, deadline).await?;
     let reversal = |report| Command::Reversal(Box::new(ReversalRequest::Report { payment, report }));
     let mut commands = Vec::new();
     if let Some(report) = capture {
@@ -59,4 +61,28 @@ pub async fn record_reversals(
         has_news |= written_document(&written)?.index == written.index;
     }
     Ok(has_news)
+}
+
+/// Anybody with access to the provider can give a refund a number, so it counts only if the shop has
+/// issued it for this payment. The rows must be newer than the reports.
+async fn without_own_refunds(
+    api: &ApiState,
+    payment: Uid,
+    reports: Vec<ReversalReport>,
+    deadline: Instant,
+) -> ApiResult<Vec<ReversalReport>> {
+    if reports.iter().all(|report| report.refund_no.is_none()) {
+        return Ok(reports);
+    }
+    let view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+    let mut foreign = Vec::new();
+    for mut report in reports {
+        let number = report.refund_no.take().unwrap_or_default();
+        let refund = Refund::id_of(&number).map_or(Ok(None), |id| view.content::<Refund>(id))?;
+        let payout = refund.as_ref().and_then(|refund| refund.payout(&number));
+        if payout.is_none_or(|payout| payout.payment_id.is_some_and(|id| id.uid() != payment)) {
+            foreign.push(report);
+        }
+    }
+    Ok(foreign)
 }
