@@ -83,8 +83,13 @@ impl ReadView {
     fn ended_case(&self, case: Aftersale, opening_index: Option<u64>, read: &mut usize) -> Result<EndedCase> {
         let (mut prices, mut contents_minor) = (BTreeMap::new(), BTreeMap::new());
         let replacement = case.replacement_order_id.map_or(Ok(None), |id| self.order(id))?;
-        let Some(order) = replacement.filter(Order::was_shipped) else {
-            return Ok(EndedCase { case, replacement: None, prices, contents_minor });
+        let order = match replacement {
+            Some(order) if order.was_shipped() => order,
+            other => {
+                let reversed = other.filter(|order| !order.reversals().is_empty());
+                let unshipped = reversed.map(|order| self.shipped_order(order, read)).transpose()?;
+                return Ok(EndedCase { case, replacement: None, unshipped, prices, contents_minor });
+            }
         };
         // The buyer has paid the price of the request, so a fall before the approval must not hide a later loss.
         let price = |sku: SkuId| -> Result<Option<Money>> {
@@ -102,7 +107,13 @@ impl ReadView {
             }
             contents_minor.insert(new.sku, minor);
         }
-        Ok(EndedCase { case, replacement: Some(self.shipped_order(order, read)?), prices, contents_minor })
+        Ok(EndedCase {
+            case,
+            replacement: Some(self.shipped_order(order, read)?),
+            unshipped: None,
+            prices,
+            contents_minor,
+        })
     }
 
     /// Returns the price that a SKU had after the entry `index`, or the present one if the audit trail

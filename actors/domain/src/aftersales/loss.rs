@@ -34,6 +34,8 @@ pub struct EndedCase {
     pub case: Aftersale,
     /// `None` unless it was shipped.
     pub replacement: Option<ShippedOrder>,
+    /// A replacement that was never shipped, if its surcharge has a reversal.
+    pub unshipped: Option<ShippedOrder>,
     /// The own prices of the SKUs that replace other ones, at the request or at the approval,
     /// whichever is higher. Prices in other currencies than the order's are left out.
     pub prices: BTreeMap<SkuId, Money>,
@@ -202,6 +204,9 @@ impl PurchaseSums {
         let order = &shipped.order;
         let mut restocked = restocked_by_refunds(order);
         for ended in &shipped.cases {
+            if let Some(unshipped) = &ended.unshipped {
+                self.add_money(unshipped, 0);
+            }
             if let Some(replacement) = &ended.replacement {
                 let replacing = self.exchange(ended, &mut lines);
                 self.add_order(replacement, replacing);
@@ -222,10 +227,15 @@ impl PurchaseSums {
             let (goods_minor, discount_minor) = (units.worth_minor(), units.worth_minor() - units.due_minor);
             self.amounts.add(&LossAmounts { goods_minor, discount_minor, paid_minor: 0 });
         }
+        self.add_money(shipped, paid_minor);
+    }
+
+    /// Adds the money for the goods of an order, less what providers have taken beyond its refunds.
+    fn add_money(&mut self, shipped: &ShippedOrder, paid_minor: i64) {
         let decided = shipped.reversals.iter().filter(|reversal| !reversal.status.is_undecided());
         let taken_minor = decided.map(|reversal| reversal.fee_minor).fold(shipped.excess_minor, i64::saturating_add);
         self.amounts.add(&LossAmounts { paid_minor: paid_minor.saturating_sub(taken_minor), ..LossAmounts::default() });
-        self.changed_ms = self.changed_ms.max(order.changed_ms());
+        self.changed_ms = self.changed_ms.max(shipped.order.changed_ms());
     }
 
     /// Takes the units of an exchange out of their lines, and returns the lines of its replacement. The

@@ -91,6 +91,22 @@ async fn a_claim_does_not_pay_again_what_a_chargeback_has_returned_after_an_exch
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_chargeback_of_the_refunded_surcharge_of_a_cancelled_replacement_is_a_loss() {
+    let bench = Bench::start().await;
+    bench.offer_all_methods().await;
+    let (bought, dearer) = (Bought::shipped(&bench).await, bench.sku("DEARER", 1_400, 1).await);
+    let case =
+        bought.open("EXCHANGE", json!({"lines": [{"line_id": 1, "quantity": 1, "exchange_sku_id": dearer}]})).await;
+    let replacement = bought.replacement(&case.walk("approve receive inspect").await);
+    let path = replacement.pay_online().await;
+    case.walk("reject").await;
+    bench.until(&format!("/api/v2/refunds?order_no={}", replacement.order_no), is_paid).await;
+    assert_eq!(super::losses::listed(&bought).await, None);
+    bench.write(dispute(&path, "LOST")).await.expect(200);
+    assert_eq!(super::losses::listed(&bought).await, Some([2_000, 0, 1_600, 400]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_surcharge_that_was_refunded_at_the_provider_is_not_refunded_again() {
     let bench = Bench::start().await;
     bench.offer_all_methods().await;
