@@ -67,8 +67,13 @@ impl ReadView {
         }
         let units = self.kept_units(id, case, orders)?;
         let articles = self.exchanged_articles(case, bill, &units)?;
+        // The sale had no shipping method, so only the present rules know a fee.
+        let keeps_only_gifts = self.keeps_only_gift_parcel(first, &units, rules)?;
         let rules = &self.rules_at_sale(first, rules)?;
-        if case.loses_threshold(orders, &units, rules) || case.moves_discount(orders, &articles, rules) {
+        if case.loses_threshold(orders, &units, rules)
+            || case.moves_discount(orders, &articles, rules)
+            || keeps_only_gifts
+        {
             case.flag(CaseFlag::ThresholdLost);
         }
         if case.avoids_shipping_fee(orders, &units, &articles, rules) {

@@ -30,7 +30,7 @@ impl ReadView {
         let place = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
         let contents = self.purchased_articles(order, true, |_| 0)?;
         if !contents.is_empty() && contents.iter().all(|(article, _)| !article.needs_shipping()) {
-            return Ok(None);
+            return Ok(self.gift_parcel_minor(order, rules)?.map(|minor| Money::new(minor, currency)));
         }
         let Some((bill, shipping)) = sale.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
             let minor = rules.delivery_fee_minor(None, &contents, sale.total, place).unwrap_or(0);

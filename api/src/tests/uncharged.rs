@@ -141,3 +141,27 @@ async fn the_removal_or_refund_that_loses_free_shipping_shows_the_fee() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_parcel_of_a_gift_for_a_service_shows_its_fee_and_flags_the_refund_of_the_service() {
+    let bench = Bench::start().await;
+    let bottle = weighing(&bench, "BOTTLE", 2_000, 9).await;
+    let variant = json!({"code": "LESSON", "price": money(9_000), "on_hand": 9, "needs_shipping": false});
+    let lesson =
+        create(&bench, "products", json!({"title": "Lesson", "status": "ACTIVE", "variants": [variant]})).await;
+    method(&bench, "PARCEL", 10).await;
+    let gifts = json!([{"sku_id": bottle, "quantity": 1, "value_minor": 1_000}]);
+    create(&bench, "promotions", json!({"code": "GIFT", "type": "GIFT", "gifts": gifts})).await;
+    let (customer, manager) = (bench.account(99_000).await, bench.signed_in_as("MANAGER").await);
+    let mut new = order(&customer, &[(&text(&lesson["variants"][0]["sku_id"]), 1)]);
+    new["address"] = to("NO");
+    let number = text(&create(&bench, "orders", new).await["order_no"]);
+    bench.write(post(&format!("/api/v2/orders/{number}/pay"), json!({"provider": "balance"}))).await.expect(200);
+    let parcel = json!({"order_no": number, "lines": [{"line_id": 2, "quantity": 1}], "carrier": "manual"});
+    bench.write(with(post("/api/v2/shipments", parcel), &manager)).await.expect(201);
+    assert!(bench.latest_amounts("money").await.contains(&amount("SHIPPING_WAIVED", 200)));
+
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let request = json!({"order_no": number, "type": "REFUND_ONLY", "lines": lines, "reason": "Not needed"});
+    assert_eq!(create(&bench, "aftersales", request).await["flags"], json!(["THRESHOLD_LOST"]));
+}
