@@ -50,12 +50,15 @@ export function Differences({ of: { id, unlisted_differences: n } }) {
   const path = `/reconciliations/${id}/differences`;
   const { data, error } = useList(path);
   if (!error && !data?.data.length) return null;
+  /** @type {Difference[]} */
+  const all = data?.data ?? [];
+  const openFirst = all.toSorted((a, b) => Number(!!a.resolution) - Number(!!b.resolution));
   return html`
     <${Card} title=${t('Differences found')} foot=${n > 0 && t('{n} more are not listed.', { n })} flush>
       ${error ? html`
         <${Fault} error=${error} />
       ` : (
-        data.data.map((/** @type {Difference} */ one) => html`<${Row} key=${one.id} of=${one} path=${`${path}/${one.id}`} />`)
+        openFirst.map(one => html`<${Row} key=${one.id} of=${one} path=${`${path}/${one.id}`} />`)
       )}
     <//>
   `;
