@@ -26,6 +26,8 @@ pub struct ParcelPapers {
     pub position: usize,
     pub date: String,
     pub tracking: Tracking,
+    /// The country that the parcel leaves from, which a sender in free text lacks. Empty if unknown.
+    pub origin: String,
     pub sender: Address,
     pub recipient: Address,
     pub lines: Vec<PackedLine>,
@@ -64,6 +66,15 @@ impl ParcelPapers {
             "manual" => SHOP_DELIVERY.of(language),
             name => name,
         }
+    }
+
+    fn amount_text(&self, amount: Money, language: ShopLanguage) -> String {
+        let has_comma = match language {
+            ShopLanguage::German | ShopLanguage::French => !["CH", "LI"].contains(&self.origin.as_str()),
+            ShopLanguage::Spanish => self.origin == "ES",
+            ShopLanguage::English | ShopLanguage::Chinese | ShopLanguage::Japanese => false,
+        };
+        amount.to_string().replace('.', if has_comma { "," } else { "." })
     }
 
     fn tracking_no(&self) -> Option<&str> {
@@ -129,7 +140,7 @@ fn has_japanese(fonts: &FontFiles) -> bool {
 fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
     let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
     // The carrier has the names and numbers of its own waybills.
-    let shown = |address, other| match parcel.tracking.waybill() {
+    let shown = |address: &Address, other: &str| match parcel.tracking.waybill() {
         Some(_) => address_text(&masked(address), other),
         None => address_text(address, other),
     };
@@ -140,12 +151,13 @@ fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
     sheets.fitted_text(&parcel.tracking.routing_code, LatinBold, 22.0, 29.0);
     sheets.rule();
     sheets.text(&TO.of(language).to_uppercase(), Latin, 8.0);
-    sheets.fitted_text(&shown(&parcel.recipient, &parcel.sender), LatinBold, 14.0, 112.0);
+    sheets.fitted_text(&shown(&parcel.recipient, &parcel.origin), LatinBold, 14.0, 112.0);
     sheets.rule();
     sheets.text(&FROM.of(language).to_uppercase(), Latin, 8.0);
-    sheets.fitted_text(&shown(&parcel.sender, &parcel.recipient), Latin, 9.0, 50.0);
+    sheets.fitted_text(&shown(&parcel.sender, &parcel.recipient.country), Latin, 9.0, 50.0);
     sheets.rule();
     if let Some(amount) = parcel.cash_on_delivery {
+        let amount = parcel.amount_text(amount, language);
         sheets.fitted_text(&format!("{} {amount}", CASH_ON_DELIVERY.of(language)), LatinBold, 14.0, 19.0);
     }
     sheets.text(&parcel.reference(language), Latin, 9.0);
@@ -166,7 +178,7 @@ fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLangua
     sheets.skip(20.0);
     sheets.row(&[(TO.of(language), 0.55), (FROM.of(language), 0.45)], LatinBold, 9.0);
     let (to, from) = (&parcel.recipient, &parcel.sender);
-    sheets.row(&[(&address_text(to, from), 0.55), (&address_text(from, to), 0.45)], Latin, 10.0);
+    sheets.row(&[(&address_text(to, &parcel.origin), 0.55), (&address_text(from, &to.country), 0.45)], Latin, 10.0);
     table_head(sheets);
     for line in &parcel.lines {
         let quantity = line.quantity.to_string();
@@ -195,8 +207,8 @@ fn masked(address: &Address) -> Address {
     Address { name: format!("{:.1}*", address.name), phone, ..address.clone() }
 }
 
-fn address_text(address: &Address, other: &Address) -> String {
-    [address.name.clone(), address.lines_seen_from(&other.country).join("\n"), address.phone.clone()].join("\n")
+fn address_text(address: &Address, other_country: &str) -> String {
+    [address.name.clone(), address.lines_seen_from(other_country).join("\n"), address.phone.clone()].join("\n")
 }
 
 #[cfg(test)]
@@ -210,6 +222,7 @@ mod tests {
             position: 1,
             date: "2026-01-02".into(),
             tracking: Tracking::new("dhl".parse().unwrap(), None, &[], 0),
+            origin: String::new(),
             sender: Address::default(),
             recipient: Address::default(),
             lines: Vec::new(),

@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, sync::Arc, thread};
 
-use agora_domain::{address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
 use agora_files::papers::{FontFiles, PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};
 
 const FONTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fonts");
@@ -23,6 +23,7 @@ fn parcel(name: &str, country: &str) -> [ParcelPapers; 1] {
         position: 1,
         date: "2026-01-02".into(),
         tracking: Tracking::new("dhl".parse().unwrap(), None, &[], 0),
+        origin: "DE".into(),
         sender: address("Teehaus", "Marktplatz 1", "DE"),
         recipient: address(name, "1 Lake Road", country),
         lines: vec![PackedLine { code: "TEA".into(), name: "Tea".into(), quantity: 2 }],
@@ -36,6 +37,32 @@ fn has(papers: &PrintedPapers, part: &str) -> bool {
 
 fn label(name: &str, fonts: &FontFiles) -> PrintedPapers {
     labels(&parcel(name, "US"), ShopLanguage::English, fonts)
+}
+
+#[test]
+fn only_a_parcel_for_abroad_names_its_country() {
+    for (origin, is_named) in [("DE", false), ("AT", true), ("", true)] {
+        let [parcel] = parcel("Ada", "DE");
+        let parcels = [ParcelPapers { origin: origin.into(), sender: Address::default(), ..parcel }];
+        for print in [labels, packing_slips] {
+            let papers = print(&parcels, ShopLanguage::German, &FontFiles::default());
+            assert_eq!(has(&papers, "GERMANY"), is_named, "{origin}");
+        }
+    }
+}
+
+#[test]
+fn cash_on_delivery_has_the_local_decimal_mark() {
+    for (language, origin, expected) in [
+        (ShopLanguage::German, "DE", "95,90"),
+        (ShopLanguage::German, "CH", "95.90"),
+        (ShopLanguage::English, "DE", "95.90"),
+    ] {
+        let [parcel] = parcel("Ada", "DE");
+        let cash_on_delivery = Some(Money::new(9_590, "EUR".parse().unwrap()));
+        let parcels = [ParcelPapers { origin: origin.into(), cash_on_delivery, ..parcel }];
+        assert!(has(&labels(&parcels, language, &FontFiles::default()), expected), "{origin}");
+    }
 }
 
 /// magento/magento2#9666, PrestaShop/PrestaShop#13258, Knawat/dropshipping-woocommerce#11, sivann/itdb#12

@@ -283,7 +283,7 @@ async fn papers_with_characters_that_no_font_has_say_so() {
 }
 
 #[tokio::test]
-async fn a_slip_has_the_language_of_the_shop_and_the_fonts_of_the_node() {
+async fn papers_have_the_language_of_the_shop_and_the_fonts_of_the_node() {
     let font_dirs = vec![concat!(env!("CARGO_MANIFEST_DIR"), "/files/tests/fonts").into()];
     let bench = Bench::with(ApiConfig { font_dirs, ..ApiConfig::default() }).await;
     let depot = Depot::on(bench, FakeCarriers::start()).await;
@@ -296,6 +296,7 @@ async fn a_slip_has_the_language_of_the_shop_and_the_fonts_of_the_node() {
     let got = depot.read(&format!("shipments/{id}/packing-slip")).await;
     assert!(printed(&got).contains("Lieferschein") && printed(&got).contains("+NotoSansThai-Regular"));
     assert_eq!(got.header("x-unprintable-orders"), None);
+    assert!(printed(&depot.read(&format!("shipments/{id}/label")).await).contains("ABSENDER"));
     assert!(
         printed(&depot.read(&format!("shipments/{id}/packing-slip?language=fr")).await).contains("Bon de livraison")
     );

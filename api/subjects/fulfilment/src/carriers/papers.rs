@@ -25,7 +25,13 @@ pub fn papers_of(shop: &Shop, view: &ReadView, document: &Document) -> ApiResult
     let order = view.order(shipment.order_id)?;
     let order = order.ok_or_else(|| Problem::not_found("order", &order_no))?;
     let settings = settings_in(view, shop)?;
-    let location = shop.rules()?.location(shipment.location_id);
+    let rules = shop.rules()?;
+    let location = rules.location(shipment.location_id);
+    let origin = match location.as_ref().and_then(|location| location.place.as_ref()) {
+        Some(place) if !place.country.is_empty() => place.country.clone(),
+        _ if rules.is_set_up => rules.languages.country.clone(),
+        _ => String::new(),
+    };
     let sender = Address { name: settings.name.unwrap_or_default(), ..location.map(address_of).unwrap_or_default() };
     let packed = |units: &LineUnits| {
         let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;
@@ -36,6 +42,7 @@ pub fn papers_of(shop: &Shop, view: &ReadView, document: &Document) -> ApiResult
         order_no,
         position,
         date: format!("{:.10}", ShopZone::named(settings.time_zone.as_deref()).local_text(document.created_ms)),
+        origin,
         sender,
         recipient: order.address().cloned().unwrap_or_default(),
         lines: shipment.lines.iter().filter_map(packed).collect(),

@@ -101,7 +101,7 @@ fn parameter(name: &str) -> Option<Value> {
         }
         "language" => about(
             one_of(ShopLanguage::TAGS),
-            "Default: the shop's for a packing slip if the shop is set up, otherwise that of `Accept-Language`.",
+            "Default: the shop's if the shop is set up, otherwise that of `Accept-Language`.",
         ),
         "layout" => about(
             one_of(&["carrier", "shop"]),
@@ -158,7 +158,7 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
     let parcels: Vec<_> = parcels.into_iter().map(|(_, parcel)| parcel).collect();
     let file = file.map(|pdf| PrintedPapers { pdf, ..PrintedPapers::default() });
     let rules = call.api.shop.rules()?;
-    let language = language.unwrap_or_else(|| default_language(&call, &rules, kind));
+    let language = language.unwrap_or_else(|| default_language(&call, &rules));
     let api = call.api.clone();
     let render = move || {
         let NodeFonts(fonts) = api.part::<NodeFonts>();
@@ -181,9 +181,8 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
     Ok(reply.saved_as(name).read(index, staleness))
 }
 
-/// A slip is read by the buyer, a label by those who ship.
-fn default_language(call: &Call, rules: &ShopRules, kind: PaperKind) -> ShopLanguage {
-    if kind == PaperKind::PackingSlip && rules.is_set_up {
+fn default_language(call: &Call, rules: &ShopRules) -> ShopLanguage {
+    if rules.is_set_up {
         return rules.languages.own;
     }
     match call.language {
