@@ -64,6 +64,12 @@ document.addEventListener('click', event => {
   show(link.href);
 });
 
+// The server does not see the fragment, which names a tab of the account or opens a guest's order.
+document.addEventListener('click', event => {
+  const link = /** @type {any} */ (event.target).closest('.language a');
+  if (link) link.hash = location.hash;
+});
+
 const form = find('form[role=search]');
 let pause = 0;
 form.addEventListener('input', (/** @type {InputEvent} */ event) => {

@@ -3,6 +3,7 @@
 import { now } from '../lib/format.js';
 import { contentsOf } from '../lib/fulfilment.js';
 import { t } from '../lib/i18n.js';
+import { hasRecipient } from '../lib/orders.js';
 import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -87,7 +88,7 @@ const columns = locations =>
       label: t('Recipient'),
       cut: true,
       width: '18%',
-      cell: (/** @type {Pending} */ { order: { address } }) => (address ? `${address.name} · ${address.city}` : '–'),
+      cell: (/** @type {Pending} */ { order }) => (hasRecipient(order) ? `${order.address?.name} · ${order.address?.city}` : '–'),
     },
     {
       id: 'items',

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ibanIn } from '../../storefront/buying/iban.js';
+import { ibanIn, splitAtIbans } from '../../storefront/buying/iban.js';
 
 test('only a single valid IBAN is taken from bank details', () => {
   assert.equal(ibanIn('Teehaus\nIBAN: DE89 3704 0044 0532 0130 00\nBIC COBADEFFXXX'), 'DE89370400440532013000');
@@ -10,4 +10,9 @@ test('only a single valid IBAN is taken from bank details', () => {
   assert.equal(ibanIn('GB29NWBK60161331926819, Tea Ltd'), 'GB29NWBK60161331926819');
   for (const details of ['', '6222 0210 0112 3456', 'DE88370400440532013000', 'DE89370400440532013000, AT611904300234573201'])
     assert.equal(ibanIn(details), undefined, details);
+});
+
+test('an IBAN is set apart from the text around it', () => {
+  const parts = ['IBAN ', 'DE89 3704 0044 0532 0130 00', '\nBIC COBADEFFXXX'];
+  assert.deepEqual(splitAtIbans(parts.join('')), parts);
 });

@@ -49,6 +49,10 @@ export function Totals({ bill, needsShipping }) {
   const [deposit, balance] = payments;
   return html`
     <dl class="sum" aria-live="polite">
+      ${belowList > 0 && [
+        row(t('Regular price'), minor(totals.items.amount + belowList)),
+        row(t('Price reduction'), minor(-belowList), 'good'),
+      ]}
       ${row(t('Subtotal'), money(totals.items))}
       ${promotions
         .filter(one => one.amount.amount)

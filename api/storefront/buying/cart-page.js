@@ -77,7 +77,9 @@ function Line({ line, quote }) {
   const { amount, currency } = priced?.list_price ?? line.unit_price;
   const before = amount * line.quantity;
   const after = priced ? priced.total.amount - priced.discount.amount : before;
-  const each = money(priced?.price_list ? priced.unit_price : { amount, currency });
+  // Beside other discounts, that of a price list is listed too, so that they add up to the struck amount.
+  const reduction = priced?.discount.amount ? before - priced.total.amount : 0;
+  const each = money(priced?.price_list && reduction <= 0 ? priced.unit_price : { amount, currency });
   const isOwnPrice = customer.value && priced?.price_list && !priced.discount.amount;
   return html`
     <li aria-busy=${isBusy}>
@@ -89,6 +91,9 @@ function Line({ line, quote }) {
         <span class="dim small">
           ${isOwnPrice ? t('Your price: {amount} each', { amount: each }) : t('{amount} each', { amount: each })}
         </span>
+        ${reduction > 0 && html`
+          <span class="good small">${`${t('Price reduction')} · −${money({ amount: reduction, currency })}`}</span>
+        `}
         ${priced?.discounts.map((/** @type {any} */ one) => html`
           <span class="good small">${`${quote.promotion_names[one.code]} · −${money(one.amount)}`}</span>
         `)}

@@ -15,9 +15,8 @@ import { useForm } from './form.js';
 import { LeftOver } from './left-over.js';
 import { memory } from './memory.js';
 import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
-import { paymentMethod } from './payment.js';
+import { flashSalesIn, paymentChoice, paymentMethod, slowTransferText } from './payment.js';
 import { methodReason, warningText } from './reasons.js';
-import { hasWayToPay } from './scenes.js';
 import { Summary, isObstacle, isRejected, warnings } from './summary.js';
 
 /** Maximum number of queue tokens that the API accepts with an order. */
@@ -107,8 +106,7 @@ function ShippingMethods({ pricing }) {
 
 /** The terms of the cart's flash sales. @param {{ queues: string, flashMs: string }} props */
 function FlashTerms({ queues, flashMs }) {
-  /** @type {string[]} */
-  const sales = cart.value.quote?.promotions.flatMap((/** @type {any} */ one) => one.flash_sale_id ?? []) ?? [];
+  const sales = flashSalesIn(cart.value.quote);
   if (!sales.length) return null;
   const time = number(Number(flashMs) / 60_000, { style: 'unit', unit: 'minute', unitDisplay: 'long', maximumFractionDigits: 1 });
   const mustSignIn = !customer.value && sales.some(id => queues.split(' ').includes(id));
@@ -132,7 +130,7 @@ function FlashTerms({ queues, flashMs }) {
 function Checkout({ saved, country: home, regions, countries, destinations, queues, flashMs }) {
   const served = (cart.value.needs_shipping ? destinations : countries).split(' ').filter(Boolean);
   const country = served.length && !served.includes(home) ? served[0] : home;
-  const { quote, payment_methods: methods, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
+  const { quote, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
   // Without its fields, the address that has cost the gift would be dropped, and the gift would return.
   const hasMissedGift = useRef(false);
   hasMissedGift.current ||= isRejected('GIFT_NOT_DELIVERABLE');
@@ -146,13 +144,11 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
   const [admittedAt, setAdmittedAt] = useState(0);
   const chosen = hasAddress ? saved.find(({ id }) => id === (values.address_id ?? saved[0].id)) : undefined;
   const address = chosen?.address ?? addressIn(hasAddress ? values : { country: values.country, region: values.region });
-  /** @type {ReturnType<typeof paymentMethod>[]} */
-  const payments = methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote, has_goods_to_ship));
+  const { payments, refused } = paymentChoice(cart.value);
   const isFree = quote?.totals.grand_total.amount === 0;
   const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
   const obstacle = warnings().find(one => isObstacle(one) || one.reason === 'COUNTRY');
-  /** @type {{ provider: string }[]} */
-  const unavailable = isFree ? [] : cart.value.unavailable_payment_methods;
+  const unavailable = isFree ? [] : refused;
   // The buyer may still be typing the code.
   const region = new RegExp(`^${address.country}-[A-Z0-9]{1,3}$`).test(address.region) ? address.region : null;
   const price = () => pricing.run(() => (hasPlace ? deliverTo(address.country, region) : deliverNowhere()));
@@ -163,8 +159,10 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
     // The total does not include these coupons, and the summary says why.
     if (coupon_codes.some(couponRejection))
       await changeCart({ coupon_codes: coupon_codes.filter((/** @type {string} */ code) => !couponRejection(code)) });
+    // With a recipient, an order that has lost its only parcel would still look like one to be delivered.
+    const destination = hasAddress && !has_goods_to_ship ? { country: address.country, region: region ?? undefined } : address;
     const details = {
-      address: hasPlace ? address : undefined,
+      address: hasPlace ? destination : undefined,
       email: customer.value ? undefined : values.email,
       payment_provider: isFree ? undefined : payment.id,
       note: values.note?.trim() || undefined,
@@ -216,6 +214,9 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
             <p class="dim">${t('There is nothing to pay.')}</p>
           ` : html`
             <${Choices} ...${form.field('provider')} value=${payment?.id} options=${payments} />
+          `}
+          ${payment?.id === 'bank_transfer' && !isFree && flashSalesIn(quote).length > 0 && html`
+            <${Notice} tone="warn" text=${slowTransferText()} />
           `}
           ${unavailable.map(one => html`
             <p class="small dim" key=${one.provider}>

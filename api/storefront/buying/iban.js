@@ -11,3 +11,6 @@ export function ibanIn(details) {
   const found = (details.normalize('NFKC').match(IBAN) ?? []).map(iban => iban.replaceAll(' ', '')).filter(isValid);
   return found.length === 1 ? found[0] : undefined;
 }
+
+/** Returns the parts of the text. Those at odd positions have the form of an IBAN. @param {string} details */
+export const splitAtIbans = details => details.split(new RegExp(`(${IBAN.source})`));

@@ -36,9 +36,8 @@ export function statusOf(order) {
     CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
   };
   if (hasNoDelivery(order)) {
-    const preparing = t('Thank you. We’re preparing your order.');
-    texts.CONFIRMED = [t('Confirmed'), 'info', preparing];
-    if (texts.PAID === packing) texts.PAID = [t('Paid'), 'info', preparing];
+    texts.CONFIRMED = [t('Confirmed'), 'info', t('Thank you. We’re preparing your order.')];
+    if (texts.PAID === packing) texts.PAID = [t('Paid'), 'info', t('Thank you. Your order is paid.')];
     texts.SHIPPED = texts.DELIVERED = [t('Fulfilled'), 'good', t('We have fulfilled your order.')];
     texts.COMPLETED = [t('Completed'), 'good', t('Your order is complete.')];
     if (texts.CLOSED === arrived) texts.CLOSED = texts.COMPLETED;

@@ -16,7 +16,7 @@ import { hasNoDelivery, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels } from './parcels.js';
 import { Due } from './pay.js';
-import { paymentMethod } from './payment.js';
+import { lateTransferText, paymentMethod } from './payment.js';
 import { Refunds } from './refunds.js';
 
 /** @param {{ order: any }} props */
@@ -48,10 +48,13 @@ function Stages({ order }) {
 }
 
 /** Returns what happens to the money of a cancelled order. @param {any} order */
-function refundText({ refund_due, payment_status }) {
+function refundText({ refund_due, payment_status, payment_provider, history }) {
   if (refund_due) return t('We’ll pay {amount} back to you.', { amount: money(refund_due) });
   if (payment_status === 'PARTIALLY_PAID') return t('The deposit is not refunded.');
-  return payment_status === 'REFUNDED' ? t('Your payment has been refunded.') : t('Nothing was charged.');
+  if (payment_status === 'REFUNDED') return t('Your payment has been refunded.');
+  return payment_provider === 'bank_transfer' && history.at(-1).cause === 'EXPIRED'
+    ? lateTransferText()
+    : t('Nothing was charged.');
 }
 
 /** @param {{ first: any, bank: string, transfers?: string, methods: string, regions: string, country: string, destinations: string }} props */
@@ -191,7 +194,8 @@ function Order({ first, bank, transfers, methods, regions, country, destinations
           ${provider && html`
             <div>
               <h2>${t('Payment method')}</h2>
-              <p class="dim">${paymentMethod(provider, order).title}</p>
+              <p class="dim">${paymentMethod(provider, order, !hasNoDelivery(order)).title}</p>
+              ${hasNoDelivery(order) && order.payment_status === 'PAID' && !isCancelled && html`<p class="good strong">${t('Paid')}</p>`}
             </div>
           `}
           ${order.note && html`

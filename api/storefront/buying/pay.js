@@ -9,9 +9,10 @@ import { send } from './api.js';
 import { hasExpired, isOpen, useAttempt, useExpiry } from './attempt.js';
 import { Choices } from './choices.js';
 import { HuabeiChoice } from './huabei.js';
-import { ibanIn } from './iban.js';
+import { ibanIn, splitAtIbans } from './iban.js';
+import { hasNoDelivery } from './order-status.js';
 import { Countdown, Failure, Notice, useAction } from './page.js';
-import { paymentMethod } from './payment.js';
+import { flashSalesIn, paymentMethod, slowTransferText } from './payment.js';
 import { QrCode } from './qr-code.js';
 import { failureText } from './reasons.js';
 import { hasScene, hasWayToPay, huabeiPlans, isBlockedByWechat, isPhone, sceneOf } from './scenes.js';
@@ -40,8 +41,12 @@ export function Due({ bank, transfers, ...props }) {
       />
     `;
   }
-  if (provider === 'cash_on_delivery')
-    return order.amount_due?.amount > 0 && html`<${Notice} text=${t('Please pay {amount} on delivery.', { amount })} />`;
+  if (provider === 'cash_on_delivery') {
+    const text = hasNoDelivery(order)
+      ? t('Please pay {amount} when we fulfil your order.', { amount })
+      : t('Please pay {amount} on delivery.', { amount });
+    return order.amount_due?.amount > 0 && html`<${Notice} text=${text} />`;
+  }
   const isFirst = isUnpaid(order);
   if (!isFirst && status !== 'AWAITING_BALANCE') return null;
   if (order.payment_in_transit)
@@ -60,7 +65,7 @@ export function Due({ bank, transfers, ...props }) {
   const transfer = html`
     <div class="transfer">
       <b>${t('Transfer {amount}', { amount })}</b>
-      <p class="as-typed">${bank}</p>
+      <p class="as-typed">${splitAtIbans(bank ?? '').map((part, at) => (at % 2 ? html`<span class="iban">${part}</span>` : part))}</p>
       <p>${t('Reference: {no}', { no: order.order_no })}</p>
       <div class="btn-row">
         ${bank && html`<${CopyButton} text=${iban ?? bank} label=${iban ? t('Copy the IBAN') : t('Copy the bank details')} />`}
@@ -83,6 +88,7 @@ export function Due({ bank, transfers, ...props }) {
           <p class="small">${t('We have received part of the total. Please pay the rest.')}</p>
         `}
         <p class="small dim">${kind ? terms : t('We’ll hold your items until then.')}</p>
+        ${provider === 'bank_transfer' && flashSalesIn(order).length > 0 && html`<p class="small">${slowTransferText()}</p>`}
       </div>
       ${due.amount === 0 ? html`
         <${ConfirmFree} kind=${kind} ...${props} />
@@ -100,8 +106,9 @@ export function Due({ bank, transfers, ...props }) {
 function CopyButton({ text, label }) {
   const [isCopied, setCopied] = useState(false);
   return html`
-    <button type="button" class="btn" aria-live="polite" onClick=${() => copyText(text).then(() => setCopied(true))}>
-      ${isCopied ? t('Copied') : label}
+    <button type="button" class="btn copy" aria-live="polite" onClick=${() => copyText(text).then(() => setCopied(true))}>
+      <span aria-hidden=${isCopied}>${label}</span>
+      <span aria-hidden=${!isCopied}>${t('Copied')}</span>
     </button>
   `;
 }

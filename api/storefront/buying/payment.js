@@ -3,7 +3,7 @@
 import { home, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { customer } from './api.js';
-import { huabeiPlans, isBlockedByWechat } from './scenes.js';
+import { hasWayToPay, huabeiPlans, isBlockedByWechat } from './scenes.js';
 
 /** Returns the money that the customer can spend. */
 export const walletBalance = (currency = home.value) =>
@@ -12,6 +12,34 @@ export const walletBalance = (currency = home.value) =>
     currency,
   };
 
+/** Returns the ids of the flash sales in a quote or an order. @param {any} bill @returns {string[]} */
+export const flashSalesIn = bill => bill?.promotions?.flatMap((/** @type {any} */ one) => one.flash_sale_id ?? []) ?? [];
+
+export const lateTransferText = () =>
+  t(
+    'If your transfer arrives late, we’ll accept it if we can still supply the order at this price. Otherwise we’ll send the money back.',
+  );
+
+export const slowTransferText = () => `${t('A transfer usually takes longer than a flash sale allows.')} ${lateTransferText()}`;
+
+/**
+ * Returns the methods that a checkout offers, and those that it explains as unavailable. A transfer in a flash sale and cash
+ * on delivery without a parcel are offered only if no other method works.
+ * @param {any} cart
+ */
+export function paymentChoice({ quote, payment_methods, unavailable_payment_methods, has_goods_to_ship }) {
+  const lacksParcel = (/** @type {string} */ id) => id === 'cash_on_delivery' && !has_goods_to_ship;
+  const isSlow = (/** @type {string} */ id) => id === 'bank_transfer' && flashSalesIn(quote).length > 0;
+  /** @type {ReturnType<typeof paymentMethod>[]} */
+  const all = payment_methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote, has_goods_to_ship));
+  const fitting = all.filter(({ id }) => !lacksParcel(id) && !isSlow(id));
+  /** @type {{ provider: string, reason: string }[]} */
+  const refused = unavailable_payment_methods.filter((/** @type {any} */ one) => !lacksParcel(one.provider));
+  if (fitting.every(one => one.isShort)) return { payments: all, refused };
+  const slow = all.filter(({ id }) => isSlow(id)).map(({ id }) => ({ provider: id, reason: 'FLASH_SALE' }));
+  return { payments: fitting, refused: [...refused, ...slow] };
+}
+
 /** Describes a method, and whether the wallet is short of the first payment. @param {string} id @param {any} bill */
 export function paymentMethod(id, bill, isShipped = true) {
   const deposit = bill?.payments?.[0]?.amount;
@@ -19,7 +47,9 @@ export function paymentMethod(id, bill, isShipped = true) {
   const balance = walletBalance(due?.currency);
   const [icon, title, note] = {
     balance: ['wallet', t('Wallet'), t('balance {amount}', { amount: money(balance) })],
-    cash_on_delivery: ['banknote', t('Cash on delivery'), t('pay when your parcel arrives')],
+    cash_on_delivery: isShipped
+      ? ['banknote', t('Cash on delivery'), t('pay when your parcel arrives')]
+      : ['banknote', t('Pay later'), t('pay when we fulfil your order')],
     bank_transfer: ['landmark', t('Bank transfer'), isShipped ? t('we ship when the money has arrived') : ''],
     wechat: ['qr-code', t('WeChat Pay'), t('confirm in WeChat')],
     alipay: [

@@ -188,7 +188,7 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
     }
 }
 
-/// A link to the other language, or a menu if there are more.
+/// A menu of the other languages, under the name of the current one.
 fn language_choice(visit: &Visit) -> Markup {
     let others: Vec<ShopLanguage> = visit.offered.all().filter(|other| *other != visit.language).collect();
     let links = html! {
@@ -198,7 +198,7 @@ fn language_choice(visit: &Visit) -> Markup {
         }
     };
     html! {
-        @if others.len() > 1 {
+        @if !others.is_empty() {
             details.language {
                 summary.btn data-kind="quiet" {
                     span.unseen { (visit.say("Language", "语言")) " " }
@@ -206,8 +206,6 @@ fn language_choice(visit: &Visit) -> Markup {
                 }
                 div { (links) }
             }
-        } @else if !others.is_empty() {
-            div.language { (links) }
         }
     }
 }

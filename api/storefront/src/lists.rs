@@ -236,7 +236,7 @@ fn chips(visit: &Visit, categories: &[CategoryLink]) -> Markup {
     }
 }
 
-/// A list with a link to its next part.
+/// A list with links to its first and its next part.
 fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str, choice: ListChoice<'_>) -> Markup {
     let next = page.next.map(|(last, price)| {
         let (last, price) = (last.to_string(), price.map(|minor| minor.to_string()));
@@ -254,10 +254,17 @@ fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str, choic
             }
         }
         (shelf(visit, shop, &page.tiles))
-        @if let Some(next) = next {
+        @if page.is_continued || next.is_some() {
             p.more {
-                a.btn data-size="l" rel="next" href=(next) {
-                    (visit.say("More products", "更多商品"))
+                @if page.is_continued {
+                    a.btn data-size="l" href=(visit.link(path, &choice.parameters())) {
+                        (visit.say("First page", "第一页"))
+                    }
+                }
+                @if let Some(next) = next {
+                    a.btn data-size="l" rel="next" href=(next) {
+                        (visit.say("More products", "更多商品"))
+                    }
                 }
             }
         }

@@ -41,6 +41,7 @@ export default {
     'Vielleicht gibt es das Produkt nicht mehr, oder die Adresse hat sich geändert.',
   'Search for “{text}”': 'Nach „{text}“ suchen',
   'There are no products here yet': 'Hier gibt es noch keine Produkte',
+  'First page': 'Erste Seite',
   'More products': 'Weitere Produkte',
   'Order now, ships when it arrives': 'Jetzt bestellen, Versand nach Wareneingang',
   'Not for sale at the moment': 'Derzeit nicht erhältlich',
@@ -143,6 +144,8 @@ export default {
   'Street, number, apartment': 'Straße, Hausnummer, Wohnung',
   Free: 'Kostenlos',
   Gift: 'Geschenk',
+  'Regular price': 'Regulärer Preis',
+  'Price reduction': 'Preisnachlass',
   Subtotal: 'Zwischensumme',
   Delivery: 'Versand',
   'Depends on your address': 'Abhängig von Ihrer Adresse',
@@ -221,6 +224,7 @@ export default {
   'Order {no}': 'Bestellung {no}',
   Ordered: 'Bestellt',
   Confirmed: 'Bestätigt',
+  'Thank you. Your order is paid.': 'Vielen Dank. Ihre Bestellung ist bezahlt.',
   'Thank you. We’re preparing your order.': 'Vielen Dank. Wir bearbeiten Ihre Bestellung.',
   'There is no parcel to wait for. This page shows when we have fulfilled your order.':
     'Es wird kein Paket versandt. Auf dieser Seite sehen Sie, wann wir Ihre Bestellung ausgeführt haben.',
@@ -230,6 +234,7 @@ export default {
     'Wenn Sie stornieren oder den Restbetrag nicht rechtzeitig zahlen, verfällt Ihre Anzahlung.',
   'Pay the balance of {amount} here between {from} and {until}.':
     'Zahlen Sie den Restbetrag von {amount} hier zwischen {from} und {until}.',
+  'Please pay {amount} when we fulfil your order.': 'Bitte zahlen Sie {amount}, wenn wir Ihre Bestellung ausführen.',
   'Please pay {amount} on delivery.': 'Bitte zahlen Sie {amount} bei der Lieferung.',
   'Pay deposit of {amount}': '{amount} anzahlen',
   'Pay balance of {amount}': 'Restbetrag von {amount} zahlen',
@@ -270,6 +275,8 @@ export default {
   'See all products': 'Alle Produkte ansehen',
   'balance {amount}': '{amount} verfügbar',
   'Cash on delivery': 'Nachnahme',
+  'Pay later': 'Später bezahlen',
+  'pay when we fulfil your order': 'Sie zahlen, wenn wir Ihre Bestellung ausführen',
   'pay when your parcel arrives': 'Sie zahlen, wenn Ihr Paket ankommt',
   'Bank transfer': 'Überweisung',
   'we ship when the money has arrived': 'wir versenden nach Zahlungseingang',
@@ -291,6 +298,10 @@ export default {
     'So viele Stück können wir ohne Zahlung nicht reservieren. Versuchen Sie es mit weniger.',
   'Not available in this currency.': 'In dieser Währung nicht verfügbar.',
   'Not available for presales.': 'Im Vorverkauf nicht verfügbar.',
+  'A transfer usually takes longer than a flash sale allows.':
+    'Eine Überweisung dauert meist länger, als ein Blitzangebot erlaubt.',
+  'If your transfer arrives late, we’ll accept it if we can still supply the order at this price. Otherwise we’ll send the money back.':
+    'Geht Ihre Überweisung verspätet ein, nehmen wir sie an, sofern wir die Bestellung noch zu diesem Preis ausführen können. Andernfalls zahlen wir das Geld zurück.',
   'Not available in a flash sale.': 'Bei Blitzangeboten nicht verfügbar.',
   'Limit {limit} per order. Please reduce the quantity, or contact the shop for more.':
     'Höchstens {limit} pro Bestellung. Bitte verringern Sie die Menge oder wenden Sie sich für mehr an den Shop.',

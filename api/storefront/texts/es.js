@@ -41,6 +41,7 @@ export default {
     'Puede que el producto ya no se venda o que la dirección haya cambiado.',
   'Search for “{text}”': 'Buscar «{text}»',
   'There are no products here yet': 'Aquí todavía no hay productos',
+  'First page': 'Primera página',
   'More products': 'Más productos',
   'Order now, ships when it arrives': 'Pídelo ya y lo enviamos en cuanto llegue',
   'Not for sale at the moment': 'No disponible por el momento',
@@ -145,6 +146,8 @@ export default {
   'Street, number, apartment': 'Calle, número, piso',
   Free: 'Gratis',
   Gift: 'Regalo',
+  'Regular price': 'Precio habitual',
+  'Price reduction': 'Rebaja',
   Subtotal: 'Subtotal',
   Delivery: 'Envío',
   'Depends on your address': 'Depende de tu dirección',
@@ -223,6 +226,7 @@ export default {
   'Order {no}': 'Pedido {no}',
   Ordered: 'Pedido realizado',
   Confirmed: 'Confirmado',
+  'Thank you. Your order is paid.': 'Gracias. Tu pedido está pagado.',
   'Thank you. We’re preparing your order.': 'Gracias. Estamos preparando tu pedido.',
   'There is no parcel to wait for. This page shows when we have fulfilled your order.':
     'No se enviará ningún paquete. Esta página mostrará cuándo hemos completado tu pedido.',
@@ -231,6 +235,7 @@ export default {
     'Si cancelas o no pagas el resto a tiempo, pierdes el anticipo.',
   'Pay the balance of {amount} here between {from} and {until}.':
     'Paga aquí los {amount} restantes entre el {from} y el {until}.',
+  'Please pay {amount} when we fulfil your order.': 'Paga {amount} cuando completemos tu pedido.',
   'Please pay {amount} on delivery.': 'Paga {amount} al recibir el pedido.',
   'Pay deposit of {amount}': 'Pagar el anticipo de {amount}',
   'Pay balance of {amount}': 'Pagar los {amount} restantes',
@@ -271,6 +276,8 @@ export default {
   'See all products': 'Ver todos los productos',
   'balance {amount}': 'saldo de {amount}',
   'Cash on delivery': 'Pago contra entrega',
+  'Pay later': 'Pagar más tarde',
+  'pay when we fulfil your order': 'paga cuando completemos tu pedido',
   'pay when your parcel arrives': 'paga cuando llegue tu paquete',
   'Bank transfer': 'Transferencia bancaria',
   'we ship when the money has arrived': 'enviamos al recibir el dinero',
@@ -291,6 +298,10 @@ export default {
     'No podemos reservar tantas unidades sin pago. Prueba con menos.',
   'Not available in this currency.': 'No disponible en esta moneda.',
   'Not available for presales.': 'No disponible en preventas.',
+  'A transfer usually takes longer than a flash sale allows.':
+    'Una transferencia suele tardar más de lo que permite una oferta flash.',
+  'If your transfer arrives late, we’ll accept it if we can still supply the order at this price. Otherwise we’ll send the money back.':
+    'Si tu transferencia llega tarde, la aceptaremos si aún podemos servir el pedido a este precio. Si no, te devolveremos el dinero.',
   'Not available in a flash sale.': 'No disponible en ofertas flash.',
   'Limit {limit} per order. Please reduce the quantity, or contact the shop for more.':
     'Máximo {limit} por pedido. Reduce la cantidad o contacta con la tienda si necesitas más.',

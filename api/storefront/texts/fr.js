@@ -41,6 +41,7 @@ export default {
     'Le produit est peut-être définitivement épuisé, ou l’adresse a changé.',
   'Search for “{text}”': 'Rechercher « {text} »',
   'There are no products here yet': 'Il n’y a pas encore de produits ici',
+  'First page': 'Première page',
   'More products': 'Plus de produits',
   'Order now, ships when it arrives': 'Commandez maintenant, expédié dès réception',
   'Not for sale at the moment': 'Indisponible pour le moment',
@@ -145,6 +146,8 @@ export default {
   'Street, number, apartment': 'Numéro, rue, appartement',
   Free: 'Offert',
   Gift: 'Cadeau',
+  'Regular price': 'Prix habituel',
+  'Price reduction': 'Réduction de prix',
   Subtotal: 'Sous-total',
   Delivery: 'Livraison',
   'Depends on your address': 'Selon votre adresse',
@@ -223,6 +226,7 @@ export default {
   'Order {no}': 'Commande {no}',
   Ordered: 'Commandée',
   Confirmed: 'Confirmée',
+  'Thank you. Your order is paid.': 'Merci. Votre commande est payée.',
   'Thank you. We’re preparing your order.': 'Merci. Nous préparons votre commande.',
   'There is no parcel to wait for. This page shows when we have fulfilled your order.':
     'Aucun colis ne sera expédié. Cette page indiquera quand votre commande aura été exécutée.',
@@ -232,6 +236,7 @@ export default {
     'Si vous annulez ou ne réglez pas le solde à temps, vous perdez votre acompte.',
   'Pay the balance of {amount} here between {from} and {until}.':
     'Réglez ici le solde de {amount} entre le {from} et le {until}.',
+  'Please pay {amount} when we fulfil your order.': 'Veuillez régler {amount} à l’exécution de votre commande.',
   'Please pay {amount} on delivery.': 'Veuillez régler {amount} à la livraison.',
   'Pay deposit of {amount}': 'Verser l’acompte de {amount}',
   'Pay balance of {amount}': 'Régler le solde de {amount}',
@@ -271,6 +276,8 @@ export default {
   'See all products': 'Voir tous les produits',
   'balance {amount}': 'solde de {amount}',
   'Cash on delivery': 'Paiement à la livraison',
+  'Pay later': 'Payer plus tard',
+  'pay when we fulfil your order': 'payez à l’exécution de votre commande',
   'pay when your parcel arrives': 'payez à la réception du colis',
   'Bank transfer': 'Virement bancaire',
   'we ship when the money has arrived': 'nous expédions à réception du paiement',
@@ -292,6 +299,10 @@ export default {
     'Nous ne pouvons pas réserver autant d’unités sans paiement. Essayez avec une quantité moindre.',
   'Not available in this currency.': 'Indisponible dans cette devise.',
   'Not available for presales.': 'Indisponible pour les précommandes.',
+  'A transfer usually takes longer than a flash sale allows.':
+    'Un virement prend souvent plus de temps qu’une vente flash ne le permet.',
+  'If your transfer arrives late, we’ll accept it if we can still supply the order at this price. Otherwise we’ll send the money back.':
+    'Si votre virement arrive en retard, nous l’accepterons si nous pouvons encore honorer la commande à ce prix. Sinon, nous vous rembourserons.',
   'Not available in a flash sale.': 'Indisponible pour les ventes flash.',
   'Limit {limit} per order. Please reduce the quantity, or contact the shop for more.':
     'Limité à {limit} par commande. Réduisez la quantité ou contactez la boutique pour en obtenir plus.',

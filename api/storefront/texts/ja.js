@@ -40,6 +40,7 @@ export default {
     '商品の販売が終了したか、URLが変更された可能性があります。',
   'Search for “{text}”': '「{text}」を検索',
   'There are no products here yet': 'まだ商品がありません',
+  'First page': '最初のページ',
   'More products': '商品をもっと見る',
   'Order now, ships when it arrives': 'ご注文いただけます（入荷後に発送）',
   'Not for sale at the moment': '現在販売しておりません',
@@ -142,6 +143,8 @@ export default {
   'Street, number, apartment': '町名、番地、部屋番号',
   Free: '無料',
   Gift: 'プレゼント',
+  'Regular price': '通常価格',
+  'Price reduction': '値引き',
   Subtotal: '小計',
   Delivery: '送料',
   'Depends on your address': 'お届け先により異なります',
@@ -219,6 +222,7 @@ export default {
   'Order {no}': '注文番号 {no}',
   Ordered: '注文受付',
   Confirmed: '確定済み',
+  'Thank you. Your order is paid.': 'ありがとうございます。お支払いが完了しました。',
   'Thank you. We’re preparing your order.': 'ありがとうございます。ご注文を準備しています。',
   'There is no parcel to wait for. This page shows when we have fulfilled your order.':
     '荷物の発送はありません。ご提供が完了すると、このページに表示されます。',
@@ -227,6 +231,7 @@ export default {
     'キャンセルされた場合や期限までに残金のお支払いがない場合、内金は返金されません。',
   'Pay the balance of {amount} here between {from} and {until}.':
     '残金{amount}を{from}から{until}までにこのページでお支払いください。',
+  'Please pay {amount} when we fulfil your order.': 'ご提供の際に{amount}をお支払いください。',
   'Please pay {amount} on delivery.': 'お受け取りの際に{amount}をお支払いください。',
   'Pay deposit of {amount}': '内金{amount}を支払う',
   'Pay balance of {amount}': '残金{amount}を支払う',
@@ -266,6 +271,8 @@ export default {
   'See all products': 'すべての商品を見る',
   'balance {amount}': '残高 {amount}',
   'Cash on delivery': '代金引換',
+  'Pay later': 'ご提供時払い',
+  'pay when we fulfil your order': 'ご提供の際にお支払い',
   'pay when your parcel arrives': 'お受け取りの際にお支払い',
   'Bank transfer': '銀行振込',
   'we ship when the money has arrived': 'ご入金確認後に発送',
@@ -286,6 +293,9 @@ export default {
     'お支払い前にこの数量はお取り置きできません。数量を減らすとご利用いただける場合があります。',
   'Not available in this currency.': 'この通貨ではご利用いただけません。',
   'Not available for presales.': '予約販売ではご利用いただけません。',
+  'A transfer usually takes longer than a flash sale allows.': 'お振込は通常、タイムセールの期限に間に合いません。',
+  'If your transfer arrives late, we’ll accept it if we can still supply the order at this price. Otherwise we’ll send the money back.':
+    '期限後のご入金は、この価格でご提供できる場合に限りお受けします。できない場合は返金いたします。',
   'Not available in a flash sale.': 'タイムセールではご利用いただけません。',
   'Limit {limit} per order. Please reduce the quantity, or contact the shop for more.':
     '1回のご注文につき{limit}点までです。数量を減らすか、ショップにご相談ください。',
