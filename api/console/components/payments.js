@@ -114,16 +114,16 @@ export const MoneyRow = ({ icon, name, to, note, badge, amount }) => html`
 `;
 
 /** @param {Refund} refund */
-export const refundReason = ({ cause, reason, lines }) =>
+export const refundReason = ({ cause, reason, lines, payouts }) =>
   reason ||
   {
     REQUEST: '',
     // Without units, it pays what a won dispute or a removal has left owing.
     CANCELLATION:
       lines.length && lines.every(line => !line.quantity) ? t('For items that the buyer does not keep') : t('Order cancelled'),
-    SURPLUS: t('Surplus payment'),
+    SURPLUS: payouts.some(one => one.bounced) ? t('Money came back') : t('Surplus payment'),
     EXTERNAL: t('Refund at the provider'),
-    CHARGEBACK: t('Dispute lost'),
+    CHARGEBACK: payouts.some(one => one.bounced) ? t('After a won dispute') : t('Dispute lost'),
   }[cause];
 
 /** @param {Refund} refund */

@@ -4,10 +4,11 @@ import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { html } from '../lib/ui.js';
-import { useOfOrder } from './payments.js';
+import { pageOfDocument, useOfOrder } from './payments.js';
 import { Banner } from './state.js';
 
 /** @typedef {import('../types').Reversal} Reversal */
+/** @typedef {import('../types').Refund} Refund */
 
 /** @param {Reversal} reversal */
 export function reversalTitle({ kind, amount }) {
@@ -15,8 +16,33 @@ export function reversalTitle({ kind, amount }) {
   return amount ? `${name} · ${money(amount)}` : name;
 }
 
-/** Returns the tone of a reversal, and what staff have to do about it. @param {Reversal} reversal @returns {[string | undefined, string]} */
-export function reversalAdvice({ status, respond_by, refund_nos, amount, unsettled_minor, review }) {
+/** Whether a failed refund is owed because the money of a dispute has come back. @param {Refund} refund @param {Reversal} reversal */
+export const isOwedAfter = ({ status, cause, payouts }, { kind, returned_at, payment_id, provider_ref }) =>
+  status === 'FAILED' &&
+  kind === 'DISPUTE' &&
+  !!returned_at &&
+  payouts.some(
+    one =>
+      one.bounced &&
+      one.payment_id === payment_id &&
+      (['CHARGEBACK', 'SURPLUS'].includes(cause) || one.provider_ref === provider_ref),
+  );
+
+/** @param {Refund} refund */
+export function owedText({ amount, payouts }) {
+  const failed = payouts.filter(one => one.status === 'FAILED');
+  const minor = failed.reduce((sum, one) => sum + one.amount.amount - (one.set_off_minor ?? 0), 0);
+  return t('You owe the buyer {amount}, because the money of a won dispute has come back to you.', {
+    amount: money({ ...amount, amount: minor }),
+  });
+}
+
+/**
+ * Returns the tone of a reversal, and what staff have to do about it.
+ * @param {Reversal} reversal @param {Refund[]} refunds Those of its order. @returns {[string | undefined, string]}
+ */
+export function reversalAdvice(reversal, refunds) {
+  const { status, respond_by, refund_nos, amount, won_minor, unsettled_minor, review } = reversal;
   if (amount && unsettled_minor && !review)
     return [
       'bad',
@@ -25,6 +51,15 @@ export function reversalAdvice({ status, respond_by, refund_nos, amount, unsettl
         { amount: money({ ...amount, amount: unsettled_minor }) },
       ),
     ];
+  if (status === 'LOST' && amount && won_minor)
+    return [
+      'warn',
+      t('{amount} has come back to you. The bank has returned the rest to the buyer.', {
+        amount: money({ ...amount, amount: won_minor }),
+      }),
+    ];
+  if (status === 'WON' && refunds.some(one => isOwedAfter(one, reversal)))
+    return ['warn', t('The money is back, but the buyer is still waiting for a refund.')];
   const deadline = respond_by ? ` ${t('Respond by {time}.', { time: time(respond_by) })}` : '';
   /** @type {Record<Reversal['status'], [string | undefined, string]>} */
   const advice = {
@@ -63,20 +98,36 @@ export function reversalAdvice({ status, respond_by, refund_nos, amount, unsettl
   return advice[status];
 }
 
-/** Shows the reversals of an order that are undecided or not reviewed. @param {{ orderNo?: string, paymentId?: string }} props */
+/** Shows the refunds that won disputes have left to pay. @param {{ refunds: Refund[], reversals: Reversal[] }} props */
+export const OwedNotices = ({ refunds, reversals }) =>
+  refunds
+    .filter(refund => reversals.some(one => isOwedAfter(refund, one)))
+    .map(refund => html`
+      <${Banner} key=${refund.id} tone="bad" text=${owedText(refund)}>
+        <a href=${pageOfDocument(refund.id)}>${t('Open refund')}</a>
+      <//>
+    `);
+
+/** Shows the reversals of an order that are undecided or not reviewed, and the refunds that they have left to pay. @param {{ orderNo?: string, paymentId?: string }} props */
 export function ReversalNotices({ orderNo, paymentId }) {
   /** @type {Reversal[]} */
   const all = useOfOrder('/reversals', orderNo) ?? [];
-  return all
-    .filter(one => (paymentId ? one.payment_id === paymentId : !one.review || one.blocks_refunds))
+  const refunds = useOfOrder('/refunds', all.length ? orderNo : undefined) ?? [];
+  const own = all.filter(one => !paymentId || one.payment_id === paymentId);
+  const notices = own
+    .filter(one => paymentId || !one.review || one.blocks_refunds)
     .map(one => {
-      const [tone, detail] = reversalAdvice(one);
+      const [tone, detail] = reversalAdvice(one, refunds);
       return html`
         <${Banner} key=${one.id} tone=${tone} text=${reversalTitle(one)} detail=${detail}>
           <a href=${href(`/reversals/${one.id}`)}>${t('Details')}</a>
         <//>
       `;
     });
+  return html`
+    <${OwedNotices} refunds=${refunds} reversals=${own} />
+    ${notices}
+  `;
 }
 
 /** @param {{ of: { test?: boolean } }} props */

@@ -158,6 +158,19 @@ function TransferName({ id }) {
   `;
 }
 
+/** Shows the amount of a reversal if its change does not contain it. @param {{ change: Change }} props */
+function ReversalAmount({ change: { aggregate, aggregate_id: id, after, amounts } }) {
+  const isMissing = aggregate === 'reversal' && !amounts && !(/** @type {any} */ (after)?.amount);
+  const amount = useResource(isMissing && may('payments:read') && `/reversals/${id}`).data?.amount;
+  return (
+    amount && html`
+      <span>
+        <span class="faint">${t('Amount')}</span> <b class="strong">${money(amount)}</b>
+      </span>
+    `
+  );
+}
+
 /** @param {{ id: string }} props */
 const LocationName = ({ id }) => useLocations().find(one => one.id === id)?.name ?? id;
 
@@ -215,6 +228,7 @@ function summary({ changes, coupons }) {
   // The name of the event tells the first status, and counters begin at 0.
   const shown = rows
     .filter(row => !row.isNew || (row.path[0] !== 'status' && row.after !== 0))
+    .filter(row => !reversals.length || !/_(id|nos)$/.test(row.path[0]))
     .sort((a, b) => a.rank - b.rank)
     .slice(0, isOfferChanged ? VALUES_SHOWN : VALUES_SHOWN - amounts.length);
   if (!changes.some(change => change.readable)) return html`<span class="faint">${t('You may not read these values.')}</span>`;
@@ -226,6 +240,7 @@ function summary({ changes, coupons }) {
   `);
   return html`
     <span class="audit-values">
+      ${reversals.length > 0 && html`<${ReversalAmount} change=${reversals[0]} />`}
       ${!isOfferChanged && figures}
       ${shown.map(({ path, before, after, isNew }) => html`
         <span>
@@ -371,6 +386,7 @@ function ChangeDetails({ change, onLeave }) {
           </a>
         `}
       </div>
+      <${ReversalAmount} change=${change} />
       ${(reason || note) && html`
         <p class="dim small">
           ${t('Reason')}: ${reason || note}

@@ -10,6 +10,7 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
+import { actorName } from '../components/actor.js';
 import { ownReceiptAdvice, useNeedsOther } from '../components/approval.js';
 import { statusBadge } from '../components/basic.js';
 import { paymentMethods } from '../components/choices.js';
@@ -27,9 +28,13 @@ import {
   refundReason,
   useOfOrder,
 } from '../components/payments.js';
+import { isOwedAfter, owedText } from '../components/reversals.js';
 import { Banner } from '../components/state.js';
 
 /** @typedef {import('../types').Refund} Refund */
+
+/** The failure of a payout that the provider has not refused. */
+const RETURNED = 'the provider has returned the money to the shop';
 
 const checkAdvice = () =>
   t('The provider reports a failed payout as paid. Check there first: the buyer may already have the money.');
@@ -46,8 +51,29 @@ const stuckPayout = ({ payouts }) =>
     ({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && MANUAL.includes(provider)),
   );
 
-/** @param {Refund} refund @returns {import('../components/actions.js').Action[]} */
-function actions(refund) {
+/** Explains a refund that is owed after a won dispute; undefined for others. @param {Refund} [refund] @param {import('../types').Order} [order] */
+function useDebt(refund, order) {
+  const orderNo = refund?.status === 'FAILED' ? refund.order_no : undefined;
+  /** @type {import('../types').Reversal | undefined} */
+  const dispute = useOfOrder('/reversals', orderNo)?.find(one => refund && isOwedAfter(refund, one));
+  /** @type {Refund[]} */
+  const refunds = useOfOrder('/refunds', dispute?.order_no) ?? [];
+  if (!refund || !dispute) return undefined;
+  const unpaid = refunds.filter(
+    ({ cause, status, amount, created_at }) =>
+      cause === 'REQUEST' && status === 'SUCCEEDED' && !amount.amount && Date.parse(created_at) >= Date.parse(dispute.created_at),
+  );
+  const steps = order?.history.filter(step => unpaid.some(one => one.created_at === step.time)) ?? [];
+  const names = [...new Set(steps.map(step => actorName(step)).filter(Boolean))].join(', ');
+  const reason = names
+    ? t('While the dispute was lost, {names} refunded items without money.', { names })
+    : unpaid.length > 0 && t('While the dispute was lost, items were refunded without money.');
+  const isCancelled = order?.status === 'CANCELLED';
+  return [owedText(refund), reason || (isCancelled && t('The order was cancelled.'))].filter(Boolean).join(' ');
+}
+
+/** @param {Refund} refund @param {string} [debt] @returns {import('../components/actions.js').Action[]} */
+function actions(refund, debt) {
   const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
   // The payout of a dead letter has no result.
   const payout = stuckPayout(refund) ?? refund.payouts.find(one => one.status !== 'SUCCEEDED');
@@ -56,6 +82,10 @@ function actions(refund) {
   const confirmAdvice = stuckPayout(refund)
     ? t('Do this when you have paid the money back to the buyer.')
     : t('The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.');
+  const isUnsent = !!debt && payout?.failure === RETURNED;
+  const retryAdvice = isUnsent
+    ? t('Check that this is right before you send the money.')
+    : t('First remove the cause at the provider, such as a balance that is too low.');
   return [
     {
       path: 'reject',
@@ -86,7 +116,8 @@ function actions(refund) {
       main: !refund.needs_check,
       icon: 'refresh-cw',
       label: t('Try again'),
-      note: refund.needs_check ? checkAdvice() : t('First remove the cause at the provider, such as a balance that is too low.'),
+      note: refund.needs_check ? checkAdvice() : [debt, retryAdvice].filter(Boolean).join(' '),
+      verb: debt && payout && t('Refund {amount}', { amount: money(toSend(payout)) }),
       done: t('Queued again'),
     },
     {
@@ -115,8 +146,8 @@ function actions(refund) {
   ];
 }
 
-/** Says what the refund is waiting for. @param {{ of: Refund }} props */
-function NextStep({ of: refund }) {
+/** Says what the refund is waiting for. @param {{ of: Refund, debt?: string }} props */
+function NextStep({ of: refund, debt }) {
   const needsOther = useNeedsOther();
   /** @type {import('../types').Reversal | undefined} */
   const dispute = useOfOrder('/reversals', isDeferred(refund) ? refund.order_no : undefined)?.find(one => one.blocks_refunds);
@@ -158,6 +189,7 @@ function NextStep({ of: refund }) {
     payout.status === 'FAILED'
       ? t('The buyer has not received the money. Try again, or pay it back yourself and record that.')
       : t('The provider could not credit the buyer. Settle this at the provider before you pay in another way.');
+  if (debt && payout.failure === RETURNED) return html`<${Banner} tone="bad" text=${debt} detail=${text} />`;
   return html`<${Banner} tone="bad" text=${text} detail=${payout.failure} />`;
 }
 
@@ -166,6 +198,7 @@ export default function RefundPage({ id }) {
   const [path, back] = [`/refunds/${id}`, ['/refunds', t('Refunds')]];
   const { data, error } = useResource(path);
   const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
+  const debt = useDebt(data, order);
   useChangesOf(id, REFUND_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
@@ -181,8 +214,8 @@ export default function RefundPage({ id }) {
       title=${t('Refund of {amount}', { amount: money(refund.amount) })}
       badge=${statusBadge(refundStatuses(), isDeferred(refund) ? 'DEFERRED' : refund.status)}
       note=${[time(refund.created_at), refundReason(refund)].filter(Boolean).join(' · ')}
-      actions=${html`<${ActionButtons} of=${actions(refund)} path=${path} needs="refunds:write" />`}>
-      <${NextStep} of=${refund} />
+      actions=${html`<${ActionButtons} of=${actions(refund, debt)} path=${path} needs="refunds:write" />`}>
+      <${NextStep} of=${refund} debt=${debt} />
       <${CallNotice} of=${refund} canRedeliver=${!refund.needs_check || refund.status === 'SUCCEEDED'} />
       <div class="beside">
         <div class="stack">

@@ -12,8 +12,8 @@ import { ActionButtons } from '../components/actions.js';
 import { statusBadge } from '../components/basic.js';
 import { Text } from '../components/fields.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
-import { copyable, methodName, pageOfDocument, Principal, RecordCard } from '../components/payments.js';
-import { reversalAdvice, reversalTitle } from '../components/reversals.js';
+import { copyable, methodName, pageOfDocument, Principal, RecordCard, useOfOrder } from '../components/payments.js';
+import { OwedNotices, reversalAdvice, reversalTitle } from '../components/reversals.js';
 import { Banner } from '../components/state.js';
 import { OrderBadge, useNeedsNoParcel } from './order/status.js';
 
@@ -35,13 +35,14 @@ export default function ReversalPage({ id }) {
   const { data, error } = useResource(path);
   const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
   const needsNoParcel = useNeedsNoParcel(order);
+  const refunds = useOfOrder('/refunds', data?.order_no) ?? [];
   useChangesOf(id, REVERSAL_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {import('../types').Reversal} */
   const reversal = data;
   const { review, amount, excess_minor, unsettled_minor } = reversal;
-  const [tone, text] = reversalAdvice(reversal);
+  const [tone, text] = reversalAdvice(reversal, refunds);
   /** @type {import('../components/actions.js').Action} */
   const markReviewed = {
     path: 'review',
@@ -67,6 +68,7 @@ export default function ReversalPage({ id }) {
       badge=${statusBadge(reversalStatuses(), reversal.status)}
       note=${time(reversal.created_at)}
       actions=${html`<${ActionButtons} of=${[markReviewed]} path=${path} needs="payments:write" />`}>
+      <${OwedNotices} refunds=${refunds} reversals=${[reversal]} />
       <${Banner} tone=${tone} text=${text}>
         ${order && !!unsettled_minor && !review && may('wallets:write') && html`
           <a href=${href(`/customers/${order.user_id}`)}>${t('Wallet')}</a>

@@ -41,3 +41,37 @@ test('a dispute is a task, explains why its order is held, and is a task again w
   await see('The money is back');
   await page.getByRole('button', { name: 'Mark as reviewed' }).waitFor();
 });
+
+test('an order leads to the refund that a won dispute has left owing', async () => {
+  const { sku } = await product(5, 5_000);
+  const { id: user_id } = await api('POST', '/accounts', { name: unique(), kind: 'customer' });
+  const { order_no } = await api('POST', '/orders', { user_id, payment_provider: 'mock', items: [{ sku_id: sku, quantity: 1 }] });
+  const { pay_no } = await api('POST', '/payments', { order_no, provider: 'mock' });
+  await api('GET', `/payments/${pay_no}?wait=10s`);
+  await api('POST', `/orders/${order_no}/ship`, { carrier: 'SF Express', tracking_no: unique() });
+  const dispute = status => api('POST', `/payments/${pay_no}/reversals`, { provider_ref: 'du_2', status });
+  await dispute('LOST');
+  await api('POST', '/refunds', { order_no, lines: [{ line_id: 1, quantity: 1 }], reason: 'returned' });
+  await dispute('WON');
+
+  await visit(PHONE);
+  await signIn();
+  await open(`/audit?object=${order_no}`);
+  await page.getByRole('row').filter({ hasText: 'Dispute won' }).getByText('¥50.00').waitFor();
+  await open(`/orders/${order_no}`);
+  await see('Refund owed');
+  await see('Items refunded without money');
+  await page.locator('.timeline').getByText('Dispute lost').waitFor();
+  await page.locator('.timeline').getByText('To refund').waitFor({ state: 'detached' });
+  await follow('Open refund');
+  await press('Try again');
+  await dialog()
+    .getByText(/You owe the buyer \S*50\.00.* refunded items without money/)
+    .waitFor();
+  await dialog()
+    .getByRole('button', { name: /^Refund/ })
+    .click();
+  await said('Queued again');
+  await open(`/orders/${order_no}`);
+  await see('The money is back. If the order is on hold');
+});

@@ -36,7 +36,8 @@ export default {
     '此退款包含定金。如需保留定金，请拒绝申请并取消订单。',
   'The address of order {no} has just changed. Close this dialog, check the label, and ship again.':
     '订单 {no} 的收货地址刚刚变更。请关闭此窗口，核对面单后重新发货。',
-  'Already refunded for these items': '这些商品此前已退款',
+  'Already refunded': '此前已退款',
+  'for all ordered units of these items together': '（这些商品全部订购件数的合计）',
   'The items are no longer charged. If the buyer has paid for them, confirm the order’s payment and refund them instead.':
     '这些商品将不再收款。如买家已付款，请先确认订单收款，再办理退款。',
   'Promise a return period from the day of delivery': '承诺自签收之日起的退货期',

@@ -82,7 +82,12 @@ export function CaseView({ one, onDecide }) {
       <${Pairs}
         of=${[
           ...moneyOfCase(one),
-          one.compensated && [t('Already refunded for these items'), html`<b class="strong warn">${money(one.compensated)}</b>`],
+          one.compensated && [
+            t('Already refunded'),
+            html`
+              <b class="strong warn">${money(one.compensated)}</b> ${t('for all ordered units of these items together')}
+            `,
+          ],
           [t('Shipment'), isLost ? html`<b class="strong bad">${t('Lost in transit')}</b>` : order && deliveryOf(order)],
           one.return_parcel && [
             t('Return parcel'),

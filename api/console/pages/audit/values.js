@@ -104,6 +104,8 @@ export function differences({ aggregate, before, after }) {
   const rows = compare(before, after, [])
     .filter(({ path }) => isNamedByUser(path) || !path.some(name => INTERNAL.has(name)))
     .filter(({ path }) => (path[0] !== 'history' || path.at(-1) === 'note') && (aggregate !== 'refund' || path[0] !== 'scope'))
+    // An excess of 0 is none, and a negative one only records what partial wins have owed.
+    .filter(row => row.path.join() !== 'excess_minor' || Number(row.before) > 0 || Number(row.after) > 0)
     .map(({ path, ...row }) => {
       const at =
         path.length === 1 ||

@@ -1,6 +1,7 @@
 // The progress of an order, its deadlines, and its timeline with the notes of staff.
 
 import { send } from '../../lib/api.js';
+import { money } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { isUnpaid, TO_SHIP } from '../../lib/orders.js';
 import { may } from '../../lib/session.js';
@@ -59,8 +60,15 @@ export function Deadlines({ order: { deadlines = {}, status, expire_time, replac
   );
 }
 
-/** @param {Order['history'][number]} entry @param {number} at @param {Order['history']} history @param {boolean} needsNoParcel */
-function described({ status, change, time, log_index, cause, note, shipment, ...actor }, at, history, needsNoParcel) {
+/** @param {Order['history'][number]} entry @param {number} at @param {Order} order @param {boolean} needsNoParcel */
+function described(
+  { status, change, time, log_index, cause, note, shipment, ...actor },
+  at,
+  { history, refunds = [] },
+  needsNoParcel,
+) {
+  const made = refunds.filter(one => one.time === time);
+  const hasNoMoney = made.length > 0 && made.every(one => !one.amount.amount);
   const isRelease = history[at - 1]?.status === 'ON_HOLD' && TO_SHIP.split(',').includes(status);
   const isResumed = history[at - 1]?.status === 'REFUNDED' && status !== 'REFUNDED';
   const [what, icon, tone] = {
@@ -82,7 +90,7 @@ function described({ status, change, time, log_index, cause, note, shipment, ...
     REFUNDING: [t('To refund'), 'undo-2', 'warn'],
     REFUNDED: [t('Refunded'), 'undo-2'],
     CANCELLED: [cause === 'EXPIRED' ? t('Expired without payment') : t('Cancelled'), 'circle-x'],
-    REFUND: [t('Partly refunded'), 'undo-2'],
+    REFUND: [hasNoMoney ? t('Items refunded without money') : t('Partly refunded'), 'undo-2'],
     LINES: [t('Order edited'), 'pencil'],
     REDUCTION: [t('Amount due lowered'), 'pencil'],
     ADDRESS: [t('Address changed'), 'pencil'],
@@ -92,18 +100,36 @@ function described({ status, change, time, log_index, cause, note, shipment, ...
 }
 
 /** Returns the outcomes of an order's disputes as entries of its timeline. @param {Order} order */
-function useDisputes({ reversal_ids, order_no }) {
+function useDisputes({ reversal_ids, order_no, history }) {
   /** @type {import('../../types').Refund[]} */
   const refunds = useOfOrder('/refunds', reversal_ids && order_no) ?? [];
   /** @type {import('../../types').Reversal[]} */
   const reversals = useOfOrder('/reversals', reversal_ids && order_no) ?? [];
   const lost = refunds.filter(one => one.cause === 'CHARGEBACK');
-  const won = reversals.filter(one => one.status === 'WON');
+  const won = reversals.filter(one => one.status === 'WON' || (one.status === 'LOST' && one.won_minor));
   return [
-    ...lost.map(one => ({ what: t('Dispute lost'), icon: 'circle-alert', tone: 'bad', at: one.created_at })),
-    ...won.map(one => ({ what: t('Dispute won'), icon: 'check', tone: 'good', at: one.returned_at ?? one.updated_at })),
+    ...lost.map(({ amount, created_at: at }) => ({
+      what: t('Dispute lost'),
+      detail: money(amount),
+      icon: 'circle-alert',
+      tone: 'bad',
+      at,
+      index: history.find(one => one.time === at)?.log_index,
+      isLoss: true,
+    })),
+    ...won.map(({ status, amount, won_minor = 0, returned_at, updated_at }) => ({
+      what: status === 'WON' ? t('Dispute won') : t('Dispute partly won'),
+      detail: amount ? money(status === 'WON' ? amount : { ...amount, amount: won_minor }) : undefined,
+      icon: 'check',
+      tone: 'good',
+      at: returned_at ?? updated_at,
+      isLoss: false,
+    })),
   ];
 }
+
+/** @param {Order['history'][number]} entry */
+const isRefundStep = ({ status, change }) => (change ? change === 'REFUND' : ['REFUNDING', 'REFUNDED'].includes(status));
 
 /** @param {{ order: Order, needsNoParcel: boolean }} props */
 export function History({ order, needsNoParcel }) {
@@ -116,8 +142,14 @@ export function History({ order, needsNoParcel }) {
     at: note.time,
     quote: note.text,
   }));
-  const steps = order.history.map((one, at, all) => described(one, at, all, needsNoParcel));
-  const entries = [...useDisputes(order), ...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  const disputes = useDisputes(order);
+  // The order books a lost dispute as a refund, which nobody has made.
+  const steps = order.history.flatMap((one, at) =>
+    isRefundStep(one) && disputes.some(dispute => dispute.isLoss && dispute.at === one.time)
+      ? []
+      : described(one, at, order, needsNoParcel),
+  );
+  const entries = [...disputes, ...steps, ...notes].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   /** @param {Event} event */
   const add = event => {
     event.preventDefault();

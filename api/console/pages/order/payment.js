@@ -28,12 +28,14 @@ export function Payment({ order }) {
   const isOwnReceipt = useIsOwnReceipt(order);
   const refunded = order.refunded ?? (order.refund_status === 'FULL' && received);
   const deposit = order.status === 'CANCELLED' ? t('Deposit kept') : t('Deposit paid');
+  const isOwed = refunds.some(one => one.status === 'FAILED');
   const [label, tone, glyph] = {
     UNPAID: [t('Unpaid'), '', 'wait'],
     PARTIALLY_PAID: [order.payments?.length ? deposit : t('Partly paid'), 'info', 'half'],
     PAID: order.refund_status === 'PARTIAL' ? paymentStatuses().PARTIALLY_REFUNDED : [t('Paid'), 'good', 'full'],
     REFUNDED: [t('Refunded'), '', 'stop'],
-  }[order.payment_status];
+    OWED: [t('Refund owed'), 'bad', 'alert'],
+  }[isOwed ? 'OWED' : order.payment_status];
   return html`
     <${Card}
       title=${t('Payment')}
