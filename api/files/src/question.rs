@@ -207,7 +207,7 @@ pub fn about_numbers(
                 .map(|currency| AnswerChoice {
                     value: currency.to_string(),
                     label: currency.to_string(),
-                    preview: preview(example, Terms { currency: Some(currency), ..terms }),
+                    preview: preview(example, Terms { currency: Some(currency), ..terms }, properties.rounded_decimals),
                 })
                 .collect(),
         });
@@ -227,7 +227,7 @@ pub fn about_numbers(
                 .map(|(value, label, unit)| AnswerChoice {
                     value: value.to_owned(),
                     label: label.to_owned(),
-                    preview: preview(example, Terms { unit, ..terms }),
+                    preview: preview(example, Terms { unit, ..terms }, properties.rounded_decimals),
                 })
                 .into(),
         });
@@ -276,11 +276,17 @@ fn decimal_choice(example: &str, mark: DecimalMark) -> AnswerChoice {
 }
 
 /// Describes what an amount of the file means.
-fn preview(example: &str, terms: Terms) -> String {
+fn preview(example: &str, terms: Terms, rounded_decimals: u32) -> String {
     let Some(currency) = terms.currency else { return String::new() };
     let exponent = if terms.unit == AmountUnit::Major { currency.exponent() } else { 0 };
     match parse_decimal(example, terms.mark, exponent) {
         Ok(minor) => format!("{example} is {}", Money::new(minor, currency)),
-        Err(_) => format!("{example} is not an amount in {currency}"),
+        Err(_) => match parse_decimal(example, terms.mark, rounded_decimals) {
+            Ok(fine) if rounded_decimals > exponent => {
+                let step = 10_i64.pow(rounded_decimals - exponent);
+                format!("{example} is rounded to {}", Money::new((fine + fine.signum() * step / 2) / step, currency))
+            }
+            _ => format!("{example} is not an amount in {currency}"),
+        },
     }
 }

@@ -162,10 +162,13 @@ impl Input<'_> {
         if let Layout::Pair(both, places) = layout {
             if let ([Layout::Sheets(first), Layout::Sheets(second)], Some(workbook)) = (&**both, &self.file.workbook) {
                 JoinedSheets::pair([first, second], places).report(workbook, columns, problems);
-            } else if let (Layout::Text { number, .. }, Some(names)) = (&both[1], self.file.pair()) {
-                let (value, row) = (names[*number].as_str(), places[1].offset + 1);
-                let message = format!("the file \"{value}\" is imported too: its first row counts as row {row}");
-                problems.keep(&CellPlace { row, line: 1, column: "", value }, ProblemCode::SheetJoined, message);
+            } else if let Some(names) = self.file.pair() {
+                for (table, place) in both.iter().zip(places) {
+                    let Layout::Text { number, .. } = table else { continue };
+                    let (value, row) = (names[*number].as_str(), place.offset + 1);
+                    let message = format!("the file \"{value}\" is imported: its first row counts as row {row}");
+                    problems.keep(&CellPlace { row, line: 1, column: "", value }, ProblemCode::SheetJoined, message);
+                }
             }
         }
         if let Some(value) = &self.file.other_files {

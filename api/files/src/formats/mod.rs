@@ -91,6 +91,8 @@ pub struct Properties {
     pub currency: CurrencyRule,
     /// Whether some versions of the program wrote cents instead of euros.
     pub may_have_cents: bool,
+    /// Number of decimals up to which prices are rounded to the currency instead of being refused.
+    pub rounded_decimals: u32,
 }
 
 impl Properties {
@@ -104,6 +106,7 @@ impl Properties {
             has_points: true,
             currency: CurrencyRule::Asked,
             may_have_cents: false,
+            rounded_decimals: 0,
         }
     }
 }

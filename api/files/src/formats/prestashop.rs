@@ -83,7 +83,12 @@ impl Platform for PrestaShop {
         let properties = Properties::new("prestashop_products", "PrestaShop products", ImportKind::Products);
         // Prices can be written as the language of the shop shows them.
         let impact = self.combinations.as_ref().and_then(|combinations| combinations.impact);
-        Properties { prices: self.price.into_iter().chain(impact).collect(), has_points: false, ..properties }
+        Properties {
+            prices: self.price.into_iter().chain(impact).collect(),
+            has_points: false,
+            rounded_decimals: FinePrice::DECIMALS,
+            ..properties
+        }
     }
 
     fn is_head(&self, cells: &Cells<'_>) -> bool {
@@ -111,6 +116,12 @@ impl Platform for PrestaShop {
             true => (vec![shelf.text(head, self.category)], vec![head.text(self.picture).to_owned()]),
             false => (list(head, self.category), list(head, self.picture)),
         };
+        let is_id = |name: &str| !self.is_list && name.bytes().all(|byte| byte.is_ascii_digit());
+        if product.categories.iter().any(|name| is_id(name)) {
+            product.categories.retain(|name| !is_id(name));
+            let message = "categories that are only ids are not imported, here and in later rows: write their names";
+            seen.note(&head.place(self.category), message, shelf);
+        }
         product.tags = list(head, self.tags);
         if self.combinations.is_none() {
             let message = "the file has no combinations, so each product becomes a draft with one variant. If some \
@@ -123,6 +134,7 @@ impl Platform for PrestaShop {
         };
         seen.note(&head.place(self.price), message, shelf);
         let base = FinePrice::read(head, self.price, shelf)?;
+        base.note_rounding(&head.place(self.price), shelf, seen);
         match &self.combinations {
             Some(combinations) if !rows.is_empty() => {
                 for cells in rows {
@@ -233,10 +245,14 @@ impl FinePrice {
             shelf.problems.skip(place, ProblemCode::InvalidAmount, "the price would be negative or too large");
             return Err(Skipped);
         };
-        if self.millionths % step != 0 {
+        self.note_rounding(place, shelf, seen);
+        Ok(PriceTag(Money::new(minor, self.currency)))
+    }
+
+    fn note_rounding(self, place: &CellPlace<'_>, shelf: &mut Shelf, seen: &mut Seen) {
+        if self.millionths % self.step() != 0 {
             let message = "prices with more decimals than the currency has are rounded, here and in later rows";
             seen.note_as(ProblemCode::AmountTooPrecise, place, message, shelf);
         }
-        Ok(PriceTag(Money::new(minor, self.currency)))
     }
 }

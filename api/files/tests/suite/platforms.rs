@@ -196,6 +196,21 @@ fn the_import_layout_of_prestashop_says_that_combinations_are_missing() {
     assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NotSupported)]);
 }
 
+#[test]
+fn prestashop_ids_become_no_categories_and_its_prices_are_shown_rounded() {
+    let file = read(
+        "Product ID;Active (0/1);Name *;Categories (x,y,z...);Price tax excluded;Reference #\n\
+         1;1;Basin;13,Bath;306.476074;BASIN\n",
+        "prestashop_products",
+    );
+    assert_eq!(file.catalogue.products[0].categories, ["Bath"]);
+    assert!(file.problems.kept.iter().any(|problem| problem.value == "13,Bath"));
+    let choices = || file.questions.iter().flat_map(|question| &question.options);
+    let preview = |code: &str| choices().find(|choice| choice.value == code).unwrap().preview.clone();
+    assert_eq!(preview("EUR"), "306.476074 is rounded to 306.48 EUR");
+    assert_eq!(preview("JPY"), "306.476074 is rounded to 306 JPY");
+}
+
 pub const PRESTASHOP: [(&str, &str); 2] = [
     (
         "combinations.csv",
@@ -225,9 +240,10 @@ fn prestashop_combinations_are_read_with_their_products() {
     assert_eq!(
         codes(&file),
         [
+            (1, ProblemCode::SheetJoined),
             (2, ProblemCode::NotSupported),
+            (2, ProblemCode::AmountTooPrecise),
             (4, ProblemCode::SheetJoined),
-            (5, ProblemCode::AmountTooPrecise),
             (6, ProblemCode::OrphanRow),
             (8, ProblemCode::MissingValue),
             (9, ProblemCode::InvalidAmount)
