@@ -1,6 +1,6 @@
 // One customer: the wallet, the level, and all orders.
 
-import { send, useResource } from '../lib/api.js';
+import { send, useList, useResource } from '../lib/api.js';
 import { home, money, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
@@ -12,7 +12,7 @@ import { useWrite } from '../components/edit.js';
 import { Amount, Segments, Text } from '../components/fields.js';
 import { ActionDialog } from '../components/overlay.js';
 import { Figure, Page, UnloadedCard } from '../components/page.js';
-import { OnlyPastOrders, pastDate, PastOrdersCard, usePastOrders } from '../components/past-orders.js';
+import { OnlyPastOrders, pastDate, PastOrdersCard } from '../components/past-orders.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { Coupons, Manage, Profile } from './customer/profile.js';
@@ -25,7 +25,9 @@ export default function CustomerPage({ id }) {
   const { data: customer, error } = useResource(`/customers/${id}`);
   const [changing, setChanging] = useState(false);
   const levels = useLevels();
-  const hasPastOrders = !!usePastOrders({ customer_id: id });
+  /** @type {import('../types').PastOrder[]} */
+  const past = useList(may('customers:read') && '/past-orders', { customer_id: id }).data?.data ?? [];
+  const hasPastOrders = past.length > 0;
   const back = /** @type {[string, string]} */ (['/customers', t('Customers')]);
   if (error || !customer)
     return html`
@@ -33,6 +35,9 @@ export default function CustomerPage({ id }) {
         <${UnloadedCard} error=${error} rows=${6} />
       <//>
     `;
+  const pastTimes = past.map(order => order.placed_at).sort();
+  const [since] = [customer.created_at, customer.imported?.customer_since, pastTimes[0]].filter(Boolean).sort();
+  const lastOrderAt = customer.last_order_at ?? pastTimes.at(-1);
   const wallets = customer.wallets.length
     ? customer.wallets
     : [{ available: { amount: 0, currency: home.value }, held: { amount: 0, currency: home.value } }];
@@ -48,7 +53,7 @@ export default function CustomerPage({ id }) {
       }
       note=${
         html`
-          ${t('Customer since')} ${pastDate(customer.created_at)}
+          ${t('Customer since')} ${pastDate(since)}
         `
       }
       call=${{ path: `/customers/${id}` }}
@@ -68,14 +73,14 @@ export default function CustomerPage({ id }) {
       <div class="figures">
         <${Figure}
           name=${t('Orders')}
-          value=${number(customer.orders)}
+          value=${number(customer.orders + past.length)}
           note=${
-            customer.last_order_at && html`
-              ${t('Last order')} <${Time} at=${customer.last_order_at} />
+            lastOrderAt && html`
+              ${t('Last order')} <${Time} at=${lastOrderAt} />
             `
           }
         />
-        <${Figure} name=${t('Spent')} value=${money(customer.spent)} />
+        <${Figure} name=${t('Spent')} value=${money(customer.spent)} note=${hasPastOrders && t('without past orders')} />
         ${(customer.level || levels.length > 0) && html`
           <${Figure}
             name=${t('Level')}

@@ -28,7 +28,7 @@ export default function Customers() {
         html`
           <${Export} table="customers" />
           ${may('customers:write') && html`
-            <a class="btn" href=${href('/import')}>
+            <a class="btn" href=${href('/import', { kind: 'CUSTOMERS' })}>
               <${Icon} name="upload" size="s" />
               ${t('Import')}
             </a>

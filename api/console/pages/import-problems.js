@@ -2,10 +2,12 @@
 // a code and an effect; other languages are built from these two. `tools/faults.mjs` checks that every
 // code has a line here.
 
+import { get, getPages, useResource } from '../lib/api.js';
 import { number } from '../lib/format.js';
 import { lang, t } from '../lib/i18n.js';
 import { html, useState } from '../lib/ui.js';
 import { Icon } from '../components/basic.js';
+import { Card, UnloadedCard } from '../components/page.js';
 
 /** @typedef {import('../types').ImportIssue} Issue */
 
@@ -79,7 +81,7 @@ const causes = () => ({
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
-  SHEET_JOINED: t('This sheet is imported too. Its rows are counted from this number.'),
+  SHEET_JOINED: t('The rows of this sheet or file are imported.'),
   SHEET_LEFT_OUT: t('This sheet is hidden or has other columns, and is not imported.'),
   STOCK_CHANGED: t('The stock has changed since the file was exported. Count again.'),
   STOCK_ELSEWHERE: t(
@@ -146,35 +148,50 @@ const WITH_EFFECT = [
 /** @param {Issue} issue */
 const effect = issue => ([...OF_MANY_ROWS, ...WITH_EFFECT].includes(issue.code) ? '' : effects()[issue.effect]);
 
-/** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue }} props */
-const Words = ({ of }) => html`
-  <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
-    <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-    <span>${lang.value === 'en' ? of.message : cause(of) + effect(of)}</span>
-  </span>
-  ${lang.value !== 'en' && html`
-    <details class="tiny dim">
-      <summary>${t('Details in English')}</summary>
-      <span lang="en">${of.message}</span>
-    </details>
-  `}
-`;
+/**
+ * Returns a row as a spreadsheet shows it, and its sheet or file if there are several. The API counts rows on
+ * through all tables, and reports where each begins.
+ * @param {number} row @param {Issue[]} starts
+ */
+function locate(row, starts) {
+  const start = starts.filter(one => one.row <= row).at(-1);
+  return start ? { row: row - start.row + 1, table: start.value } : { row, table: starts.length ? t('First table') : '' };
+}
 
-/** @returns {import('../components/table.js').Column[]} */
-export const issueColumns = () => [
-  { id: 'row', label: t('Row'), phone: 'end', tight: true, end: true, cell: issue => (issue.row ? number(issue.row) : '–') },
-  { id: 'column', label: t('Column'), phone: 'title', tight: true, cell: issue => issue.column },
-  {
-    id: 'value',
-    label: t('Value'),
-    phone: 'sub',
-    cut: true,
-    width: '18%',
-    cell: issue => html`<span class="mono tiny">${issue.value}</span>`,
-  },
-  { id: 'problem', label: t('Problem'), phone: 'state', cell: issue => html`<${Words} of=${issue} />` },
-];
+/** Only the English message has the compared values, so it stays within reach. @param {{ of: Issue, starts: Issue[] }} props */
+function Words({ of, starts }) {
+  const message = of.message.replace(/\brow (\d+)/g, (words, counted) => {
+    const { row, table } = locate(Number(counted), starts);
+    return table ? `row ${row} (${table})` : words;
+  });
+  // The message of a joined table is about row numbers that the console does not show.
+  const hasMessage = of.code !== 'SHEET_JOINED';
+  return html`
+    <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
+      <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
+      <span>${hasMessage && lang.value === 'en' ? message : cause(of) + effect(of)}</span>
+    </span>
+    ${hasMessage && lang.value !== 'en' && html`
+      <details class="tiny dim">
+        <summary>${t('Details in English')}</summary>
+        <span lang="en">${message}</span>
+      </details>
+    `}
+  `;
+}
 
+/** @param {{ of: Issue, starts: Issue[] }} props */
+function Place({ of, starts }) {
+  if (!of.row || ['FILE_LEFT_OUT', 'SHEET_JOINED', 'SHEET_LEFT_OUT'].includes(of.code)) return null;
+  const { row, table } = locate(of.row, starts);
+  return html`
+    <span class="row-number" data-label=${t('Row')}>${number(row)}</span>
+    ${table && html`<div class="tiny dim">${table}</div>`}
+  `;
+}
+
+/** Maximum number of problems that are shown in a preview, and while an import runs. */
+const BRIEF_MAX = 200;
 /** Maximum number of problems of one kind that are shown without being asked for. */
 const UNFOLDED_MAX = 3;
 
@@ -183,20 +200,22 @@ function groupsOf(issues) {
   /** @type {Map<string, Issue[]>} */
   const groups = new Map();
   for (const issue of issues) {
-    const key = [issue.code, issue.cause, issue.severity, issue.effect].join();
-    groups.set(key, [...(groups.get(key) ?? []), issue]);
+    const key = [issue.code, issue.cause, issue.severity, issue.effect, issue.column].join();
+    const group = groups.get(key) ?? [];
+    group.push(issue);
+    groups.set(key, group);
   }
   return [...groups];
 }
 
-/** Problems of one kind. @param {{ issues: Issue[] }} props */
-function IssueRows({ issues }) {
+/** Problems of one kind. @param {{ issues: Issue[], starts: Issue[] }} props */
+function IssueRows({ issues, starts }) {
   const [isOpen, setOpen] = useState(false);
   const isLong = issues.length > UNFOLDED_MAX;
   return (isLong && !isOpen ? issues.slice(0, 1) : issues).map((issue, n) => html`
     <tr key=${n}>
       <td data-phone="end" class="end tight">
-        ${number(issue.row)}
+        <${Place} of=${issue} starts=${starts} />
       </td>
       <td data-phone="title" class="tight">
         ${issue.column}
@@ -205,7 +224,7 @@ function IssueRows({ issues }) {
         ${issue.value}
       </td>
       <td data-phone="state" class="wrap">
-        <${Words} of=${issue} />
+        <${Words} of=${issue} starts=${starts} />
         ${isLong && n === 0 && html`
           <button type="button" class="btn" data-size="s" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
             ${t('{n} more of this kind', { n: issues.length - 1 })}
@@ -216,23 +235,40 @@ function IssueRows({ issues }) {
   `);
 }
 
-/** The problems that a dry run has found. @param {{ issues: Issue[] }} props */
-export const IssueTable = ({ issues }) => html`
-  <div class="table-box">
-    <table class="table as-cards">
-      <thead>
-        <tr>
-          <th class="end tight">${t('Row')}</th>
-          <th class="tight">${t('Column')}</th>
-          <th style=${{ width: '18%' }}>${t('Value')}</th>
-          <th>${t('Problem')}</th>
-        </tr>
-      </thead>
-      <tbody>
-        ${groupsOf(issues).map(([key, group]) => html`
-          <${IssueRows} key=${key} issues=${group} />
-        `)}
-      </tbody>
-    </table>
-  </div>
-`;
+/** The first of `count` problems. @param {{ issues: Issue[], count: number, shownMax?: number }} props */
+export function Issues({ issues, count, shownMax = BRIEF_MAX }) {
+  const starts = issues.filter(issue => issue.code === 'SHEET_JOINED');
+  const shown = issues.slice(0, shownMax);
+  return html`
+    <${Card}
+      flush
+      title=${t('Problems')}
+      note=${t('by row, as in the spreadsheet')}
+      foot=${count > shown.length && t('{n} more problems are not shown.', { n: count - shown.length })}>
+      <div class="table-box">
+        <table class="table as-cards import-problems">
+          <thead>
+            <tr>
+              <th class="end tight">${t('Row')}</th>
+              <th class="tight">${t('Column')}</th>
+              <th style=${{ width: '18%' }}>${t('Value')}</th>
+              <th>${t('Problem')}</th>
+            </tr>
+          </thead>
+          <tbody>
+            ${groupsOf(shown).map(([key, group]) => html`
+              <${IssueRows} key=${key} issues=${group} starts=${starts} />
+            `)}
+          </tbody>
+        </table>
+      </div>
+    <//>
+  `;
+}
+
+/** The problems that an import has stored. @param {{ id: string, count: number, isOpen: boolean }} props */
+export function StoredIssues({ id, count, isOpen }) {
+  const { data, error } = useResource(`/imports/${id}/problems`, { limit: BRIEF_MAX }, isOpen ? get : getPages);
+  if (!data) return html`<${UnloadedCard} error=${error} />`;
+  return html`<${Issues} issues=${data.data} count=${count} shownMax=${Infinity} />`;
+}

@@ -19,13 +19,15 @@ import { DataTable } from '../components/table.js';
 import { toast } from '../components/toast.js';
 import { TableColumns } from './import-columns.js';
 import { formatName } from './import-formats.js';
-import { issueColumns, IssueTable } from './import-problems.js';
+import { Issues, StoredIssues } from './import-problems.js';
 import { recordCount, RecordFigures, RecordTable, recordWords } from './import-records.js';
 
 /** @typedef {import('../types').ImportPreview} Preview */
 /** @typedef {import('../types').Import} Import */
 
 const SHOWN = 20;
+/** Maximum number of ignored columns that are named without being asked for. */
+const COLUMNS_UNFOLDED_MAX = 5;
 /** Interval at which a running import is read, in ms. */
 const INTERVAL = 1_000;
 
@@ -63,6 +65,13 @@ function Status({ of }) {
 /** A file that may not have a name. @param {Import} one */
 const nameOf = one => one.file_name || formatName(one.format_name);
 
+/** Returns the page that lists what a kind of file has. @param {string} kind @returns {[string, string]} */
+function wayBack(kind) {
+  if (kind === 'TRACKING') return ['/orders', t('Orders')];
+  const records = recordWords(kind);
+  return records ? [records.path, records.name] : ['/products', t('Products')];
+}
+
 function Start() {
   const [file, setFile] = useState(/** @type {File | null} */ (null));
   const [answers, setAnswers] = useState(/** @type {Record<string, string>} */ ({}));
@@ -99,7 +108,7 @@ function Start() {
   return html`
     <${Page}
       width="narrow"
-      back=${/** @type {[string, string]} */ (isTracking ? ['/orders', t('Orders')] : ['/products', t('Products')])}
+      back=${wayBack(preview?.kind ?? (isTracking ? 'TRACKING' : route.value.query.kind))}
       title=${isTracking ? t('Import tracking numbers') : t('Import')}
       note=${file ? file.name : hint}
       call=${{ path: '/imports' }}
@@ -221,7 +230,7 @@ function Progress({ id }) {
   return html`
     <${Page}
       width="narrow"
-      back=${/** @type {[string, string]} */ (['/import', t('Import')])}
+      back=${/** @type {[string, string]} */ ([records ? `/import?kind=${one.kind}` : '/import', t('Import')])}
       title=${one ? nameOf(one) : t('Import')}
       badge=${one && html`<${Status} of=${one} />`}
       note=${
@@ -278,13 +287,7 @@ function Progress({ id }) {
         </div>
         ${!open && one.results.products.created > 0 && html`<${DraftsInShop} />`}
         ${one.errors + one.warnings > 0 && seesRows && html`
-          <${DataTable}
-            id="import-problems"
-            path=${`/imports/${id}/problems`}
-            label=${t('Problems')}
-            count=${false}
-            columns=${issueColumns()}
-          />
+          <${StoredIssues} id=${id} count=${one.errors + one.warnings} isOpen=${open} />
         `}
       `}
     <//>
@@ -372,9 +375,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
     </div>
 
     ${table && html`<${TableColumns} table=${table} questions=${preview.questions} busy=${busy} onAnswer=${onAnswer} />`}
-    ${!table && ignored.length > 0 && html`
-      <p class="small dim">${t('Columns that are not imported: {names}', { names: ignored.join(', ') })}</p>
-    `}
+    ${!table && ignored.length > 0 && html`<${IgnoredColumns} names=${ignored} />`}
 
     ${questions.length > 0 && html`
       <${Card}
@@ -414,14 +415,7 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
     ${isProducts && html`<${DraftsInFile} preview=${preview} />`}
     <${Run} file=${file} preview=${preview} answers=${answers} total=${total} blocked=${busy || isWaiting || !total} />
 
-    ${issues.length > 0 && html`
-      <${Card} title=${t('Problems')} note=${t('by row, as in the spreadsheet')} flush>
-        <${IssueTable} issues=${issues.slice(0, 200)} />
-        ${issues.length + preview.issues_left_out > 200 && html`
-          <p class="card-foot">${t('{n} more problems are not shown.', { n: issues.length + preview.issues_left_out - 200 })}</p>
-        `}
-      <//>
-    `}
+    ${issues.length > 0 && html`<${Issues} issues=${issues} count=${issues.length + preview.issues_left_out} />`}
 
     ${isRecords && html`<${RecordTable} preview=${preview} />`}
     ${preview.products.length > 0 && html`
@@ -490,6 +484,19 @@ function Contents({ file, preview, answers, busy, onAnswer }) {
         <//>
       <//>
     `}
+  `;
+}
+
+/** @param {{ names: string[] }} props */
+function IgnoredColumns({ names }) {
+  const first = t('Columns that are not imported: {names}', { names: names.slice(0, COLUMNS_UNFOLDED_MAX).join(', ') });
+  const rest = names.slice(COLUMNS_UNFOLDED_MAX);
+  if (!rest.length) return html`<p class="small dim">${first}</p>`;
+  return html`
+    <details class="more">
+      <summary>${first} ${t('and {n} more', { n: rest.length })}</summary>
+      <p class="small dim">${rest.join(', ')}</p>
+    </details>
   `;
 }
 

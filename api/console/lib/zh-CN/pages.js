@@ -274,6 +274,7 @@ export default {
   'Addresses of pictures': '图片链接',
   'Key that the variants of a product share': '同一商品各规格共用的编号',
   'Option, such as size or colour': '规格项，如尺码或颜色',
+  'and {n} more': '及另外 {n} 个',
   'Columns that are not imported: {names}': '不会导入的列：{names}',
   'The shop has no location with this code or name.': '店铺中没有此编码或名称的仓库。',
   Progress: '进度',
@@ -364,6 +365,8 @@ export default {
   'Creates customers': '创建客户',
   'Adds past orders': '添加历史订单',
   'Adds tracking numbers': '添加物流单号',
+  'From the old shop': '来自原商店',
+  'without past orders': '不含历史订单',
   'In the old shop since': '在原商店注册于',
   'Imported without a password. When the customer asks for one, choose “Reset password”.':
     '导入的客户没有密码。客户索取时，请选择“重置密码”。',
@@ -756,7 +759,8 @@ export default {
   'A number in merged cells counts in full for each of their rows.': '合并单元格中的数字会完整计入其中的每一行。',
   'Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.':
     '此列的单元格显示的是四舍五入后的数字。只有超过两位小数的数字才按显示导入。',
-  'This sheet is imported too. Its rows are counted from this number.': '此工作表也会导入，其行号从此行起接续计算。',
+  'The rows of this sheet or file are imported.': '此工作表或文件中的行会被导入。',
+  'First table': '第一个表格',
   'This sheet is hidden or has other columns, and is not imported.': '此工作表已隐藏或列不同，不会导入。',
   'The text is too long.': '文字过长。',
   'The row has more cells than the header. Put texts with the delimiter in quotation marks.':

@@ -23,11 +23,29 @@ import { Reason } from '../../components/state.js';
 const consent = (given, label) => typeof given === 'boolean' && [label, given ? t('Accepts marketing') : t('No marketing')];
 
 /** @param {Props} props */
+function EditButton({ customer }) {
+  const [editing, setEditing] = useState(false);
+  return html`
+    <button type="button" class="btn" data-size="s" title=${t('Consent, tags and note')} onClick=${() => setEditing(true)}>
+      <${Icon} name="pencil" size="s" />
+      ${t('Edit')}
+    </button>
+    ${editing && html`<${Annotate} customer=${customer} onClose=${() => setEditing(false)} />`}
+  `;
+}
+
+/** @param {import('../../types').Customer} customer */
+function typeOf({ registration, needs_password }) {
+  if (needs_password) return t('From the old shop');
+  return registration ? { REGISTERED: t('Registered'), GUEST: t('Guest') }[registration] : t('Added by the shop');
+}
+
+/** @param {Props} props */
 export const Profile = ({
+  customer,
   customer: {
     email,
     phone,
-    registration,
     pending_growth,
     imported,
     needs_password,
@@ -38,12 +56,12 @@ export const Profile = ({
     addresses = [],
   },
 }) => html`
-  <${Card} title=${t('Contact')} flush>
+  <${Card} title=${t('Contact')} end=${may('customers:write') && html`<${EditButton} customer=${customer} />`} flush>
     <div class="card-body">
       <${Pairs}
         end
         of=${[
-          [t('Type'), registration ? { REGISTERED: t('Registered'), GUEST: t('Guest') }[registration] : t('Added by the shop')],
+          [t('Type'), typeOf(customer)],
           email && [t('E-mail'), email],
           phone && [t('Phone'), phone],
           pending_growth && [t('Points that count after shipment'), pending_growth],
@@ -155,9 +173,6 @@ export function Manage({ customer }) {
       <${Item} icon="star" onClick=${() => ask('level')}>
         ${t('Change level')}
       <//>
-      <${Item} icon="pencil" onClick=${() => ask('notes')}>
-        ${t('Consent, tags and note')}
-      <//>
       ${customer.registration === 'REGISTERED' && html`
         <${Item} icon="key-round" onClick=${() => ask('password')}>
           ${t('Reset password')}
@@ -184,7 +199,6 @@ export function Manage({ customer }) {
         `}
       <//>
     `}
-    ${asking === 'notes' && html`<${Annotate} customer=${customer} onClose=${close} />`}
     ${asking === 'password' && html`
       <${FormDialog}
         danger

@@ -1,0 +1,45 @@
+// Customers and past orders of another shop, from the files to the order.
+
+import { test } from 'node:test';
+import { assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
+import { run } from './shop.mjs';
+
+/** Imports a table, whose preview must lead back to `list`. */
+async function bring(list, start, lines) {
+  await open('/import');
+  await page.setInputFiles('input[type=file]', { name: 'old.csv', mimeType: 'text/csv', buffer: Buffer.from(lines.join('\n')) });
+  await page.getByRole('main').getByRole('link', { name: list, exact: true }).waitFor();
+  await page.getByRole('button', { name: start }).click();
+  await page.locator('h1 + .badge').getByText('Completed', { exact: true }).waitFor();
+  await page.getByRole('main').getByRole('link', { name: 'Import', exact: true }).click();
+  await page.getByRole('main').getByRole('link', { name: list, exact: true }).waitFor();
+}
+
+test('an imported customer has her past order, and is a customer since its day', async () => {
+  const [name, email, number] = [`Ana ${run}`, `ana-${run}@example.com`, `#OLD-${run}`];
+  await visit({ bypassCSP: true });
+  await signIn();
+  await bring('Customers', 'Import 1 customer', [
+    'First Name,Last Name,Email,Accepts Email Marketing,Total Spent,Total Orders',
+    `Ana,${run},${email},yes,18.00,1`,
+  ]);
+  await bring('Past orders', 'Import 1 past order', [
+    'Name,Email,Financial Status,Fulfillment Status,Currency,Total,Created at,Lineitem quantity,Lineitem name,Lineitem price',
+    `${number},${email},paid,fulfilled,EUR,18.00,2020-02-20 12:00:00 +0000,1,Tote bag,18.00`,
+  ]);
+
+  await open('/customers');
+  await page.getByRole('link', { name }).click();
+  await page.getByText(/Customer since .*Feb.* 2020/).waitFor();
+  await page.locator('.figure', { hasText: /^Orders\s*1\s*Last order/ }).waitFor();
+  const contact = page.getByRole('region', { name: 'Contact' });
+  await contact.getByText('From the old shop').waitFor();
+  await contact.getByRole('button', { name: 'Edit' }).click();
+  await dialog().getByLabel('Note', { exact: true }).fill('Prefers linen');
+  await dialog().getByRole('button', { name: 'Save' }).click();
+  await contact.getByRole('paragraph').getByText('Prefers linen').waitFor();
+  await assertAccessible('an imported customer');
+
+  await page.getByRole('link', { name: number }).click();
+  await page.getByText('Tote bag').waitFor();
+});
