@@ -20,7 +20,7 @@ use crate::{
     phrase::{Closeness, SearchPhrase, WORD_SHARE},
     skus::{LOW_STOCK_UNITS, SkuTable},
     sorting::{SortedPage, sorted_page},
-    text::{compact, folded, pieces},
+    text::{compact, folded, pieces, plain_spellings},
     word_index::{IN_DESCRIPTION, IN_LABEL, IN_TITLE, WordIndex},
 };
 
@@ -123,6 +123,10 @@ impl ProductEntry {
     /// Returns the listing as [`ProductTable::refresh_listings`] has last calculated it.
     pub fn listing(&self) -> ProductListing {
         self.listing.get()
+    }
+
+    fn plain_slugs(&self) -> impl Iterator<Item = (String, Uid)> {
+        plain_spellings(&self.slug).into_iter().filter(|plain| *plain != self.slug).map(|plain| (plain, self.id))
     }
 
     /// Sets the stock from the variants.
@@ -250,6 +254,8 @@ pub struct ProductTable {
     rows: BTreeMap<Uid, u32>,
     /// The product of each SKU.
     rows_by_sku: BTreeMap<SkuId, u32>,
+    /// The [`plain_spellings`] of the slugs of active products, where they differ from the slug.
+    plain_slugs: BTreeSet<(String, Uid)>,
     /// The category above each category.
     parents: BTreeMap<Uid, Option<Uid>>,
     index: WordIndex,
@@ -291,6 +297,9 @@ impl ProductTable {
         entry.add_up(skus);
         self.rows_by_sku.extend(entry.variants.iter().map(|variant| (variant.sku, row)));
         self.rows.insert(id, row);
+        if entry.status == ProductStatus::Active {
+            self.plain_slugs.extend(entry.plain_slugs());
+        }
         // Bundles depend on the handling and the categories of their components.
         entry.variants.iter().for_each(|variant| self.outdate_dependents(variant.sku.0));
         match self.products.get_mut(row as usize) {
@@ -306,6 +315,9 @@ impl ProductTable {
             return;
         };
         self.index.clear(row);
+        for key in entry.plain_slugs() {
+            self.plain_slugs.remove(&key);
+        }
         entry.status = ProductStatus::Archived;
         let skus: Vec<SkuId> = entry.variants.iter().map(|variant| variant.sku).collect();
         for sku in skus {
@@ -435,6 +447,12 @@ impl ProductTable {
 
     pub fn get(&self, id: Uid) -> Option<&ProductEntry> {
         self.rows.get(&id).and_then(|row| self.products.get(*row as usize))
+    }
+
+    /// Returns the oldest active product whose slug has accents, and is `plain` without them.
+    pub fn with_plain_slug(&self, plain: &str) -> Option<&ProductEntry> {
+        let (found, id) = self.plain_slugs.range((plain.to_owned(), Uid(0))..).next()?;
+        self.get(*id).filter(|_| found == plain)
     }
 
     /// Returns all products, oldest first.

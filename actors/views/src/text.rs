@@ -32,6 +32,20 @@ pub fn folded(text: &str) -> String {
     ComposingNormalizerBorrowed::new_nfc().normalize_iter(plain.trim().chars()).collect()
 }
 
+/// Returns a text [`folded`], but with two letters for each German or Danish vowel, as in "Juergen".
+pub fn spelled_out(text: &str) -> String {
+    if text.is_ascii() {
+        return folded(text);
+    }
+    let text: String = ComposingNormalizerBorrowed::new_nfc().normalize_iter(text.to_lowercase().chars()).collect();
+    folded(&text.replace('ä', "ae").replace(['ö', 'ø'], "oe").replace('ü', "ue").replace('å', "aa"))
+}
+
+/// Returns both ways in which people and WordPress write a text without accents. They may be equal.
+pub fn plain_spellings(text: &str) -> [String; 2] {
+    [folded(text), spelled_out(text)]
+}
+
 /// Returns what people type for a character that has no decomposition.
 fn replacement(letter: char) -> Option<&'static str> {
     Some(match letter {

@@ -104,6 +104,38 @@ async fn former_addresses_lead_to_their_pages_with_all_parameters() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn former_addresses_without_accents_lead_to_names_with_them() {
+    let bench = Bench::start().await;
+    let knife = product(&bench, "Käsemesser").await;
+    for title in ["Crème brûlée Schale", "Süßholz", "Bär", "Bar"] {
+        product(&bench, title).await;
+    }
+    let mut pages = Vec::new();
+    for (name, slug) in [("Café", "caf%C3%A9"), ("Küche", "k%C3%BCche"), ("Säge", "s%C3%A4ge"), ("Sage", "sage")] {
+        let id = text(&bench.write(post("/api/v2/categories", json!({"name": name}))).await.expect(201)["id"]);
+        pages.push(format!("/c/{slug}-{}", id.trim_start_matches("cat_")));
+    }
+    // A page waits only briefly for the tables.
+    super::search::found(&bench, "search/products", "bar", "title").await;
+    let moves = [
+        ("/product/creme-brulee-schale/", "/p/cr%C3%A8me-br%C3%BBl%C3%A9e-schale"),
+        ("/produkt/kaesemesser/", "/p/k%C3%A4semesser"),
+        ("/product/kasemesser/", "/p/k%C3%A4semesser"),
+        ("/shop/suessholz/", "/p/s%C3%BC%C3%9Fholz"),
+        ("/product/bar/", "/p/bar"),
+        ("/product/baer/", "/p/b%C3%A4r"),
+        ("/product-category/cafe/", pages[0].as_str()),
+        ("/collections/cafe", pages[0].as_str()),
+        ("/produkt-kategorie/kueche/", pages[1].as_str()),
+        ("/collections/saege", pages[2].as_str()),
+        ("/collections/sage", pages[3].as_str()),
+    ];
+    check_moves(&bench, &moves).await;
+    bench.write(post(&format!("{knife}/archive"), json!({}))).await.expect(200);
+    check_missing(&bench, &["/product/kasemesser/", "/product/creme/"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_redirect_applies_to_every_spelling_of_an_address_without_a_page() {
     let bench = Bench::start().await;
     let belt = product(&bench, "Belt").await;

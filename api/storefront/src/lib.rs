@@ -238,7 +238,10 @@ async fn answer(api: &ApiState, at_once: Arc<Semaphore>, kind: StorePage, reques
     if let Err(problem) = counted {
         return failed(api, &visit, &problem);
     }
-    if kind == StorePage::Search || (kind == StorePage::Category && !ListChoice::of(&visit, "").is_plain()) {
+    if kind == StorePage::Search
+        || (kind == StorePage::Category && !ListChoice::of(&visit, "").is_plain())
+        || (kind == StorePage::Nowhere && links::is_former_product(&visit))
+    {
         catch_up(api, ViewExtent::Catalogue, api.status().applied, 0).await;
     }
     let Ok(Ok(permit)) = tokio::time::timeout(PATIENCE, at_once.acquire_owned()).await else {
@@ -280,7 +283,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
     };
     let is_missing = matches!(&shown, Shown::Page(status, ..) if *status == StatusCode::NOT_FOUND);
     if (is_missing || kind == StorePage::Home)
-        && let Some(address) = links::destination(visit, rows)?
+        && let Some(address) = links::destination(api, visit, rows)?
     {
         return Ok(moved(&address));
     }

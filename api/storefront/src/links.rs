@@ -7,12 +7,14 @@
 use agora_api_base::{
     response::problem::ApiResult,
     shared::pages::{FormerPage, name_letters},
+    state::ApiState,
     web::shop_address,
 };
 use agora_domain::{
     catalogue::slug_of,
     shop::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect, WebLink},
 };
+use agora_views::{ViewExtent, text::plain_spellings};
 
 use crate::{
     rows::{CategoryLink, StoreRows, product_path},
@@ -23,11 +25,11 @@ use crate::{
 const CATEGORIES_MAX: usize = 1_000;
 
 /// Returns the address to which a visitor is redirected, if any.
-pub fn destination(visit: &Visit, rows: &StoreRows) -> ApiResult<Option<String>> {
+pub fn destination(api: &ApiState, visit: &Visit, rows: &StoreRows) -> ApiResult<Option<String>> {
     let shop = shop_address(&visit.headers).unwrap_or_default().to_lowercase();
     let mut link = visit.requested();
     for hop in 0..=REDIRECT_HOPS_MAX {
-        let Some(next) = next_link(rows, &link)? else { return Ok((hop > 0).then(|| link.encoded())) };
+        let Some(next) = next_link(api, rows, &link)? else { return Ok((hop > 0).then(|| link.encoded())) };
         link = next;
         if host(&link.origin) == host(&shop) {
             link.origin.clear();
@@ -47,7 +49,14 @@ pub fn last_name(visit: &Visit) -> String {
     visit.requested().key(0).rsplit('/').next().unwrap_or_default().to_owned()
 }
 
-fn next_link(rows: &StoreRows, link: &WebLink) -> ApiResult<Option<WebLink>> {
+/// Whether the requested path is that of a product in another shop, for which the tables may be read.
+pub fn is_former_product(visit: &Visit) -> bool {
+    let key = visit.requested().key(0);
+    let parts: Vec<&str> = key.split('/').skip(1).collect();
+    matches!(FormerPage::of(&parts), Some(FormerPage::Product(_) | FormerPage::Either(..)))
+}
+
+fn next_link(api: &ApiState, rows: &StoreRows, link: &WebLink) -> ApiResult<Option<WebLink>> {
     let key = link.key(0);
     let parts: Vec<&str> = key.split('/').skip(1).collect();
     let own = match parts[..] {
@@ -68,25 +77,42 @@ fn next_link(rows: &StoreRows, link: &WebLink) -> ApiResult<Option<WebLink>> {
     if let Some(target) = Redirect::follow(link, &|from: &str| rows.redirect_target(from))? {
         return Ok(Some(target));
     }
-    Ok(former_page(rows, &parts)?.map(|path| link.at_path(&path)))
+    Ok(former_page(api, rows, &parts)?.map(|path| link.at_path(&path)))
 }
 
 /// Returns the path for an address of Shopify, WooCommerce or Magento.
-fn former_page(rows: &StoreRows, parts: &[&str]) -> ApiResult<Option<String>> {
+fn former_page(api: &ApiState, rows: &StoreRows, parts: &[&str]) -> ApiResult<Option<String>> {
     match FormerPage::of(parts) {
         Some(FormerPage::Fixed(path)) => Ok(Some(path.to_owned())),
-        Some(FormerPage::Product(name)) => product(rows, name),
+        Some(FormerPage::Product(name)) => former_product(api, rows, name),
         Some(FormerPage::Category(parent, name)) => category(rows, parent, name),
-        Some(FormerPage::Either(parent, name)) => product_or_category(rows, parent, name),
+        Some(FormerPage::Either(parent, name)) => product_or_category(api, rows, parent, name),
         None => Ok(None),
     }
 }
 
-fn product_or_category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Option<String>> {
-    match product(rows, name)? {
+fn product_or_category(
+    api: &ApiState,
+    rows: &StoreRows,
+    parent: Option<&str>,
+    name: &str,
+) -> ApiResult<Option<String>> {
+    match former_product(api, rows, name)? {
         Some(path) => Ok(Some(path)),
         None => category(rows, parent, name),
     }
+}
+
+/// Other shops write slugs without accents.
+fn former_product(api: &ApiState, rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
+    if let Some(path) = product(rows, name)? {
+        return Ok(Some(path));
+    }
+    let plain = slug_of(name);
+    let found = api.tables.read_in(ViewExtent::Catalogue, |tables, _| {
+        tables.products.with_plain_slug(&plain).map(|found| found.slug.clone())
+    });
+    found.flatten().map_or(Ok(None), |slug| product(rows, &slug))
 }
 
 fn product(rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
@@ -97,7 +123,8 @@ fn product(rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
     Ok(found.map(|product| product_path(&product.content.slug)))
 }
 
-/// Returns the path of the highest visible category with a name, preferably one below `parent`.
+/// Returns the path of the highest visible category with a name, preferably one below `parent`,
+/// and then one with the same accents.
 fn category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Option<String>> {
     let (name, parent) = (name_letters(name), parent.map(name_letters));
     if name.is_empty() {
@@ -105,19 +132,21 @@ fn category(rows: &StoreRows, parent: Option<&str>, name: &str) -> ApiResult<Opt
     }
     let mut all: Vec<(CategoryLink, Option<String>)> =
         rows.categories_below(None)?.into_iter().map(|link| (link, None)).collect();
-    let (mut first, mut at) = (None, 0);
+    let fits = |own: &str, wanted: &str| own == wanted || plain_spellings(own).iter().any(|plain| plain == wanted);
+    let (mut others, mut at) = (Vec::new(), 0);
     while let Some((link, above)) = all.get(at).cloned() {
         let own = name_letters(&link.name);
-        if own == name {
-            if parent.is_none() || above == parent {
+        if fits(&own, &name) {
+            let is_placed = parent.as_deref().is_none_or(|parent| above.is_some_and(|above| fits(&above, parent)));
+            if is_placed && own == name {
                 return Ok(Some(link.path()));
             }
-            first = first.or_else(|| Some(link.path()));
+            others.push(((!is_placed, own != name), link.path()));
         }
         if all.len() < CATEGORIES_MAX {
             all.extend(rows.categories_below(Some(link.id))?.into_iter().map(|link| (link, Some(own.clone()))));
         }
         at += 1;
     }
-    Ok(first)
+    Ok(others.into_iter().min_by_key(|(rank, _)| *rank).map(|(_, path)| path))
 }

@@ -11,6 +11,7 @@ use agora_domain::{
     shop::{FIXED_PAGES, Redirect, WebLink},
 };
 use agora_storage::Result;
+use agora_views::text::plain_spellings;
 
 /// Maximum number of categories whose names are compared.
 const CATEGORIES_MAX: usize = 1_000;
@@ -88,7 +89,7 @@ pub fn name_letters(name: &str) -> String {
 /// moves publishes them later.
 pub struct ShopPages<'a> {
     rows: &'a ReadView,
-    /// The [`name_letters`] of the categories, once they were needed.
+    /// The [`name_letters`] of the categories, with and without accents, once they were needed.
     categories: Option<HashSet<String>>,
 }
 
@@ -143,7 +144,10 @@ impl<'a> ShopPages<'a> {
         if self.categories.is_none() {
             let mut names = HashSet::new();
             for id in self.rows.document_ids::<Category>(ListKey::ALL, None, false).take(CATEGORIES_MAX) {
-                names.extend(self.rows.content::<Category>(id?.uid())?.map(|category| name_letters(&category.name)));
+                let Some(category) = self.rows.content::<Category>(id?.uid())? else { continue };
+                let letters = name_letters(&category.name);
+                names.extend(plain_spellings(&letters));
+                names.insert(letters);
             }
             self.categories = Some(names);
         }
