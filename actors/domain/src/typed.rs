@@ -37,6 +37,18 @@ fn narrow(sign: char) -> char {
     }
 }
 
+/// Returns a postal code of only letters and digits without its country or the extension of ZIP+4:
+/// `01067` for `d01067`, and `09012` for `090121234`. `None` if it has neither.
+pub fn short_postal_code(code: &str) -> Option<&str> {
+    let digits = code.trim_start_matches(|sign: char| sign.is_ascii_alphabetic());
+    let short = match (code.len() - digits.len(), digits.len()) {
+        (0, 9) => digits.get(..5)?,
+        (1..=3, 4..=6) => digits,
+        _ => return None,
+    };
+    digits.bytes().all(|byte| byte.is_ascii_digit()).then_some(short)
+}
+
 /// Whether mail from the internet could reach an address in ASCII.
 pub fn is_possible_email(text: &str) -> bool {
     let Some((mailbox, domain)) = text.rsplit_once('@') else { return false };

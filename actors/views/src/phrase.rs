@@ -6,7 +6,10 @@
 
 use std::ops::Range;
 
-use crate::text::{Gap, Script, TextPiece, compact, folded, groups, joined, pieces, shortened};
+use crate::{
+    spelling::code_forms,
+    text::{Gap, Script, TextPiece, compact, folded, groups, joined, pieces, shortened},
+};
 
 /// Maximum number of pieces of a search text. Further ones are ignored.
 const PIECES_MAX: usize = 24;
@@ -63,8 +66,9 @@ impl SearchPhrase {
         let mut pieces = pieces(&text);
         pieces.truncate(PIECES_MAX);
         let mut spans = spans(&pieces);
-        let term = shortened(&compact(&text)).to_owned();
-        spans.push(PhraseSpan { pieces: 0..pieces.len(), term, kind: SpanKind::Code });
+        for term in code_forms(shortened(&compact(&text))) {
+            spans.push(PhraseSpan { pieces: 0..pieces.len(), term, kind: SpanKind::Code });
+        }
         let words = groups(&pieces, Gap::Separator).into_iter().map(|word| {
             let share = if pieces.get(word.start).is_some_and(|first| first.script.has_spaces()) {
                 if joined(&pieces, word.clone()).len() < WORD_BYTES_MIN { 0 } else { WORD_SHARE }

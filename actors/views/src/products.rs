@@ -20,6 +20,7 @@ use crate::{
     phrase::{Closeness, SearchPhrase, WORD_SHARE},
     skus::{LOW_STOCK_UNITS, SkuTable},
     sorting::{SortedPage, sorted_page},
+    spelling::code_forms,
     text::{compact, folded, pieces, plain_spellings},
     word_index::{IN_DESCRIPTION, IN_LABEL, IN_TITLE, WordIndex},
 };
@@ -468,10 +469,10 @@ impl ProductTable {
 
     /// Returns the SKUs that have a barcode.
     pub fn skus_with_barcode(&self, barcode: &str) -> BTreeSet<SkuId> {
-        let barcode = compact(barcode);
+        let forms = code_forms(&compact(barcode));
+        let is_wanted = |known: &str| !known.is_empty() && forms.iter().any(|form| form == known);
         let variants = self.iter().flat_map(|product| &product.variants);
-        let found =
-            variants.filter(|variant| !barcode.is_empty() && variant.barcode.as_deref() == Some(barcode.as_str()));
+        let found = variants.filter(|variant| variant.barcode.as_deref().is_some_and(is_wanted));
         found.map(|variant| variant.sku).collect()
     }
 

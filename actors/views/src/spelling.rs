@@ -1,4 +1,5 @@
-//! Other spellings of a [folded](crate::text::folded) word: its singular or plural, and typing errors.
+//! Other spellings of a [folded](crate::text::folded) word: its singular or plural, and typing
+//! errors; and the other lengths of a barcode.
 
 /// Minimum length of another form of a word, in characters.
 const FORM_CHARS_MIN: usize = 3;
@@ -8,6 +9,15 @@ const FORM_CHARS_MIN: usize = 3;
 const ENDINGS: &[&[(&str, &str)]] = &[
     // English
     &[("s", ""), ("es", ""), ("ies", "y"), ("y", "ies"), ("ves", "f"), ("ves", "fe"), ("f", "ves"), ("fe", "ves")],
+    &[
+        ("mice", "mouse"),
+        ("feet", "foot"),
+        ("teeth", "tooth"),
+        ("geese", "goose"),
+        ("men", "man"),
+        ("children", "child"),
+    ],
+    &[("mouse", "mice"), ("foot", "feet"), ("tooth", "teeth"), ("goose", "geese"), ("man", "men")],
     // German and Dutch
     &[("e", ""), ("n", ""), ("en", ""), ("er", "")],
     // French, Spanish and Portuguese
@@ -31,6 +41,16 @@ pub fn other_forms(word: &str) -> Vec<String> {
     forms.sort_unstable();
     forms.dedup();
     forms
+}
+
+/// Returns a code and, for a barcode, its equals: UPC, EAN-13 and GTIN-14 differ only in leading zeros.
+pub fn code_forms(code: &str) -> Vec<String> {
+    let lengths = 12..=14;
+    if !lengths.contains(&code.len()) || !code.bytes().all(|byte| byte.is_ascii_digit()) {
+        return vec![code.to_owned()];
+    }
+    let digits = code.trim_start_matches('0');
+    lengths.filter(|length| *length >= digits.len()).map(|length| format!("{digits:0>length$}")).collect()
 }
 
 /// Whether at most one letter is missing, added, wrong, or swapped with the next.

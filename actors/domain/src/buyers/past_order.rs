@@ -172,6 +172,7 @@ impl PastOrder {
             terms.extend([PastOrderTerm::phone(&address.phone), PastOrderTerm::postal_code(&address.postal_code)]);
             terms.extend(PastOrderTerm::name(&address.name).chain([PastOrderTerm::unspaced_name(&address.name)]));
         }
+        terms.extend(self.addresses().map(|address| PastOrderTerm::short_postal_code(&address.postal_code)));
         terms.into_iter().chain(codes).flatten().collect()
     }
 }

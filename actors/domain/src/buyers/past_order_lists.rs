@@ -9,7 +9,7 @@ use crate::{
     document::{LIST_KEYS_MAX, ListKey},
     id::{AccountId, Uid},
     time::Timestamp,
-    typed::plain_code,
+    typed::{plain_code, short_postal_code},
 };
 
 const BY_DATE: u8 = 1;
@@ -71,6 +71,10 @@ impl PastOrderTerm {
 
     pub fn postal_code(text: &str) -> Option<Self> {
         Self::new("postal", &compact(text))
+    }
+
+    pub(super) fn short_postal_code(text: &str) -> Option<Self> {
+        Self::new("postal", short_postal_code(&compact(text))?)
     }
 
     /// Different numbers with the same end have the same term.

@@ -5,7 +5,10 @@ use agora_domain::{
     AccountId, Document, Uid,
     buyers::{PastOrder, PastOrderList, PastOrderTerm},
 };
-use agora_views::contacts::is_phone_of;
+use agora_views::{
+    contacts::{is_phone_of, typed_short_code},
+    text::spelled_out,
+};
 
 use crate::{
     access::auth::Caller,
@@ -27,9 +30,10 @@ struct PastOrderSearch {
     text: String,
     /// An order in any of these matches.
     whole: Vec<PastOrderList>,
-    /// An order in all of these matches.
-    name: Vec<PastOrderList>,
+    /// The lists of the spellings of each word. An order that is in one for every word matches.
+    name: Vec<Vec<PastOrderList>>,
     phone: Option<PastOrderList>,
+    sees_contacts: bool,
 }
 
 pub struct FoundPastOrders {
@@ -40,29 +44,41 @@ pub struct FoundPastOrders {
 }
 
 impl PastOrderSearch {
-    fn new(text: &str, has_postal_codes: bool) -> Self {
+    fn new(text: &str, sees_contacts: bool) -> Self {
         let list = |term: PastOrderTerm| PastOrderList::with_term(&term);
         let whole = [
             PastOrderTerm::number(text),
             PastOrderTerm::email(text),
             PastOrderTerm::tracking_no(text),
             PastOrderTerm::unspaced_name(text),
-            PastOrderTerm::postal_code(text).filter(|_| has_postal_codes),
+            PastOrderTerm::postal_code(text).filter(|_| sees_contacts),
+            typed_short_code(text).filter(|_| sees_contacts).and_then(|code| PastOrderTerm::postal_code(&code)),
         ];
+        let mut name: Vec<_> = PastOrderTerm::name(text).flatten().map(|term| vec![list(term)]).collect();
+        // The index has "jurgen" for Jürgen.
+        let contracted = text.to_lowercase().replace("ae", "a").replace("oe", "o").replace("ue", "u");
+        for spelling in [contracted, spelled_out(text)] {
+            for (lists, other) in name.iter_mut().zip(PastOrderTerm::name(&spelling).flatten().map(list)) {
+                if !lists.contains(&other) {
+                    lists.push(other);
+                }
+            }
+        }
         Self {
             text: text.to_owned(),
             whole: whole.into_iter().flatten().map(list).collect(),
-            name: PastOrderTerm::name(text).flatten().map(list).collect(),
+            name,
             phone: PastOrderTerm::phone(text).map(list),
+            sees_contacts,
         }
     }
 
     fn matches(&self, document: &Document, order: &PastOrder) -> bool {
         let is_in = |list: &PastOrderList| list.contains(&document.keys);
         self.whole.iter().any(is_in)
-            || (!self.name.is_empty() && self.name.iter().all(is_in))
-            || is_phone_of(&order.phone, &self.text)
-            || order.addresses().any(|address| is_phone_of(&address.phone, &self.text))
+            || (!self.name.is_empty() && self.name.iter().all(|spellings| spellings.iter().any(is_in)))
+            || is_phone_of(&order.phone, &self.text, self.sees_contacts)
+            || order.addresses().any(|address| is_phone_of(&address.phone, &self.text, self.sees_contacts))
     }
 }
 
@@ -76,9 +92,13 @@ impl PastOrderFilter {
     fn lists(&self) -> Vec<PastOrderList> {
         match (self.customer, &self.search) {
             (Some(customer), _) => vec![PastOrderList::of_customer(customer)],
-            (None, Some(search)) => {
-                search.whole.iter().chain(search.name.last()).chain(&search.phone).copied().collect()
-            }
+            (None, Some(search)) => search
+                .whole
+                .iter()
+                .chain(search.name.last().into_iter().flatten())
+                .chain(&search.phone)
+                .copied()
+                .collect(),
             (None, None) => vec![PastOrderList::ALL],
         }
     }

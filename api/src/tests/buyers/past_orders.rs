@@ -112,6 +112,22 @@ async fn staff_find_a_past_order_by_what_a_caller_knows() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn staff_find_a_past_order_by_other_spellings_and_without_area_codes() {
+    let bench = Bench::start().await;
+    let mut order = plain("7", "2021-03-02");
+    order["shipping_address"] = json!({"name": "Manuel Müller", "phone": "+49 6221 5550100", "postal_code": "01067"});
+    order["billing_address"] = json!({"name": "Juergen", "postal_code": "09012-1234"});
+    add(&bench, order).await;
+    for typed in ["manuel%20mueller", "J%C3%BCrgen", "5550100", "D-01067", "09012"] {
+        assert_eq!(numbers(&bench, SHOP_KEY, &format!("q={typed}")).await, json!(["7"]), "{typed}");
+    }
+    let support = token_of(&bench, "SUPPORT").await;
+    for typed in ["5550100", "D-01067", "09012"] {
+        assert_eq!(numbers(&bench, &support, &format!("q={typed}")).await, json!([]), "{typed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_its_customer_sees_a_past_order_and_not_what_is_for_staff() {
     let (bench, _) = open_shop().await;
     let (ada, account) = Shopper::customer(&bench, "king@example.com").await;

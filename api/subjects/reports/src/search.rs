@@ -181,7 +181,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
             if permissions.has(Permission::CatalogRead) { products(tables, &text, limit) } else { Vec::new() },
             if permissions.has(Permission::CatalogRead) { skus(tables, &folded, limit) } else { Vec::new() },
             if permissions.has(Permission::CustomersRead) {
-                customers(tables, &folded, limit, sees_contacts)
+                customers(tables, &text, limit, sees_contacts)
             } else {
                 Vec::new()
             },
