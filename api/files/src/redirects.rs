@@ -4,7 +4,7 @@
 use crate::{
     container::Container,
     delimited::{Delimited, Record},
-    encoding::{Decoded, detect},
+    encoding::{Decoded, TextEncoding, detect},
     error::FileError,
     escape::trim_cell,
     joined_sheets::JoinedSheets,
@@ -23,6 +23,8 @@ pub enum RedirectFileError {
     File(#[from] FileError),
     #[error("the file is not a text in a known encoding: save it as CSV in UTF-8")]
     NotText,
+    #[error("the file does not say its encoding: name it, such as {name} if the file contains {preview:?}")]
+    OpenEncoding { name: String, preview: String },
     #[error("the workbook must have one sheet: save the one with the redirects as CSV")]
     SeveralSheets,
     #[error("the file has more than {} rows: divide it into several files", ROWS_MAX)]
@@ -49,8 +51,8 @@ pub struct RedirectTable {
 /// it is reported and not dropped.
 ///
 /// # Errors
-/// When the file as a whole cannot be read.
-pub fn read_redirects(bytes: &[u8]) -> Result<RedirectTable, RedirectFileError> {
+/// When the file as a whole cannot be read, or `encoding` is needed and missing.
+pub fn read_redirects(bytes: &[u8], encoding: Option<TextEncoding>) -> Result<RedirectTable, RedirectFileError> {
     if bytes.starts_with(b"PK\x03\x04") {
         let workbook = Container::new(&|| Ok(Box::new(bytes)))?.workbook.ok_or(RedirectFileError::NotText)?;
         if workbook.sheets.len() != 1 {
@@ -68,9 +70,10 @@ pub fn read_redirects(bytes: &[u8]) -> Result<RedirectTable, RedirectFileError> 
     if starts.iter().any(|start| bytes.starts_with(start)) {
         return Err(RedirectFileError::NotText);
     }
-    let detected = detect(&|| Ok(Box::new(bytes)), None)?;
+    let detected = detect(&|| Ok(Box::new(bytes)), encoding)?;
     if detected.is_open {
-        return Err(RedirectFileError::NotText);
+        let preview = detected.choices.into_iter().next().map(|(_, preview)| preview).unwrap_or_default();
+        return Err(RedirectFileError::OpenEncoding { name: detected.encoding.name(), preview });
     }
     let records = |delimiter: u8| {
         let all = Delimited::new(Decoded::new(Box::new(bytes), detected.encoding), delimiter);

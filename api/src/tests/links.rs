@@ -211,3 +211,17 @@ async fn an_import_of_redirects_reports_each_row_that_it_skips() {
     import(&bench, "/a,/b\n".repeat(10_001)).await.expect(400);
     import(&bench, "PK\u{3}\u{4}").await.expect(400);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_of_redirects_asks_for_an_uncertain_encoding() {
+    let bench = Bench::start().await;
+    let file = b"Redirect from;Redirect to\r\n/\xdcber-uns;/cart\r\n".as_slice();
+    let asked = import(&bench, file).await.expect(400);
+    assert_eq!(asked["errors"][0]["parameter"], "encoding");
+    assert!(["windows-1252", "/Über-uns"].iter().all(|part| text(&asked["detail"]).contains(part)), "{asked}");
+    let read_as = |name: &str| ask(Method::POST, &format!("/api/v2/redirects/import?encoding={name}")).bytes(file);
+    bench.send(read_as("klingon")).await.expect(400);
+    assert_eq!(bench.send(read_as("utf-8")).await.expect(200)["problems"][0]["code"], "TEXT_DAMAGED");
+    assert_eq!(bench.send(read_as("windows-1252")).await.expect(200)["created"], 1);
+    check_moves(&bench, &[("/%C3%9Cber-uns", "/cart")]).await;
+}

@@ -10,7 +10,7 @@ import { FormDialog } from '../../components/dialog-form.js';
 import { DropFile } from '../../components/drop-file.js';
 import { useWrite } from '../../components/edit.js';
 import { Export } from '../../components/export.js';
-import { Text } from '../../components/fields.js';
+import { Select, Text } from '../../components/fields.js';
 import { AddButton } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { Banner, Empty, Reason } from '../../components/state.js';
@@ -19,6 +19,7 @@ import { SettingsPage } from './frame.js';
 
 const PATH = '/redirects';
 const PROBLEMS_SHOWN_MAX = 200;
+const ENCODINGS = ['windows-1252', 'windows-1250', 'windows-1251', 'gb18030', 'big5', 'shift_jis', 'euc-kr', 'utf-8'];
 
 /** @typedef {{ id?: string, version?: number, from?: string, to?: string }} Redirect */
 /** @typedef {{ row: number, code: string, value: string, message: string }} RowProblem */
@@ -118,24 +119,63 @@ function Edit({ old, onClose }) {
 const reason = ({ code, message }) =>
   ({
     TOO_MANY_CELLS: t('This row has too many cells. Put addresses with commas in quotation marks.'),
+    TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
     MISSING_PAGE: t('Imported, but the shop has no page at the new link.'),
     NOT_SAVED: t('This may not have been saved. Import the file again.'),
   })[code] ?? fieldFault({ pointer: '', message });
 
+/** Returns each encoding, labelled with the same part of the file. @param {File} file */
+async function encodingOptions(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const first = bytes.findIndex(byte => byte > 127);
+  const start = Math.max(first - 12, bytes.lastIndexOf(10, first) + 1);
+  const sample = bytes.subarray(start, start + 48);
+  return ENCODINGS.map(name => [name, `${name} (${new TextDecoder(name).decode(sample, { stream: true }).split('\n')[0]})`]);
+}
+
 function Import() {
+  const [asked, setAsked] = useState(/** @type {{ file: File, options: string[][] } | null} */ (null));
+  const [chosen, setChosen] = useState('');
   const [result, setResult] = useState(/** @type {Result | null} */ (null));
   const { busy, problem, run } = useWrite(() => {});
-  /** @param {File} file */
-  const upload = file => {
+  /** @param {File} file @param {{ encoding?: string }} answers */
+  const upload = (file, answers) => {
     setResult(null);
-    run(async () => setResult((await sendFile(`${PATH}/import`, {}, file)).body));
+    run(async () => {
+      try {
+        setResult((await sendFile(`${PATH}/import`, answers, file)).body);
+      } catch (refusal) {
+        if (/** @type {any} */ (refusal).body?.errors?.[0]?.parameter !== 'encoding') throw refusal;
+        setAsked({ file, options: await encodingOptions(file) });
+      }
+    });
+  };
+  /** @param {File} file */
+  const pick = file => {
+    setAsked(null);
+    setChosen('');
+    upload(file, {});
   };
   const hint = t('Shopify’s file of redirects, or two columns with the old and the new address. CSV or XLSX, up to 10,000 rows.');
   const fault = problem?.body?.errors?.[0];
   return html`
     <${Card} title=${t('Import redirects')}>
       <div class="stack">
-        <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.ndjson" hint=${hint} busy=${busy} onPick=${upload} />
+        <${DropFile} accept=".csv,.tsv,.txt,.xlsx,.ndjson" hint=${hint} busy=${busy} onPick=${pick} />
+        ${asked && html`
+          <${Select}
+            label=${t('Encoding')}
+            help=${t('Please answer first')}
+            value=${chosen}
+            onInput=${setChosen}
+            options=${[['', t('Choose…')], ...asked.options]}
+          />
+          <div class="btn-row">
+            <button type="button" class="btn" disabled=${busy || !chosen} onClick=${() => upload(asked.file, { encoding: chosen })}>
+              ${t('Import redirects')}
+            </button>
+          </div>
+        `}
         ${fault ? html`<${Banner} tone="bad" text=${t('This file can’t be imported.')} detail=${fault.message} />` : html`<${Reason} of=${problem} />`}
         ${result && html`
           <${Banner}

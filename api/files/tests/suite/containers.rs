@@ -386,7 +386,7 @@ fn no_changed_file_causes_a_panic() {
             let _ = read_bytes(&bytes, &ImportAnswers::default());
         }
         for file in &redirects {
-            let _ = read_redirects(&mutations.apply(file));
+            let _ = read_redirects(&mutations.apply(file), None);
         }
     }
 }

@@ -7,6 +7,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint},
+    request::parameters,
     response::{
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
@@ -15,7 +16,7 @@ use agora_api_base::{
     shared::{pages::ShopPages, redirects::redirect_target},
 };
 use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permission, shop::Redirect};
-use agora_files::{RedirectRow, read_redirects};
+use agora_files::{RedirectFileError, RedirectRow, TextEncoding, read_redirects};
 use futures_util::future::join_all;
 use http::Method;
 use serde::Serialize;
@@ -34,9 +35,15 @@ pub fn endpoints() -> Vec<Endpoint> {
             .requires(Access::Shop)
             .needs(Permission::SettingsWrite)
             .about("Creates and changes redirects from a table with old and new addresses. Can be repeated.")
+            .reads(&["encoding"])
+            .describes(parameter)
             .takes_file()
             .gives("RedirectImport"),
     ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    (name == "encoding").then(|| parameters::like("gb18030", "The encoding of a text file, if an error asks for it."))
 }
 
 pub fn schemas() -> Value {
@@ -52,7 +59,7 @@ pub fn schemas() -> Value {
         ]),
         "RedirectProblem": object([
             ("row", rows("The row as a spreadsheet shows it, from 1.")),
-            ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "NOT_SAVED", "MISSING_PAGE"]), "For programs.")),
+            ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "TEXT_DAMAGED", "NOT_SAVED", "MISSING_PAGE"]), "For programs.")),
             ("value", about(string(), "The address that has the problem.")),
             ("message", string()),
         ]),
@@ -92,10 +99,13 @@ struct RedirectWrite {
 
 async fn import(mut call: Call) -> ApiResult<Reply> {
     call.require_level(AUDIT_LEVEL)?;
+    let must_be = "the name of an encoding, such as utf-8, gb18030 or windows-1252";
+    let encoding = call.query()?.read_given("encoding", must_be, |name| name.parse::<TextEncoding>().ok())?;
     let (api, write_timeout) = (call.api.clone(), call.deadline - call.started);
     let file = call.file(FILE_BYTES_MAX, FILE_TIMEOUT, &api.bodies).await?;
     let rows = api.shop.read(Consistency::Linearizable, None, Instant::now() + write_timeout).await?;
-    let (mut result, writes) = spawn_blocking(move || plan(&file, &rows)).await.map_err(Problem::storage)??;
+    let (mut result, writes) =
+        spawn_blocking(move || plan(&file, encoding, &rows)).await.map_err(Problem::storage)??;
 
     let (mut log_index, mut has_failed) = (None::<u64>, false);
     for batch in writes.chunks(WRITES_AT_ONCE) {
@@ -134,9 +144,18 @@ async fn save(call: &Call, write: &RedirectWrite) -> Option<u64> {
 }
 
 /// Checks each row against the stored redirects and the rows above it.
-fn plan(file: &[u8], rows: &ReadView) -> ApiResult<(RedirectImport, Vec<RedirectWrite>)> {
-    let table = read_redirects(file)
-        .map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))?;
+fn plan(
+    file: &[u8],
+    encoding: Option<TextEncoding>,
+    rows: &ReadView,
+) -> ApiResult<(RedirectImport, Vec<RedirectWrite>)> {
+    let table = read_redirects(file, encoding).map_err(|error| {
+        Problem::invalid(if matches!(error, RedirectFileError::OpenEncoding { .. }) {
+            FieldError::parameter("encoding", "REQUIRED", error.to_string())
+        } else {
+            FieldError::body("", "INVALID_FILE", error.to_string())
+        })
+    })?;
     let mut result = RedirectImport { ignored_columns: table.ignored_columns, ..RedirectImport::default() };
     let (mut targets, mut writes) = (BTreeMap::<String, String>::new(), Vec::new());
     let mut accepted = Vec::new();
@@ -150,6 +169,8 @@ fn plan(file: &[u8], rows: &ReadView) -> ApiResult<(RedirectImport, Vec<Redirect
         if has_extra_cells {
             let message = "has more cells than columns: put addresses that contain the delimiter in quotation marks";
             result.skip(row, "TOO_MANY_CELLS", &from, message);
+        } else if let Some(damaged) = [&from, &to].into_iter().find(|text| text.contains(char::REPLACEMENT_CHARACTER)) {
+            result.skip(row, "TEXT_DAMAGED", damaged, "has characters that cannot be read: choose another encoding");
         } else if let Some(fault) = faults.first() {
             result.skip(row, "INVALID", if fault.pointer == "/to" { &to } else { &from }, &fault.message);
         } else if let Some(earlier) = targets.get(&redirect.from) {
