@@ -49,6 +49,15 @@ pub fn short_postal_code(code: &str) -> Option<&str> {
     digits.bytes().all(|byte| byte.is_ascii_digit()).then_some(short)
 }
 
+/// Returns an e-mail address with an international domain in ASCII, as buyers' addresses are stored.
+/// Any other text is unchanged. Not for apply: the result depends on the version of Unicode.
+pub fn with_ascii_domain(email: &str) -> String {
+    let international = email.rsplit_once('@').filter(|(_, domain)| !domain.is_ascii());
+    international
+        .and_then(|(mailbox, domain)| Some(format!("{mailbox}@{}", idna::domain_to_ascii(domain).ok()?)))
+        .unwrap_or_else(|| email.to_owned())
+}
+
 /// Whether mail from the internet could reach an address in ASCII.
 pub fn is_possible_email(text: &str) -> bool {
     let Some((mailbox, domain)) = text.rsplit_once('@') else { return false };
@@ -76,6 +85,13 @@ mod tests {
         for typed in ["ＴＥＡ－１０\u{3000}", "\u{200b} TEA\u{2011}10\u{feff}", "\u{202a}TE\u{ad}Aー١٠\u{fe0d}\u{202c}"]
         {
             assert_eq!(plain_code(typed), "TEA-10");
+        }
+    }
+
+    #[test]
+    fn all_spellings_of_a_domain_have_one_form_in_ascii() {
+        for domain in ["müller.de", "MÜLLER.de", "mu\u{308}l\u{200b}ler。de", "xn--mller-kva.de"] {
+            assert_eq!(with_ascii_domain(&format!("info@{domain}")), "info@xn--mller-kva.de");
         }
     }
 

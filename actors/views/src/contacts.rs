@@ -3,7 +3,10 @@
 //! Staff who see telephone numbers masked find them only whole, because searching for parts would reveal
 //! them. Postal codes are so few that these staff do not find them at all.
 
-use agora_domain::{address::Address, typed::short_postal_code};
+use agora_domain::{
+    address::Address,
+    typed::{short_postal_code, with_ascii_domain},
+};
 
 use crate::text::{compact, folded, plain_spellings};
 
@@ -37,7 +40,8 @@ impl From<&Address> for ContactEntry {
 /// A search text in the forms in which it is compared with contacts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ContactQuery {
-    pub(crate) text: String,
+    /// The text as an e-mail address is stored.
+    pub(crate) email: String,
     /// The different [`plain_spellings`] of each word.
     words: Vec<Vec<String>>,
     phone: String,
@@ -48,6 +52,7 @@ pub struct ContactQuery {
 
 impl ContactQuery {
     pub(crate) fn new(text: &str, sees_contacts: bool) -> Self {
+        let email = folded(&with_ascii_domain(text.trim()));
         let [text, spelled] = plain_spellings(text);
         let words = text.split([' ', ',']).zip(spelled.split([' ', ','])).filter(|(word, _)| !word.is_empty());
         let words = words.map(|(word, other)| {
@@ -55,7 +60,7 @@ impl ContactQuery {
         });
         let words = words.collect();
         let (code, short_code) = (compact(&text), typed_short_code(&text));
-        Self { words, phone: dialled(&text), code, short_code, sees_contacts, text }
+        Self { words, phone: dialled(&text), code, short_code, sees_contacts, email }
     }
 
     /// Whether the text is the telephone number or the postal code, or the name has all its words.

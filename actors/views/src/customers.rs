@@ -59,7 +59,7 @@ impl CustomerEntry {
 
     /// Whether a text is a part of the name, or the whole e-mail address or telephone number.
     pub(crate) fn is_named_by(&self, query: &ContactQuery) -> bool {
-        query.matches(&self.own) || self.email.as_deref() == Some(query.text.as_str())
+        query.matches(&self.own) || self.email.as_deref() == Some(query.email.as_str())
     }
 
     pub(crate) fn spend(&mut self, amount: Money) {

@@ -6,7 +6,7 @@ use agora_domain::{
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
     country::{Country, is_possible_phone},
     people::{EMAIL_CHARS_MAX, email_key},
-    typed::{is_possible_email, plain_code},
+    typed::{is_possible_email, plain_code, with_ascii_domain},
 };
 
 use crate::{
@@ -125,6 +125,7 @@ impl<'a> FieldRow<'a> {
         let text = email_key(&plain_code(self.raw(ColumnField::Email)));
         // `Ada <ada@example.com>`
         let email = text.strip_suffix('>').and_then(|text| text.rsplit_once('<')).map_or(&*text, |(_, email)| email);
+        let email = with_ascii_domain(email);
         let is_plain = email.len() <= EMAIL_CHARS_MAX && email.bytes().all(|byte| byte.is_ascii_graphic());
         match email.trim_start_matches("mailto:") {
             "" => Ok(None),

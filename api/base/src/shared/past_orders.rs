@@ -4,6 +4,7 @@ use agora_actors::ReadView;
 use agora_domain::{
     AccountId, Document, Uid,
     buyers::{PastOrder, PastOrderList, PastOrderTerm},
+    typed::with_ascii_domain,
 };
 use agora_views::{
     contacts::{is_phone_of, typed_short_code},
@@ -49,6 +50,7 @@ impl PastOrderSearch {
         let whole = [
             PastOrderTerm::number(text),
             PastOrderTerm::email(text),
+            PastOrderTerm::email(&with_ascii_domain(text)).filter(|_| !text.is_ascii()),
             PastOrderTerm::tracking_no(text),
             PastOrderTerm::unspaced_name(text),
             PastOrderTerm::postal_code(text).filter(|_| sees_contacts),

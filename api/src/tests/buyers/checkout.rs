@@ -165,6 +165,25 @@ async fn a_disabled_customer_cannot_order_as_a_guest_with_the_same_address() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn both_spellings_of_an_international_domain_are_one_mailbox() {
+    let (bench, tea) = open_shop().await;
+    let mut accounts = Vec::new();
+    for email in ["info@müller.de", "info@xn--mller-kva.de"] {
+        let guest = Shopper::guest(&bench).await;
+        guest.put(&tea, 1).await;
+        let order = guest.check_out(json!({"email": email, "payment_provider": "mock"})).await.expect(201);
+        accounts.push(text(&order["user_id"]));
+    }
+    assert_eq!(accounts[0], accounts[1]);
+    assert_eq!(crate::tests::search::found(&bench, "accounts", "info@müller.de", "id").await, accounts[..1]);
+
+    bench.send(registration("ada@xn--mller-kva.de")).await.expect(201);
+    bench.send(registration("ada@müller.de")).await.expect(409);
+    let credentials = json!({"email": "Ada@MÜLLER.de", "password": PASSWORD});
+    bench.send(post("/api/v2/auth/customer/login", credentials).without("authorization")).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_disabled_guest_cannot_choose_cash_on_delivery_for_an_earlier_order() {
     let (bench, tea) = open_shop().await;
     let methods = json!({"payment_methods": ["mock", "cash_on_delivery"]});

@@ -13,7 +13,7 @@ use agora_domain::{
     pricing::Coupon,
     purchase::{Destination, Purchase},
     shop::{DeliveryGap, ShippedGoods, UNPAID_ORDERS_MAX, too_many_unpaid},
-    typed::is_possible_email,
+    typed::{is_possible_email, with_ascii_domain},
 };
 
 use super::cart_access::check_not_disabled;
@@ -191,15 +191,16 @@ impl Call {
 impl Check {
     /// Checks the field `email`. Invisible or similar characters would make one address count as many.
     pub fn buyer_email(&mut self, text: &str) -> Option<String> {
-        if !text.trim().is_ascii() {
+        let text = with_ascii_domain(text.trim());
+        if !text.is_ascii() {
             self.wrong(
                 format_args!("/email"),
                 "INVALID",
-                format_args!("must have only ASCII characters: type it again"),
+                format_args!("must have only ASCII characters before the @, and a valid domain: type it again"),
             );
             return None;
         }
-        let email = self.email(format_args!("/email"), text.trim())?;
+        let email = self.email(format_args!("/email"), &text)?;
         if !is_possible_email(&email) {
             let message = format_args!("cannot exist: check its dots and its ending, as in ada@example.com");
             self.wrong(format_args!("/email"), "INVALID", message);

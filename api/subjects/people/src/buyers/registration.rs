@@ -16,6 +16,7 @@ use agora_domain::{
     Command, Uid,
     buyers::{BuyerRequest, Customer, Registration},
     command::NAME_CHARS_MAX,
+    typed::with_ascii_domain,
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -134,7 +135,7 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
 async fn sign_in(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = Credentials::receive(&mut call).await?;
-    let code = Registration::Registered.code(&given.email);
+    let code = Registration::Registered.code(&with_ascii_domain(&given.email));
     let (_, customer) = given.verify::<Customer>(&call, &code, |_| Ok(None)).await?;
     begin(&mut call, customer.account_id.0, customer, Success::Ok).await
 }
