@@ -40,6 +40,7 @@ const address = (kind, title) =>
     ['company', t('Company')],
     ['phone', t('Phone')],
     ['line1', t('Street')],
+    ['house_number', t('House number')],
     ['line2', t('Second line')],
     ['district', t('District')],
     ['city', t('City')],

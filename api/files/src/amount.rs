@@ -151,7 +151,7 @@ pub struct WrittenAmount<'a> {
     pub currency: Option<Currency>,
 }
 
-/// Signs and words that stand for one currency only. `$` and `¥` do not. One that ends with another comes first.
+/// Signs and words that stand for one currency only. `$`, `¥` and `kr` do not. One that ends with another comes first.
 const SIGNS: &[(&str, &str)] = &[
     ("RMB", "CNY"),
     ("人民币", "CNY"),
@@ -176,6 +176,20 @@ const SIGNS: &[(&str, &str)] = &[
     ("₩", "KRW"),
     ("zł", "PLN"),
     ("₺", "TRY"),
+    ("Kč", "CZK"),
+    ("Ft", "HUF"),
+    ("lei", "RON"),
+    ("лв", "BGN"),
+    ("руб", "RUB"),
+    ("грн", "UAH"),
+    ("₴", "UAH"),
+    ("R$", "BRL"),
+    ("NT$", "TWD"),
+    ("원", "KRW"),
+    ("₪", "ILS"),
+    ("₫", "VND"),
+    ("฿", "THB"),
+    ("₱", "PHP"),
 ];
 
 /// Currencies that are recognised by their code. Otherwise every word of three letters would be one.
@@ -186,10 +200,12 @@ const CODES: &str = "AED ARS AUD BDT BGN BHD BRL CAD CHF CLP CNY COP CZK DKK DZD
 /// Currencies whose amounts are written with `$`.
 const DOLLARS: &str = "USD CAD AUD NZD SGD HKD TWD MOP MXN ARS CLP COP UYU BRL DOP JMD TTD BBD BSD BZD FJD NAD XCD";
 
-/// Returns whether the `$` or `¥` in a text can stand for `currency`. A text without them fits all.
+/// Returns whether the `$`, `¥` or `kr` in a text can stand for `currency`. A text without them fits all.
 pub fn sign_fits(text: &str, currency: Currency) -> bool {
+    let has_crowns = text.split(|letter: char| !letter.is_alphabetic()).any(|word| word.eq_ignore_ascii_case("kr"));
     (!text.contains('$') || DOLLARS.split(' ').any(|code| code == currency.as_str()))
         && (!text.contains(['¥', '￥']) || matches!(currency.as_str(), "CNY" | "JPY"))
+        && (!has_crowns || matches!(currency.as_str(), "DKK" | "ISK" | "NOK" | "SEK"))
 }
 
 /// Separates a number from the currency before or after it.
@@ -218,7 +234,8 @@ pub fn separate_currency(text: &str) -> WrittenAmount<'_> {
             return WrittenAmount { number: number.trim(), currency: Some(currency) };
         }
     }
-    WrittenAmount { number: text, currency: None }
+    // After the codes, because `KRW` begins alike.
+    WrittenAmount { number: ["kr.", "kr"].into_iter().find_map(around).unwrap_or(text), currency: None }
 }
 
 /// What the numbers of a file say about its decimal mark.

@@ -13,11 +13,11 @@ use crate::{
     error::FileError,
     fields::{ColumnField, ColumnMap, MODELS, TableMode, currency_in, is_in_cents, is_purchase, title_stem},
     formats::{RowReader, record_tables, spreadsheet},
-    problem::shorten,
+    problem::{ProblemCode, Problems, shorten},
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
     record_columns,
     stock_columns::stock_location,
-    table::{Cells, ColumnIndex, Columns, key},
+    table::{CellPlace, Cells, ColumnIndex, Columns, key},
 };
 
 /// Number of sample values of a column.
@@ -71,6 +71,18 @@ impl PlainTable {
         mode.is_possible(|field| self.columns.iter().any(|column| column.field == field))
     }
 
+    /// Names the imported columns whose unit is not known, also after the user has assigned them.
+    pub(crate) fn report_additions(&self, row: u64, columns: &Columns, problems: &mut Problems) {
+        let stocks = self.columns.iter().filter(|column| column.field == ColumnField::Stock).count();
+        for (at, column) in self.columns.iter().enumerate().filter(|(_, column)| column.is_imported) {
+            if let Some(value) = unknown_unit(columns, at, column.field, stocks) {
+                let place = CellPlace { row: row.max(1), line: row.max(1), column: &column.name, value };
+                let message = "the addition to the name is not known: the numbers are not converted";
+                problems.keep(&place, ProblemCode::UnknownWord, message);
+            }
+        }
+    }
+
     pub(crate) fn questions(&self, answers: &ImportAnswers) -> impl Iterator<Item = Question> + use<> {
         let text = match self.mode {
             _ if self.allows(self.mode) => "What do the columns mean?",
@@ -87,6 +99,13 @@ impl PlainTable {
         let mode = (answers.mode.is_some() || self.is_mode_open).then(|| about_mode(self.mode, self.is_mode_open));
         map.into_iter().chain(mode)
     }
+}
+
+/// Returns the unknown addition to the name of a column, unless it is the location of one of `stocks`
+/// columns of stock.
+fn unknown_unit(columns: &Columns, at: ColumnIndex, field: ColumnField, stocks: usize) -> Option<&str> {
+    let is_location = || stock_location(columns.name(at)).is_some_and(|(_, is_certain)| is_certain || stocks > 1);
+    field.unknown_addition(columns.key(at)).filter(|_| field != ColumnField::Stock || !is_location())
 }
 
 /// Returns the header among the first rows of a table without usual names: the first row that is
@@ -344,6 +363,20 @@ impl Assignment {
             }
         }
         self.add_locations(columns);
+        self.doubt_additions(columns, &is_given);
+    }
+
+    /// Asks about prices, stock and weights that have an unknown unit, or are left out because of an addition.
+    fn doubt_additions(&mut self, columns: &Columns, is_given: &[bool]) {
+        let stocks = self.fields.iter().filter(|field| **field == Some(ColumnField::Stock)).count();
+        for at in (0..columns.len()).filter(|at| !is_given[*at]) {
+            let is_doubtful = match self.fields[at] {
+                Some(field) => unknown_unit(columns, at, field, stocks).is_some(),
+                None => ColumnField::before_addition(columns.key(at)).is_some_and(|field| !self.has(field)),
+            };
+            self.is_open[at] |= is_doubtful;
+            self.is_doubtful |= is_doubtful;
+        }
     }
 
     /// Assigns the columns with the stock of one location, unless another one has the stock.

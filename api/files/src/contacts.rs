@@ -20,6 +20,9 @@ use crate::{
 
 /// What Agora exports in place of contact data that the user may not see.
 const MASK: &str = "***";
+/// Countries that write the house number before the street.
+const NUMBER_FIRST: &str =
+    "AE AU CA DZ FR GB GF GG GP HK IE IL IM IN JE KE LK LU MA MC MQ MY NG NZ PH PK PR RE SA SG SN TH TN US VN ZA";
 
 /// Codes of countries by their codes and names, in lower case.
 static COUNTRIES: LazyLock<HashMap<String, &str>> = LazyLock::new(|| {
@@ -186,9 +189,37 @@ impl<'a> FieldRow<'a> {
         code.copied().unwrap_or_default().to_owned()
     }
 
+    /// Returns the street with its house number. Without a country, the language of the column decides
+    /// their order.
+    fn street(&mut self, side: fn(AddressPart) -> ColumnField, country: &str) -> String {
+        let field = side(AddressPart::Line1);
+        let (street, number) = (self.text(field), self.text(side(AddressPart::HouseNumber)));
+        if number.is_empty() {
+            return street;
+        }
+        let is_number_first = if country.is_empty() {
+            let column = key(self.place(field).column);
+            ["street", "address", "rue"].iter().any(|word| column.contains(word))
+        } else {
+            NUMBER_FIRST.split(' ').any(|code| code == country)
+        };
+        let line = if street.rsplit_once(' ').is_some_and(|(_, last)| last == number) && !is_number_first
+            || street.split_once(' ').is_some_and(|(first, _)| first == number) && is_number_first
+        {
+            street
+        } else if street.ends_with(is_hanzi) {
+            format!("{street}{number}")
+        } else if is_number_first {
+            format!("{number} {street}")
+        } else {
+            format!("{street} {number}")
+        };
+        self.fit(field, &line, NAME_CHARS_MAX)
+    }
+
     /// Returns the parts of the shipping or of the billing address.
     fn address(&mut self, side: fn(AddressPart) -> ColumnField) -> ImportedAddress {
-        let address = ImportedAddress {
+        let mut address = ImportedAddress {
             name: self.name([AddressPart::Name, AddressPart::FirstName, AddressPart::LastName].map(side)),
             company: self.text(side(AddressPart::Company)),
             phone: self.phone(side(AddressPart::Phone)).unwrap_or_default(),
@@ -196,10 +227,11 @@ impl<'a> FieldRow<'a> {
             region: self.text(side(AddressPart::Region)),
             city: self.text(side(AddressPart::City)),
             district: self.text(side(AddressPart::District)),
-            line1: self.text(side(AddressPart::Line1)),
+            line1: String::new(),
             line2: self.text(side(AddressPart::Line2)),
             postal_code: self.code(side(AddressPart::PostalCode)).unwrap_or_default(),
         };
+        address.line1 = self.street(side, &address.country);
         let code = &address.postal_code;
         if let Some(country) = Country::of(&address.country).filter(|_| !code.is_empty())
             && !country.allows_postal_code(code)
@@ -238,7 +270,11 @@ impl<'a> FieldRow<'a> {
 
 /// Returns whether a text has only Chinese characters, which have no blanks between words.
 fn is_in_hanzi(text: &str) -> bool {
-    text.chars().all(|letter| ('\u{3400}'..='\u{9fff}').contains(&letter))
+    text.chars().all(is_hanzi)
+}
+
+fn is_hanzi(letter: char) -> bool {
+    ('\u{3400}'..='\u{9fff}').contains(&letter)
 }
 
 pub struct Person {

@@ -6,7 +6,12 @@ use std::{fmt, str::FromStr};
 use agora_domain::Currency;
 use serde::{Serialize, Serializer};
 
-use crate::{amount::separate_currency, delimited::CELLS_MAX, shelf::WeightUnit};
+use crate::{
+    amount::separate_currency,
+    column_additions::{addition_words, counts_pieces, is_currency, is_harmless, is_weight_unit, split_addition},
+    delimited::CELLS_MAX,
+    shelf::WeightUnit,
+};
 
 #[rustfmt::skip]
 const SKU: &[&str] = &[
@@ -52,17 +57,12 @@ const CATEGORIES: &[&str] = &[
 ];
 const TAGS: &[&str] = &["tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签"];
 const STATUS: &[&str] = &["status", "état", "estado", "状态", "商品状态"];
+#[rustfmt::skip]
 const LOCATION: &[&str] = &[
-    "location",
-    "warehouse",
-    "lagerort",
-    "standort",
-    "entrepôt",
-    "emplacement",
-    "almacén",
-    "ubicación",
-    "仓库",
-    "库位",
+    "location", "warehouse", "lagerort", "standort", "entrepôt", "emplacement", "almacén", "ubicación", "仓库", "库位", "location name",
+    "location code", "stock location", "warehouse name", "warehouse code", "branch", "depot", "filiale", "lagername", "lagerstandort",
+    "niederlassung", "entrepot", "nom de l'entrepôt", "dépôt", "magasin", "succursale", "almacen", "ubicacion", "bodega", "sucursal",
+    "仓库名称", "仓库名", "仓库编码", "所在仓库", "门店", "门店名称", "倉庫",
 ];
 #[rustfmt::skip]
 const PICTURES: &[&str] = &[
@@ -156,6 +156,8 @@ pub enum AddressPart {
     Company,
     Phone,
     Line1,
+    /// Is joined to the first line.
+    HouseNumber,
     Line2,
     District,
     City,
@@ -174,6 +176,7 @@ impl AddressPart {
             Self::Company => ["shipping_company", "billing_company"],
             Self::Phone => ["shipping_phone", "billing_phone"],
             Self::Line1 => ["shipping_line1", "billing_line1"],
+            Self::HouseNumber => ["shipping_house_number", "billing_house_number"],
             Self::Line2 => ["shipping_line2", "billing_line2"],
             Self::District => ["shipping_district", "billing_district"],
             Self::City => ["shipping_city", "billing_city"],
@@ -186,7 +189,7 @@ impl AddressPart {
 
 impl ColumnField {
     #[rustfmt::skip]
-    pub const ALL: [Self; 75] = [
+    pub const ALL: [Self; 77] = [
         Self::Sku, Self::Title, Self::Price, Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
         Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::Categories, Self::Tags, Self::Status, Self::Pictures, Self::Product,
         Self::Option, Self::Id, Self::Email, Self::Phone, Self::Name, Self::FirstName, Self::LastName, Self::Marketing, Self::SmsMarketing,
@@ -196,10 +199,12 @@ impl ColumnField {
         Self::Coupons, Self::PaymentMethod, Self::PaymentReference, Self::ShippingMethod, Self::Carrier, Self::TrackingNo,
         Self::Shipping(AddressPart::Name), Self::Shipping(AddressPart::FirstName), Self::Shipping(AddressPart::LastName),
         Self::Shipping(AddressPart::Company), Self::Shipping(AddressPart::Phone), Self::Shipping(AddressPart::Line1),
+        Self::Shipping(AddressPart::HouseNumber),
         Self::Shipping(AddressPart::Line2), Self::Shipping(AddressPart::District), Self::Shipping(AddressPart::City),
         Self::Shipping(AddressPart::Region), Self::Shipping(AddressPart::PostalCode), Self::Shipping(AddressPart::Country),
         Self::Billing(AddressPart::Name), Self::Billing(AddressPart::FirstName), Self::Billing(AddressPart::LastName),
         Self::Billing(AddressPart::Company), Self::Billing(AddressPart::Phone), Self::Billing(AddressPart::Line1),
+        Self::Billing(AddressPart::HouseNumber),
         Self::Billing(AddressPart::Line2), Self::Billing(AddressPart::District), Self::Billing(AddressPart::City),
         Self::Billing(AddressPart::Region), Self::Billing(AddressPart::PostalCode), Self::Billing(AddressPart::Country), Self::Ignore,
     ];
@@ -283,11 +288,36 @@ impl ColumnField {
         if is_price(key) {
             return Some((Self::Price, 0));
         }
+        if Self::before_addition(key) == Some(Self::Price) && Self::Price.unknown_addition(key).is_none() {
+            return Some((Self::Price, 1));
+        }
         if WEIGHTS.iter().any(|word| key.starts_with(word)) {
             let unit = WeightUnit::of(key)?;
             return Self::ALL.into_iter().find(|field| field.weight_unit() == Some(unit)).map(|field| (field, 0));
         }
+        let counted = split_addition(key).filter(|(base, addition)| QUANTITY.contains(base) && counts_pieces(addition));
+        let key = counted.map_or(key, |(base, _)| base);
         Self::ALL.into_iter().find_map(|field| Some((field, field.names().1.iter().position(|name| *name == key)?)))
+    }
+
+    /// Returns the field of a price, a stock or a weight whose name has an addition in brackets.
+    pub(crate) fn before_addition(key: &str) -> Option<Self> {
+        let (base, _) = split_addition(key)?;
+        let fields = [(Self::Price, PRICE), (Self::Stock, QUANTITY), (Self::WeightG, WEIGHTS)];
+        fields.into_iter().find(|(_, names)| names.contains(&base)).map(|(field, _)| field)
+    }
+
+    /// Returns the addition to the name of a column with this field, if it may be an unknown unit.
+    pub(crate) fn unknown_addition(self, key: &str) -> Option<&str> {
+        let (_, addition) = split_addition(key)?;
+        let is_known = if self == Self::Price {
+            is_harmless(addition, |word| is_currency(word) || CENTS.contains(&word) || PURCHASE.contains(&word))
+        } else if self.weight_unit().is_some() {
+            is_harmless(addition, is_weight_unit)
+        } else {
+            self != Self::Stock || is_harmless(addition, |_| false)
+        };
+        (!is_known).then_some(addition)
     }
 
     /// Returns the field that a word in an unusual name suggests, such as `list_price`.
@@ -316,13 +346,11 @@ fn is_price(key: &str) -> bool {
     PRICE.contains(&key) || PRICE.contains(&base) && (key.ends_with(')') || currency_in(key).is_some())
 }
 
-/// Returns the currency at the end of the name of a column.
+/// Returns the currency at the end of the name of a column, or in its brackets.
 pub fn currency_in(key: &str) -> Option<Currency> {
-    let (_, unit) = key.trim_end_matches(')').rsplit_once(['(', ' ', '_'])?;
-    // A currency is only recognised next to a number.
-    let text = format!("1 {unit}");
-    let written = separate_currency(&text);
-    written.currency.filter(|_| written.number == "1")
+    let last = key.trim_end_matches(')').rsplit_once(['(', ' ', '_']).map(|(_, unit)| unit);
+    let added = addition_words(split_addition(key).map_or("", |(_, addition)| addition));
+    last.into_iter().chain(added).filter(|word| is_currency(word)).find_map(|word| separate_currency(word).currency)
 }
 
 pub fn is_in_cents(key: &str) -> bool {

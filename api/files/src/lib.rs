@@ -18,6 +18,7 @@
 mod amount;
 mod assignment;
 mod catalogue;
+mod column_additions;
 mod contacts;
 mod container;
 mod copies;
@@ -29,6 +30,7 @@ mod escape;
 pub mod export;
 mod fields;
 mod formats;
+mod further_headers;
 mod html;
 mod joined_sheets;
 mod json_lines;

@@ -5,6 +5,8 @@
 
 use agora_domain::time::Timestamp;
 
+use crate::column_additions::{is_currency, is_harmless};
+
 /// Maximum length of a format, in bytes. Excel allows 255 characters.
 const CODE_BYTES_MAX: usize = 255;
 /// Number of digits that a spreadsheet keeps.
@@ -12,8 +14,10 @@ const DIGITS: usize = 15;
 /// A number with at most this many decimals was typed, so its format does not round it.
 const TYPED_DECIMALS_MAX: usize = 2;
 const DAY_MS: i64 = 86_400_000;
-/// Words after a number that change its meaning. Others, such as `pcs`, are left out.
-const UNITS: [&str; 13] = ["g", "kg", "mg", "lb", "lbs", "oz", "克", "千克", "公斤", "斤", "元", "円", "원"];
+/// Words after a whole number that change its meaning, besides currencies. Others, such as `pcs`, are left out.
+const UNITS: [&str; 12] = ["g", "kg", "mg", "lb", "lbs", "oz", "克", "千克", "公斤", "斤", "千", "万"];
+/// Currencies that are written as `kr`, by the Windows code of their language.
+const CROWNS: [(&str, &str); 5] = [("406", "DKK"), ("40F", "ISK"), ("414", "NOK"), ("814", "NOK"), ("41D", "SEK")];
 
 #[derive(Clone, Debug, Default)]
 pub enum NumberFormat {
@@ -59,13 +63,15 @@ impl NumberFormat {
 
     /// Reads the section of a format that is for positive numbers.
     pub fn parse(code: &str) -> Self {
+        let has_text = code.contains(['"', '\\']) || code.contains("[$") && !code.contains("[$-");
+        let code = if has_text { code.replace("General", "0.#########") } else { code.to_owned() };
         if code.len() > CODE_BYTES_MAX || code.to_ascii_lowercase().contains("general") {
             return Self::General;
         }
         let (mut digits, mut text) = (Digits::default(), String::new());
         let (mut has_point, mut has_day, mut has_time, mut has_month, mut is_scaled) =
             (false, false, false, false, false);
-        let mut letters = code.chars();
+        let (mut letters, mut has_currency) = (code.chars(), false);
         while let Some(letter) = letters.next() {
             match letter.to_ascii_lowercase() {
                 ';' => break,
@@ -78,7 +84,9 @@ impl NumberFormat {
                     if inner.starts_with(['<', '>', '=', 'h', 's']) {
                         return Self::General;
                     }
-                    text.extend(inner.strip_prefix('$').and_then(|currency| currency.split('-').next()));
+                    let sign = inner.strip_prefix('$').map_or("", currency_sign);
+                    has_currency |= !sign.is_empty();
+                    text.push_str(sign);
                 }
                 'y' | 'd' => has_day = true,
                 'h' | 's' => has_time = true,
@@ -111,10 +119,11 @@ impl NumberFormat {
         if is_scaled || digits.places.is_empty() || digits.decimals > DIGITS {
             return Self::General;
         }
-        let word = text.trim().trim_end_matches('.');
-        let is_currency = word.len() == 3 && word.bytes().all(|letter| letter.is_ascii_uppercase()) && has_point;
-        let is_unit = UNITS.contains(&word.to_lowercase().as_str()) || !word.chars().any(char::is_alphabetic);
-        if is_currency || is_unit || digits.zeros > 1 {
+        let word = text.trim().trim_end_matches('.').to_lowercase();
+        has_currency |= word.split([' ', '/']).any(is_currency) || word.contains(['$', '元']);
+        let is_unit = UNITS.contains(&word.as_str()) || !word.chars().any(char::is_alphabetic);
+        // After an amount with decimals, an unknown word is probably a currency.
+        if has_currency || is_unit || digits.zeros > 1 || has_point && !is_harmless(&word, |_| false) {
             digits.suffix = text;
         }
         Self::Digits(digits)
@@ -137,6 +146,13 @@ impl NumberFormat {
         };
         shown.unwrap_or_else(|| exact(scientific.parse().unwrap_or(number).to_string()))
     }
+}
+
+/// Returns the currency of a part of a format such as `zł-415`.
+fn currency_sign(part: &str) -> &str {
+    let (sign, language) = part.split_once('-').unwrap_or((part, ""));
+    let crown = CROWNS.iter().find(|(code, _)| sign.starts_with("kr") && code.eq_ignore_ascii_case(language));
+    crown.map_or(sign, |(_, currency)| *currency)
 }
 
 /// Returns a number of days as `2026-12-31 23:59:59`.

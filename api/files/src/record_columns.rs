@@ -92,6 +92,8 @@ const ADDRESS: &[(Part, &str)] = &[
     (Part::Phone, "phone|telefon|téléphone|teléfono"),
     (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
         dirección|direccion|calle|详细地址|地址"),
+    (Part::HouseNumber, "house number|house no|house nr|housenumber|street number|street no|building number|hausnummer|hausnr|haus nr|\
+        numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌"),
     (Part::Line2, "address2|address 2|address line 2|line2|adresszusatz|complément d'adresse"),
     (Part::District, "district|区县|区"),
     (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市"),
@@ -99,6 +101,9 @@ const ADDRESS: &[(Part, &str)] = &[
     (Part::PostalCode, "zip|zip code|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码"),
     (Part::Country, "country code|country|country region|land|pays|país|pais|国家"),
 ];
+/// Names that mean the house number only after the column of a street. French ones can also be before it.
+const NUMBERS: &str = "no|nr|nummer|número|numero|núm|num|nº|n°|numéro|hausnummer|house number";
+const FRENCH_NUMBERS: &str = "nº|n°|numéro";
 /// Words before or after the part of an address.
 const SHIPPING: &str = "shipping|default address|delivery|ship to|lieferung|livraison|envío";
 const BILLING: &str = "billing|bill to|rechnung|facturation|facturación";
@@ -229,12 +234,27 @@ pub fn named(columns: &Columns, mode: TableMode) -> Vec<(ColumnIndex, Field)> {
             let (field, rank) = known.get(base.trim_end_matches(" in").trim_end_matches(" en"))?;
             Some((*field, rank + LAST_RANK))
         };
-        let (field, rank) = own.or_else(|| known.get(&name).copied()).or_else(bare)?;
+        let (field, rank) =
+            own.or_else(|| house_number(known, columns, at)).or_else(|| known.get(&name).copied()).or_else(bare)?;
         mode.imports(field).then_some((rank, at, field))
     };
     let mut found: Vec<_> = (0..columns.len()).filter_map(find).collect();
     found.sort_by_key(|&(rank, at, _)| (rank, at));
     found.into_iter().map(|(_, at, field)| (at, field)).collect()
+}
+
+/// Returns the field and the rank of a column such as `No.` beside that of a street.
+fn house_number(known: &Vocabulary, columns: &Columns, at: ColumnIndex) -> Option<(Field, usize)> {
+    let (name, before) = (words(columns.key(at)), at.checked_sub(1)?);
+    let is_in = |names: &str| names.split('|').any(|known| known == name);
+    // After `Address`, a `Number` can be that of a telephone.
+    let is_after = is_in(NUMBERS) || name == "number" && columns.key(before).contains("street");
+    let streets = [is_after.then_some(before), is_in(FRENCH_NUMBERS).then_some(at + 1)];
+    streets.into_iter().flatten().find_map(|street| {
+        let (field, _) = known.get(&words(columns.key(street)))?;
+        let sides: [fn(Part) -> Field; 2] = [Field::Shipping, Field::Billing];
+        sides.into_iter().find(|side| side(Part::Line1) == *field).map(|side| (side(Part::HouseNumber), usize::MAX))
+    })
 }
 
 /// Returns the field that a word in an unusual name suggests, such as `buyer_mail`.

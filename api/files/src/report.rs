@@ -219,11 +219,33 @@ impl ReadFile {
                 (column.is_open, has_doubts) = (true, true);
             }
         }
-        table.is_doubtful |= has_doubts;
-        if has_doubts && !self.questions.iter().any(|question| question.id == QuestionId::Map) {
-            let questions = table.questions(&ImportAnswers::default());
-            self.questions.extend(questions.filter(|question| question.id == QuestionId::Map));
+        if has_doubts {
+            self.ask_for_map();
         }
+    }
+
+    /// Proposes an ignored column as that of the locations, if the stock has none and a cell `is_location`.
+    pub fn ask_for_location_column(&mut self, is_location: impl Fn(&str) -> bool) {
+        let Some(table) = &mut self.table else { return };
+        let count = |field| table.columns.iter().filter(|column| column.field == field && column.is_imported).count();
+        if count(ColumnField::Stock) != 1 || count(ColumnField::Location) > 0 {
+            return;
+        }
+        let is_named = |cell: &String| cell.contains(char::is_alphabetic) && is_location(cell);
+        let mut ignored = table.columns.iter_mut().filter(|column| column.field == ColumnField::Ignore);
+        if let Some(column) = ignored.find(|column| column.samples.iter().any(is_named)) {
+            (column.field, column.is_open, column.is_imported) = (ColumnField::Location, true, true);
+            self.ignored_columns.retain(|name| *name != column.name);
+            self.ask_for_map();
+        }
+    }
+
+    fn ask_for_map(&mut self) {
+        let Some(table) = &mut self.table else { return };
+        table.is_doubtful = true;
+        self.questions.retain(|question| question.id != QuestionId::Map);
+        let questions = table.questions(&ImportAnswers::default());
+        self.questions.extend(questions.filter(|question| question.id == QuestionId::Map));
     }
 
     /// Answers the question about the columns with its proposal, if it only chooses among usual names.

@@ -227,7 +227,27 @@ impl Shelf {
         column: Option<ColumnIndex>,
         currency: Option<Currency>,
     ) -> Result<Option<PriceTag>, Skipped> {
-        self.price_at(&cells.place(column), currency)
+        let place = cells.place(column);
+        self.one_currency(&place, separate_currency(place.value).currency, currency)?;
+        self.price_at(&place, currency)
+    }
+
+    /// Returns the currency of a price for which a file can name two.
+    ///
+    /// # Errors
+    /// When they differ.
+    pub fn one_currency(
+        &mut self,
+        place: &CellPlace<'_>,
+        one: Option<Currency>,
+        other: Option<Currency>,
+    ) -> Result<Option<Currency>, Skipped> {
+        if let Some((one, other)) = one.zip(other).filter(|(one, other)| one != other && !place.value.is_empty()) {
+            let message = format!("the price is in both {one} and {other}: correct one of them");
+            self.problems.skip(place, ProblemCode::UnknownCurrency, message);
+            return Err(Skipped);
+        }
+        Ok(one.or(other))
     }
 
     /// Returns the price that is the value of `place`.
@@ -431,6 +451,9 @@ impl Shelf {
     pub fn new_stock(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Result<Option<u64>, Skipped> {
         let (code, message) = match self.whole(cells.text(column)) {
             Ok(None) => return Ok(None),
+            Ok(Some(_)) if unescape_code(cells.text(column)).starts_with(['+', '＋']) => {
+                (ProblemCode::InvalidNumber, "a plus may mean more units: write the whole new stock without it")
+            }
             Ok(Some(units)) if units < 0 => (ProblemCode::NegativeStock, "stock cannot be negative: it stays as it is"),
             Ok(Some(units)) if units.unsigned_abs() <= ON_HAND_UNITS_MAX => return Ok(Some(units.unsigned_abs())),
             Ok(Some(_)) | Err(Skipped) => (ProblemCode::InvalidNumber, "not a whole number of units"),

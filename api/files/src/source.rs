@@ -19,6 +19,7 @@ use crate::{
     encoding::{Decoded, TextEncoding, detect},
     error::FileError,
     formats::{self, ImportKind, Recognise, RowReader, prestashop, prestashop_combinations, record_tables},
+    further_headers::FurtherHeaders,
     joined_sheets::JoinedSheets,
     json_lines::JsonLines,
     moments::DateEvidence,
@@ -232,14 +233,19 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
 
     let mut shelf = Shelf::new(terms, clock);
     input.report(&layout, &columns, &mut shelf.problems);
+    if let Some(table) = &table {
+        table.report_additions(header_row, &columns, &mut shelf.problems);
+    }
     let unused: BTreeSet<String> = columns.unused().into_iter().collect();
+    let mut headers = FurtherHeaders::new(&columns);
     for record in input.records(&layout)? {
         let record = record?;
-        if record.row > header_row && !record.is_blank() && !columns.is_header(&record) {
+        if record.row > header_row && !record.is_blank() {
             let cells = Cells { columns: &columns, record: &record };
-            if !has_room(&cells, &mut shelf.problems) {
+            let is_admitted = header_row == 0 || headers.admit(&cells, &mut shelf.problems);
+            if !is_admitted || !has_room(&cells, &mut shelf.problems) {
                 reader.note_rejected(&cells);
-            } else if !columns.has_only_unused(&record) {
+            } else if !columns.is_header(&record) && !columns.has_only_unused(&record) {
                 match is_calculated(&cells, &unused, &mut shelf.problems) {
                     true => reader.read(&cells, &mut shelf),
                     false => reader.note_rejected(&cells),

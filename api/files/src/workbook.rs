@@ -47,6 +47,7 @@ impl Workbook {
             xml_bytes: 0,
             kept_bytes: 0,
             is_1904: false,
+            is_uncalculated: false,
             formats: BTreeMap::new(),
             styles: Vec::new(),
         };
@@ -150,6 +151,9 @@ struct WorkbookParts<'a> {
     xml_bytes: u64,
     kept_bytes: usize,
     is_1904: bool,
+    /// Whether the program that wrote the file leaves its formulas to the reader. `XlsxWriter` and others
+    /// then store 0 as each result.
+    is_uncalculated: bool,
     formats: BTreeMap<u32, NumberFormat>,
     /// The number format of each style of cells.
     styles: Vec<u32>,
@@ -186,6 +190,12 @@ impl<'a> WorkbookParts<'a> {
                         targets.insert(value("Id").to_owned(), path);
                     }
                     "workbookPr" => self.is_1904 |= is_set(&attributes, "date1904"),
+                    "calcPr" => {
+                        let is_left =
+                            is_set(&attributes, "fullCalcOnLoad") || matches!(value("calcOnSave"), "0" | "false");
+                        // Excel lists the formulas that it has calculated.
+                        self.is_uncalculated = is_left && self.archive.find("xl/calcChain.xml").is_none();
+                    }
                     "sheet" => {
                         let name = shorten(value("name"), VALUE_CHARS_SHOWN);
                         // A module of macros has no file.
@@ -251,6 +261,8 @@ impl<'a> WorkbookParts<'a> {
         let (mut row, mut row_bytes, mut is_hidden, mut next_column) = (0, 0, false, 0);
         let (mut cells, mut cell, mut text) = (BTreeMap::new(), OpenCell::default(), CellText::default());
         let mut hidden_columns = vec![false; CELLS_MAX];
+        // The last row of an array formula in each column. Only its first cell has the formula.
+        let mut array_ends = vec![0_u64; CELLS_MAX];
         while let Some(part) = reader.next_part()? {
             text.add(&part);
             check_row(row, row_bytes + text.text.len())?;
@@ -263,10 +275,20 @@ impl<'a> WorkbookParts<'a> {
                     }
                     "c" => {
                         let column = column_of(attribute(&attributes, "r")).unwrap_or(next_column);
-                        (cell, next_column) = (OpenCell { column, attributes, has_formula: false }, column + 1);
+                        let has_formula = array_ends.get(column).is_some_and(|last| row <= *last);
+                        (cell, next_column) = (OpenCell { column, attributes, has_formula }, column + 1);
                         text.text.clear();
                     }
-                    "f" => cell.has_formula = true,
+                    "f" => {
+                        cell.has_formula = true;
+                        if self.is_uncalculated
+                            && let Some((column, last)) = array_end(&attributes)
+                        {
+                            let ends = array_ends.get_mut(cell.column..=column.min(CELLS_MAX - 1)).unwrap_or_default();
+                            self.keep(ends.len())?;
+                            ends.fill(last);
+                        }
+                    }
                     "col" if is_set(&attributes, "hidden") => {
                         let [first, last] =
                             ["min", "max"].map(|name| attribute(&attributes, name).parse().unwrap_or(0));
@@ -311,7 +333,7 @@ impl<'a> WorkbookParts<'a> {
     fn value(&self, cell: &OpenCell, stored: &str, texts: &[Box<str>]) -> Result<Option<(CellValue, bool)>, FileError> {
         let text = match attribute(&cell.attributes, "t") {
             kind if stored.is_empty() && (kind == "str" || !cell.has_formula) => return Ok(None),
-            _ if stored.is_empty() => NO_RESULT.to_owned(),
+            _ if stored.is_empty() || self.is_uncalculated && cell.has_formula && stored == "0" => NO_RESULT.to_owned(),
             "s" => {
                 let at = stored.trim().parse().ok().filter(|at: &usize| *at < texts.len());
                 let at = at.ok_or(FileError::BadWorkbook("the text of a cell is missing: save it again"))?;
@@ -338,10 +360,19 @@ fn column_of(cell: &str) -> Option<usize> {
     })
 }
 
+fn row_of(cell: &str) -> Option<u64> {
+    cell.trim_start_matches(char::is_alphabetic).parse().ok()
+}
+
+/// Returns the last column and the last row that a formula fills, if it is one of an array.
+fn array_end(attributes: &[(String, String)]) -> Option<(usize, u64)> {
+    let (_, last) = attribute(attributes, "ref").split_once(':').filter(|_| attribute(attributes, "t") == "array")?;
+    column_of(last).zip(row_of(last))
+}
+
 /// Returns the first row, the first column and the last row of a range such as `A2:B4`, if it has
 /// several rows.
 fn merged_rows(range: &str) -> Option<((u64, usize), u64)> {
-    let row_of = |cell: &str| cell.trim_start_matches(char::is_alphabetic).parse::<u64>().ok();
     let (first, last) = range.split_once(':')?;
     let (first_row, last_row) = (row_of(first)?, row_of(last)?);
     (last_row > first_row).then_some(((first_row, column_of(first)?), last_row))

@@ -343,6 +343,7 @@ export default {
   'Last name': '姓',
   Company: '公司',
   Street: '街道地址',
+  'House number': '门牌号',
   'Second line': '地址第二行',
   Region: '省份',
   Country: '国家或地区',

@@ -112,6 +112,12 @@ impl Spreadsheet {
         self.stock.iter().map(move |(column, named)| (Some(*column), named.as_deref().unwrap_or(of_row)))
     }
 
+    /// Returns the currency that a cell or the name of the column gives to the price of a row.
+    fn named_currency(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<Option<Currency>, Skipped> {
+        let of_row = shelf.currency(cells, self.currency)?;
+        shelf.one_currency(&cells.place(self.price), of_row, self.price_currency)
+    }
+
     fn opening_stock(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<(String, u64)> {
         let units = |(column, location): (_, &str)| {
             let units = shelf.stock(cells, column)?;
@@ -141,7 +147,10 @@ impl Spreadsheet {
             shelf.problems.skip(&cells.place(self.title), ProblemCode::DuplicateSku, message);
             return true;
         }
-        let Ok(price) = shelf.price_in(cells, self.price, Some(first_price.0.currency)) else { return true };
+        let Ok(currency) = self.named_currency(cells, shelf) else { return true };
+        let Ok(price) = shelf.price_in(cells, self.price, currency.or(Some(first_price.0.currency))) else {
+            return true;
+        };
         if price.is_some_and(|price| price != first_price) {
             let message = format!("row {row} has another price of the same SKU, which is used");
             shelf.problems.change(&cells.place(self.price), ProblemCode::DuplicateSku, message);
@@ -168,7 +177,7 @@ impl Spreadsheet {
         let options =
             self.options.iter().map(|(column, _)| shelf.copies.of(cells.text(Some(*column)))).collect::<Vec<_>>();
         let code = shelf.variant_code(cells, self.sku, &title, &options);
-        let currency = shelf.currency(cells, self.currency)?.or(self.price_currency);
+        let currency = self.named_currency(cells, shelf)?;
         let price = shelf.required_price(cells, self.price, currency);
         let (sku_code, price) = (code?, price?);
         let stock = self.opening_stock(cells, shelf);
@@ -265,9 +274,8 @@ impl Spreadsheet {
                 expected_quantity: None,
             }));
         }
-        let currency = shelf.currency(cells, self.currency);
-        let mut price =
-            currency.and_then(|currency| shelf.price_in(cells, self.price, currency.or(self.price_currency)));
+        let currency = self.named_currency(cells, shelf);
+        let mut price = currency.and_then(|currency| shelf.price_in(cells, self.price, currency));
         if let Ok(Some(new)) = price {
             match self.new_prices.entry(sku_code.clone()) {
                 Entry::Vacant(place) => {

@@ -4,6 +4,7 @@ mod cells;
 mod columns;
 mod containers;
 mod formats;
+mod misreads;
 mod papers;
 mod platforms;
 mod records;

@@ -69,6 +69,10 @@ impl ShopLocations {
         self.has_several && target.rows.iter().any(|row| row.location.is_some())
     }
 
+    pub fn is_one_of_several(&self, name: &str) -> bool {
+        self.has_several && self.ids.contains_key(&name.to_lowercase())
+    }
+
     /// Returns whether the default location would get the units of a location that the shop does not have.
     pub fn adds_up(&self, name: &str) -> bool {
         !self.has_several && self.find(name).is_none()

@@ -49,6 +49,7 @@ pub fn complete(
     if answers.map.is_none() {
         let locations = ShopLocations::of(shop)?;
         file.ask_for_locations(|name| locations.adds_up(name));
+        file.ask_for_location_column(|name| locations.is_one_of_several(name));
     }
     // Programs from before these questions cannot answer them.
     let may_wait = update_prices.is_none() && view.is_set_up()?;

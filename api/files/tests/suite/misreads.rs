@@ -1,0 +1,158 @@
+//! Promise: a cell that could mean something else is read rightly, asked about or reported.
+
+use agora_files::{ColumnField, ImportAnswers, ProblemCode as Code, QuestionId, ReadFile, read_bytes};
+
+use crate::containers::{archive, rows, workbook_parts};
+
+fn read(bytes: impl AsRef<[u8]>) -> ReadFile {
+    let answers = ImportAnswers { currency: Some("EUR".parse().unwrap()), ..ImportAnswers::default() };
+    read_bytes(bytes.as_ref(), &answers).unwrap()
+}
+
+fn codes(file: &ReadFile) -> Vec<(u64, Code)> {
+    file.problems.kept.iter().map(|problem| (problem.row, problem.code)).collect()
+}
+
+fn prices(file: &ReadFile) -> Vec<String> {
+    file.catalogue.variants().map(|variant| variant.price.0.to_string()).collect()
+}
+
+fn stock(file: &ReadFile) -> Vec<u64> {
+    file.catalogue.stock.iter().map(|row| row.quantity).collect()
+}
+
+/// Returns whether even a shop that is not set up waits for the meaning of the columns.
+fn asks(file: &mut ReadFile) -> bool {
+    file.accept_usual_columns();
+    file.questions.iter().any(|question| question.id == QuestionId::Map && question.is_open)
+}
+
+#[test]
+fn a_zero_in_place_of_a_result_is_a_problem() {
+    let sheet = rows(&[
+        "SKU|Stock",
+        "A|<c><f>10+2</f><v>0</v></c>",
+        "B|<c><f t='array' ref='B3:B4'>X1:X2</f><v>0</v></c>",
+        "C|<c><v>0</v></c>",
+        "D|<c><v>0</v></c>",
+        "E|<c><f>1+2</f><v>3</v></c>",
+    ]);
+    for (calculation, has_chain, errors) in [
+        ("fullCalcOnLoad='1'", false, 3),
+        ("calcMode='manual' calcOnSave='0'", false, 3),
+        ("fullCalcOnLoad='1'", true, 0),
+        ("iterateCount='100'", false, 0),
+    ] {
+        let mut parts = workbook_parts(&[("name='One'", sheet.as_str())], "");
+        parts[1].1.extend(["<calcPr ", calculation, "/>"]);
+        parts.extend(has_chain.then(|| ("xl/calcChain.xml", String::new())));
+        let file = read(archive(&parts));
+        assert_eq!(stock(&file), [0, 0, 0, 0, 3][errors..], "{calculation}");
+        assert_eq!(codes(&file), [2, 3, 4].map(|row| (row, Code::CellError))[..errors]);
+    }
+}
+
+#[test]
+fn the_currency_of_a_number_format_counts() {
+    for (format, expected) in [
+        (r"#,##0.00\ [$zł-415]", Ok("50.00 PLN")),
+        (r#"0 "zł""#, Ok("50.00 PLN")),
+        (r#"General "Kč""#, Ok("50.00 CZK")),
+        (r"0.00\ [$kr-41D]", Ok("50.00 SEK")),
+        (r"[$R$-416]\ 0.00", Ok("50.00 BRL")),
+        (r#"0 "USD""#, Ok("50.00 USD")),
+        (r#"0.00 "netto""#, Ok("50.00 EUR")),
+        (r#"0 "kr.""#, Err(Code::UnknownCurrency)),
+        (r#"0.00 "Taler""#, Err(Code::InvalidAmount)),
+    ] {
+        let sheet = rows(&["SKU|Name|Price", "A|Cup|<c s='2'><v>50</v></c>"]);
+        let mut parts = workbook_parts(&[("name='One'", sheet.as_str())], "");
+        parts[3].1 = parts[3].1.replace("000000", format);
+        let file = read(archive(&parts));
+        assert_eq!(prices(&file).first().map(String::as_str), expected.ok(), "{format}");
+        assert_eq!(codes(&file).first().map(|(_, code)| *code), expected.err(), "{format}");
+    }
+}
+
+#[test]
+fn an_unknown_addition_to_a_column_is_a_question() {
+    for name in
+        ["价格（万元）", "Price (p)", "Price (thousands)", "Price (1000 EUR)", "Preis (pro 100 Stück)", "Price [p]"]
+    {
+        let mut file = read(format!("SKU;Name;{name}\nA;Tea;25\n"));
+        assert!(asks(&mut file), "{name}");
+        assert_eq!(codes(&file), [(1, Code::UnknownWord)], "{name}");
+    }
+    for name in ["Stock (cases)", "库存（箱）", "库存【箱】", "Weight (stone)", "Gewicht (100 g)"] {
+        assert!(asks(&mut read(format!("SKU;Name;Price;{name}\nA;Tea;25;2\n"))), "{name}");
+    }
+    for names in
+        ["Price (incl. 19 % VAT);Stock (pcs)", "单价（元/件）;库存（件）", "Preis (EUR, brutto);Gewicht (in kg)"]
+    {
+        let mut file = read(format!("SKU;Name;{names}\nA;Tea;25;2\n"));
+        assert!(!asks(&mut file) && codes(&file).is_empty() && file.ignored_columns.is_empty(), "{names}");
+    }
+}
+
+#[test]
+fn a_column_of_locations_is_known_by_its_name_or_by_its_cells() {
+    for name in ["仓库名称", "Filiale", "Warehouse name", "Magasin", "Sucursal"] {
+        let file = read(format!("SKU;{name};Stock\nA;North;7\n"));
+        assert_eq!(file.catalogue.stock[0].location.as_deref(), Some("North"), "{name}");
+    }
+    let mut file = read("SKU;Wo;Stock\nA;North;7\n");
+    file.ask_for_location_column(|name| name == "South");
+    assert!(!asks(&mut file));
+    file.ask_for_location_column(|name| name == "North");
+    assert!(asks(&mut file));
+    assert_eq!(file.table.unwrap().columns[1].field, ColumnField::Location);
+}
+
+#[test]
+fn rows_below_a_header_with_other_columns_are_rejected() {
+    let first = "SKU,Name,Price,Stock";
+    for second in ["SKU,Name,Stock,Price", "货号,名称,库存,价格", "SKU,Name,Cost,Stock", "SKU,Name,Price (USD),Stock"]
+    {
+        let file = read(format!("{first}\nA,a,5,20\n{second}\nB,b,30,7\n{first}\nC,c,6,1\n"));
+        assert_eq!(prices(&file), ["5.00 EUR", "6.00 EUR"], "{second}");
+        assert_eq!(codes(&file), [(3, Code::NotSupported), (4, Code::NotSupported)]);
+    }
+    assert_eq!(prices(&read(format!("{first}\n货号,名称,价格,库存\nA,a,5,20\n"))), ["5.00 EUR"]);
+}
+
+#[test]
+fn a_house_number_joins_its_street() {
+    for (names, cells, expected) in [
+        ("Straße;Hausnummer;Land", "Hauptstr.;12;Deutschland", "Hauptstr. 12"),
+        ("Straße;Nr.;Land", "Hauptstr. 12;12;DE", "Hauptstr. 12"),
+        ("Street;House number;Country", "Main St;12;US", "12 Main St"),
+        ("Street;Number;Country", "Damrak;12;NL", "Damrak 12"),
+        ("Calle;Número;País", "Calle Mayor;12;ES", "Calle Mayor 12"),
+        ("N°;Rue;Ville", "12;rue Neuve;Lyon", "12 rue Neuve"),
+        ("地址;门牌号;国家", "文三路;12号;CN", "文三路12号"),
+        ("Nr.;Ort;Straße", "1;Bonn;Hauptstr. 12", "Hauptstr. 12"),
+    ] {
+        let file = read(format!("E-Mail;{names}\nj@example.de;{cells}\n"));
+        assert_eq!(file.catalogue.customers[0].addresses[0].line1, expected, "{names}");
+    }
+}
+
+#[test]
+fn a_new_stock_with_a_plus_is_rejected() {
+    let file = read("SKU,Stock\nA,+5\nB,＋5\nC,'+5\nD,5\n");
+    assert_eq!(stock(&file), [5]);
+    assert_eq!(codes(&file), [2, 3, 4].map(|row| (row, Code::InvalidNumber)));
+}
+
+#[test]
+fn a_price_with_two_currencies_is_rejected() {
+    for table in [
+        "SKU,Name,Price,Currency\nA,a,5 USD,EUR\n",
+        "SKU,Price,Currency\nA,£5,EUR\n",
+        "SKU,Name,Price (EUR)\nA,a,5 USD\n",
+        "SKU,Name,Price (USD),Currency\nA,a,5,EUR\n",
+    ] {
+        assert_eq!(codes(&read(table)), [(2, Code::UnknownCurrency)], "{table}");
+    }
+    assert_eq!(prices(&read("SKU,Name,Price,Currency\nA,a,$5,USD\nB,b,5 USD,\n")), ["5.00 USD", "5.00 USD"]);
+}
