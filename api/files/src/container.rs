@@ -6,7 +6,7 @@ use crate::{
     OpenFile,
     encoding::TEXT_BYTES_MAX,
     error::FileError,
-    problem::shorten,
+    escape::shorten,
     workbook::Workbook,
     zip::{Archive, gunzip},
 };

@@ -134,6 +134,14 @@ pub fn unescape_code(text: &str) -> &str {
     trim_cell(text)
 }
 
+/// Cuts a text after `chars_max` characters.
+pub fn shorten(text: &str, chars_max: usize) -> String {
+    match text.char_indices().nth(chars_max) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

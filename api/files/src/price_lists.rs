@@ -16,7 +16,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     catalogue::{Catalogue, ExportedPriceList, ListedPrice, PriceAudience, PriceTerms},
-    problem::{ProblemCode, Problems, VALUE_CHARS_SHOWN, shorten},
+    escape::shorten,
+    problem::{ProblemCode, Problems, VALUE_CHARS_SHOWN},
     request::{ProductRequest, request_key},
     table::CellPlace,
 };

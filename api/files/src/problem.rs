@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::table::CellPlace;
+use crate::{escape::shorten, table::CellPlace};
 
 /// Maximum number of errors that are kept, and of warnings; further ones are only counted.
 pub const PROBLEMS_MAX: usize = 1_000;
@@ -155,13 +155,5 @@ impl Problems {
     /// Sorts the problems by row: some are only found at the end of the file.
     pub fn sort(&mut self) {
         self.kept.sort_by_key(|problem| problem.row);
-    }
-}
-
-/// Cuts a text after `chars_max` characters.
-pub fn shorten(text: &str, chars_max: usize) -> String {
-    match text.char_indices().nth(chars_max) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
     }
 }

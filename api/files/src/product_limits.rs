@@ -12,8 +12,9 @@ use agora_domain::{
 
 use crate::{
     catalogue::{ImportedProduct, ImportedVariant},
+    escape::shorten,
     html::plain_text,
-    problem::{ProblemCode, shorten},
+    problem::ProblemCode,
     shelf::{CODE_OPTION, PROPERTY_CHARS_MAX, Shelf, fit_text, one_line},
     table::CellPlace,
 };

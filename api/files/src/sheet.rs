@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::problem::{ProblemCode, VALUE_CHARS_SHOWN, shorten};
+use crate::{
+    escape::shorten,
+    problem::{ProblemCode, VALUE_CHARS_SHOWN},
+};
 
 /// Bytes that UTF-8 does not use: between cells, and before the number of a shared text.
 const SEPARATOR: u8 = 0xff;

@@ -19,10 +19,10 @@ use crate::{
     },
     copies::{Copies, ENTRY_BYTES},
     dates::day,
-    escape::{split_marked, unescape_code, unescape_text},
+    escape::{shorten, split_marked, unescape_code, unescape_text},
     moments::Clock,
     price_lists::LISTED_PRICES_MAX,
-    problem::{ProblemCode, Problems, shorten},
+    problem::{ProblemCode, Problems},
     table::{CellPlace, Cells, ColumnIndex},
 };
 

@@ -1,6 +1,9 @@
 //! A table with named columns. Cells are found by the name of their column, never by its position.
 
-use crate::{delimited::Record, escape::trim_cell, problem::shorten};
+use crate::{
+    delimited::Record,
+    escape::{shorten, trim_cell},
+};
 
 /// Maximum number of characters that are kept of the name of a column. No name in a shop is as long.
 const COLUMN_CHARS_MAX: usize = 400;

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use crate::{
     delimited::{CELLS_MAX, FILE_CELLS_MAX, ROW_BYTES_MAX, ROWS_MAX, Record},
     error::FileError,
-    escape::decode_characters,
+    escape::{decode_characters, shorten},
     number_format::NumberFormat,
-    problem::{ProblemCode, VALUE_CHARS_SHOWN, shorten},
+    problem::{ProblemCode, VALUE_CHARS_SHOWN},
     sheet::{CellValue, Sheet},
     xml::{XmlPart, XmlReader},
     zip::{Archive, Unpacked},

@@ -9,7 +9,8 @@ use super::{Properties, RowReader, grouped::complete_options};
 use crate::{
     catalogue::{ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility},
     delimited::Record,
-    problem::{ProblemCode, shorten},
+    escape::shorten,
+    problem::ProblemCode,
     shelf::{PROPERTY_CHARS_MAX, Shelf, Skipped, generated_code},
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };

@@ -4,9 +4,19 @@
 use agora_domain::buyers::{PAST_PARCELS_MAX, PastParcel};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{orders::AMOUNTS, tracking::tracking_numbers};
+use super::tracking::tracking_numbers;
 use crate::{contacts::FieldRow, fields::ColumnField as Field, problem::ProblemCode, shelf::one_line};
 
+pub const AMOUNTS: [Field; 8] = [
+    Field::Total,
+    Field::Price,
+    Field::LineTotal,
+    Field::LineDiscount,
+    Field::Discount,
+    Field::ShippingFee,
+    Field::Tax,
+    Field::Refunded,
+];
 /// The fields that are read from every row.
 const OF_EACH_ROW: [Field; 11] = [
     Field::OrderNo,

@@ -11,7 +11,7 @@ use agora_domain::{
 
 use super::{
     Properties, RowReader,
-    order_cells::{OrderCells, add_parcels},
+    order_cells::{AMOUNTS, OrderCells, add_parcels},
     order_status::order_status,
     packed_items,
     tracking::order_number,
@@ -29,16 +29,6 @@ use crate::{
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
-pub const AMOUNTS: [Field; 8] = [
-    Field::Total,
-    Field::Price,
-    Field::LineTotal,
-    Field::LineDiscount,
-    Field::Discount,
-    Field::ShippingFee,
-    Field::Tax,
-    Field::Refunded,
-];
 /// The cells of a row that are kept until the end of the file, when the currency of its order is known.
 const KEPT: [Field; 9] = [
     Field::OrderNo,

@@ -1,11 +1,8 @@
 //! Recognises tables of customers, orders and tracking numbers, and chooses their reader.
 
 use super::{
-    CurrencyRule, ImportKind, Properties, RowReader,
-    customers::Customers,
-    orders::{AMOUNTS, Orders},
-    packed_items, spreadsheet,
-    tracking::Parcels,
+    CurrencyRule, ImportKind, Properties, RowReader, customers::Customers, order_cells::AMOUNTS, orders::Orders,
+    packed_items, spreadsheet, tracking::Parcels,
 };
 use crate::{
     contacts::FieldColumns,

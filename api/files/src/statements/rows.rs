@@ -12,8 +12,7 @@ use crate::{
     amount::{DecimalMark, parse_decimal},
     dates,
     delimited::{CELLS_MAX, Delimited, Record},
-    escape::trim_cell,
-    problem::shorten,
+    escape::{shorten, trim_cell},
     source::{DELIMITERS, HEADER_ROWS_MAX},
     table::{Cells, ColumnIndex, Columns},
 };
