@@ -204,6 +204,11 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     let mut questions: Vec<Question> = about_encoding(&detected).into_iter().collect();
     let input = Input { file, encoding: detected.encoding };
     let Header { layout, row: header_row, mut columns, mut reader, .. } = any_header(&input)?;
+    // Counting is much faster than reading the cells, so a table that is too long is refused early.
+    let rows = input.records(&layout)?.try_fold(0, |rows, record| {
+        record.map(|record| rows + u64::from(record.row > header_row && !record.is_blank()))
+    })?;
+    FileError::check_count(rows, ROWS_MAX, "rows")?;
     let has_commas = matches!(layout.first(), Layout::Text { delimiter: b',', .. });
     let table = assign((header_row, &mut columns, &mut reader), input.records(&layout)?, has_commas, answers)?;
     questions.extend(table.iter().flat_map(|table| table.questions(answers)));
@@ -214,15 +219,14 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
 
     let mut evidence = Evidence::default();
     let mut dates = DateEvidence::default();
-    let mut rows = 0;
-    let rows_max = if properties.kind.mode().is_about_goods() { ROWS_MAX } else { RECORD_ROWS_MAX };
+    if !properties.kind.mode().is_about_goods() {
+        FileError::check_count(rows, RECORD_ROWS_MAX, "rows")?;
+    }
     for record in input.records(&layout)? {
         let record = record?;
         if record.row <= header_row || record.is_blank() {
             continue;
         }
-        rows += 1;
-        FileError::check_count(rows, rows_max, "rows")?;
         let cells = Cells { columns: &columns, record: &record };
         properties.prices.iter().for_each(|column| evidence.add(cells.text(Some(*column))));
         properties.dates.iter().for_each(|column| dates.add(cells.text(Some(*column))));
