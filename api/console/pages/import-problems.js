@@ -185,7 +185,9 @@ function Place({ of, starts }) {
   if (!of.row || ['FILE_LEFT_OUT', 'SHEET_JOINED', 'SHEET_LEFT_OUT'].includes(of.code)) return null;
   const { row, table } = locate(of.row, starts);
   return html`
-    <span class="row-number" data-label=${t('Row')}>${number(row)}</span>
+    <span class="row-number" data-label=${t('Row')}>
+      ${number(row)}
+    </span>
     ${table && html`<div class="tiny dim">${table}</div>`}
   `;
 }

@@ -286,9 +286,7 @@ function Progress({ id }) {
           />
         </div>
         ${!open && one.results.products.created > 0 && html`<${DraftsInShop} />`}
-        ${one.errors + one.warnings > 0 && seesRows && html`
-          <${StoredIssues} id=${id} count=${one.errors + one.warnings} isOpen=${open} />
-        `}
+        ${one.errors + one.warnings > 0 && seesRows && html`<${StoredIssues} id=${id} count=${one.errors + one.warnings} isOpen=${open} />`}
       `}
     <//>
   `;
@@ -494,7 +492,9 @@ function IgnoredColumns({ names }) {
   if (!rest.length) return html`<p class="small dim">${first}</p>`;
   return html`
     <details class="more">
-      <summary>${first} ${t('and {n} more', { n: rest.length })}</summary>
+      <summary>
+        ${first} ${t('and {n} more', { n: rest.length })}
+      </summary>
       <p class="small dim">${rest.join(', ')}</p>
     </details>
   `;

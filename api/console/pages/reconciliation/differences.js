@@ -55,11 +55,7 @@ export function Differences({ of: { id, unlisted_differences: n } }) {
   const openFirst = all.toSorted((a, b) => Number(!!a.resolution) - Number(!!b.resolution));
   return html`
     <${Card} title=${t('Differences found')} foot=${n > 0 && t('{n} more are not listed.', { n })} flush>
-      ${error ? html`
-        <${Fault} error=${error} />
-      ` : (
-        openFirst.map(one => html`<${Row} key=${one.id} of=${one} path=${`${path}/${one.id}`} />`)
-      )}
+      ${error ? html`<${Fault} error=${error} />` : openFirst.map(one => html`<${Row} key=${one.id} of=${one} path=${`${path}/${one.id}`} />`)}
     <//>
   `;
 }

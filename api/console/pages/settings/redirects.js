@@ -171,7 +171,11 @@ function Import() {
             options=${[['', t('Choose…')], ...asked.options]}
           />
           <div class="btn-row">
-            <button type="button" class="btn" disabled=${busy || !chosen} onClick=${() => upload(asked.file, { encoding: chosen })}>
+            <button
+              type="button"
+              class="btn"
+              disabled=${busy || !chosen}
+              onClick=${() => upload(asked.file, { encoding: chosen })}>
               ${t('Import redirects')}
             </button>
           </div>
