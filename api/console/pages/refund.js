@@ -33,9 +33,6 @@ import { Banner } from '../components/state.js';
 
 /** @typedef {import('../types').Refund} Refund */
 
-/** The failure of a payout that the provider has not refused. */
-const RETURNED = 'the provider has returned the money to the shop';
-
 const checkAdvice = () =>
   t('The provider reports a failed payout as paid. Check there first: the buyer may already have the money.');
 
@@ -82,7 +79,7 @@ function actions(refund, debt) {
   const confirmAdvice = stuckPayout(refund)
     ? t('Do this when you have paid the money back to the buyer.')
     : t('The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.');
-  const isUnsent = !!debt && payout?.failure === RETURNED;
+  const isUnsent = debt && refund.unsent;
   const retryAdvice = isUnsent
     ? t('Check that this is right before you send the money.')
     : t('First remove the cause at the provider, such as a balance that is too low.');
@@ -117,7 +114,7 @@ function actions(refund, debt) {
       icon: 'refresh-cw',
       label: t('Try again'),
       note: refund.needs_check ? checkAdvice() : [debt, retryAdvice].filter(Boolean).join(' '),
-      verb: debt && payout && t('Refund {amount}', { amount: money(toSend(payout)) }),
+      verb: debt && payout ? t('Refund {amount}', { amount: money(toSend(payout)) }) : t('Try again'),
       done: t('Queued again'),
     },
     {
@@ -189,7 +186,7 @@ function NextStep({ of: refund, debt }) {
     payout.status === 'FAILED'
       ? t('The buyer has not received the money. Try again, or pay it back yourself and record that.')
       : t('The provider could not credit the buyer. Settle this at the provider before you pay in another way.');
-  if (debt && payout.failure === RETURNED) return html`<${Banner} tone="bad" text=${debt} detail=${text} />`;
+  if (debt && refund.unsent) return html`<${Banner} tone="bad" text=${debt} detail=${text} />`;
   return html`<${Banner} tone="bad" text=${text} detail=${payout.failure} />`;
 }
 

@@ -98,6 +98,12 @@ impl Refund {
             && (after.payouts != self.payouts || after.void_successes != self.void_successes)
     }
 
+    /// Whether it has failed only because the money of a reversal is back, and no provider has refused it.
+    pub fn is_unsent(&self) -> bool {
+        let mut failures = self.payouts.iter().filter_map(|payout| payout.failure.as_deref());
+        self.status == RefundStatus::Failed && failures.all(|failure| failure == RETURNED)
+    }
+
     /// Starts the payouts. Those that need neither a provider nor staff are made by the order's step.
     pub fn grant(&mut self, coupons_returned: Vec<String>, now_ms: i64) {
         (self.coupons_returned, self.scope) = (coupons_returned, None);

@@ -505,7 +505,7 @@ async fn staff_who_have_refunded_all_units_without_money_do_not_pay_out_the_win(
     for cause in ["SURPLUS", "CHARGEBACK"] {
         let refunds = bench.send(get(&format!("/api/v2/refunds?order_no={}", bought.order_no))).await.expect(200);
         let failed = refunds["data"].as_array().unwrap().iter().find(|one| one["status"] == "FAILED").unwrap();
-        assert_eq!(failed["cause"], cause);
+        assert!(failed["cause"] == cause && failed["unsent"] == true, "{failed}");
         let retry = || post(&format!("/api/v2/refunds/{}/retry", text(&failed["id"])), json!({}));
         bench.write(by_manager(retry())).await.problem(409, "INVALID_TRANSITION");
         bench.write(retry()).await.expect(200);

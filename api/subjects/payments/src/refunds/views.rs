@@ -42,6 +42,7 @@ pub fn schemas() -> Value {
         ("calls", object([("count", count()), ("last_error?", string()), ("next_at?", time())])),
         ("needs_check?", boolean()),
         ("own_receipt?", boolean()),
+        ("unsent?", boolean()),
         ("aftersale_id?", id("afs_")),
         ("gifts_kept?", list("LineUnits")),
         ("allowed_actions?", json!({"type": "array", "items": one_of(&["approve", "reject", "retry", "confirm"])})),
@@ -85,6 +86,8 @@ pub struct RefundView {
     allowed_actions: Vec<&'static str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     own_receipt: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unsent: bool,
 }
 
 impl RefundView {
@@ -110,7 +113,13 @@ impl RefundView {
             && refund.payouts.iter().any(|payout| payout.provider.is_manual() && payout.awaits_staff())
             && view.is_own_receipt(rules, document.id, &refund)?;
         let allowed_actions = steps.iter().copied().filter(|step| !(own_receipt && *step == "confirm")).collect();
-        let order_no = refund.order_id.number();
-        Ok(Self { document: DocumentView::with(refund, document, log_index), order_no, allowed_actions, own_receipt })
+        let (order_no, unsent) = (refund.order_id.number(), refund.is_unsent());
+        Ok(Self {
+            document: DocumentView::with(refund, document, log_index),
+            order_no,
+            allowed_actions,
+            own_receipt,
+            unsent,
+        })
     }
 }
