@@ -194,6 +194,16 @@ impl Refund {
         self.number(refund_no).map(|number| &self.payouts[number.position])
     }
 
+    /// Whether the provider's refund `provider_ref` of a payment, which carries a number, can be one that
+    /// the shop has sent. Staff see every number, also those of payouts that are paid or never sent.
+    pub fn may_have_sent(&self, refund_no: &str, payment: Uid, provider_ref: &str) -> bool {
+        let Some(payout) = self.payout(refund_no) else { return false };
+        let is_reversal = matches!(self.cause, RefundCause::External | RefundCause::Chargeback) && payout.retries == 0;
+        let is_paid = payout.refund_no == refund_no && payout.has_succeeded() && !payout.by_hand;
+        let is_copy = is_paid && payout.provider_ref.as_deref().is_some_and(|paid| paid != provider_ref);
+        payout.payment_id == Some(payment.into()) && payout.provider.lane().is_some() && !is_reversal && !is_copy
+    }
+
     /// Parses a number if it is one that this refund has issued.
     pub(super) fn number(&self, refund_no: &str) -> Option<PayoutNumber> {
         let number = PayoutNumber::parse(refund_no)?;

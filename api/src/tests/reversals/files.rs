@@ -167,6 +167,42 @@ async fn a_refund_with_a_number_that_the_shop_has_not_issued_is_booked() {
 }
 
 #[tokio::test]
+async fn a_number_that_is_paid_or_was_never_sent_hides_no_refund() {
+    for to in ["ORIGINAL", "WALLET"] {
+        let shop = office(Brand::Stripe).await;
+        let sale = Sale::paid(&shop, Brand::Stripe).await;
+        sale.refund(json!({"amount": money(100), "to": to})).await.expect(201);
+        // The second number is that of the refund which books the first copy.
+        for state in ["ON_HOLD 200", "ON_HOLD 300"] {
+            let number = text(&sale.refund_reaches("SUCCEEDED").await["payouts"][0]["refund_no"]);
+            shop.fake.refund_with_number(&sale.pay_no, &number, 100);
+            compare(&shop, "stripe", "window", "1h").await;
+            assert_eq!(sale.state().await, state, "{to}");
+        }
+        assert_eq!(compare(&shop, "stripe", "date", "today").await.1["status"], "MATCHED", "{to}");
+    }
+}
+
+#[tokio::test]
+async fn a_refund_that_was_paid_before_its_approval_is_not_booked_twice() {
+    let shop = office(Brand::Stripe).await;
+    let limit = ask(Method::PATCH, "/api/v2/config/refunds").json(&json!({"approval_above_minor": 0}));
+    shop.write(limit.header("if-match", "*")).await.expect(200);
+    let (sale, approver) = (Sale::paid(&shop, Brand::Stripe).await, shop.signed_in_as("FINANCE").await);
+    let requested = sale.refund(json!({"amount": money(1_000)})).await.expect(201);
+    shop.fake.refund_with_number(&sale.pay_no, &text(&requested["payouts"][0]["refund_no"]), 1_000);
+    assert_eq!(sale.query().await["refunded"], money(1_000));
+
+    let path = format!("/api/v2/refunds/{}", text(&requested["id"]));
+    let approve = post(&format!("{path}/approve"), json!({}));
+    shop.write(crate::tests::sign_in::with(approve, &approver)).await.expect(200);
+    let refund = shop.until(&path, |refund| refund["status"] != "APPROVED").await;
+    assert!(refund["status"] == "FAILED" && refund["unsent"].is_null(), "{refund}");
+    assert_eq!(other_books(&shop).await["refund_clearing"], -1_000);
+    assert_eq!(compare(&shop, "stripe", "date", "today").await.1["status"], "MATCHED");
+}
+
+#[tokio::test]
 async fn a_window_is_provisional_if_its_queries_cannot_show_every_refund() {
     for brand in Brand::ALL {
         let shop = office(brand).await;

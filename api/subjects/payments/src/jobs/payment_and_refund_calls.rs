@@ -126,7 +126,9 @@ impl PaymentConnector {
         let (next_call, payout) = refund.next_call().ok_or_else(no_payment)?;
         let payment_id = payout.payment_id.ok_or_else(no_payment)?.uid();
         let payment: Payment = self.view()?.content(payment_id).map_err(single_failure)?.ok_or_else(no_payment)?;
-        if refund.unsent_payout().is_some() && payout.check(&payment, self.is_disputed(&payment)?).is_some() {
+        if refund.unsent_payout().is_some()
+            && payout.check(&payment, self.has_reversal(&payment, Reversal::blocks_refunds)?).is_some()
+        {
             return Ok(Command::Reversal(Box::new(ReversalRequest::CheckPayout { refund: document.id })));
         }
         let reported = |report| Command::Refund(RefundRequest::Report { refund_no: payout.refund_no.clone(), report });
@@ -141,13 +143,22 @@ impl PaymentConnector {
             PayoutCall::Query => provider.query_refund(&request, now_ms),
         };
         let report = call.await.map_err(|error| self.failure(&payment, &error))?;
+        // The number was used before the approval, for example in the time that a restored backup lacks.
+        if let RefundReport::Succeeded { provider_ref: Some(found), .. }
+        | RefundReport::Processing { provider_ref: Some(found) } = &report
+            && payment.provider == PaymentMethod::Stripe
+            && self.has_reversal(&payment, |booked| booked.provider_ref == *found)?
+        {
+            let reason = format!("its number belongs to {found}, which is already booked as a refund at the provider");
+            return Ok(reported(RefundReport::Failed { reason }));
+        }
         Ok(reported(report.at_level(self.api.shop.cluster().journal().feature_level())))
     }
 
-    fn is_disputed(&self, payment: &Payment) -> Result<bool, CallFailure> {
+    fn has_reversal(&self, payment: &Payment, is_meant: impl Fn(&Reversal) -> bool) -> Result<bool, CallFailure> {
         for id in &payment.reversal_ids {
             let reversal = self.view()?.content::<Reversal>(id.uid()).map_err(single_failure)?;
-            if reversal.is_some_and(|reversal| reversal.blocks_refunds()) {
+            if reversal.as_ref().is_some_and(&is_meant) {
                 return Ok(true);
             }
         }

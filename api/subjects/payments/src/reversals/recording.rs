@@ -10,7 +10,6 @@ use agora_api_base::{
 use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment};
 use agora_domain::{
     Command, Uid,
-    id::PrefixedId,
     payments::{Payment, PaymentCommand, PaymentReport, Refund, ReversalReport, ReversalRequest},
     people::{Actor, Requester},
 };
@@ -64,7 +63,7 @@ pub async fn record_reversals(
 }
 
 /// Anybody with access to the provider can give a refund a number, so it counts only if the shop has
-/// issued it for this payment. The rows must be newer than the reports.
+/// sent it for this payment. The rows must be newer than the reports.
 async fn without_own_refunds(
     api: &ApiState,
     payment: Uid,
@@ -79,8 +78,7 @@ async fn without_own_refunds(
     for mut report in reports {
         let number = report.refund_no.take().unwrap_or_default();
         let refund = Refund::id_of(&number).map_or(Ok(None), |id| view.content::<Refund>(id))?;
-        let payout = refund.as_ref().and_then(|refund| refund.payout(&number));
-        if payout.is_none_or(|payout| payout.payment_id.is_some_and(|id| id.uid() != payment)) {
+        if refund.is_none_or(|refund| !refund.may_have_sent(&number, payment, &report.provider_ref)) {
             foreign.push(report);
         }
     }

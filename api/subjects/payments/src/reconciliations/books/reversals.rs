@@ -50,8 +50,14 @@ impl PeriodBooks<'_> {
         let Some(reported) = row.reversal.take().filter(|_| self.has_reversals) else { return Ok(()) };
         let is_own_refund = self.find(&row.number)?.is_some_and(|own| own.kind == TransferKind::Refund);
         // No later file would contradict a reversal on a day before its payment began.
-        let is_possible = |(id, _): &(Uid, Payment)| !is_own_refund && id.time_ms() < self.period.settled_ms();
+        let is_possible = |(id, _): &(Uid, Payment)| id.time_ms() < self.period.settled_ms();
         let Some((id, payment)) = self.captured(&reported.payment)?.filter(is_possible) else { return Ok(()) };
+        // A refund that is booked as a reversal can carry a number of the shop.
+        if is_own_refund
+            && self.reversals_of(&payment)?.iter().all(|(_, one)| one.provider_ref != reported.provider_ref)
+        {
+            return Ok(());
+        }
         if let Some(number) = self.pending_payout(&payment, &reported.provider_ref)? {
             row.number = number;
             return Ok(());
