@@ -8,6 +8,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::{
     amount::Evidence,
+    column_additions::{is_scaled, split_addition},
     contacts::FieldColumns,
     delimited::Record,
     error::FileError,
@@ -371,12 +372,14 @@ impl Assignment {
     fn doubt_additions(&mut self, columns: &Columns, is_given: &[bool]) {
         let stocks = self.fields.iter().filter(|field| **field == Some(ColumnField::Stock)).count();
         for at in (0..columns.len()).filter(|at| !is_given[*at]) {
-            let is_doubtful = match self.fields[at] {
+            let is_open = match self.fields[at] {
                 Some(field) => unknown_unit(columns, at, field, stocks).is_some(),
                 None => ColumnField::before_addition(columns.key(at)).is_some_and(|field| !self.has(field)),
             };
-            self.is_open[at] |= is_doubtful;
-            self.is_doubtful |= is_doubtful;
+            self.is_open[at] |= is_open;
+            // Most additions are remarks, with which release 0.7 read the table rightly.
+            self.is_doubtful |=
+                is_open && split_addition(columns.key(at)).is_some_and(|(_, addition)| is_scaled(addition));
         }
     }
 

@@ -18,6 +18,14 @@ const REMARKS: &[&str] = &[
     "含税", "不含税", "未税", "含税价", "零售", "零售价", "净重", "毛重", "必填", "选填", "税込", "税抜",
     "per", "pro", "je", "par", "por", "in", "en",
 ];
+const AVAILABLE: &[&str] = &["available", "verfügbar", "disponible", "可用"];
+#[rustfmt::skip]
+const MULTIPLES: &[&str] = &[
+    "p", "c", "¢", "k", "hundred", "hundreds", "thousand", "thousands", "million", "millions", "tausend", "tsd", "teur", "mio", "mille",
+    "milliers", "mil", "miles", "dozen", "dozens", "cases", "boxes", "cartons", "packs", "pallets", "dutzend", "kartons", "kisten",
+    "paletten", "vpe", "caisses", "palettes", "cajas", "stone", "t",
+];
+const CHINESE_MULTIPLES: [char; 8] = ['角', '百', '千', '万', '萬', '箱', '打', '吨'];
 
 /// Divides the name of a column, as it is compared, before its first bracket.
 pub fn split_addition(key: &str) -> Option<(&str, &str)> {
@@ -32,6 +40,20 @@ pub fn addition_words(addition: &str) -> impl Iterator<Item = &str> {
 
 pub fn counts_pieces(addition: &str) -> bool {
     addition_words(addition).all(|word| PIECES.contains(&word))
+}
+
+pub fn is_available(addition: &str) -> bool {
+    addition_words(addition).all(|word| AVAILABLE.contains(&word))
+}
+
+/// Returns whether an addition names a multiple or a fraction of the usual unit. Years and rates do not.
+pub fn is_scaled(addition: &str) -> bool {
+    let is_factor = |word: &str| {
+        let digits = word.trim_matches(|letter: char| !letter.is_ascii_digit());
+        digits.contains("00") || !addition.contains('%') && (1..4).contains(&digits.len()) && !word.starts_with("b2")
+    };
+    addition.contains(CHINESE_MULTIPLES)
+        || addition_words(addition).any(|word| MULTIPLES.contains(&word) || is_factor(word))
 }
 
 /// Returns whether each word is a remark that leaves numbers as they are, or a unit that `is_unit`

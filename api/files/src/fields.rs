@@ -8,7 +8,9 @@ use serde::{Serialize, Serializer};
 
 use crate::{
     amount::separate_currency,
-    column_additions::{addition_words, counts_pieces, is_currency, is_harmless, is_weight_unit, split_addition},
+    column_additions::{
+        addition_words, counts_pieces, is_available, is_currency, is_harmless, is_weight_unit, split_addition,
+    },
     delimited::CELLS_MAX,
     shelf::WeightUnit,
 };
@@ -295,8 +297,12 @@ impl ColumnField {
             let unit = WeightUnit::of(key)?;
             return Self::ALL.into_iter().find(|field| field.weight_unit() == Some(unit)).map(|field| (field, 0));
         }
-        let counted = split_addition(key).filter(|(base, addition)| QUANTITY.contains(base) && counts_pieces(addition));
-        let key = counted.map_or(key, |(base, _)| base);
+        if let Some((base, addition)) = split_addition(key)
+            && let Some(rank) = QUANTITY.iter().position(|name| *name == base)
+            && (counts_pieces(addition) || is_available(addition))
+        {
+            return Some((Self::Stock, QUANTITY.len() + rank));
+        }
         Self::ALL.into_iter().find_map(|field| Some((field, field.names().1.iter().position(|name| *name == key)?)))
     }
 
@@ -315,7 +321,7 @@ impl ColumnField {
         } else if self.weight_unit().is_some() {
             is_harmless(addition, is_weight_unit)
         } else {
-            self != Self::Stock || is_harmless(addition, |_| false)
+            self != Self::Stock || is_available(addition) || is_harmless(addition, |_| false)
         };
         (!is_known).then_some(addition)
     }
@@ -350,7 +356,11 @@ fn is_price(key: &str) -> bool {
 pub fn currency_in(key: &str) -> Option<Currency> {
     let last = key.trim_end_matches(')').rsplit_once(['(', ' ', '_']).map(|(_, unit)| unit);
     let added = addition_words(split_addition(key).map_or("", |(_, addition)| addition));
-    last.into_iter().chain(added).filter(|word| is_currency(word)).find_map(|word| separate_currency(word).currency)
+    let is_length = |word: &str| word == "ft" && (key.contains('/') || has_word(key, &["per", "sq"]));
+    last.into_iter()
+        .chain(added)
+        .filter(|word| is_currency(word) && !is_length(word))
+        .find_map(|word| separate_currency(word).currency)
 }
 
 pub fn is_in_cents(key: &str) -> bool {

@@ -242,7 +242,7 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
         table.report_additions(header_row, &columns, &mut shelf.problems);
     }
     let unused: BTreeSet<String> = columns.unused().into_iter().collect();
-    let mut headers = FurtherHeaders::new(&columns);
+    let mut headers = FurtherHeaders::new(&columns, header_row, shelf.terms.currency);
     for record in input.records(&layout)? {
         let record = record?;
         if record.row > header_row && !record.is_blank() {

@@ -95,6 +95,45 @@ fn an_unknown_addition_to_a_column_is_a_question() {
 }
 
 #[test]
+fn a_remark_in_the_name_of_a_column_stops_only_a_shop_that_is_set_up() {
+    for name in ["Price (RRP)", "Price (B2C)", "Price (2026)", "Preis (19%)", "售价（含运费）"] {
+        let mut file = read(format!("SKU;Name;{name}\nA;Tea;25\n"));
+        assert!(file.has_open_questions() && !asks(&mut file), "{name}");
+        assert_eq!(prices(&file), ["25.00 EUR"], "{name}");
+        assert_eq!(codes(&file), [(1, Code::UnknownWord)], "{name}");
+    }
+    assert_eq!(prices(&read("SKU;Name;Price (per ft)\nA;Rope;25\n")), ["25.00 EUR"]);
+    for name in ["Stock (min)", "Menge (ml)", "Units (per box)", "Weight (shipping)"] {
+        let mut file = read(format!("SKU;Name;Price;{name}\nA;Tea;25;2\n"));
+        assert!(!asks(&mut file), "{name}");
+        assert_eq!(file.ignored_columns, [name]);
+    }
+}
+
+#[test]
+fn a_stock_with_a_remark_counts_unless_there_is_a_plain_one() {
+    for name in ["Stock (available)", "Bestand (verfügbar)", "Stock (pcs)"] {
+        let file = read(format!("SKU;{name}\nA;2\n"));
+        assert!(!file.has_open_questions() && codes(&file).is_empty(), "{name}");
+        assert_eq!(stock(&file), [2], "{name}");
+        assert_eq!(stock(&read(format!("SKU;{name};Stock\nA;2;3\n"))), [3], "{name}");
+    }
+}
+
+#[test]
+fn goods_and_translations_begin_no_other_table() {
+    for rows in [
+        "SKU;Name;Price;Category\nA;Lager (0.5 l);€5;Lager",
+        "SKU;Name;Price;Category\nA;Lager;5 €;Lager",
+        "SKU;Name;Price;Stock\n货号;名称;价格（欧元）;库存（件）\nA;a;5;1",
+        "SKU;Name;Price\nArt.;Bezeichnung;Preis\nA;a;5",
+        "SKU;Name;Price (EUR)\nA;a;5\nSKU;Name;Price",
+    ] {
+        assert_eq!(prices(&read(format!("{rows}\nB;b;6\n"))), ["5.00 EUR", "6.00 EUR"], "{rows}");
+    }
+}
+
+#[test]
 fn a_column_of_locations_is_known_by_its_name_or_by_its_cells() {
     for name in ["仓库名称", "Filiale", "Warehouse name", "Magasin", "Sucursal"] {
         let file = read(format!("SKU;{name};Stock\nA;North;7\n"));
