@@ -1,12 +1,11 @@
 //! An inverted index in memory: from the terms of texts to the rows that contain them.
 //!
-//! It was chosen over a search engine such as Tantivy for these reasons:
+//! It was [compared with Tantivy](../../../cluster-tests/bench/README.md#a-large-catalogue). Both are
+//! fast enough, and this one is kept for these reasons:
 //!
-//! - *Size.* 100,000 products with 30 terms each are 3,000,000 references of 4 bytes, and some
-//!   400,000 different terms: about 50 MB. That fits into the memory of every node.
-//! - *Freshness.* A change is visible as soon as it is applied. An engine with segments on disk has
-//!   to commit for that, which costs files, syncs and merges several times per second.
-//! - *Cost.* Tantivy adds some 80 crates, two thirds as much as this workspace has in total.
+//! - *Freshness.* A change is visible as soon as it is applied, without a commit.
+//! - *Simulation.* It has no threads of its own.
+//! - *Cost.* Tantivy adds a fifth to the time of a release build.
 //! - *Need.* Titles, tags and codes are short. They need word beginnings and pairs of Chinese
 //!   characters, but neither phrases nor rankings by the frequency of terms.
 //!

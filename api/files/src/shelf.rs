@@ -265,7 +265,8 @@ impl Shelf {
             self.problems.skip(place, ProblemCode::MissingCurrency, message);
             return Err(Skipped);
         };
-        if !sign_fits(text, currency) {
+        let has_other_sign = place.column.contains(['$', '¥', '￥']) && !sign_fits(place.column, currency);
+        if has_other_sign || !sign_fits(text, currency) {
             let message =
                 format!("the sign is not that of {currency}: write the code of the currency, or choose another one");
             self.problems.skip(place, ProblemCode::UnknownCurrency, message);

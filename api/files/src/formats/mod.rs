@@ -155,7 +155,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
 
 const IMPORTED: &str = "choose a file with products, stock, prices, customers, orders or tracking numbers";
 /// Reports that are often uploaded by mistake, recognised by a column or by text above the table.
-const OTHER_CONTENTS: [(&[&str], &str, &str); 5] = [
+const OTHER_CONTENTS: [(&[&str], &str, &str); 6] = [
     (
         &["order #", "product(s)", "items sold"],
         "WooCommerce's report of orders, which has no SKUs, prices of items or addresses",
@@ -165,6 +165,7 @@ const OTHER_CONTENTS: [(&[&str], &str, &str); 5] = [
     (&["交易单号", "商户单号"], "a WeChat payment statement", IMPORTED),
     (&["交易对方", "收/支"], "a payment statement", IMPORTED),
     (&["balance_transaction_id", "gross"], "a Stripe report", IMPORTED),
+    (&["created (utc)", "fee", "net"], "a Stripe report", IMPORTED),
 ];
 
 /// Recognises files with other contents. Returns what they are and what the user can do.

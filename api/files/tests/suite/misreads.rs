@@ -190,6 +190,7 @@ fn a_price_with_two_currencies_is_rejected() {
         "SKU,Price,Currency\nA,£5,EUR\n",
         "SKU,Name,Price (EUR)\nA,a,5 USD\n",
         "SKU,Name,Price (USD),Currency\nA,a,5,EUR\n",
+        "SKU,Name,Price ($),Currency\nA,a,5,EUR\n",
     ] {
         assert_eq!(codes(&read(table)), [(2, Code::UnknownCurrency)], "{table}");
     }
