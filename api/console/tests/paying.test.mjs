@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { shortNumber } from '../lib/orders.js';
 import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
 import { beginToBuy, button, expectFailures, orderPath, press, product, see, unique } from './buyer.mjs';
 import { api, home, signInApi } from './shop.mjs';
@@ -109,6 +110,6 @@ describe('paying', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
     await visit({}, '');
     await page.goto(searchParams.get('return_url'));
     await see('Your order is in another browser');
-    await see(path.split('/')[2]);
+    await see(shortNumber(path.split('/')[2]));
   });
 });
