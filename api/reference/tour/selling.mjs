@@ -44,6 +44,16 @@ export async function carts(tour, buyer) {
   await tour.call('checkOutCart', { ...checkout, expected_total: cart.quote.totals.grand_total }, own);
   await tour.call('listMyOrders', undefined, { ...own, query: { limit: 1 } });
   await tour.call('listMyCoupons', undefined, own);
+  await tour.create('recordPastOrder', 'past_order_id', {
+    source: 'shopify',
+    number: '#2001',
+    customer_id: ids.account_id,
+    placed_at: '2025-11-03T09:30:00Z',
+    lines: [{ name: 'Green tea', quantity: 2, unit_price_minor: 4500 }],
+    total_minor: 9000,
+  });
+  await tour.call('listMyPastOrders', undefined, own);
+  await tour.call('getMyPastOrder', undefined, own);
   await tour.call('revokeCoupon', { reason: 'Sent by mistake' });
 }
 

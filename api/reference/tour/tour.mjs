@@ -27,6 +27,7 @@ export async function recordTour(home, shop, picture) {
   await tour.readTheRest();
   const deleted = ['ApiKey', 'Session', 'FlashSale', 'CouponBatch', 'Promotion', 'ShippingTemplate', 'Category', 'Location'];
   for (const kind of deleted) await tour.call(`delete${kind}`);
+  await tour.call('deletePastOrder');
   await tour.call('archiveProduct');
   await tour.call('signOutCustomerEverywhere', undefined, { key: buyer });
   await tour.call('signOutEverywhere', undefined, { key: colleague });

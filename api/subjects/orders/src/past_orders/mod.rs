@@ -39,7 +39,7 @@ const ONE: &str = "/api/v2/past-orders/{past_order_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        routes::create(&FORM, ALL, "createPastOrder")
+        routes::create(&FORM, ALL, "recordPastOrder")
             .needs(Permission::CustomersWrite)
             .about("Records an order that another shop has taken. It moves no stock and no money.")
             .takes("NewPastOrder")
