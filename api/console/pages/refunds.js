@@ -22,7 +22,7 @@ export default function Refunds() {
     <${Page}
       title=${t('Refunds')}
       call=${{ path: '/refunds' }}
-      actions=${html`<${Export} table="refunds" query=${pageFilters(['status_in', 'provider'])} />`}>
+      actions=${html`<${Export} table="refunds" query=${pageFilters(['status_in', 'provider', 'to_pay'])} />`}>
       <${RefundTabs} />
       <${DataTable}
         id="refunds"
@@ -35,6 +35,7 @@ export default function Refunds() {
           { label: t('All'), query: {} },
           { label: t('To approve'), query: { status_in: 'REQUESTED' } },
           { label: t('To pay out'), query: { status_in: 'APPROVED,PROCESSING' } },
+          { label: t('To pay by hand'), query: { to_pay: '1' } },
           { label: t('Failed'), query: { status_in: 'FAILED' } },
         ]}
         filters=${[methodFilter(), { id: 'created', label: t('Date'), type: 'date' }]}

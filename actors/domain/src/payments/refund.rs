@@ -178,6 +178,11 @@ impl Refund {
         ListKey { list: BY_STATUS, value: status as u128 }
     }
 
+    /// Whether it is approved, and stays so until staff pay cash or a transfer.
+    pub fn awaits_payout_by_hand(&self) -> bool {
+        self.status == RefundStatus::Approved && self.payouts.iter().any(Payout::awaits_staff)
+    }
+
     /// Returns a place in the list of payouts that providers have made, which is sorted by provider
     /// and [`Payout::succeeded_at`].
     pub fn paid_out_key(provider: PaymentMethod, at_ms: i64) -> ListKey {

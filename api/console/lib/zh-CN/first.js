@@ -236,6 +236,7 @@ export default {
   'and more': '还有更多',
   'statement to check|statements to check': '待核对账单',
   'refund to approve|refunds to approve': '待审批退款',
+  'refund to pay by hand|refunds to pay by hand': '待手动打款的退款',
   'failed refund|failed refunds': '失败的退款',
   'Books match for {date}': '{date}账目一致',
   'stopped provider call|stopped provider calls': '已停止的渠道调用',

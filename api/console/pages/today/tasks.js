@@ -86,7 +86,7 @@ const useFulfilmentTasks = ({
  * Returns the tasks with refunds and statements, and the latest day that was reconciled, if all statements match.
  * @param {import('../../types').Tasks} counts
  */
-function useMoneyTasks({ refunds_to_approve: refunds, credits_to_approve: credits }) {
+function useMoneyTasks({ refunds_to_approve: refunds, refunds_to_pay: owed, credits_to_approve: credits }) {
   const mayRead = may('payments:read');
   const statements = useTask(
     mayRead && '/reconciliations',
@@ -103,6 +103,12 @@ function useMoneyTasks({ refunds_to_approve: refunds, credits_to_approve: credit
       label: t('refund to approve|refunds to approve', { n: refunds }),
       to: href('/refunds', { status_in: 'REQUESTED' }),
       icon: 'shield-check',
+    },
+    {
+      count: owed,
+      label: t('refund to pay by hand|refunds to pay by hand', { n: owed }),
+      to: href('/refunds', { to_pay: 1 }),
+      icon: 'undo-2',
     },
     {
       count: may('refunds:approve') ? credits : undefined,

@@ -94,6 +94,29 @@ async fn money_of_a_provider_can_return_through_the_wallet_or_by_hand() {
     assert_eq!((shop.fake.refunded_minor(&pay_no), sold.status().await), (0, "CANCELLED FULL".into()));
 }
 
+/// Returns the number of the task, and the length of its list.
+async fn to_pay(bench: &Bench) -> (Option<u64>, usize) {
+    let tasks = bench.send(get("/api/v2/reports/tasks")).await.expect(200);
+    let list = bench.send(get("/api/v2/refunds?to_pay=1")).await.expect(200);
+    (tasks["refunds_to_pay"].as_u64(), list["data"].as_array().unwrap().len())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_partial_refund_is_a_task_while_staff_have_to_pay_it() {
+    let shop = ProviderBench::start(Brand::Alipay).await;
+    let (online, _) = paid(&shop, Brand::Alipay).await;
+    shop.fake.set_refunds(RefundMode::Pend);
+    assert_eq!(online.previewed(units(1)).await["status"], "APPROVED");
+    for provider in ["bank_transfer", "cash_on_delivery"] {
+        let sold = Sold::unpaid(&shop, 1_000, &[]).await;
+        sold.step("confirm-payment", json!({"provider": provider})).await.expect(200);
+        let refund = sold.previewed(units(1)).await;
+        assert_eq!(to_pay(&shop).await, (Some(1), 1), "{provider}");
+        shop.write(action(&refund, "confirm")).await.expect(200);
+        assert_eq!(to_pay(&shop).await, (None, 0), "{provider}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn cash_is_owed_until_staff_confirm_how_they_paid_it() {
     let bench = Bench::start().await;

@@ -26,6 +26,7 @@ use agora_domain::{
     Currency, Money, OrderStatus, SkuId,
     aftersales::{Aftersale, CaseStatus},
     document::{DocumentBody, ListKey},
+    id::PrefixedId,
     payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
     people::Permission,
 };
@@ -87,6 +88,7 @@ pub fn schemas() -> Value {
             ("aftersales_unpaid?", count()),
             ("reversals_to_review?", count()),
             ("refunds_to_approve?", count()),
+            ("refunds_to_pay?", count()),
             ("credits_to_approve?", count()),
             ("low_stock?", count()),
             ("as_of_index", count()),
@@ -163,6 +165,9 @@ struct TasksView {
     /// Refunds with the status REQUESTED, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunds_to_approve: Option<u64>,
+    /// Refunds in the list with `to_pay=1`, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refunds_to_pay: Option<u64>,
     /// Credits to wallets with the status REQUESTED, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     credits_to_approve: Option<u64>,
@@ -184,6 +189,15 @@ fn waiting<T: DocumentBody>(rows: &ReadView, list: ListKey, may_read: bool) -> A
     }
     let mut ids = rows.document_ids::<T>(list, None, false).take(COUNTED_MAX);
     let count = ids.try_fold(0, |count, id| id.map(|_| count + 1))?;
+    Ok((count > 0).then_some(count))
+}
+
+fn refunds_to_pay(rows: &ReadView) -> ApiResult<Option<u64>> {
+    let mut count = 0;
+    for id in rows.document_ids::<Refund>(Refund::with_status(RefundStatus::Approved), None, false).take(COUNTED_MAX) {
+        let refund = rows.content::<Refund>(PrefixedId::uid(id?))?;
+        count += u64::from(refund.as_ref().is_some_and(Refund::awaits_payout_by_hand));
+    }
     Ok((count > 0).then_some(count))
 }
 
@@ -224,6 +238,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         aftersales_unpaid: if has_orders { rows.unpaid_exchanges()? } else { None },
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
+        refunds_to_pay: if has_payments { refunds_to_pay(&rows)? } else { None },
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,
         low_stock,
         as_of_index,

@@ -57,6 +57,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "order_no",
                 "status_in",
                 "provider",
+                "to_pay",
                 "created_gte",
                 "created_lt",
                 "created_lte",
@@ -68,7 +69,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/exports/refunds", Access::Shop, "exportRefunds", export::export)
             .needs(Permission::PaymentsRead)
             .about("Returns the refunds of a list as a file, the oldest first.")
-            .reads(&["order_no", "status_in", "provider", "created_gte", "created_lt", "created_lte", "format", "bom"])
+            .reads(&[
+                "order_no",
+                "status_in",
+                "provider",
+                "to_pay",
+                "created_gte",
+                "created_lt",
+                "created_lte",
+                "format",
+                "bom",
+            ])
             .describes(parameter),
         Endpoint::get("/api/v2/refunds/{refund_id}", Access::Shop, "getRefund", reads::one)
             .needs(Permission::PaymentsRead)
@@ -105,6 +116,7 @@ fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "status_in" => parameters::statuses(&RefundStatus::ALL.map(RefundStatus::as_str)),
         "provider" => about(of("PaymentMethod"), "Selects by payment method."),
+        "to_pay" => parameters::switch("1 selects `APPROVED` refunds that wait until staff pay cash or a transfer."),
         _ => return None,
     })
 }

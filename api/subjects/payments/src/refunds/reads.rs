@@ -43,6 +43,7 @@ pub struct RefundSelection {
     pub period: Period,
     statuses: Vec<RefundStatus>,
     provider: Option<PaymentMethod>,
+    only_to_pay: bool,
 }
 
 impl RefundSelection {
@@ -51,21 +52,24 @@ impl RefundSelection {
         let order = query.order_no()?;
         let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
         let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+        let only_to_pay = query.read_switch("to_pay", "refunds that staff have to pay")?;
         let key = match (order, statuses.as_slice()) {
             (Some(order), _) => Refund::of_order(order),
             (None, _) if call.caller.account.is_some() => {
                 let message = "order_no must be the number of one of your orders";
                 return Err(Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message)));
             }
+            (None, _) if only_to_pay => Refund::with_status(RefundStatus::Approved),
             (None, [status]) => Refund::with_status(*status),
             (None, _) => ListKey::ALL,
         };
-        Ok(Self { key, period: Period::of(call)?, statuses, provider })
+        Ok(Self { key, period: Period::of(call)?, statuses, provider, only_to_pay })
     }
 
     pub fn has(&self, document: &Document, refund: &Refund) -> bool {
         (self.statuses.is_empty() || self.statuses.contains(&refund.status))
             && self.provider.is_none_or(|provider| refund.payouts.iter().any(|payout| payout.provider == provider))
+            && (!self.only_to_pay || refund.awaits_payout_by_hand())
             && self.period.times.contains(&document.created_ms)
     }
 }
