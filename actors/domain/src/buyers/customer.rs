@@ -259,10 +259,11 @@ impl Customer {
     }
 
     /// Returns an e-mail address without its tag: `eve@example.com` for `eve+1@example.com`. Gmail also
-    /// ignores dots, and has a second domain.
+    /// ignores dots, and has a second domain. Quotation marks and backslashes only spell a name differently.
     pub fn mailbox(email: &str) -> String {
         let Some((local, domain)) = email.rsplit_once('@') else { return email.to_owned() };
-        let name = local.split_once('+').map(|(name, _)| name).filter(|name| !name.is_empty()).unwrap_or(local);
+        let local = local.replace(['"', '\\'], "");
+        let name = local.split_once('+').map(|(name, _)| name).filter(|name| !name.is_empty()).unwrap_or(&local);
         if matches!(domain, "gmail.com" | "googlemail.com") {
             format!("{}@gmail.com", name.replace('.', ""))
         } else {
@@ -403,6 +404,14 @@ impl DocumentBody for Customer {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn quoting_makes_no_other_mailbox() {
+        for email in [r#""leak"@gmail.com"#, r#""l\eak"@gmail.com"#, r#""l.eak\+1"@googlemail.com"#] {
+            assert_eq!(Customer::mailbox(email), "leak@gmail.com", "{email}");
+        }
+        assert_eq!(Customer::mailbox(r#""l.eak"@example.com"#), "l.eak@example.com");
+    }
 
     #[test]
     fn a_reset_by_staff_lasts_until_the_next_reset() {
