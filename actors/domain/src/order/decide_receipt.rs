@@ -15,6 +15,7 @@ use crate::{
     id::OrderId,
     json_text::money_object,
     money::Money,
+    typed::plain_code,
 };
 
 /// Maximum number of partial receipts of one order: one for each of its parcels.
@@ -30,7 +31,7 @@ fn plain(reference: &str) -> String {
 impl PaymentRequest {
     /// Returns the name that identifies cash or a transfer among those of all orders, if it has a reference.
     pub fn claim_name(&self) -> Option<String> {
-        let reference = plain(&self.reference);
+        let reference = plain(&plain_code(&self.reference)).replace('-', "");
         (self.method.is_manual() && !reference.is_empty()).then(|| format!("{}:{reference}", self.method.as_str()))
     }
 

@@ -213,7 +213,9 @@ async fn in_a_shop_that_is_set_up_a_reference_pays_another_order_only_if_it_is_s
     let (paid, unpaid, refused) = if one.status == 200 { (2, 3, other) } else { (3, 2, one) };
     assert_eq!(refused.problem(409, "DUPLICATE_EXTERNAL_ID")["details"]["other_order_no"], orders[paid]["order_no"]);
     assert_eq!(confirm(paid, whole("TX-77")).await.expect(200)["no_change"], true);
-    confirm(unpaid, transfer(400, " tx -77")).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    for typed in [" tx -77", "TX77", "ＴＸ77", "ＴＸ－７７"] {
+        confirm(unpaid, transfer(400, typed)).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    }
     let shared = json!({"provider": "bank_transfer", "reference": "TX-77", "shared": true});
     assert_eq!(confirm(unpaid, shared).await.expect(200)["status"], "PAID");
     for at in [4, 5] {
