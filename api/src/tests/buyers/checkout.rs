@@ -165,6 +165,17 @@ async fn a_disabled_customer_cannot_order_as_a_guest_with_the_same_address() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn in_a_shop_that_is_set_up_a_tag_does_not_unblock_a_disabled_address() {
+    let (bench, _) = open_shop().await;
+    let (_, account) = Shopper::customer(&bench, "ada@example.com").await;
+    bench.write(change(&format!("/api/v2/customers/{account}"), json!({"status": "DISABLED"}))).await.expect(200);
+    bench.send(registration("ada+1@example.com")).await.expect(201);
+    bench.set_up().await;
+    bench.send(registration("ada+2@example.com")).await.problem(403, "FORBIDDEN");
+    bench.send(registration("eve+2@example.com")).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn both_spellings_of_an_international_domain_are_one_mailbox() {
     let (bench, tea) = open_shop().await;
     let mut accounts = Vec::new();

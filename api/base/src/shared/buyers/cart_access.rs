@@ -52,11 +52,16 @@ pub fn guest_with(view: &ReadView, email: &str) -> ApiResult<Option<AccountId>> 
 }
 
 /// # Errors
-/// 403 if staff have disabled the guest or the registered customer with an e-mail address.
+/// 403 if staff have disabled the guest or the registered customer with an e-mail address or, in a
+/// shop that is set up, with its [`Customer::mailbox`].
 pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
-    for registration in [Registration::Guest, Registration::Registered] {
-        if customer_with(view, registration, email)?.is_some_and(|found| found.status == CustomerStatus::Disabled) {
-            return Err(Problem::new(Code::Forbidden, "this e-mail address is blocked: contact the shop"));
+    let mailbox = Customer::mailbox(email);
+    let untagged = (mailbox != email && view.is_set_up()?).then_some(mailbox.as_str());
+    for email in [email].into_iter().chain(untagged) {
+        for registration in [Registration::Guest, Registration::Registered] {
+            if customer_with(view, registration, email)?.is_some_and(|found| found.status == CustomerStatus::Disabled) {
+                return Err(Problem::new(Code::Forbidden, "this e-mail address is blocked: contact the shop"));
+            }
         }
     }
     Ok(())
