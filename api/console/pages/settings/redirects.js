@@ -165,7 +165,7 @@ function Import() {
         ${asked && html`
           <${Select}
             label=${t('Encoding')}
-            help=${t('Please answer first')}
+            help=${chosen ? '' : t('Please answer first')}
             value=${chosen}
             onInput=${setChosen}
             options=${[['', t('Choose…')], ...asked.options]}
