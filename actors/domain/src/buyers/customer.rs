@@ -129,14 +129,13 @@ pub enum CustomerAction {
     Manage {
         level: Option<String>,
         status: Option<CustomerStatus>,
-    },
-    /// [`Self::Manage`] with further fields.
-    Annotate {
-        level: Option<String>,
-        status: Option<CustomerStatus>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         accepts_marketing: Option<bool>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         accepts_sms_marketing: Option<bool>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         tags: Option<Vec<String>>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         note: Option<String>,
     },
     /// Replaces the address `id`, or adds one.
@@ -339,7 +338,10 @@ impl DocumentBody for Customer {
             ("accepts_sms_marketing", AUDIT_LEVEL),
             ("tags", AUDIT_LEVEL),
             ("note", AUDIT_LEVEL),
-            ("annotate", AUDIT_LEVEL),
+            ("manage/accepts_marketing", AUDIT_LEVEL),
+            ("manage/accepts_sms_marketing", AUDIT_LEVEL),
+            ("manage/tags", AUDIT_LEVEL),
+            ("manage/note", AUDIT_LEVEL),
         ],
     };
     const SECRETS: &'static [&'static str] =
@@ -364,18 +366,15 @@ impl DocumentBody for Customer {
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
             CustomerAction::SignOut => return Ok((self.signed_out(), "signed_out")),
-            CustomerAction::Manage { level, status } => {
+            CustomerAction::Manage { level, status, accepts_marketing, accepts_sms_marketing, tags, note } => {
                 self.level = level.or(self.level).filter(|level| !level.is_empty());
                 if let Some(status) = status.filter(|status| *status != self.status) {
                     self = Self { status, ..self.signed_out() };
                 }
-            }
-            CustomerAction::Annotate { level, status, accepts_marketing, accepts_sms_marketing, tags, note } => {
                 self.accepts_marketing = accepts_marketing.or(self.accepts_marketing);
                 self.accepts_sms_marketing = accepts_sms_marketing.or(self.accepts_sms_marketing);
                 self.tags = tags.unwrap_or(self.tags);
                 self.note = note.unwrap_or(self.note);
-                return self.perform(CustomerAction::Manage { level, status });
             }
             CustomerAction::SaveAddress { id, address, is_default } => {
                 let at = self.save_address(id.as_deref(), *address)?;
@@ -411,6 +410,13 @@ mod tests {
             assert_eq!(Customer::mailbox(email), "leak@gmail.com", "{email}");
         }
         assert_eq!(Customer::mailbox(r#""l.eak"@example.com"#), "l.eak@example.com");
+    }
+
+    #[test]
+    fn a_change_of_level_or_status_has_the_form_of_release_0_7() {
+        let released = r#"{"manage":{"level":"GOLD","status":null}}"#;
+        let action: CustomerAction = serde_json::from_str(released).unwrap();
+        assert_eq!(serde_json::to_string(&action).unwrap(), released);
     }
 
     #[test]

@@ -162,9 +162,9 @@ fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
     let items = |list: &str| given[list].as_array().into_iter().flatten();
     let has = |name: &str| match name.split_once('=') {
         Some((field, value)) => given[field] == value || items(field).any(|item| item == value),
-        None if name.contains('/') => {
-            name.split_once('/').is_some_and(|(list, field)| items(list).any(|item| item.get(field).is_some()))
-        }
+        None if name.contains('/') => name
+            .split_once('/')
+            .is_some_and(|(outer, field)| items(outer).chain([&given[outer]]).any(|item| item.get(field).is_some())),
         // An action without parameters is only its name.
         None => given.get(name).is_some() || given.as_str() == Some(name),
     };
@@ -218,6 +218,8 @@ mod tests {
             (DocumentOperation::Patch(text(r#"{"mode":"OLD","gifts":[{"units":1}]}"#)), 3),
             (DocumentOperation::Patch(text(r#"{"mode":"NEW"}"#)), 7),
             (DocumentOperation::Patch(text(r#"{"gifts":[{},{"value":1}]}"#)), 8),
+            (DocumentOperation::Perform(text(r#"{"gifts":{"units":1}}"#)), 3),
+            (DocumentOperation::Perform(text(r#"{"gifts":{"value":1}}"#)), 8),
             (DocumentOperation::Put(text("{}")), 5),
             (DocumentOperation::Remove, 3),
         ] {

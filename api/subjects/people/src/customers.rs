@@ -344,11 +344,8 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let level = level.map(Option::unwrap_or_default);
     let tags = tags.map(|tags| check_tags(&mut check, &tags));
     let note = note.and_then(|note| check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX));
-    let action = check.done(Some(if annotates {
-        CustomerAction::Annotate { level, status, accepts_marketing, accepts_sms_marketing, tags, note }
-    } else {
-        CustomerAction::Manage { level, status }
-    }))?;
+    let action = CustomerAction::Manage { level, status, accepts_marketing, accepts_sms_marketing, tags, note };
+    let action = check.done(Some(action))?;
     let written = perform(&call, id, &action, &action).await?;
     let shown =
         async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
