@@ -127,7 +127,10 @@ impl ProductEntry {
     }
 
     fn plain_slugs(&self) -> impl Iterator<Item = (String, Uid)> {
-        plain_spellings(&self.slug).into_iter().filter(|plain| *plain != self.slug).map(|plain| (plain, self.id))
+        let spellings = plain_spellings(&self.slug);
+        let joined = has_sign_in_word(&self.title).then(|| spellings.each_ref().map(|plain| letters_of(plain)));
+        let all = spellings.into_iter().chain(joined.into_iter().flatten());
+        all.filter(|plain| *plain != self.slug).map(|plain| (plain, self.id))
     }
 
     /// Sets the stock from the variants.
@@ -167,6 +170,17 @@ impl ProductEntry {
     fn score(&self, points: &[u8]) -> u32 {
         (points.iter().copied().map(u32::from).sum::<u32>() << 8) | u32::from(u8::MAX - self.title_pieces)
     }
+}
+
+/// Whether a word has a sign such as an apostrophe, which is a hyphen in our slugs and dropped by other shops.
+fn has_sign_in_word(title: &str) -> bool {
+    // Unicode counts this apostrophe as a letter.
+    let is_sign = |c: char| !c.is_alphanumeric() || c == 'ʼ';
+    title.split(|c: char| c.is_whitespace() || c == '-').any(|word| word.trim_matches(is_sign).contains(is_sign))
+}
+
+fn letters_of(slug: &str) -> String {
+    slug.chars().filter(|c| c.is_alphanumeric() && *c != 'ʼ').collect()
 }
 
 fn add_to_index(index: &mut WordIndex, row: u32, product: &Product, skus: &SkuTable) {
@@ -255,7 +269,8 @@ pub struct ProductTable {
     rows: BTreeMap<Uid, u32>,
     /// The product of each SKU.
     rows_by_sku: BTreeMap<SkuId, u32>,
-    /// The [`plain_spellings`] of the slugs of active products, where they differ from the slug.
+    /// The [`plain_spellings`] of the slugs of active products, where they differ from the slug. For a title with a sign
+    /// in a word, also their letters alone.
     plain_slugs: BTreeSet<(String, Uid)>,
     /// The category above each category.
     parents: BTreeMap<Uid, Option<Uid>>,
@@ -450,10 +465,12 @@ impl ProductTable {
         self.rows.get(&id).and_then(|row| self.products.get(*row as usize))
     }
 
-    /// Returns the oldest active product whose slug has accents, and is `plain` without them.
+    /// Returns the oldest active product whose slug is `plain` without its accents, or without the signs in its words.
     pub fn with_plain_slug(&self, plain: &str) -> Option<&ProductEntry> {
-        let (found, id) = self.plain_slugs.range((plain.to_owned(), Uid(0))..).next()?;
-        self.get(*id).filter(|_| found == plain)
+        [plain.to_owned(), letters_of(plain)].into_iter().find_map(|wanted| {
+            let (found, id) = self.plain_slugs.range((wanted.clone(), Uid(0))..).next()?;
+            self.get(*id).filter(|_| *found == wanted)
+        })
     }
 
     /// Returns all products, oldest first.

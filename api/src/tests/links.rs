@@ -103,6 +103,29 @@ async fn former_addresses_lead_to_their_pages_with_all_parameters() {
     check_missing(&bench, &["/products/none", "/collections/none", "/produkt/none", "/none.html"]).await;
 }
 
+/// woocommerce/woocommerce#32300, statamic/cms#8524, magento/magento2#25698
+#[tokio::test(flavor = "multi_thread")]
+async fn former_addresses_without_apostrophes_lead_to_names_with_them() {
+    let bench = Bench::start().await;
+    let summer = product(&bench, "L'été").await;
+    for title in ["Men’s T-shirt", "Col·lecció 1,5 l", "Green tea", "It's", "Its"] {
+        product(&bench, title).await;
+    }
+    // A page waits only briefly for the tables.
+    super::search::found(&bench, "search/products", "tea", "title").await;
+    let moves = [
+        ("/products/lete", "/p/l-%C3%A9t%C3%A9"),
+        ("/products/l-ete", "/p/l-%C3%A9t%C3%A9"),
+        ("/lete.html", "/p/l-%C3%A9t%C3%A9"),
+        ("/product/mens-t-shirt/", "/p/men-s-t-shirt"),
+        ("/product/colleccio-15-l/", "/p/col-lecci%C3%B3-1-5-l"),
+        ("/products/its", "/p/its"),
+    ];
+    check_moves(&bench, &moves).await;
+    bench.write(post(&format!("{summer}/archive"), json!({}))).await.expect(200);
+    check_missing(&bench, &["/products/lete", "/products/greentea", "/products/mens"]).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn former_addresses_without_accents_lead_to_names_with_them() {
     let bench = Bench::start().await;

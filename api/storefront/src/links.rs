@@ -103,7 +103,7 @@ fn product_or_category(
     }
 }
 
-/// Other shops write slugs without accents.
+/// Other shops write slugs without accents and apostrophes.
 fn former_product(api: &ApiState, rows: &StoreRows, name: &str) -> ApiResult<Option<String>> {
     if let Some(path) = product(rows, name)? {
         return Ok(Some(path));
