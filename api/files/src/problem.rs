@@ -4,8 +4,10 @@ use serde::Serialize;
 
 use crate::{escape::shorten, table::CellPlace};
 
-/// Maximum number of errors that are kept, and of warnings; further ones are only counted.
+/// Maximum number of errors that are kept, and of warnings; further ones are not listed.
 pub const PROBLEMS_MAX: usize = 1_000;
+/// Maximum number of further errors whose messages are kept.
+const UNLISTED_MESSAGES_MAX: usize = 50_000;
 /// Maximum number of characters that a problem repeats of a cell, and of the name of its column.
 pub const VALUE_CHARS_SHOWN: usize = 80;
 
@@ -107,6 +109,10 @@ pub struct Problems {
     pub kept: Vec<RowProblem>,
     pub errors: u64,
     pub warnings: u64,
+    /// The rows of all errors that are not in `kept`.
+    pub unlisted_rows: Vec<u64>,
+    /// The first of these errors, each with its row.
+    pub unlisted_messages: Vec<(u64, String)>,
 }
 
 impl Problems {
@@ -149,6 +155,13 @@ impl Problems {
                 code,
                 message,
             });
+        } else if severity == Severity::Error {
+            if self.unlisted_rows.last() != Some(&place.row) {
+                self.unlisted_rows.push(place.row);
+            }
+            if self.unlisted_messages.len() < UNLISTED_MESSAGES_MAX {
+                self.unlisted_messages.push((place.row, message));
+            }
         }
     }
 

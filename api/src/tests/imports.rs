@@ -159,6 +159,21 @@ async fn products_are_imported_in_the_background_and_only_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_failed_rows_include_those_that_are_not_listed() {
+    let bench = Bench::start().await;
+    let wrong: Vec<String> = (0..1_200).map(|number| format!("W-{number},Cup {number},ask")).collect();
+    let file = format!("SKU,Name,Price\nT-1,Tea,9.90\n{}\n", wrong.join("\n"));
+    let import = bench.import("?currency=CNY&decimal=point", file.as_str()).await;
+    assert_eq!((counts(&import), &import["errors"]), ([1, 0, 0, 0], &json!(1_200)), "{import}");
+    let failed = bench.send(get(&format!("{}/failed-rows", path(&import)))).await;
+    let failed = String::from_utf8_lossy(&failed.body);
+    let rows: Vec<&str> = failed.lines().skip(1).collect();
+    assert_eq!(rows.len(), wrong.len());
+    let message = rows[0].strip_prefix(wrong[0].as_str()).unwrap();
+    assert_eq!(rows[1_199], format!("{}{message}", wrong[1_199]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn stock_and_prices_are_imported_for_the_skus_of_the_shop() {
     let bench = Bench::start().await;
     let (first, _) = (bench.sku("T-1", 500, 3).await, bench.sku("T-2", 500, 0).await);

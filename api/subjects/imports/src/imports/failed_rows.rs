@@ -1,7 +1,7 @@
 //! `GET /imports/{import_id}/failed-rows`: the rows of a file that were not imported, as a new file that
 //! can be corrected and imported.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use agora_api_base::{
     documents::path_id,
@@ -17,7 +17,7 @@ use agora_files::{FileError, PickedRows, ReadFile, pick_rows};
 
 use super::{
     access::check_may_read,
-    issues::errors_by_row,
+    issues::RowErrors,
     packed::{self, PackedFile},
     parts::stored_file,
 };
@@ -25,6 +25,8 @@ use crate::{csv::Sheet, jobs::worker::answers_of};
 
 /// Name of the additional column. It is ignored when the file is imported.
 const COLUMN: &str = "Problem";
+/// In place of a message that was not kept.
+const UNLISTED: &str = "not imported: import this file to see why";
 
 pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Import>(&call)?;
@@ -34,20 +36,22 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     check_may_read(call.caller, &import)?;
     // There can be thousands.
     let errors =
-        tokio::task::spawn_blocking(move || errors_by_row(&view, id.uid())).await.map_err(Problem::storage)??;
-    if errors.is_empty() {
+        tokio::task::spawn_blocking(move || RowErrors::of(&view, id.uid())).await.map_err(Problem::storage)??;
+    if errors.0.is_empty() {
         return Err(Problem::new(Code::NotFound, "no row of this import has failed"));
     }
     let _permit = packed::permit()?;
     let file = stored_file(&call.api, &import).await?;
     let gone = || Problem::new(Code::NotFound, "the file of this import was deleted: its problems are still listed");
     let (file, answers) = file.zip(answers_of(&import)).ok_or_else(gone)?;
-    let (_, table) = file.read(&call.api.shop, answers, move |packed, file| table(packed, &file, &errors)).await?;
+    let (_, table) = file.read(&call.api.shop, answers, move |packed, file| table(packed, &file, errors)).await?;
     let table = table.map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
     Ok(Reply::text(table, "text/csv; charset=utf-8").saved_as("failed-rows.csv"))
 }
 
-fn table(packed: &PackedFile, file: &ReadFile, errors: &BTreeMap<u64, String>) -> Result<String, FileError> {
+fn table(packed: &PackedFile, file: &ReadFile, mut errors: RowErrors) -> Result<String, FileError> {
+    errors.add_unlisted(&file.problems);
+    let RowErrors(errors) = errors;
     let mut wanted: BTreeSet<u64> = errors.keys().copied().collect();
     for product in &file.catalogue.products {
         // The rows of a product only make sense together.
@@ -64,7 +68,9 @@ fn table(packed: &PackedFile, file: &ReadFile, errors: &BTreeMap<u64, String>) -
     let mut sheet = Sheet::new(&names);
     for (row, mut cells) in rows {
         cells.resize(header.len(), String::new());
-        cells.push(errors.get(&row).cloned().unwrap_or_default());
+        cells.push(
+            errors.get(&row).map_or("", |text| if text.is_empty() { UNLISTED } else { text.as_str() }).to_owned(),
+        );
         sheet.row(cells);
     }
     Ok(sheet.into_text())

@@ -1,5 +1,6 @@
 //! What was wrong with the rows of an import: when the file was read, and when its contents were
-//! written. Stored as lines of JSON, in the form in which the API returns them.
+//! written. Stored as lines of JSON, in the form in which the API returns them. Of an error that is not
+//! listed, the line has only the number of its row.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
-use agora_files::RowProblem;
+use agora_files::{Problems, RowProblem};
 use serde_json::Value;
 
 use super::{
@@ -32,7 +33,7 @@ use super::{
     writer::{ImportWriter, StoppedImport},
 };
 
-/// Maximum number of errors of one import that are stored, and of warnings. Further ones are only counted.
+/// Maximum number of errors of one import that are listed, and of warnings.
 const ISSUES_MAX: u64 = 20_000;
 /// Maximum size of the issues in one document as JSON, in bytes.
 const PART_BYTES: usize = 56_000;
@@ -62,7 +63,7 @@ impl IssueLog {
             for part in parts(&view, writer.import) {
                 let (id, part) = part?;
                 if part.number < done {
-                    for line in part.data.lines() {
+                    for line in listed(&part.data) {
                         log.count(line);
                     }
                 } else {
@@ -84,8 +85,7 @@ impl IssueLog {
 
     /// Counts an issue, and returns the number of those with its severity.
     fn count(&mut self, line: &str) -> u64 {
-        // Quotation marks in values are escaped.
-        let count = if line.contains(r#""severity":"error""#) { &mut self.errors } else { &mut self.warnings };
+        let count = if is_error(line) { &mut self.errors } else { &mut self.warnings };
         *count += 1;
         *count
     }
@@ -93,6 +93,9 @@ impl IssueLog {
     fn add(&mut self, line: String) {
         if self.count(&line) <= ISSUES_MAX {
             self.pending.push(line);
+        } else if is_error(&line) {
+            let issue: Value = serde_json::from_str(&line).unwrap_or_default();
+            self.pending.extend(issue["row"].as_u64().filter(|row| *row > 0).map(|row| row.to_string()));
         }
     }
 
@@ -109,6 +112,15 @@ impl IssueLog {
         }
         Ok(())
     }
+}
+
+fn is_error(line: &str) -> bool {
+    // Quotation marks in values are escaped.
+    line.contains(r#""severity":"error""#)
+}
+
+fn listed(data: &str) -> impl Iterator<Item = &str> {
+    data.lines().filter(|line| line.starts_with('{'))
 }
 
 /// Joins lines to texts that have at most `bytes_max` bytes as JSON.
@@ -136,12 +148,12 @@ fn page(view: &ReadView, import: Uid, skip: usize, limit: usize) -> ApiResult<(V
     let (mut skip, mut found) = (skip, Vec::new());
     for part in parts(view, import) {
         let (_, part) = part?;
-        let lines = part.data.lines().count();
+        let lines = listed(&part.data).count();
         if lines <= skip {
             skip -= lines;
             continue;
         }
-        for line in part.data.lines().skip(std::mem::take(&mut skip)) {
+        for line in listed(&part.data).skip(std::mem::take(&mut skip)) {
             if found.len() == limit {
                 return Ok((found, true));
             }
@@ -151,24 +163,50 @@ fn page(view: &ReadView, import: Uid, skip: usize, limit: usize) -> ApiResult<(V
     Ok((found, false))
 }
 
-/// Returns the messages of all stored errors, by row.
-///
-/// # Errors
-/// 500 when the rows cannot be read.
-pub fn errors_by_row(view: &ReadView, import: Uid) -> ApiResult<BTreeMap<u64, String>> {
-    let mut errors: BTreeMap<u64, String> = BTreeMap::new();
-    for part in parts(view, import) {
-        for line in part?.1.data.lines() {
-            let issue: Value = serde_json::from_str(line).map_err(Problem::storage)?;
-            let (Some(row @ 1..), Some(message)) = (issue["row"].as_u64(), issue["message"].as_str()) else { continue };
-            if issue["severity"] == "error" {
-                let text = errors.entry(row).or_default();
-                text.push_str(if text.is_empty() { "" } else { "; " });
-                text.push_str(message);
+/// The messages of the rows that have failed. Empty where none was kept.
+#[derive(Default)]
+pub struct RowErrors(pub BTreeMap<u64, String>);
+
+impl RowErrors {
+    /// Returns all stored errors of an import.
+    ///
+    /// # Errors
+    /// 500 when the rows cannot be read.
+    pub fn of(view: &ReadView, import: Uid) -> ApiResult<Self> {
+        let mut errors = Self::default();
+        for part in parts(view, import) {
+            for line in part?.1.data.lines() {
+                errors.add_stored(&serde_json::from_str(line).map_err(Problem::storage)?);
             }
         }
+        Ok(errors)
     }
-    Ok(errors)
+
+    fn add_stored(&mut self, issue: &Value) {
+        if let Some(row) = issue.as_u64() {
+            self.add(row, "");
+        } else if issue["severity"] == "error" {
+            self.add(issue["row"].as_u64().unwrap_or_default(), issue["message"].as_str().unwrap_or_default());
+        }
+    }
+
+    /// Adds the errors of a file that an import does not store.
+    pub fn add_unlisted(&mut self, problems: &Problems) {
+        for row in &problems.unlisted_rows {
+            self.add(*row, "");
+        }
+        for (row, message) in &problems.unlisted_messages {
+            self.add(*row, message);
+        }
+    }
+
+    fn add(&mut self, row: u64, message: &str) {
+        if row > 0 {
+            let text = self.0.entry(row).or_default();
+            text.push_str(if text.is_empty() || message.is_empty() { "" } else { "; " });
+            text.push_str(message);
+        }
+    }
 }
 
 /// `GET /imports/{import_id}/problems`
@@ -201,6 +239,20 @@ mod tests {
         log.add_issue(&RowIssue::of("LAST", ""));
         assert_eq!(log.pending.len() as u64, ISSUES_MAX + 1);
         assert!(log.pending.last().unwrap().contains("LAST"));
+    }
+
+    #[test]
+    fn errors_that_are_not_listed_keep_their_rows() {
+        let mut log = IssueLog::default();
+        for row in 1..=ISSUES_MAX + 2 {
+            log.add_issue(&RowIssue::of("X", "wrong").at(row, row));
+        }
+        assert_eq!(listed(&log.pending.join("\n")).count() as u64, ISSUES_MAX);
+        let mut errors = RowErrors::default();
+        for line in &log.pending {
+            errors.add_stored(&serde_json::from_str(line).unwrap());
+        }
+        assert!(errors.0.into_keys().eq(1..=ISSUES_MAX + 2));
     }
 
     #[test]
