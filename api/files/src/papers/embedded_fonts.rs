@@ -61,6 +61,9 @@ impl<'a> EmbeddedFont<'a> {
 
     /// Returns the glyphs from left to right, or `None` if the face fails to show the text.
     pub fn shape(&mut self, text: &str, script: Script, is_right_to_left: bool) -> Option<Vec<Cluster>> {
+        if !self.face.is_intact() {
+            return None;
+        }
         let mut buffer = Buffer::new();
         buffer.push_str(text);
         buffer.set_script(Some(script));
@@ -91,6 +94,9 @@ impl<'a> EmbeddedFont<'a> {
 
     /// Writes the objects of the font, and returns the id of the first. `None` if its file is damaged.
     pub fn write(&self, pdf: &mut Pdf, next_id: &mut Ref) -> Option<Ref> {
+        if !self.face.is_intact() {
+            return None;
+        }
         let subset = subsetter::subset(self.face.file, self.face.index(), &self.glyphs).ok()?;
         let compact = FontRef::new(&subset).ok()?.table_data(Tag::new(b"CFF ")).map(|table| table.as_bytes());
         // Different subsets of a font need different names, which begin with six capital letters.

@@ -13,7 +13,7 @@ use std::{
 };
 
 use harfrust::{Font, Script, Tag, font::Blob};
-use read_fonts::{TableProvider, types::NameId};
+use read_fonts::{FontRef, TableProvider, tables::compute_checksum, types::NameId};
 
 /// Maximum number of directory entries that are looked at, which also ends loops of links.
 const ENTRIES_MAX: usize = 20_000;
@@ -72,6 +72,7 @@ struct Face {
     /// The scripts for which it has rules.
     scripts: Vec<Tag>,
     font: OnceLock<Option<Font>>,
+    is_intact: OnceLock<bool>,
     /// Whether embedding it has failed.
     is_damaged: AtomicBool,
 }
@@ -158,6 +159,19 @@ impl LoadedFace<'_> {
         self.face.prints(characters, script)
     }
 
+    /// Whether its tables have their checksums. Shaping and subsetting can panic on others.
+    pub fn is_intact(&self) -> bool {
+        *self.face.is_intact.get_or_init(|| {
+            let Ok(font) = FontRef::from_index(self.file, self.face.index) else { return false };
+            // This table contains the checksum of the whole file, which is added later.
+            let mut records =
+                font.table_directory().table_records().iter().filter(|one| one.tag() != Tag::new(b"head"));
+            records.all(|one| {
+                font.table_data(one.tag()).map_or(0, |data| compute_checksum(data.as_bytes())) == one.checksum()
+            })
+        })
+    }
+
     /// Excludes the face from [`FontFiles::find`]. Its package still counts as installed.
     pub fn mark_damaged(&self) {
         self.face.is_damaged.store(true, Ordering::Relaxed);
@@ -193,6 +207,7 @@ impl Face {
             characters: codes.chunk_by(|a, b| b - a <= 1).map(|run| run[0]..=run[run.len() - 1]).collect(),
             scripts: scripts.map(read_fonts::tables::layout::ScriptRecord::script_tag).collect(),
             font: OnceLock::new(),
+            is_intact: OnceLock::new(),
             is_damaged: AtomicBool::new(false),
         })
     }

@@ -161,6 +161,27 @@ fn a_damaged_font_is_reported_once_and_the_next_one_is_used() {
 }
 
 #[test]
+fn a_font_with_wrong_numbers_is_replaced() {
+    let whole = fs::read(Path::new(FONTS).join("arabic.ttf")).unwrap();
+    let record = |tag: &[u8; 4]| whole.windows(4).position(|one| one == tag).unwrap();
+    let number = |at: usize| u32::from_be_bytes(whole[at..at + 4].try_into().unwrap());
+    let start = |tag| number(record(tag) + 8) as usize;
+    let mut flipped = whole.clone();
+    flipped[start(b"glyf") + 4] ^= 1;
+    // The end of the first name overflows 16 bits, and the checksum is right.
+    let (mut overflowing, offset, sum) = (whole.clone(), start(b"name") + 16, record(b"name") + 4);
+    overflowing[offset..offset + 2].fill(0xff);
+    overflowing[sum..sum + 4].copy_from_slice(&number(sum).wrapping_add(0xffff_0000).to_be_bytes());
+    for file in [flipped, overflowing] {
+        let directory = tempfile::tempdir().unwrap();
+        fs::write(directory.path().join("font.ttf"), file).unwrap();
+        let papers = label("محمد", &FontFiles::new(vec![directory.path().into(), FONTS.into()]));
+        assert!(papers.incomplete_orders.is_empty() && has(&papers, "+NotoSansArabic"));
+        assert_eq!(Vec::from_iter(papers.damaged_fonts), [directory.path().join("font.ttf")]);
+    }
+}
+
+#[test]
 fn a_batch_skips_a_limited_number_of_damaged_fonts_and_names_no_installed_package() {
     let directory = damaged_copies("european.ttf", 21);
     let fonts = FontFiles::new(vec![directory.path().into()]);
