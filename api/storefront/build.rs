@@ -12,6 +12,7 @@ const MODULES: &[&str] = &[
     "console/components/timeline.js",
     "console/components/toast.js",
     "console/lib/browser.js",
+    "console/lib/email.js",
     "console/lib/format.js",
     "console/lib/fulfilment.js",
     "console/lib/i18n.js",

@@ -1,6 +1,7 @@
 // A search field that adds what it finds, such as products to an order.
 
 import { useResource } from '../lib/api.js';
+import { readableEmail } from '../lib/email.js';
 import { home, money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html, useEffect, useRef, useState } from '../lib/ui.js';
@@ -112,7 +113,10 @@ export const CustomerField = ({ value, onInput, ...more }) =>
       placeholder=${t('Name or e-mail')}
       path="/customers"
       onPick=${onInput}
-      show=${(/** @type {Customer} */ one) => [one.name, one.email ?? t('{n} order|{n} orders', { n: one.orders })]}
+      show=${(/** @type {Customer} */ one) => [
+        one.name,
+        one.email ? readableEmail(one.email) : t('{n} order|{n} orders', { n: one.orders }),
+      ]}
       ...${more}
     />
   `;

@@ -1,6 +1,7 @@
 // The orders that another shop has taken, where other pages show them.
 
 import { useResource } from '../lib/api.js';
+import { readableEmail } from '../lib/email.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
@@ -20,7 +21,8 @@ export const pastAmount = ({ currency }, amount) => money({ amount, currency });
 export const pastDate = at => time(at, { dateStyle: 'medium' });
 
 /** @param {PastOrder} order */
-export const recipientOf = order => order.shipping_address?.name || order.billing_address?.name || order.name || order.email;
+export const recipientOf = order =>
+  order.shipping_address?.name || order.billing_address?.name || order.name || readableEmail(order.email);
 
 /** Nothing is left to do for a past order, so its badges have no colour. @param {{ of: PastOrder }} props */
 export function PastStatus({ of }) {

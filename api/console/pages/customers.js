@@ -1,4 +1,5 @@
 import { send } from '../lib/api.js';
+import { readableEmail } from '../lib/email.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { go, href, route } from '../lib/router.js';
@@ -70,7 +71,13 @@ const columns = levels => [
     phone: 'title',
     cell: (/** @type {Customer} */ one) => one.name,
   },
-  { id: 'email', label: t('E-mail'), cut: true, width: '24%', cell: (/** @type {Customer} */ one) => one.email },
+  {
+    id: 'email',
+    label: t('E-mail'),
+    cut: true,
+    width: '24%',
+    cell: (/** @type {Customer} */ one) => one.email && readableEmail(one.email),
+  },
   {
     id: 'level',
     label: t('Level'),

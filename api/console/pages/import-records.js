@@ -1,5 +1,6 @@
 // The preview of a file with customers, past orders or tracking numbers: what the import will do with each.
 
+import { readableEmail } from '../lib/email.js';
 import { money, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
@@ -76,7 +77,10 @@ function tableOf({ kind, customers, orders, parcels }) {
       given === null ? '' : given ? t('Accepts marketing') : t('No marketing');
     return [
       [t('Name'), t('Contact'), t('Marketing by e-mail')],
-      customers.map(one => ({ ...one, cells: [one.name, one.email ?? one.phone, consent(one.accepts_marketing)] })),
+      customers.map(one => ({
+        ...one,
+        cells: [one.name, one.email ? readableEmail(one.email) : one.phone, consent(one.accepts_marketing)],
+      })),
     ];
   }
   if (kind === 'ORDERS') {

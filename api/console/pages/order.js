@@ -1,6 +1,7 @@
 // One order: what was bought, by whom, and where it goes.
 
 import { send, useResource } from '../lib/api.js';
+import { readableEmail } from '../lib/email.js';
 import { useChangesOf } from '../lib/feed.js';
 import { money, split } from '../lib/format.js';
 import { unitsOf } from '../lib/fulfilment.js';
@@ -231,7 +232,7 @@ function Customer({ order }) {
       }>
       <div class="stack" data-gap="s">
         <b class="strong">${may('customers:read') ? html`<a href=${href(`/customers/${order.user_id}`)}>${name ?? '…'}</a>` : name}</b>
-        ${customer?.email && html`<span class="small dim cut">${customer.email}</span>`}
+        ${customer?.email && html`<span class="small dim cut">${readableEmail(customer.email)}</span>`}
         ${customer?.wallets.map((/** @type {any} */ wallet) => html`
           <span class="small dim">
             ${t('Available in the wallet')}: <${Money} of=${wallet.available} />

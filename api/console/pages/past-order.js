@@ -1,6 +1,7 @@
 // One order that another shop has taken.
 
 import { send, useResource } from '../lib/api.js';
+import { readableEmail } from '../lib/email.js';
 import { time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { go, href } from '../lib/router.js';
@@ -53,7 +54,7 @@ export default function PastOrderPage({ id }) {
               </p>
             `}
             ${!order.customer_id && order.name && html`<p dir="auto">${order.name}</p>`}
-            <p class="small dim">${order.email || '–'}</p>
+            <p class="small dim">${readableEmail(order.email) || '–'}</p>
             ${order.phone && html`<p class="small dim">${order.phone}</p>`}
           <//>
           ${order.shipping_address && html`

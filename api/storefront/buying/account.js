@@ -2,6 +2,7 @@
 
 import { Badge, Icon, Thumb } from '../../console/components/basic.js';
 import { Check, Text } from '../../console/components/fields.js';
+import { readableEmail } from '../../console/lib/email.js';
 import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { shortNumber } from '../../console/lib/orders.js';
@@ -244,7 +245,7 @@ function Account(props) {
           <h1 class="big" dir="auto">
             ${customer.value.name}
           </h1>
-          <p class="dim">${customer.value.email}</p>
+          <p class="dim">${readableEmail(customer.value.email)}</p>
         </div>
         <button class="btn push" onClick=${on(signOut)}>
           ${t('Sign out')}

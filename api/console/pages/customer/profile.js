@@ -1,6 +1,7 @@
 // A customer's sign-in, level, addresses and coupons.
 
 import { send, useResource } from '../../lib/api.js';
+import { readableEmail } from '../../lib/email.js';
 import { t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -62,7 +63,7 @@ export const Profile = ({
         end
         of=${[
           [t('Type'), typeOf(customer)],
-          email && [t('E-mail'), email],
+          email && [t('E-mail'), readableEmail(email)],
           phone && [t('Phone'), phone],
           pending_growth && [t('Points that count after shipment'), pending_growth],
           consent(accepts_marketing, t('Marketing by e-mail')),

@@ -1,5 +1,6 @@
 // Names the customers as whom somebody who was disabled or has got another role can still sign in.
 
+import { readableEmail } from '../../lib/email.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
@@ -12,7 +13,7 @@ export const ResetCustomers = ({ name, customers, onClose }) => html`
       <p>${customers.length ? t('Set a new password for each of them, and pass it on to the customer.') : t('None')}</p>
       ${customers.map(({ id, email }) => html`
         <a class="cut" key=${id} target="_blank" href=${href(`/customers/${id}`)}>
-          ${email}
+          ${readableEmail(email)}
         </a>
       `)}
     </div>
