@@ -8,15 +8,21 @@ import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useEffect, useState } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
+import { withoutRefunds } from './overlap.js';
+
+/** @typedef {import('../../types').Refund} Refund */
 
 /**
  * Returns a task that counts the first page of a list. Without a path, or without rows, it has no count.
- * @param {string | false} path @param {object} query @param {string} icon @param {(n: number) => string} label
+ * @param {string | false} path @param {object} query @param {string} icon @param {(n: number | undefined) => string} label
+ * @param {Refund[]} refunds those that are tasks themselves
  */
-function useTask(path, query, icon, label) {
+function useTask(path, query, icon, label, refunds = []) {
   const { data: page } = useResource(path, query);
-  const count = page?.data.length || undefined;
+  const listed = page?.data ?? [];
+  const count = withoutRefunds(listed.length, listed, refunds);
   return {
+    listed,
     count,
     label: label(count),
     more: page?.has_more && t('and more'),
@@ -42,13 +48,11 @@ function useTroubledParcels() {
   };
 }
 
-/** @param {import('../../types').Tasks} counts */
-const useFulfilmentTasks = ({
-  aftersales_to_review: review,
-  aftersales_to_inspect: inspect,
-  aftersales_overdue: overdue,
-  aftersales_unpaid: unpaid,
-}) => [
+/** @param {import('../../types').Tasks} counts @param {Refund[]} failed */
+const useFulfilmentTasks = (
+  { aftersales_to_review: review, aftersales_to_inspect: inspect, aftersales_overdue: overdue, aftersales_unpaid: unpaid },
+  failed,
+) => [
   useTask('/shipments/late', { limit: 10 }, 'triangle-alert', n => t('order shipping late|orders shipping late', { n })),
   useTroubledParcels(),
   { count: review, label: t('request to review|requests to review', { n: review }), to: href('/aftersales'), icon: 'inbox' },
@@ -71,8 +75,12 @@ const useFulfilmentTasks = ({
     icon: 'clock',
   },
   {
-    ...useTask('/aftersales', { status_in: 'INSPECTED,REFUND_FAILED', limit: 10 }, 'arrow-left-right', n =>
-      t('case to settle|cases to settle', { n }),
+    ...useTask(
+      '/aftersales',
+      { status_in: 'INSPECTED,REFUND_FAILED', limit: 10 },
+      'arrow-left-right',
+      n => t('case to settle|cases to settle', { n }),
+      failed,
     ),
     to: href('/aftersales', { view: 'settle' }),
   },
@@ -97,6 +105,9 @@ function useMoneyTasks({ refunds_to_approve: refunds, refunds_to_pay: owed, cred
   const matched = useResource(mayRead && '/reconciliations', { status_in: 'MATCHED,CLOSED', limit: 10 }).data?.data.find(
     (/** @type {any} */ one) => one.date && (one.status === 'CLOSED' || !one.provisional),
   );
+  const failed = useTask(mayRead && '/refunds', { status_in: 'FAILED' }, 'circle-alert', n =>
+    t('failed refund|failed refunds', { n }),
+  );
   const tasks = [
     {
       count: refunds,
@@ -116,14 +127,23 @@ function useMoneyTasks({ refunds_to_approve: refunds, refunds_to_pay: owed, cred
       to: href('/refunds/credits', { status_in: 'REQUESTED' }),
       icon: 'wallet',
     },
-    useTask(mayRead && '/refunds', { status_in: 'FAILED' }, 'circle-alert', n => t('failed refund|failed refunds', { n })),
+    failed,
     statements,
     {
       ...useTask(mayRead && '/lanes/dead-letters', {}, 'globe', n => t('stopped provider call|stopped provider calls', { n })),
       to: href('/lanes'),
     },
   ];
-  return { tasks, matchedDay: statements.isDone && matched?.date };
+  return { tasks, failed: failed.listed, matchedDay: statements.isDone && matched?.date };
+}
+
+/** @param {import('../../types').Tasks} counts @param {Refund[]} failed */
+function useOrdersToRefund({ to_refund: all, refunds_to_pay: owed }, failed) {
+  const query = { status_in: 'REFUNDING' };
+  const orders = useResource(!!all && '/orders', query).data?.data ?? [];
+  const byHand = useResource(!!all && !!owed && '/refunds', { to_pay: 1 }).data?.data ?? [];
+  const n = withoutRefunds(all, orders, [...failed, ...byHand]);
+  return { count: n, label: t('order to refund|orders to refund', { n }), to: href('/orders', query), icon: 'undo-2' };
 }
 
 /** Reads the losses of the last 30 days only once, because the report is too much work for every new order. */
@@ -149,7 +169,7 @@ function useLosses() {
 
 /** @param {{ of: import('../../types').Tasks }} props */
 export function Tasks({ of }) {
-  const { tasks, matchedDay } = useMoneyTasks(of);
+  const { tasks, failed, matchedDay } = useMoneyTasks(of);
   const { data: warnings } = useResource('/warnings');
   const noFees = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES');
   const names = warnings?.data.length - Number(!!noFees) || undefined;
@@ -168,7 +188,7 @@ export function Tasks({ of }) {
       to: href('/orders', { status_in: TO_SHIP }),
       icon: 'truck',
     },
-    ...useFulfilmentTasks(of),
+    ...useFulfilmentTasks(of, failed),
     {
       count: of.unpaid,
       label: t('unpaid order|unpaid orders', { n: of.unpaid }),
@@ -193,12 +213,7 @@ export function Tasks({ of }) {
       to: href('/orders', { status_in: 'ON_HOLD' }),
       icon: 'pause',
     },
-    {
-      count: of.to_refund,
-      label: t('order to refund|orders to refund', { n: of.to_refund }),
-      to: href('/orders', { status_in: 'REFUNDING' }),
-      icon: 'undo-2',
-    },
+    useOrdersToRefund(of, failed),
     ...tasks,
     useLosses(),
     {
