@@ -22,7 +22,8 @@ pub struct EmbeddedFont<'a> {
     pub face: LoadedFace<'a>,
     /// Its name in the pages.
     pub key: String,
-    shaper: ShaperFont<'a, 'a>,
+    /// `None` unless the face is intact.
+    shaper: Option<ShaperFont<'a, 'a>>,
     glyphs: GlyphRemapper,
     /// What viewers copy and search for, by the number of a glyph in the subset.
     texts: BTreeMap<u16, String>,
@@ -55,21 +56,19 @@ impl Cluster {
 
 impl<'a> EmbeddedFont<'a> {
     pub fn new(face: LoadedFace<'a>, position: usize) -> Self {
-        let shaper = ShaperFont::new(face.font).with_scale(UNITS.into());
+        let shaper = face.is_intact().then(|| ShaperFont::new(face.font).with_scale(UNITS.into()));
         Self { face, key: format!("F{position}"), shaper, glyphs: GlyphRemapper::new(), texts: BTreeMap::new() }
     }
 
     /// Returns the glyphs from left to right, or `None` if the face fails to show the text.
     pub fn shape(&mut self, text: &str, script: Script, is_right_to_left: bool) -> Option<Vec<Cluster>> {
-        if !self.face.is_intact() {
-            return None;
-        }
+        let shaper = self.shaper.as_ref()?;
         let mut buffer = Buffer::new();
         buffer.push_str(text);
         buffer.set_script(Some(script));
         buffer.set_direction(if is_right_to_left { Direction::RightToLeft } else { Direction::LeftToRight });
         buffer.set_flags(BufferFlags::REMOVE_DEFAULT_IGNORABLES);
-        harfrust::shape(&self.shaper, &mut buffer, ShapeOptions::new()).ok()?;
+        harfrust::shape(shaper, &mut buffer, ShapeOptions::new()).ok()?;
         let shaped: Vec<_> = buffer.glyph_infos().iter().zip(buffer.glyph_positions()).collect();
         let starts: BTreeSet<usize> = shaped.iter().map(|(info, _)| info.cluster as usize).collect();
         let mut clusters = Vec::new();
@@ -80,10 +79,10 @@ impl<'a> EmbeddedFont<'a> {
             for (info, place) in cluster {
                 let id = GlyphId::new(info.glyph_id);
                 let number = self.glyphs.remap(u16::try_from(info.glyph_id).ok().filter(|id| *id != 0)?);
-                let own = text.chars().find(|c| self.shaper.nominal_glyph(u32::from(*c)) == Some(id));
+                let own = text.chars().find(|c| shaper.nominal_glyph(u32::from(*c)) == Some(id));
                 let own = own.filter(|_| cluster.len() > 1);
                 copied += self.texts.entry(number).or_insert_with(|| own.map_or_else(|| text.into(), String::from));
-                let width = self.shaper.glyph_h_advance(id);
+                let width = shaper.glyph_h_advance(id);
                 let (advance, right, up) = (place.x_advance, place.x_offset, place.y_offset);
                 glyphs.push(PlacedGlyph { number, width, advance, right, up });
             }
@@ -94,9 +93,7 @@ impl<'a> EmbeddedFont<'a> {
 
     /// Writes the objects of the font, and returns the id of the first. `None` if its file is damaged.
     pub fn write(&self, pdf: &mut Pdf, next_id: &mut Ref) -> Option<Ref> {
-        if !self.face.is_intact() {
-            return None;
-        }
+        let shaper = self.shaper.as_ref()?;
         let subset = subsetter::subset(self.face.file, self.face.index(), &self.glyphs).ok()?;
         let compact = FontRef::new(&subset).ok()?.table_data(Tag::new(b"CFF ")).map(|table| table.as_bytes());
         // Different subsets of a font need different names, which begin with six capital letters.
@@ -117,7 +114,7 @@ impl<'a> EmbeddedFont<'a> {
                 Some(_) => font.subtype(CidFontType::Type0),
                 None => font.subtype(CidFontType::Type2).cid_to_gid_map_predefined(Name(b"Identity")),
             };
-            let widths = self.glyphs.remapped_gids().map(|id| self.shaper.glyph_h_advance(id.into()) as f32);
+            let widths = self.glyphs.remapped_gids().map(|id| shaper.glyph_h_advance(id.into()) as f32);
             font.widths().consecutive(0, widths);
         }
         pdf.font_descriptor(descriptor)
