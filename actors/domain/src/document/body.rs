@@ -50,7 +50,7 @@ pub struct DocumentKind {
     /// Fields and actions that were added after the kind was released, each with the feature level
     /// from which requests may contain it. Older releases cannot read a document with a field that
     /// they do not know. `field=value` names a new value of a field or in a list, and `list/field` a
-    /// new field of the items of a list.
+    /// new field of the items of a list, or of an action.
     pub additions: &'static [(&'static str, u32)],
 }
 
