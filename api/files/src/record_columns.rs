@@ -34,11 +34,17 @@ const CUSTOMERS: &[(Field, &str)] = &[
     (Field::Id, "customer id|customer number|user id|id|kundennummer|kundennr|kunden nr|numéro client|n° client|id cliente|número de cliente|\
         客户编号|会员编号|会员号"),
     (Field::Marketing, "accepts email marketing|accepts marketing|email marketing|marketing|newsletter|subscribed|werbung|infolettre|boletín|\
-        接受营销|订阅邮件|订阅"),
+        接受营销|订阅邮件|订阅|newsletter (0/1)"),
     (Field::SmsMarketing, "accepts sms marketing|sms marketing|短信营销"),
     (Field::Date, "created at|created|sign up|user registered|registered|date registered|customer since|kunde seit|registriert am|\
-        date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期"),
+        date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期|registration date|registration date (yyyy-mm-dd)|registration"),
     (Field::Tags, "tags|schlagwörter|étiquettes|etiquetas|标签"),
+    // Magento's customers with their addresses.
+    (Field::Shipping(Part::FirstName), "_address_firstname"), (Field::Shipping(Part::LastName), "_address_lastname"),
+    (Field::Shipping(Part::Company), "_address_company"), (Field::Shipping(Part::Phone), "_address_telephone"),
+    (Field::Shipping(Part::Line1), "_address_street"), (Field::Shipping(Part::City), "_address_city"),
+    (Field::Shipping(Part::Region), "_address_region"), (Field::Shipping(Part::PostalCode), "_address_postcode"),
+    (Field::Shipping(Part::Country), "_address_country_id"),
 ];
 #[rustfmt::skip]
 const PARCELS: &[(Field, &str)] = &[
@@ -99,7 +105,7 @@ const ADDRESS: &[(Part, &str)] = &[
     (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市"),
     (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省"),
     (Part::PostalCode, "zip|zip code|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码"),
-    (Part::Country, "country code|country|country region|land|pays|país|pais|国家"),
+    (Part::Country, "country code|country|country region|land|pays|país|pais|国家|country id"),
 ];
 /// Names that mean the house number only after the column of a street. French ones can also be before it.
 const NUMBERS: &str = "no|nr|nummer|número|numero|núm|num|nº|n°|numéro|hausnummer|house number";

@@ -108,6 +108,8 @@ pub struct Shelf {
     /// Whether the file contains codes exactly as they are, so that only apostrophes before formulas
     /// are removed.
     pub has_exact_codes: bool,
+    /// Whether the product that is being read may have the codes of earlier products.
+    pub may_share_codes: bool,
     /// Number of prices from [`Self::add_price`] that need a price list.
     listed_prices: usize,
     /// Codes of all variants so far, with the row of each.
@@ -125,6 +127,7 @@ impl Shelf {
             catalogue: Catalogue::default(),
             copies: Copies::default(),
             has_exact_codes: false,
+            may_share_codes: false,
             listed_prices: 0,
             codes: HashMap::new(),
             origins: HashMap::new(),
@@ -330,7 +333,6 @@ impl Shelf {
     }
 
     /// Returns a sale price that is lower than `usual`, with the first and the last day of the sale.
-    /// Without a readable end the sale would never stop, so it is then reported and left out.
     pub fn sale(
         &mut self,
         cells: &Cells<'_>,
@@ -339,12 +341,19 @@ impl Shelf {
         usual: PriceTag,
     ) -> Option<SalePrice> {
         let price = self.optional_price(cells, column).filter(|sale| sale.0.minor < usual.0.minor)?;
+        let [from, until] = self.sale_days(&cells.place(column), dates)?;
+        Some(SalePrice { price, from, until })
+    }
+
+    /// Returns the first and the last day of the sale whose price is at `place`.
+    /// Without a readable end the sale would never stop, so it is then reported and left out.
+    pub fn sale_days(&mut self, place: &CellPlace<'_>, dates: [&str; 2]) -> Option<[Option<String>; 2]> {
         let days = dates.map(day);
         let is_unclear = dates.iter().zip(&days).any(|(text, day)| !text.is_empty() && day.is_none());
         let [from, until] = days;
         let is_never = from.as_ref().zip(until.as_ref()).is_some_and(|(from, until)| from > until);
         if is_unclear || is_never {
-            let place = CellPlace { value: &dates.join(" / "), ..cells.place(column) };
+            let place = CellPlace { value: &dates.join(" / "), ..*place };
             let message = match is_never {
                 true => "the sale ends before it begins: its price is left out",
                 false => "write the days of the sale as 2026-12-31: its price is left out",
@@ -352,7 +361,7 @@ impl Shelf {
             self.problems.change(&place, ProblemCode::InvalidDate, message);
             return None;
         }
-        Some(SalePrice { price, from, until })
+        Some([from, until])
     }
 
     /// Returns the number of units from which on a price is valid: 1 for an empty cell, and `None` after
@@ -532,7 +541,7 @@ impl Shelf {
     /// product that share a code, and those whose made codes are alike, get an ending of their own.
     ///
     /// # Errors
-    /// When an earlier row is the same variant, or another product has the given code.
+    /// When an earlier row is the same variant, or another product has the given code and may not share it.
     pub fn variant_code(
         &mut self,
         cells: &Cells<'_>,
@@ -552,8 +561,8 @@ impl Shelf {
         let hash = |text: &str| xxh3_64(text.as_bytes());
         let origin = [hash(handle), hash(&options.join("\n"))];
         let earlier = self.origins.get(&hash(&code)).filter(|_| !self.is_free(&code));
-        let is_shared =
-            earlier.is_some_and(|earlier| *earlier != origin && (given.is_empty() || earlier[0] == origin[0]));
+        let may_share = given.is_empty() || self.may_share_codes;
+        let is_shared = earlier.is_some_and(|earlier| *earlier != origin && (may_share || earlier[0] == origin[0]));
         if is_shared {
             code = fit_code(&format!("{code}-{:06x}", (origin[0].rotate_left(1) ^ origin[1]) >> 40));
         }
@@ -568,8 +577,8 @@ impl Shelf {
         if given.is_empty() {
             let message = format!("the variant has no SKU: {code} is used");
             self.problems.change(&cells.place(column), ProblemCode::MissingSku, message);
-        } else if is_shared {
-            let message = format!("another variant of the product has the same SKU: {code} is used");
+        } else if let Some(first) = self.codes.get(&given) {
+            let message = format!("row {first} has the same SKU: {code} is used");
             self.problems.change(&cells.place(column), ProblemCode::DuplicateSku, message);
         }
         self.origins.insert(hash(&code), origin);

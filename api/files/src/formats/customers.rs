@@ -1,11 +1,13 @@
-//! Customers, one in each row.
+//! Customers, one in each row. Magento adds a row for each further address.
 
 use std::collections::HashMap;
+
+use agora_domain::buyers::ADDRESSES_MAX;
 
 use super::{Properties, RowReader};
 use crate::{
     contacts::{FieldColumns, FieldRow},
-    fields::ColumnField,
+    fields::{AddressPart, ColumnField},
     problem::ProblemCode,
     records::ImportedCustomer,
     shelf::{Shelf, Skipped},
@@ -22,11 +24,37 @@ pub struct Customers {
     by_contact: HashMap<String, usize>,
     /// Row of each id.
     ids: HashMap<String, u64>,
+    /// Whether the last row with a customer was imported.
+    is_last_read: bool,
 }
 
 impl Customers {
     pub fn new(properties: Properties, fields: FieldColumns) -> Self {
-        Self { properties, fields, by_contact: HashMap::new(), ids: HashMap::new() }
+        Self { properties, fields, by_contact: HashMap::new(), ids: HashMap::new(), is_last_read: false }
+    }
+
+    fn is_further_address(&self, cells: &Cells<'_>) -> bool {
+        let street = self.fields.find(ColumnField::Shipping(AddressPart::Line1));
+        let person = [ColumnField::Email, ColumnField::FirstName, ColumnField::LastName];
+        street.is_some_and(|at| cells.columns.key(at) == "_address_street")
+            && self.fields.has(ColumnField::Email)
+            && cells.are_empty(&person.map(|field| self.fields.find(field)))
+    }
+
+    fn read_address(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let address = FieldRow { cells: *cells, fields: &self.fields, shelf }.person().shipping;
+        let place = cells.place(self.fields.find(ColumnField::Shipping(AddressPart::Line1)));
+        let customer = shelf.catalogue.customers.last_mut().filter(|_| self.is_last_read);
+        let Some((customer, address)) = customer.zip(address) else {
+            let message = "the row has no address, or its customer is not imported";
+            return shelf.problems.skip(&place, ProblemCode::OrphanRow, message);
+        };
+        if customer.addresses.len() == ADDRESSES_MAX {
+            let message = format!("a customer has at most {ADDRESSES_MAX} addresses");
+            return shelf.problems.skip(&place, ProblemCode::TooManyValues, message);
+        }
+        let is_default = cells.text(cells.columns.peek(&["_address_default_shipping_"])) == "1";
+        customer.addresses.insert(if is_default { 0 } else { customer.addresses.len() }, address);
     }
 
     fn read_customer(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
@@ -98,8 +126,15 @@ impl RowReader for Customers {
     }
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
-        // A problem is recorded already.
-        let _ = self.read_customer(cells, shelf);
+        if self.is_further_address(cells) {
+            self.read_address(cells, shelf);
+        } else {
+            self.is_last_read = self.read_customer(cells, shelf).is_ok();
+        }
+    }
+
+    fn note_rejected(&mut self, _: &Cells<'_>) {
+        self.is_last_read = false;
     }
 
     fn finish(&mut self, _: &mut Shelf) {}

@@ -159,6 +159,8 @@ impl Seen {
         }
         let id = Some(cells.text(id)).filter(|id| !id.is_empty()).unwrap_or(&name);
         let count = *self.ids.entry(id.to_owned()).and_modify(|count| *count += 1).or_insert(1);
+        // With both the id and a code of an earlier product, it is a copy of its row.
+        shelf.may_share_codes = count == 1;
         Ok(ImportedProduct {
             row: cells.record.row,
             line: cells.record.line,
@@ -220,7 +222,7 @@ pub fn drop_shared_stock(product: &mut ImportedProduct, stock: &CellPlace<'_>, s
 /// Returns the variant of a row, with a code that is reserved for it.
 ///
 /// # Errors
-/// When an earlier row has the code.
+/// When an earlier row is the same variant.
 pub fn variant(
     cells: &Cells<'_>,
     sku: Option<ColumnIndex>,

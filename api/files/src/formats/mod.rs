@@ -21,6 +21,7 @@ mod own_columns;
 mod packed_items;
 pub mod prestashop;
 pub mod prestashop_combinations;
+mod prestashop_discounts;
 pub mod record_tables;
 pub mod spreadsheet;
 mod squarespace;

@@ -11,10 +11,11 @@ use super::{
     ImportKind, Properties, RowReader,
     listing::{Platform, Seen, priced, reader, variant},
     prestashop_combinations::Combinations,
+    prestashop_discounts::{DECIMALS, Discount, DiscountColumns},
 };
 use crate::{
     amount::{parse_decimal, separate_currency, sign_fits},
-    catalogue::{ImportedProduct, ImportedVariant, PriceTag},
+    catalogue::{ImportedProduct, ImportedVariant, PriceTag, SalePrice},
     escape::unescape_code,
     problem::ProblemCode,
     shelf::{AmountUnit, Shelf, Skipped, list},
@@ -57,6 +58,7 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         tags: columns.take(&["tags (x,y,z...)"]),
         price: gross.or_else(|| columns.take(&NET)),
         stock: columns.take(&["quantity"]),
+        discounts: DiscountColumns::take(columns),
     };
     Some(reader(platform, columns))
 }
@@ -76,6 +78,7 @@ struct PrestaShop {
     category: Option<ColumnIndex>,
     price: Option<ColumnIndex>,
     stock: Option<ColumnIndex>,
+    discounts: DiscountColumns,
 }
 
 impl Platform for PrestaShop {
@@ -84,9 +87,9 @@ impl Platform for PrestaShop {
         // Prices can be written as the language of the shop shows them.
         let impact = self.combinations.as_ref().and_then(|combinations| combinations.impact);
         Properties {
-            prices: self.price.into_iter().chain(impact).collect(),
+            prices: [self.price, impact, self.discounts.amount, self.discounts.percent].into_iter().flatten().collect(),
             has_points: false,
-            rounded_decimals: FinePrice::DECIMALS,
+            rounded_decimals: DECIMALS,
             ..properties
         }
     }
@@ -135,17 +138,25 @@ impl Platform for PrestaShop {
         seen.note(&head.place(self.price), message, shelf);
         let base = FinePrice::read(head, self.price, shelf)?;
         base.note_rounding(&head.place(self.price), shelf, seen);
+        let discount = self.discounts.read(head, (!self.is_gross).then_some(base.millionths), shelf, seen);
+        let sale = |price: FinePrice, cells: &Cells<'_>, shelf: &mut Shelf| {
+            let discount = discount.as_ref()?;
+            let place = CellPlace { row: cells.record.row, line: cells.record.line, ..head.place(discount.column) };
+            price.sale(discount, &place, shelf)
+        };
         match &self.combinations {
             Some(combinations) if !rows.is_empty() => {
                 for cells in rows {
                     let found = self.combination(combinations, cells, base, &mut product, shelf, seen);
+                    let found =
+                        found.map(|(found, price)| ImportedVariant { sale: sale(price, cells, shelf), ..found });
                     product.variants.extend(found.ok());
                 }
             }
             _ => {
                 let price = base.rounded(&head.place(self.price), shelf, seen)?;
                 let (on_hand, barcode) = (shelf.stock(head, self.stock), shelf.barcode(head, self.barcode));
-                let model = ImportedVariant { on_hand, barcode, ..priced(head, price) };
+                let model = ImportedVariant { on_hand, barcode, sale: sale(base, head, shelf), ..priced(head, price) };
                 product.variants.push(variant(head, self.sku, &product, model, shelf)?);
             }
         }
@@ -154,6 +165,7 @@ impl Platform for PrestaShop {
 }
 
 impl PrestaShop {
+    /// Returns the variant of a row, and its price before rounding.
     fn combination(
         &self,
         columns: &Combinations,
@@ -162,7 +174,7 @@ impl PrestaShop {
         product: &mut ImportedProduct,
         shelf: &mut Shelf,
         seen: &mut Seen,
-    ) -> Result<ImportedVariant, Skipped> {
+    ) -> Result<(ImportedVariant, FinePrice), Skipped> {
         let impact = cells.place(columns.impact);
         if columns.impact.is_none() {
             seen.note(&impact, "there is no column Impact on price: combinations cost what their product does", shelf);
@@ -184,7 +196,7 @@ impl PrestaShop {
             barcode: shelf.barcode(cells, columns.barcode),
             ..priced(cells, price)
         };
-        variant(cells, columns.sku, product, model, shelf)
+        Ok((variant(cells, columns.sku, product, model, shelf)?, sum))
     }
 }
 
@@ -198,8 +210,6 @@ struct FinePrice {
 }
 
 impl FinePrice {
-    const DECIMALS: u32 = 6;
-
     fn zero(currency: Currency, shelf: &Shelf) -> Self {
         let decimals = if shelf.terms.unit == AmountUnit::Major { currency.exponent() } else { 0 };
         Self { millionths: 0, currency, decimals }
@@ -207,15 +217,14 @@ impl FinePrice {
 
     /// Returns the millionths in the smallest amount of the currency.
     fn step(self) -> i128 {
-        10_i128.pow(Self::DECIMALS.saturating_sub(self.decimals))
+        10_i128.pow(DECIMALS.saturating_sub(self.decimals))
     }
 
     fn read(cells: &Cells<'_>, column: Option<ColumnIndex>, shelf: &mut Shelf) -> Result<Self, Skipped> {
         let text = cells.text(column);
         let written = separate_currency(text);
         let currency = written.currency.or(shelf.terms.currency).filter(|currency| sign_fits(text, *currency));
-        if let (Some(currency), Ok(fine @ 0..)) =
-            (currency, parse_decimal(written.number, shelf.terms.mark, Self::DECIMALS))
+        if let (Some(currency), Ok(fine @ 0..)) = (currency, parse_decimal(written.number, shelf.terms.mark, DECIMALS))
         {
             return Ok(Self { millionths: i128::from(fine), ..Self::zero(currency, shelf) });
         }
@@ -230,7 +239,7 @@ impl FinePrice {
         let mark = shelf.terms.mark;
         let parse = |decimals: u32| parse_decimal(text, mark, decimals).ok().map(i128::from);
         // A large amount has no room for six decimals.
-        let Some(more) = parse(Self::DECIMALS).or_else(|| Some(parse(self.decimals)? * self.step())) else {
+        let Some(more) = parse(DECIMALS).or_else(|| Some(parse(self.decimals)? * self.step())) else {
             let message = format!("not a number with a decimal {} and up to six decimals", mark.name());
             shelf.problems.skip(place, ProblemCode::InvalidAmount, message);
             return Err(Skipped);
@@ -238,15 +247,32 @@ impl FinePrice {
         Ok(Self { millionths: self.millionths + more, ..self })
     }
 
-    fn rounded(self, place: &CellPlace<'_>, shelf: &mut Shelf, seen: &mut Seen) -> Result<PriceTag, Skipped> {
+    /// Returns the nearest price, unless it is negative or too large.
+    fn tag(self) -> Option<PriceTag> {
         let step = self.step();
-        let minor = i64::try_from((self.millionths + step / 2) / step).ok();
-        let Some(minor) = minor.filter(|minor| self.millionths >= 0 && *minor <= AMOUNT_MINOR_MAX) else {
+        let minor = i64::try_from((self.millionths + step / 2) / step).ok()?;
+        (self.millionths >= 0 && minor <= AMOUNT_MINOR_MAX).then(|| PriceTag(Money::new(minor, self.currency)))
+    }
+
+    fn sale(self, discount: &Discount, place: &CellPlace<'_>, shelf: &mut Shelf) -> Option<SalePrice> {
+        let usual = self.tag().filter(|usual| usual.0.minor > 0)?;
+        let reduced = Self { millionths: discount.reduce(self.millionths), ..self };
+        let Some(price) = reduced.tag().filter(|price| price.0.minor > 0) else {
+            let message = "nothing would remain of the price: the discount is left out";
+            shelf.problems.change(place, ProblemCode::InvalidAmount, message);
+            return None;
+        };
+        let [from, until] = discount.days.clone();
+        (price < usual).then_some(SalePrice { price, from, until })
+    }
+
+    fn rounded(self, place: &CellPlace<'_>, shelf: &mut Shelf, seen: &mut Seen) -> Result<PriceTag, Skipped> {
+        let Some(price) = self.tag() else {
             shelf.problems.skip(place, ProblemCode::InvalidAmount, "the price would be negative or too large");
             return Err(Skipped);
         };
         self.note_rounding(place, shelf, seen);
-        Ok(PriceTag(Money::new(minor, self.currency)))
+        Ok(price)
     }
 
     fn note_rounding(self, place: &CellPlace<'_>, shelf: &mut Shelf, seen: &mut Seen) {

@@ -3,10 +3,12 @@
 mod cells;
 mod columns;
 mod containers;
+mod customers;
 mod formats;
 mod misreads;
 mod papers;
 mod platforms;
+mod prestashop;
 mod records;
 mod saved_forms;
 mod shops;

@@ -7,19 +7,19 @@ use agora_files::{ImportAnswers, ProblemCode, ReadFile, Visibility, read_bytes};
 
 use crate::containers::{archive, rows, workbook_parts};
 
-fn read(text: &(impl AsRef<[u8]> + ?Sized), format: &str) -> ReadFile {
+pub fn read(text: &(impl AsRef<[u8]> + ?Sized), format: &str) -> ReadFile {
     let answers = ImportAnswers { currency: Some("EUR".parse().unwrap()), ..ImportAnswers::default() };
     let file = read_bytes(text.as_ref(), &answers).unwrap();
     assert_eq!(file.format, format);
     file
 }
 
-fn codes(file: &ReadFile) -> Vec<(u64, ProblemCode)> {
+pub fn codes(file: &ReadFile) -> Vec<(u64, ProblemCode)> {
     file.problems.kept.iter().map(|problem| (problem.row, problem.code)).collect()
 }
 
 /// Returns code, options, price, units and what is unusual of each variant.
-fn variants(file: &ReadFile) -> Vec<String> {
+pub fn variants(file: &ReadFile) -> Vec<String> {
     let all = file.catalogue.variants().map(|variant| {
         let units = if variant.is_tracked { variant.on_hand.unwrap_or(0).to_string() } else { "uncounted".to_owned() };
         let mut text =
@@ -130,6 +130,13 @@ fn etsy_does_not_say_which_variation_has_the_stock_and_the_sku() {
             [ProblemCode::NotSupported, ProblemCode::CodeChanged, ProblemCode::MissingSku, ProblemCode::NotSupported];
         assert_eq!(codes(&file), expected.map(|code| (2, code)));
     }
+}
+
+#[test]
+fn listings_may_share_a_sku() {
+    let file = read(&format!("{ETSY}\nBowl,8,USD,3,,,,,,,,CLAY\nCup,5,USD,2,,,,,,,,CLAY\n"), "etsy_listings");
+    assert!(variants(&file)[1].starts_with("CLAY-"));
+    assert!(codes(&file).contains(&(3, ProblemCode::DuplicateSku)) && file.problems.errors == 0);
 }
 
 #[test]

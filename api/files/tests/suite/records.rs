@@ -25,15 +25,15 @@ fn answers() -> ImportAnswers {
     ImportAnswers { currency, time_zone, ..ImportAnswers::default() }
 }
 
-fn read(bytes: impl AsRef<[u8]>) -> ReadFile {
+pub fn read(bytes: impl AsRef<[u8]>) -> ReadFile {
     read_bytes(bytes.as_ref(), &answers()).unwrap()
 }
 
-fn problems(file: &ReadFile) -> Vec<(u64, &str, Code)> {
+pub fn problems(file: &ReadFile) -> Vec<(u64, &str, Code)> {
     file.problems.kept.iter().map(|problem| (problem.row, problem.column.as_str(), problem.code)).collect()
 }
 
-fn open(file: &ReadFile) -> Vec<QuestionId> {
+pub fn open(file: &ReadFile) -> Vec<QuestionId> {
     file.questions.iter().filter(|question| question.is_open).map(|question| question.id).collect()
 }
 
