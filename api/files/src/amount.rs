@@ -137,6 +137,19 @@ pub fn parse_decimal(text: &str, mark: DecimalMark, exponent: u32) -> Result<i64
     Ok(if is_negative { -units } else { units })
 }
 
+#[rustfmt::skip]
+pub const PIECES: &[&str] = &[
+    "pc", "pcs", "piece", "pieces", "unit", "units", "item", "items", "each", "ea", "qty", "stück", "stk", "st", "pièce", "pièces", "pce",
+    "unité", "unités", "unidad", "unidades", "ud", "uds", "pieza", "piezas", "件", "个", "個", "只", "台", "单件", "每件",
+];
+
+/// Returns a count without the word for pieces after it, as in `3 pcs`.
+pub fn without_pieces(text: &str) -> &str {
+    let number = text.trim_end_matches('.').trim_end_matches(char::is_alphabetic);
+    let word = text[number.len()..].trim_end_matches('.');
+    if !number.is_empty() && PIECES.contains(&word.to_lowercase().as_str()) { number.trim_end() } else { text }
+}
+
 /// Returns whether all separators in a number are the same character.
 fn one_separator(whole: &str, is_separator: impl Fn(char) -> bool) -> bool {
     let mut separators = whole.chars().filter(|letter| is_separator(*letter));

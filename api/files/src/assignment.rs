@@ -7,13 +7,16 @@ use serde::Serialize;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::{
-    amount::Evidence,
-    column_additions::{is_scaled, split_addition},
+    amount::{Evidence, without_pieces},
+    column_additions::{is_scaled, is_weight_unit, split_addition},
     contacts::FieldColumns,
     delimited::Record,
     error::FileError,
     escape::shorten,
-    fields::{ColumnField, ColumnMap, MODELS, TableMode, currency_in, is_in_cents, is_purchase, title_stem},
+    fields::{
+        ColumnField, ColumnMap, MODELS, PRICE_CONDITIONS, TableMode, WEIGHTS, currency_in, is_in_cents, is_purchase,
+        title_stem,
+    },
     formats::{RowReader, record_tables, spreadsheet},
     problem::{ProblemCode, Problems},
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
@@ -51,6 +54,9 @@ pub struct PlainTable {
     /// Whether the columns fit another mode as well.
     #[serde(skip)]
     is_mode_open: bool,
+    /// Columns that limit some prices, and are not imported.
+    #[serde(skip)]
+    conditions: Vec<ColumnIndex>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -73,8 +79,14 @@ impl PlainTable {
         mode.is_possible(|field| self.columns.iter().any(|column| column.field == field))
     }
 
-    /// Names the imported columns whose unit is not known, also after the user has assigned them.
-    pub(crate) fn report_additions(&self, row: u64, columns: &Columns, problems: &mut Problems) {
+    /// Names the conditions of prices and the imported columns whose unit is not known, also after
+    /// the user has assigned them.
+    pub(crate) fn report_columns(&self, row: u64, columns: &Columns, problems: &mut Problems) {
+        for at in &self.conditions {
+            let place = CellPlace { row: row.max(1), line: row.max(1), column: columns.name(*at), value: "" };
+            let message = "the column is not imported: the prices apply at once, to all quantities and customers";
+            problems.change(&place, ProblemCode::NotSupported, message);
+        }
         let stocks = self.columns.iter().filter(|column| column.field == ColumnField::Stock).count();
         for (at, column) in self.columns.iter().enumerate().filter(|(_, column)| column.is_imported) {
             if let Some(value) = unknown_unit(columns, at, column.field, stocks) {
@@ -149,7 +161,7 @@ pub fn assign(
         return Ok(None);
     }
     let (mut plan, mode) = Assignment::given(columns, answers.map.as_ref())?.complete(columns, answers);
-    let mut survey = Survey { samples: vec![Vec::new(); columns.len()], ..Survey::default() };
+    let mut survey = Survey::new(columns, &plan, mode);
     for record in records.take(ROWS_MAX) {
         let record = record?;
         if record.row > header_row && !record.is_blank() && !columns.is_header(&record) {
@@ -159,6 +171,14 @@ pub fn assign(
     // Where commas separate cells, or other numbers have no decimals, `2,000` is two thousand.
     if (is_comma_separated || survey.has_bare_stock) && !survey.has_stock_with_point {
         survey.stock = Evidence::default();
+    }
+
+    if let Some((at, true)) = survey.bare_weight {
+        plan.fields[at] = Some(ColumnField::WeightG);
+    }
+    let conditions: Vec<_> = survey.conditions.iter().filter(|(_, is_set)| *is_set).map(|(at, _)| *at).collect();
+    for at in &conditions {
+        plan.is_open[*at] |= plan.fields[*at].is_none();
     }
 
     let is_possible = plan.allows(mode);
@@ -195,6 +215,7 @@ pub fn assign(
         hints: NumberHints { stock: survey.stock, has_cents },
         is_doubtful: plan.is_doubtful,
         is_mode_open: plan.is_mode_open,
+        conditions,
     }))
 }
 
@@ -432,9 +453,27 @@ struct Survey {
     has_stock_with_point: bool,
     /// Hash of the name of each model, by the hash of the model.
     titles: HashMap<u64, u64>,
+    /// A column of weights without a unit in its name, and whether it has any. `None` once a cell
+    /// has no unit either.
+    bare_weight: Option<(ColumnIndex, bool)>,
+    /// Columns that can limit a price, each with whether a cell does.
+    conditions: Vec<(ColumnIndex, bool)>,
 }
 
 impl Survey {
+    fn new(columns: &Columns, plan: &Assignment, mode: TableMode) -> Self {
+        let mut survey = Self { samples: vec![Vec::new(); columns.len()], ..Self::default() };
+        let named = |names: &'static [&str]| (0..columns.len()).filter(move |at| names.contains(&columns.key(*at)));
+        if mode == TableMode::Products && !plan.has(ColumnField::WeightG) {
+            survey.bare_weight = named(WEIGHTS).find(|at| plan.fields[*at].is_none()).map(|at| (at, false));
+        }
+        if mode.is_about_goods() && plan.has(ColumnField::Price) {
+            let is_ignored = |at: &ColumnIndex| matches!(plan.fields[*at], None | Some(ColumnField::Ignore));
+            survey.conditions = named(PRICE_CONDITIONS).filter(is_ignored).map(|at| (at, false)).collect();
+        }
+        survey
+    }
+
     fn add(&mut self, cells: &Cells<'_>, plan: &mut Assignment) {
         self.rows += 1;
         if self.rows <= SAMPLE_ROWS {
@@ -446,10 +485,17 @@ impl Survey {
             }
         }
         for at in (0..plan.fields.len()).filter(|at| plan.fields[*at] == Some(ColumnField::Stock)) {
-            let stock = cells.text(Some(at));
+            let stock = without_pieces(cells.text(Some(at)));
             self.stock.add(stock);
             self.has_bare_stock |= !stock.is_empty() && stock.bytes().all(|byte| byte.is_ascii_digit());
             self.has_stock_with_point |= stock.contains('.');
+        }
+        if let Some((at, _)) = self.bare_weight.filter(|(at, _)| !cells.text(Some(*at)).is_empty()) {
+            let unit = cells.text(Some(at)).trim_matches(|letter: char| !letter.is_alphabetic());
+            self.bare_weight = is_weight_unit(&unit.to_lowercase()).then_some((at, true));
+        }
+        for (at, is_set) in &mut self.conditions {
+            *is_set |= !matches!(cells.text(Some(*at)), "" | "0" | "1");
         }
         // A second column is no alternative if it has the same numbers, or only words.
         for &(rival, chosen) in &plan.rivals {

@@ -38,8 +38,8 @@ impl Visibility {
             }
             "draft" | "proposed" | "rejected" | "unlisted" | "entwurf" | "brouillon" | "borrador" | "下架" | "草稿"
             | "仓库中" | "disabled" | "inactive" | "unpublished" | "offline" | "private" | "pending" | "hidden"
-            | "inaktiv" | "deaktiviert" | "inactif" | "désactivé" | "inactivo" | "已下架" | "未上架" | "禁用"
-            | "停用" => Some(Self::Draft),
+            | "inaktiv" | "deaktiviert" | "inactif" | "hors ligne" | "désactivé" | "inactivo" | "已下架" | "未上架"
+            | "禁用" | "停用" => Some(Self::Draft),
             "archived" | "archiviert" | "archivé" | "archivado" | "已归档" => Some(Self::Archived),
             other => yes_or_no(other).map(|is_on| if is_on { Self::Active } else { Self::Draft }),
         }

@@ -1,14 +1,12 @@
 //! Additions in brackets to the names of columns. One that is not known, as in `Price (thousands)`,
 //! may change what every number below it means.
 
-use crate::{amount::separate_currency, shelf::WeightUnit};
+use crate::{
+    amount::{PIECES, separate_currency},
+    shelf::WeightUnit,
+};
 
 const BRACKETS: [char; 6] = ['(', ')', '[', ']', '【', '】'];
-#[rustfmt::skip]
-const PIECES: &[&str] = &[
-    "pc", "pcs", "piece", "pieces", "unit", "units", "item", "items", "each", "ea", "qty", "stück", "stk", "st", "pièce", "pièces", "pce",
-    "unité", "unités", "unidad", "unidades", "ud", "uds", "pieza", "piezas", "件", "个", "個", "只", "台", "单件", "每件",
-];
 const TAXES: &[&str] = &["vat", "tax", "taxes", "gst", "mwst", "ust", "steuer", "tva", "iva", "impuestos"];
 #[rustfmt::skip]
 const REMARKS: &[&str] = &[

@@ -51,14 +51,18 @@ const QUANTITY: &[&str] = &[
     "menge", "anzahl", "lager", "neuer bestand", "quantité", "quantite", "stock disponible", "en stock", "cantidad", "existencias", "inventario",
     "库存", "库存数量", "现有库存", "库存量", "数量", "新库存",
 ];
-const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量"];
+pub const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量"];
 #[rustfmt::skip]
 const CATEGORIES: &[&str] = &[
     "category", "categories", "kategorie", "kategorien", "warengruppe", "catégorie", "catégories", "categoría", "categorías", "categoria",
     "商品分类", "分类", "类目", "类别",
 ];
 const TAGS: &[&str] = &["tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签"];
-const STATUS: &[&str] = &["status", "état", "estado", "状态", "商品状态"];
+#[rustfmt::skip]
+const STATUS: &[&str] = &[
+    "status", "état", "estado", "状态", "商品状态", "statut", "active", "published", "visible", "aktiv", "veröffentlicht", "sichtbar",
+    "actif", "publié", "activo", "publicado", "是否上架", "上架状态",
+];
 #[rustfmt::skip]
 const LOCATION: &[&str] = &[
     "location", "warehouse", "lagerort", "standort", "entrepôt", "emplacement", "almacén", "ubicación", "仓库", "库位", "location name",
@@ -75,6 +79,14 @@ const PRODUCT: &[&str] =
     &["handle", "product id", "parent", "parent sku", "model", "modell", "modèle", "modelo", "spu", "商品id", "款式"];
 /// Names in [`PRODUCT`] that can also mean a property, such as the telephone that a case fits.
 pub const MODELS: &[&str] = &["model", "modell", "modèle", "modelo", "款式"];
+/// Names of columns that limit a price to some quantities, days or customers.
+#[rustfmt::skip]
+pub const PRICE_CONDITIONS: &[&str] = &[
+    "min qty", "min. qty", "min quantity", "minimum quantity", "from quantity", "valid from", "valid to", "valid until", "start date",
+    "end date", "customer group", "ab menge", "staffel", "staffelmenge", "mindestmenge", "gültig ab", "gültig bis", "kundengruppe",
+    "quantité minimale", "quantité minimum", "date de début", "date de fin", "groupe de clients", "cantidad mínima", "válido desde",
+    "válido hasta", "grupo de clientes", "起订量", "起批量", "生效日期", "生效时间", "失效日期", "客户等级", "会员等级",
+];
 const CENTS: &[&str] = &["cent", "cents", "ct", "centimes", "céntimos", "centimos", "centavos", "pence", "fen", "分"];
 #[rustfmt::skip]
 const PURCHASE: &[&str] = &[

@@ -16,11 +16,11 @@ use crate::{
 #[rustfmt::skip]
 const SHARED: &[(Field, &str)] = &[
     (Field::Email, "email|e mail|email address|e mail address|customer email|user email|mail|e mail adresse|adresse e mail|adresse email|\
-        courriel|correo electrónico|correo electronico|correo|邮箱|电子邮箱|电子邮件|买家邮箱|billing email|email billing"),
+        courriel|correo electrónico|correo electronico|correo|邮箱|电子邮箱|电子邮件|买家邮箱|billing email|email billing|email 1"),
     (Field::Phone, "customer phone|phone|phone number|telephone|mobile|tel|telefon|telefonnummer|handy|téléphone|portable|teléfono|telefono|\
-        móvil|手机号|手机号码|手机|电话|联系电话"),
+        móvil|手机号|手机号码|手机|电话|联系电话|phone 1"),
     (Field::Name, "customer name|full name|customer|buyer|name|kunde|kundenname|client|nom du client|nom complet|nom|cliente|nombre completo|\
-        nombre|姓名|客户姓名|客户名称|客户|买家|买家会员名|display name"),
+        nombre|姓名|客户姓名|客户名称|客户|买家|买家会员名|会员姓名|display name"),
     (Field::FirstName, "first name|firstname|given name|vorname|prénom|prenom|名"),
     (Field::LastName, "last name|lastname|surname|family name|nachname|familienname|nom de famille|apellidos|apellido|姓"),
     (Field::Note, "customer note|note|notes|comment|notiz|bemerkung|anmerkung|remarque|commentaire|nota|notas|observaciones|买家留言|备注"),
@@ -34,7 +34,7 @@ const CUSTOMERS: &[(Field, &str)] = &[
     (Field::Id, "customer id|customer number|user id|id|kundennummer|kundennr|kunden nr|numéro client|n° client|id cliente|número de cliente|\
         客户编号|会员编号|会员号"),
     (Field::Marketing, "accepts email marketing|accepts marketing|email marketing|marketing|newsletter|subscribed|werbung|infolettre|boletín|\
-        接受营销|订阅邮件|订阅|newsletter (0/1)"),
+        接受营销|订阅邮件|订阅|newsletter (0/1)|email subscriber status"),
     (Field::SmsMarketing, "accepts sms marketing|sms marketing|短信营销"),
     (Field::Date, "created at|created|sign up|user registered|registered|date registered|customer since|kunde seit|registriert am|\
         date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期|registration date|registration date (yyyy-mm-dd)|registration"),
@@ -45,6 +45,11 @@ const CUSTOMERS: &[(Field, &str)] = &[
     (Field::Shipping(Part::Line1), "_address_street"), (Field::Shipping(Part::City), "_address_city"),
     (Field::Shipping(Part::Region), "_address_region"), (Field::Shipping(Part::PostalCode), "_address_postcode"),
     (Field::Shipping(Part::Country), "_address_country_id"),
+    (Field::Shipping(Part::Line1), "address 1 street"),
+    (Field::Shipping(Part::City), "address 1 city"),
+    (Field::Shipping(Part::Region), "address 1 region|address 1 state region"),
+    (Field::Shipping(Part::PostalCode), "address 1 zip|address 1 postal code"),
+    (Field::Shipping(Part::Country), "address 1 country"),
 ];
 #[rustfmt::skip]
 const PARCELS: &[(Field, &str)] = &[
@@ -63,9 +68,9 @@ const PARCELS: &[(Field, &str)] = &[
 #[rustfmt::skip]
 const ORDERS: &[(Field, &str)] = &[
     (Field::Date, "order date|created at|date|bestelldatum|auftragsdatum|datum|date de commande|fecha del pedido|fecha de pedido|fecha|\
-        下单时间|订单创建时间|创建时间|订单日期|下单日期|日期"),
+        下单时间|订单创建时间|创建时间|订单日期|下单日期|日期|sale date"),
     (Field::PaidAt, "paid at|paid date|date paid|bezahlt am|date de paiement|fecha de pago|付款时间|支付时间|订单付款时间"),
-    (Field::ShippedAt, "fulfilled at|shipped at|ship date|versanddatum|date d'expédition|fecha de envío|发货时间"),
+    (Field::ShippedAt, "fulfilled at|shipped at|ship date|date shipped|versanddatum|date d'expédition|fecha de envío|发货时间"),
     (Field::CancelledAt, "cancelled at|canceled at|storniert am|date d'annulation|fecha de cancelación|取消时间"),
     (Field::Cancelled, "cancelled|canceled"),
     (Field::Status, "order status|status|bestellstatus|statut|état|estado|订单状态|状态"),
@@ -80,10 +85,11 @@ const ORDERS: &[(Field, &str)] = &[
     (Field::Discount, "cart discount amount|discount total|discount amount|order discount|discount|rabatt|remise|descuento|优惠金额|优惠"),
     (Field::ShippingFee, "order shipping amount|order shipping|shipping total|shipping fee|shipping cost|shipping|versandkosten|versand|\
         frais de port|frais de livraison|gastos de envío|envío|运费|邮费"),
-    (Field::Tax, "order total tax amount|order tax|tax total|taxes|tax|vat|order tax amount|mwst|ust|steuer|tva|iva|impuestos|税额|税费"),
+    (Field::Tax, "order total tax amount|order tax|tax total|taxes|tax|vat|order tax amount|mwst|ust|steuer|tva|iva|impuestos|税额|税费|\
+        order sales tax|sales tax"),
     (Field::Total, "order total amount|order total|grand total|total amount|total|gesamtbetrag|gesamtsumme|gesamt|summe|betrag|total ttc|\
         montant total|montant|importe total|importe|实付金额|买家实际支付金额|订单金额|总金额|金额|amount"),
-    (Field::Refunded, "refunded amount|order refund amount|order refunded|refunded|erstattet|remboursé|reembolsado|退款金额"),
+    (Field::Refunded, "refunded amount|amount refunded|order refund amount|order refunded|refunded|erstattet|remboursé|reembolsado|退款金额"),
     (Field::Coupons, "discount code|coupon code|coupons|coupon|gutschein|gutscheincode|code promo|cupón|优惠券"),
     (Field::PaymentMethod, "payment method title|payment method|payment provider|zahlungsart|mode de paiement|forma de pago|método de pago|支付方式"),
     (Field::PaymentReference, "payment reference|payment id|transaction id|transaktionsnummer|支付单号"),
@@ -96,22 +102,22 @@ const ADDRESS: &[(Part, &str)] = &[
     (Part::LastName, "last name|nachname|apellidos"),
     (Part::Company, "company|firma|société|entreprise|empresa|公司"),
     (Part::Phone, "phone|telefon|téléphone|teléfono"),
-    (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
+    (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|street 1|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
         dirección|direccion|calle|详细地址|地址"),
     (Part::HouseNumber, "house number|house no|house nr|housenumber|street number|street no|building number|hausnummer|hausnr|haus nr|\
         numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌"),
-    (Part::Line2, "address2|address 2|address line 2|line2|adresszusatz|complément d'adresse"),
+    (Part::Line2, "address2|address 2|address line 2|line2|street 2|adresszusatz|complément d'adresse"),
     (Part::District, "district|区县|区"),
     (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市"),
     (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省"),
-    (Part::PostalCode, "zip|zip code|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码"),
+    (Part::PostalCode, "zip|zip code|zipcode|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码"),
     (Part::Country, "country code|country|country region|land|pays|país|pais|国家|country id"),
 ];
 /// Names that mean the house number only after the column of a street. French ones can also be before it.
 const NUMBERS: &str = "no|nr|nummer|número|numero|núm|num|nº|n°|numéro|hausnummer|house number";
 const FRENCH_NUMBERS: &str = "nº|n°|numéro";
 /// Words before or after the part of an address.
-const SHIPPING: &str = "shipping|default address|delivery|ship to|lieferung|livraison|envío";
+const SHIPPING: &str = "shipping|default address|delivery|ship to|ship|lieferung|livraison|envío";
 const BILLING: &str = "billing|bill to|rechnung|facturation|facturación";
 /// Names of the number of an order that catalogues use for the number of an article.
 const UNCERTAIN_NUMBERS: &str = "bestellnummer|bestellnr|bestell nr|order|bestellung|commande|pedido";

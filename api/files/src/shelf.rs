@@ -13,7 +13,7 @@ use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
-    amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency, sign_fits},
+    amount::{AmountError, DecimalMark, narrow, parse_decimal, separate_currency, sign_fits, without_pieces},
     catalogue::{
         Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility, yes_or_no,
     },
@@ -418,12 +418,12 @@ impl Shelf {
         }
     }
 
-    /// Returns a whole number, which may be written as `5,0`. `None` means that the cell is empty.
+    /// Returns a whole number, which may be `5,0` or `5 pcs`. `None` means that the cell is empty.
     ///
     /// # Errors
     /// When the cell is not a whole number. The problem is not recorded.
     pub fn whole(&self, text: &str) -> Result<Option<i64>, Skipped> {
-        let text = unescape_code(text);
+        let text = without_pieces(unescape_code(text));
         if text.is_empty() {
             return Ok(None);
         }

@@ -239,12 +239,16 @@ pub fn read<'a>(open: &'a OpenFile<'a>, answers: &ImportAnswers) -> Result<ReadF
     let mut shelf = Shelf::new(terms, clock);
     input.report(&layout, &columns, &mut shelf.problems);
     if let Some(table) = &table {
-        table.report_additions(header_row, &columns, &mut shelf.problems);
+        table.report_columns(header_row, &columns, &mut shelf.problems);
     }
     let unused: BTreeSet<String> = columns.unused().into_iter().collect();
     let mut headers = FurtherHeaders::new(&columns, header_row, shelf.terms.currency);
+    let mut has_nulls = false;
     for record in input.records(&layout)? {
-        let record = record?;
+        let mut record = record?;
+        if table.is_some() && record.row > header_row {
+            clear_nulls(&mut record, &columns, &mut has_nulls, &mut shelf.problems);
+        }
         if record.row > header_row && !record.is_blank() {
             let cells = Cells { columns: &columns, record: &record };
             let is_admitted = header_row == 0 || headers.admit(&cells, &mut shelf.problems);
@@ -331,6 +335,17 @@ impl ReadFile {
         catalogue.stock.retain(|stock| check(stock.row, stock.line, &stock.sku_code));
         catalogue.prices.retain(|price| check(price.row, price.line, &price.sku_code));
         problems.sort();
+    }
+}
+
+/// Empties the cells in which a database has written that there is no value, and reports the first.
+fn clear_nulls(record: &mut Record, columns: &Columns, is_reported: &mut bool, problems: &mut Problems) {
+    for (at, cell) in record.cells.iter_mut().enumerate().filter(|(_, cell)| matches!(cell.trim(), "NULL" | "\\N")) {
+        if !std::mem::replace(is_reported, true) {
+            let place = CellPlace { row: record.row, line: record.line, column: columns.name(at), value: cell };
+            problems.change(&place, ProblemCode::MissingValue, "here and below, such a cell counts as empty");
+        }
+        cell.clear();
     }
 }
 

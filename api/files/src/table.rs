@@ -1,5 +1,7 @@
 //! A table with named columns. Cells are found by the name of their column, never by its position.
 
+use icu_normalizer::ComposingNormalizerBorrowed;
+
 use crate::{
     delimited::Record,
     escape::{shorten, trim_cell},
@@ -114,11 +116,11 @@ impl Columns {
     }
 }
 
-/// Returns the name of a column as it is compared: in lower case, with simple blanks and quotation
-/// marks.
+/// Returns the name of a column as it is compared: in lower case, with composed accents, and with
+/// simple blanks and quotation marks.
 pub fn key(name: &str) -> String {
     let mut key = String::with_capacity(name.len());
-    for letter in name.chars().flat_map(char::to_lowercase) {
+    for letter in ComposingNormalizerBorrowed::new_nfc().normalize(name).chars().flat_map(char::to_lowercase) {
         match letter {
             letter if letter.is_whitespace() => {
                 if !key.ends_with(' ') {

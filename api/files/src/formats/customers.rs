@@ -14,8 +14,12 @@ use crate::{
     table::Cells,
 };
 
-const CONSENT: [(&str, bool); 4] =
-    [("subscribed", true), ("unsubscribed", false), ("not subscribed", false), ("not_subscribed", false)];
+#[rustfmt::skip]
+const CONSENT: [(&str, bool); 13] = [
+    ("subscribed", true), ("abonniert", true), ("abonné", true), ("suscrito", true), ("已订阅", true),
+    ("unsubscribed", false), ("not subscribed", false), ("not_subscribed", false), ("never subscribed", false),
+    ("abgemeldet", false), ("désabonné", false), ("dado de baja", false), ("已退订", false),
+];
 
 pub struct Customers {
     properties: Properties,

@@ -48,6 +48,7 @@ struct Grouped {
     attributes: Vec<(ColumnIndex, String)>,
     published: Option<ColumnIndex>,
     status: Option<ColumnIndex>,
+    gift_card: Option<ColumnIndex>,
     option_names: [Option<ColumnIndex>; OPTIONS_MAX],
     option_values: [Option<ColumnIndex>; OPTIONS_MAX],
     sku: Option<ColumnIndex>,
@@ -103,6 +104,7 @@ impl Grouped {
             attributes: Vec::new(),
             published: columns.take(&["published", "published on online store"]),
             status: columns.take(&["status"]),
+            gift_card: columns.peek(&["gift card"]),
             option_names: option(columns, "name"),
             option_values: option(columns, "value"),
             sku: columns.take(&["variant sku", "sku"]),
@@ -181,6 +183,11 @@ impl Grouped {
         // An active product that is not in the online store is sold through other channels.
         let is_elsewhere = product.status == Visibility::Active && is_published == Some(false);
         product.hidden = shelf.flag(cells, self.hidden).unwrap_or(is_unlisted || is_elsewhere);
+        if product.status == Visibility::Active && shelf.flag(cells, self.gift_card) == Some(true) {
+            product.status = Visibility::Draft;
+            let message = "buyers of a gift card would get no code: the product becomes a draft";
+            shelf.problems.change(&cells.place(self.gift_card), ProblemCode::NotSupported, message);
+        }
         if self.tax_class.is_some() {
             product.tax_class = shelf.tax_class(cells, self.tax_class);
         }

@@ -17,8 +17,8 @@ pub const AMOUNTS: [Field; 8] = [
     Field::Tax,
     Field::Refunded,
 ];
-/// The fields that are read from every row.
-const OF_EACH_ROW: [Field; 11] = [
+/// The cells of a row that are kept until the end of the file, when the currency of its order is known.
+pub const KEPT: [Field; 9] = [
     Field::OrderNo,
     Field::Sku,
     Field::Title,
@@ -28,8 +28,6 @@ const OF_EACH_ROW: [Field; 11] = [
     Field::LineDiscount,
     Field::Total,
     Field::Currency,
-    Field::Carrier,
-    Field::TrackingNo,
 ];
 
 /// Hashes of the other cells of a row, in the order of its fields. An empty cell has 0.
@@ -42,7 +40,8 @@ impl OrderCells {
             let text = row.raw(field);
             // Some programs fill the amounts of further rows with zeros.
             let is_zero = AMOUNTS.contains(&field) && !text.contains(|sign: char| ('1'..='9').contains(&sign));
-            if text.is_empty() || is_zero || OF_EACH_ROW.contains(&field) {
+            let is_of_each_row = KEPT.contains(&field) || matches!(field, Field::Carrier | Field::TrackingNo);
+            if text.is_empty() || is_zero || is_of_each_row {
                 return 0;
             }
             u32::try_from(xxh3_64(text.to_lowercase().as_bytes()) >> 32).unwrap_or_default().max(1)

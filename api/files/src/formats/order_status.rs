@@ -7,6 +7,7 @@ use crate::{contacts::FieldRow, fields::ColumnField, problem::ProblemCode, recor
 #[rustfmt::skip]
 const OF_ORDERS: [(Status, &str); 6] = [
     (Status::Created, "created|pending|pending payment|unpaid|open|new|on hold|paying|confirmed|deposit paid|awaiting balance|offen|unbezahlt|\
+        not paid|nicht bezahlt|non payé|non payée|impayé|impayée|no pagado|\
         zahlung ausstehend|in wartestellung|en attente|attente paiement|pendiente|pendiente de pago|en espera|待付款|未付款|未支付|等待买家付款"),
     (Status::Paid, "paid|processing|partially refunded|partially shipped|bezahlt|in bearbeitung|payé|payée|en cours|pagado|procesando|已付款|\
         已支付|待发货|处理中|买家已付款，等待卖家发货"),

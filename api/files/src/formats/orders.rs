@@ -11,7 +11,7 @@ use agora_domain::{
 
 use super::{
     Properties, RowReader,
-    order_cells::{AMOUNTS, OrderCells, add_parcels},
+    order_cells::{AMOUNTS, KEPT, OrderCells, add_parcels},
     order_status::order_status,
     packed_items,
     tracking::order_number,
@@ -29,18 +29,6 @@ use crate::{
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
-/// The cells of a row that are kept until the end of the file, when the currency of its order is known.
-const KEPT: [Field; 9] = [
-    Field::OrderNo,
-    Field::Sku,
-    Field::Title,
-    Field::Quantity,
-    Field::Price,
-    Field::LineTotal,
-    Field::LineDiscount,
-    Field::Total,
-    Field::Currency,
-];
 /// Maximum number of rows of one order.
 const ORDER_ROWS_MAX: usize = 500;
 
@@ -70,6 +58,8 @@ pub struct Orders {
     drafts: Vec<Draft>,
     /// Position in `drafts` by the source and the number of the order, without its `#` and in lower case.
     by_number: HashMap<String, usize>,
+    /// The last row that was kept, and the position of its draft.
+    previous: Option<(u64, usize)>,
     /// Messages that are reported for the first order only, because they would be true of most.
     told: Vec<&'static str>,
 }
@@ -88,22 +78,36 @@ impl Orders {
             kept_fields,
             drafts: Vec::new(),
             by_number: HashMap::new(),
+            previous: None,
             told: Vec::new(),
         }
     }
 
-    /// Adds a row to the draft of its order, and returns the position of the draft.
-    fn keep(&mut self, cells: &Cells<'_>, number: &str) -> usize {
+    /// Returns the position of the draft of an order, which is added if it is new.
+    fn draft(&mut self, cells: &Cells<'_>, number: &str) -> usize {
         let source = cells.text(self.fields.find(Field::Source));
         let key = format!("{source}\n{}", number.trim_start_matches('#').trim()).to_lowercase();
         let at = *self.by_number.entry(key).or_insert(self.drafts.len());
         if at == self.drafts.len() {
             self.drafts.push(Draft::default());
         }
+        at
+    }
+
+    /// Returns the draft of the row directly above an item that has neither a number nor a date.
+    fn draft_above(&self, cells: &Cells<'_>) -> Option<usize> {
+        let (row, at) = self.previous?;
+        let names = [Field::Title, Field::Sku].map(|field| cells.text(self.fields.find(field)));
+        let is_item = names != ["", ""] && !names.into_iter().any(is_total);
+        let is_bare = cells.are_empty(&[Field::OrderNo, Field::Date].map(|field| self.fields.find(field)));
+        (is_item && is_bare && row + 1 == cells.record.row).then_some(at)
+    }
+
+    fn keep(&mut self, cells: &Cells<'_>, at: usize) {
         let kept = self.fields.0.iter().filter(|(_, field)| KEPT.contains(field));
         let kept = kept.map(|(at, _)| cells.text(Some(*at)).to_owned()).collect();
         self.drafts[at].rows.push(Record { row: cells.record.row, line: cells.record.line, cells: kept });
-        at
+        self.previous = Some((cells.record.row, at));
     }
 
     fn row<'a>(&'a self, record: &'a Record, shelf: &'a mut Shelf) -> FieldRow<'a> {
@@ -470,8 +474,19 @@ impl RowReader for Orders {
             let message = "the row adds up the others: it is left out";
             return row.shelf.problems.leave_out(&row.place(Field::OrderNo), ProblemCode::NotSupported, message);
         }
-        let Ok(number) = order_number(&mut row) else { return };
-        let (at, mark) = (self.keep(cells, &number), self.mark_of_head());
+        let (at, number) = if let Some(at) = self.draft_above(cells) {
+            let message = "here and below, an item without a number and a date belongs to the order above it";
+            if !self.told.contains(&message) {
+                self.told.push(message);
+                row.change(Field::OrderNo, ProblemCode::MissingValue, message);
+            }
+            (at, String::new())
+        } else {
+            let Ok(number) = order_number(&mut row) else { return };
+            (self.draft(cells, &number), number)
+        };
+        self.keep(cells, at);
+        let mark = self.mark_of_head();
         let (mut row, draft) = (FieldRow { cells: *cells, fields: &self.fields, shelf }, &mut self.drafts[at]);
         if !draft.failed.is_empty() || draft.rows.len() > ORDER_ROWS_MAX {
             return;
@@ -492,7 +507,8 @@ impl RowReader for Orders {
 
     fn note_rejected(&mut self, cells: &Cells<'_>) {
         let number = plain_code(unescape_code(cells.text(self.fields.find(Field::OrderNo))));
-        let at = self.keep(cells, &number);
+        let at = self.draft_above(cells).unwrap_or_else(|| self.draft(cells, &number));
+        self.keep(cells, at);
         self.drafts[at].failed.push(cells.record.row);
     }
 

@@ -10,6 +10,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
+    amount::without_pieces,
     catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag},
     copies::ENTRY_BYTES,
     fields::{ColumnField, TableMode, currency_in, title_stem},
@@ -234,7 +235,7 @@ impl Spreadsheet {
 
     /// Reports a stock such as `2.000` that counts as 2, although others have no decimals.
     fn check_stock(&self, cells: &Cells<'_>, column: Option<ColumnIndex>, shelf: &mut Shelf) {
-        let text = cells.text(column);
+        let text = without_pieces(cells.text(column));
         let Some(whole) = text.strip_suffix(".000").or_else(|| text.strip_suffix(",000")) else { return };
         let Ok(units) = whole.parse::<i64>() else { return };
         if self.has_bare_stock && (1..1_000).contains(&units) && shelf.whole(text) == Ok(Some(units)) {
@@ -280,6 +281,10 @@ impl Spreadsheet {
             match self.new_prices.entry(sku_code.clone()) {
                 Entry::Vacant(place) => {
                     place.insert((row, new));
+                    if new.0.minor == 0 {
+                        let message = "the SKU becomes free of charge: leave the cell empty to keep its price";
+                        shelf.problems.keep(&cells.place(self.price), ProblemCode::InvalidAmount, message);
+                    }
                     shelf.catalogue.prices.push(ImportedPrice::of_sku((row, line), &sku_code, new));
                 }
                 Entry::Occupied(known) => {

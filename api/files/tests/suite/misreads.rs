@@ -196,3 +196,87 @@ fn a_price_with_two_currencies_is_rejected() {
     }
     assert_eq!(prices(&read("SKU,Name,Price,Currency\nA,a,$5,USD\nB,b,5 USD,\n")), ["5.00 USD", "5.00 USD"]);
 }
+
+#[test]
+fn a_condition_of_prices_is_a_question_and_a_warning() {
+    for (column, value) in [("Min qty", "100"), ("Gültig ab", "2030-01-01"), ("会员等级", "金卡")] {
+        let text = format!("sku,price,{column}\nA,5.00,\nB,4.00,{value}\n");
+        let mut file = read(&text);
+        assert!(file.questions.iter().any(|question| question.id == QuestionId::Map && question.is_open));
+        assert!(!asks(&mut file));
+        assert_eq!(codes(&file), [(1, Code::NotSupported)]);
+        let answers = ImportAnswers {
+            map: file.table.map(|table| table.map()),
+            currency: file.terms.currency,
+            ..ImportAnswers::default()
+        };
+        let answered = read_bytes(text.as_bytes(), &answers).unwrap();
+        assert!(answered.questions.iter().all(|question| !question.is_open));
+        assert_eq!(codes(&answered), [(1, Code::NotSupported)]);
+    }
+    assert_eq!(codes(&read("sku,price,min qty\nA,5.00,1\n")), []);
+}
+
+#[test]
+fn a_new_price_of_zero_is_a_warning() {
+    let file = read("sku,price\nA,0\nB,\nC,1\n");
+    assert_eq!((file.catalogue.prices.len(), codes(&file)), (2, vec![(2, Code::InvalidAmount)]));
+}
+
+#[test]
+fn a_stock_can_name_pieces_but_no_other_unit() {
+    let file = read("sku;stock\nA;3 Stk.\nB;20件\nC;4 PCS\nD;5 boxes\nE;pcs\n");
+    assert_eq!(stock(&file), [3, 20, 4]);
+    assert_eq!(codes(&file), [(5, Code::InvalidNumber), (6, Code::InvalidNumber)]);
+    let file = read("sku;stock\nA;2.000 Stk.\n");
+    assert!(file.questions.iter().any(|question| question.id == QuestionId::Decimal && question.is_open));
+}
+
+#[test]
+fn a_column_of_weights_is_read_if_all_its_cells_have_a_unit() {
+    for (last, expected) in [("1.5KG", [Some(907), None, Some(1_500)]), ("1.5", [None; 3])] {
+        let file = read(format!("sku,name,price,Peso\nA,Cup,1,2 lb\nB,Pot,1,\nC,Pan,1,{last}\n"));
+        assert_eq!(file.catalogue.variants().map(|variant| variant.weight_g).collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
+fn the_null_of_a_database_is_an_empty_cell() {
+    let file = read("sku,name,price,ean,description\nA,Null,1,NULL,\\N\nB,NULL,1,NULL,\n");
+    let product = &file.catalogue.products[0];
+    assert_eq!((&*product.title, &*product.description, &product.variants[0].barcode), ("Null", "", &None));
+    assert_eq!(codes(&file), [(2, Code::MissingValue), (3, Code::MissingTitle)]);
+}
+
+#[test]
+fn a_column_with_a_decomposed_accent_is_recognised() {
+    assert_eq!(prices(&read("Artikelnummer;Name;Preis;Wa\u{308}hrung\nA;Tasse;5;CHF\n")), ["5.00 CHF"]);
+}
+
+#[test]
+fn a_column_of_yes_and_no_is_a_status() {
+    for [column, on, off] in [["Aktiv", "ja", "nein"], ["Visible", "yes", "no"], ["Statut", "En ligne", "Hors ligne"]] {
+        let file = read(format!("sku,name,price,{column}\nA,Cup,1,{on}\nB,Pot,1,{off}\n"));
+        let statuses: Vec<_> = file.catalogue.products.iter().map(|product| product.status.name()).collect();
+        assert_eq!((statuses, codes(&file)), (vec!["ACTIVE", "DRAFT"], vec![]));
+    }
+}
+
+#[test]
+fn a_gift_card_of_shopify_is_not_put_on_sale() {
+    let file = read(
+        "Handle,Title,Variant SKU,Variant Price,Gift Card,Status\ng,Gift,G,10,TRUE,active\nc,Cup,C,5,FALSE,active\n",
+    );
+    let statuses: Vec<_> = file.catalogue.products.iter().map(|product| product.status.name()).collect();
+    assert_eq!((statuses, codes(&file)), (vec!["DRAFT", "ACTIVE"], vec![(2, Code::NotSupported)]));
+}
+
+/// From Shopware 10603, Dolibarr 12826 and Open Food Network 10461.
+#[test]
+fn numbers_that_other_shops_have_misread_are_exact_or_rejected() {
+    let file = read("sku,stock\nA,many\nB,4\n");
+    assert_eq!((stock(&file), codes(&file)), (vec![4], vec![(2, Code::InvalidNumber)]));
+    let file = read("sku,name,price\nA,Cup,\"1,250.50\"\nB,Pot,0.12\nC,Pan,\"0,34\"\n");
+    assert_eq!(prices(&file), ["1250.50 EUR", "0.12 EUR"]);
+    assert_eq!(codes(&file), [(4, Code::InvalidAmount)]);
+}

@@ -376,3 +376,50 @@ fn too_many_records_are_refused() {
     let error = read_bytes(table.as_bytes(), &answers()).unwrap_err().to_string();
     assert!(error.contains("more than 200000 rows"), "{error}");
 }
+
+#[test]
+fn an_item_without_a_number_belongs_to_the_order_directly_above() {
+    let file = read(
+        "Order number,Date,Item,Quantity,Price\n1,2026-03-04,Mug,1,5\n,,Cup,2,3\n,,Lid,1,1\n,,,,\n,,Far,1,1\n\
+         2,2026-03-05,Pot,1,5\n,,Pan,1,#REF!\n3,2026-03-06,Jar,1,5\n,,Total,,22\n",
+    );
+    let totals: Vec<_> = file.catalogue.orders.iter().map(|order| (&*order.number, order.total.0.minor)).collect();
+    assert_eq!(totals, [("1", 1_200), ("3", 500)]);
+    let rows: Vec<_> = problems(&file).into_iter().map(|(row, _, code)| (row, code)).collect();
+    let missing = Code::MissingValue;
+    assert_eq!(rows, [(3, missing), (6, missing), (7, Code::OrphanRow), (8, Code::CellError), (10, missing)]);
+}
+
+#[test]
+fn orders_of_squarespace_and_etsy_keep_their_refund_tax_and_address() {
+    let file = read(
+        "Order ID,Financial Status,Amount Refunded,Total,Created at,Lineitem quantity,Lineitem name,Lineitem price\n\
+         12,PAID,7,20,2026-01-02 10:00:00 -0500,2,Coat,10\n13,nicht bezahlt,0,10,2026-01-02 10:00:00 -0500,1,Hat,10\n",
+    );
+    assert_eq!((file.catalogue.orders[0].refunded.0.minor, problems(&file)), (700, vec![]));
+    let file = read(
+        "Sale Date,Item Name,Quantity,Price,Order Shipping,Order Sales Tax,Item Total,Currency,Date Shipped,Ship Name,Ship Address1,\
+         Ship City,Ship Zipcode,Ship Country,Order ID\n\
+         03/14/26,Ring,2,10.00,3.00,1.50,20.00,USD,03/15/2026,Al Bo,1 Main St,Austin,73301,United States,300\n",
+    );
+    assert_eq!((open(&file), file.ignored_columns.len()), (vec![], 0));
+    let order = &file.catalogue.orders[0];
+    assert_eq!((order.total.0.minor, &*order.shipping_address.as_ref().unwrap().postal_code), (2_450, "73301"));
+}
+
+#[test]
+fn contacts_of_wix_keep_their_address_and_consent() {
+    let file = read(
+        "First Name,Last Name,Email 1,Phone 1,Address 1 - Street,Address 1 - City,Address 1 - Zip,Address 1 - Country,\
+         Email subscriber status\nAl,Bo,al@example.com,,1 Main St,Austin,73301,United States,Subscribed\n\
+         Cy,Do,cy@example.com,,,,,,Unsubscribed\nEd,Fu,ed@example.com,,,,,,Never subscribed\n",
+    );
+    assert_eq!((open(&file), problems(&file), file.ignored_columns.len()), (vec![], vec![], 0));
+    let consents: Vec<_> = file.catalogue.customers.iter().map(|customer| customer.accepts_marketing).collect();
+    assert_eq!(consents, [Some(true), Some(false), Some(false)]);
+    assert_eq!(file.catalogue.customers[0].addresses[0].city, "Austin");
+    assert_eq!(
+        read("E-Mail;Newsletter\nal@example.com;abgemeldet\n").catalogue.customers[0].accepts_marketing,
+        Some(false)
+    );
+}
