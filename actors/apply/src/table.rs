@@ -19,7 +19,7 @@ use std::{
     ops::Bound,
 };
 
-use agora_domain::{At, Entity, Impossible};
+use agora_domain::{At, Entity, Impossible, Kind};
 use agora_storage::{Batch, Keyspace, Result, RowMark, rows::Rows};
 
 use crate::schema::{self, MOVES_MAX, Moves};
@@ -30,6 +30,9 @@ pub const CACHED_ROWS_MAX: usize = 98_304;
 /// Approximate maximum size of the rows of one kind that are kept between entries, in bytes as
 /// stored. Decoded, they take about twice as much memory.
 pub const CACHED_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Number of new SKUs or claims with which the younger half is full. Unlike new orders, they are
+/// rarely needed again soon, and an import creates them by the hundred thousand.
+const CREATED_ROWS_MAX: usize = 3_072;
 
 /// A fast hash without protection against chosen keys: ids are assigned by leaders or are hashes.
 /// The order of the map has no effect, because nothing iterates over it.
@@ -78,6 +81,8 @@ pub struct Table<E: Entity> {
     older: Slots<E>,
     /// Total size of the stored rows in the younger half.
     bytes: usize,
+    /// Number of rows that were created since the younger half was started.
+    created: usize,
     /// Every row with a greater id is in the cache.
     complete_above: u128,
     /// Upper bound of the ids of all rows when the younger half was started.
@@ -97,6 +102,7 @@ impl<E: Entity> Default for Table<E> {
             slots: HashMap::default(),
             older: HashMap::default(),
             bytes: 0,
+            created: 0,
             complete_above: u128::MAX,
             highest_before: u128::MAX,
             highest: u128::MAX,
@@ -256,15 +262,17 @@ impl<E: Entity> Table<E> {
                 schema::encode_entity(state, &slot.moves, out);
             });
             self.bytes = self.bytes + row.bytes() - old;
+            self.created += usize::from(slot.row.is_none());
             self.highest = self.highest.max(id);
             slot.row = Some(row);
         }
-        if self.slots.len() > CACHED_ROWS_MAX / 2 || self.bytes > CACHED_BYTES_MAX / 2 {
+        let is_full_of_new = matches!(E::KIND, Kind::Sku | Kind::Claim) && self.created > CREATED_ROWS_MAX;
+        if is_full_of_new || self.slots.len() > CACHED_ROWS_MAX / 2 || self.bytes > CACHED_BYTES_MAX / 2 {
             // Both maps keep their capacity, because growing from zero would move every slot
             // several times.
             self.older.clear();
             std::mem::swap(&mut self.older, &mut self.slots);
-            self.bytes = 0;
+            (self.bytes, self.created) = (0, 0);
             self.complete_above = std::mem::replace(&mut self.highest_before, self.highest);
         }
     }
@@ -355,6 +363,21 @@ mod tests {
         create(&mut Table::open(&rows).unwrap(), &rows, &[9]);
         assert!(Table::<Sku>::default().get(&rows, 9).unwrap().is_some());
         assert!(Table::<Claim>::open(&rows).unwrap().get(&rows, 9).unwrap().is_none());
+    }
+
+    #[test]
+    fn new_skus_leave_the_cache_early_and_those_in_use_stay() {
+        let rows = MemRows::new();
+        let mut table = Table::open(&rows).unwrap();
+        let ids: Vec<u128> = (1..=4 * CREATED_ROWS_MAX as u128).collect();
+        for some in ids.chunks(CREATED_ROWS_MAX + 1) {
+            create(&mut table, &rows, some);
+            assert!(table.get(&rows, 1).unwrap().is_some());
+        }
+        assert!(table.slots.len() + table.older.len() < 3 * CREATED_ROWS_MAX);
+        assert!(ids.iter().all(|id| table.get(&rows, *id).unwrap().is_some()));
+        table.write(&mut Batch::new(rows.applied() + 1));
+        assert_eq!(table.slots.len(), ids.len());
     }
 
     #[test]
