@@ -241,9 +241,7 @@ impl<V: FeedView> FollowerShared<V> {
     fn build(&self, rows: &ReadView) -> Result<()> {
         // A node that has just started builds without rests.
         let (began, rests, index) = (Instant::now(), self.was_used(), rows.index());
-        let mut view = V::default();
-        rows.visit_catalogue(&mut |entity| view.load(entity))?;
-        self.publish(view, ViewProgress { index, is_whole: false });
+        self.publish(V::of_catalogue(rows)?, ViewProgress { index, is_whole: false });
         let catalogue_ms = began.elapsed().as_millis();
         let load = |batch: &mut Vec<StoredEntity>| {
             if let Some(followed) = self.state.write().as_mut() {

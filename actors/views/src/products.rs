@@ -22,7 +22,7 @@ use crate::{
     sorting::{SortedPage, sorted_page},
     spelling::code_forms,
     text::{compact, folded, pieces, plain_spellings},
-    word_index::{IN_DESCRIPTION, IN_LABEL, IN_TITLE, WordIndex},
+    word_index::{IN_DESCRIPTION, IN_LABEL, IN_TITLE, TermBatch, WordIndex},
 };
 
 /// Maximum number of products in the table. Later ones are left out, which limits the table to about
@@ -67,7 +67,8 @@ pub struct ProductEntry {
     pub status: ProductStatus,
     pub category_ids: Vec<Uid>,
     pub tags: Vec<String>,
-    pub attributes: BTreeMap<String, String>,
+    /// Names and values. A map would take 500 bytes for the first one.
+    attributes: Vec<(String, String)>,
     pub variants: Vec<VariantEntry>,
     pub tax_class: Option<String>,
     /// Hash of the first picture.
@@ -89,7 +90,7 @@ impl ProductEntry {
         let variants = product.variants.into_iter().map(|variant| VariantEntry {
             sku: variant.sku_id,
             handling: variant.handling(),
-            options: variant.options,
+            options: fitted(variant.options),
             barcode: variant.barcode.as_deref().map(|barcode| compact(barcode).into()),
             picture: variant.picture,
         });
@@ -104,9 +105,9 @@ impl ProductEntry {
             slug: product.slug,
             status: product.status,
             category_ids: product.category_ids.iter().map(|category| category.uid()).collect(),
-            tags: product.tags,
-            attributes: product.attributes,
-            variants: variants.collect(),
+            tags: fitted(product.tags),
+            attributes: fitted(product.attributes.into_iter().collect()),
+            variants: fitted(variants.collect()),
             tax_class: product.tax_class,
             picture: product.media.into_iter().next().map(|picture| picture.hash),
             available_units: 0,
@@ -183,9 +184,15 @@ fn letters_of(slug: &str) -> String {
     slug.chars().filter(|c| c.is_alphanumeric() && *c != 'ʼ').collect()
 }
 
+/// A parsed list has room for at least four items, and most have one.
+fn fitted<T>(mut items: Vec<T>) -> Vec<T> {
+    items.shrink_to_fit();
+    items
+}
+
+/// Adds all texts except the description.
 fn add_to_index(index: &mut WordIndex, row: u32, product: &Product, skus: &SkuTable) {
     index.add_text(row, &product.title, IN_TITLE);
-    index.add_text(row, &product.description, IN_DESCRIPTION);
     let options = product.variants.iter().flat_map(|variant| &variant.options);
     for label in product.tags.iter().chain(product.attributes.values()).chain(options) {
         index.add_text(row, label, IN_LABEL);
@@ -295,20 +302,34 @@ impl ProductTable {
     /// Adds or replaces a product. `body` is the content of its document, `index` that of the log
     /// entry which wrote it.
     pub(crate) fn write(&mut self, id: Uid, body: &str, index: u64, skus: &SkuTable) {
-        let product = match parse_body::<Product>(id, body) {
+        if let Some((row, description)) = self.write_undescribed(id, body, index, skus) {
+            self.index.add_text(row, &description, IN_DESCRIPTION);
+        }
+    }
+
+    /// Like [`Self::write`], but returns the row and the description instead of indexing it.
+    pub(crate) fn write_undescribed(
+        &mut self,
+        id: Uid,
+        body: &str,
+        index: u64,
+        skus: &SkuTable,
+    ) -> Option<(u32, String)> {
+        let mut product = match parse_body::<Product>(id, body) {
             Ok(product) => product,
             Err(error) => {
                 tracing::warn!(%error, "cannot read a product; it will not be found");
-                return;
+                return None;
             }
         };
         self.remove(id);
         let row = match self.rows.get(&id) {
             Some(row) => *row,
             None if self.products.len() < PRODUCTS_MAX => u32::try_from(self.products.len()).unwrap_or(u32::MAX),
-            None => return,
+            None => return None,
         };
         add_to_index(&mut self.index, row, &product, skus);
+        let description = std::mem::take(&mut product.description);
         let mut entry = ProductEntry::new(id, product, index);
         entry.add_up(skus);
         self.rows_by_sku.extend(entry.variants.iter().map(|variant| (variant.sku, row)));
@@ -322,6 +343,12 @@ impl ProductTable {
             Some(known) => *known = entry,
             None => self.products.push(entry),
         }
+        Some((row, description))
+    }
+
+    /// Adds the descriptions of products that were written once, by [`Self::write_undescribed`].
+    pub(crate) fn add_descriptions(&mut self, descriptions: TermBatch) {
+        self.index.add_batch(descriptions);
     }
 
     /// Removes a product from the index. Its row stays reserved for it.

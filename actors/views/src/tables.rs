@@ -1,5 +1,7 @@
 //! All tables as one view, so that they are always at the same log index.
 
+use std::{mem, panic::resume_unwind, sync::mpsc, thread};
+
 use agora_actors::{FeedItem, ReadView, StoredEntity};
 use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
@@ -9,7 +11,7 @@ use agora_domain::{
     id::PrefixedId,
     order::Part,
 };
-use agora_storage::Result;
+use agora_storage::{Error, Result};
 
 use crate::{
     contacts::ContactQuery,
@@ -20,6 +22,7 @@ use crate::{
     skus::{LOW_STOCK_UNITS, SkuEntry, SkuTable},
     text::folded,
     view::FeedView,
+    word_index::{IN_DESCRIPTION, TermBatch},
 };
 
 /// SKUs, products, customers and orders at one log index.
@@ -38,6 +41,10 @@ const CUSTOMERS: u16 = Customer::KIND.number;
 const CATEGORIES: u16 = Category::KIND.number;
 /// Maximum number of customers, and of SKUs, that a search text for orders stands for.
 const TEXT_MATCHES_MAX: usize = 10_000;
+/// Number of descriptions that are passed together to the thread that indexes them.
+const DESCRIPTIONS_PER_CHUNK: usize = 256;
+/// Maximum number of such chunks that wait for it.
+const WAITING_CHUNKS_MAX: usize = 8;
 
 impl ShopTables {
     /// Returns what a search text stands for in orders themselves: a part of their number, a number of
@@ -152,6 +159,34 @@ impl FeedView for ShopTables {
                 self.write_document(document.kind, document.id, &document.body, document.index);
             }
         }
+    }
+
+    /// Descriptions have most of the words, so a second thread indexes them.
+    fn of_catalogue(rows: &ReadView) -> Result<Self> {
+        let (sender, receiver) = mpsc::sync_channel::<Vec<(u32, String)>>(WAITING_CHUNKS_MAX);
+        let indexer = thread::Builder::new().name("agora-words".to_owned()).spawn(move || {
+            let mut terms = TermBatch::default();
+            for (row, description) in receiver.into_iter().flatten() {
+                terms.add_text(row, &description, IN_DESCRIPTION);
+            }
+            terms
+        });
+        let indexer = indexer.map_err(Error::io("the thread that indexes descriptions"))?;
+        let (mut tables, mut chunk) = (Self::default(), Vec::new());
+        rows.visit_catalogue(&mut |entity| match entity {
+            StoredEntity::Document(product) if product.kind == PRODUCTS => {
+                chunk.extend(tables.products.write_undescribed(product.id, &product.body, product.index, &tables.skus));
+                if chunk.len() == DESCRIPTIONS_PER_CHUNK {
+                    // Sending fails only after a panic, which `join` reports.
+                    let _ = sender.send(mem::take(&mut chunk));
+                }
+            }
+            other => tables.load(other),
+        })?;
+        let _ = sender.send(chunk);
+        drop(sender);
+        tables.products.add_descriptions(indexer.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        Ok(tables)
     }
 
     /// A visitor must not wait for the search of the storefront.

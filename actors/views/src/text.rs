@@ -19,17 +19,32 @@ pub fn folded(text: &str) -> String {
     if text.is_ascii() {
         return text.trim().to_ascii_lowercase();
     }
+    let (mut plain, mut rest) = (String::with_capacity(text.len()), text);
+    // Decomposition is slow, and neither changes ASCII nor moves anything across it.
+    while let Some(first) = rest.bytes().next() {
+        let end = rest.bytes().position(|byte| byte.is_ascii() != first.is_ascii());
+        let (run, after) = end.and_then(|end| rest.split_at_checked(end)).unwrap_or((rest, ""));
+        if first.is_ascii() {
+            plain.push_str(run);
+        } else {
+            push_decomposed(&mut plain, run);
+        }
+        rest = after;
+    }
+    plain.make_ascii_lowercase();
+    // Korean syllables and voiced kana are single characters again.
+    ComposingNormalizerBorrowed::new_nfc().normalize(plain.trim()).into_owned()
+}
+
+fn push_decomposed(plain: &mut String, text: &str) {
     // Decomposition would join "tm" to a word, and make a space of the accent.
     let letters = text.chars().filter(|letter| *letter != '™').map(|letter| if letter == '´' { '\'' } else { letter });
-    let mut plain = String::with_capacity(text.len());
     for letter in DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(letters).flat_map(char::to_lowercase) {
         match replacement(letter) {
             Some(other) => plain.push_str(other),
             None => plain.push(in_one_script(letter)),
         }
     }
-    // Korean syllables and voiced kana are single characters again.
-    ComposingNormalizerBorrowed::new_nfc().normalize_iter(plain.trim().chars()).collect()
 }
 
 /// Returns a text [`folded`], but with two letters for each German or Danish vowel, as in "Juergen".
@@ -236,6 +251,7 @@ mod tests {
             ("İncir Łyżka đậu", "incir lyzka dau"),
             ("Καφές Ёлка", "καφεσ елка"),
             ("ﾏｸﾞ マグ 녹차", "まぐ まぐ 녹차"),
+            ("\u{3000}TEA 龍井 É\u{301}B´S\u{a0}", "tea 龙井 eb's"),
             ("", ""),
         ] {
             assert_eq!(folded(text), expected);

@@ -9,6 +9,16 @@ pub trait FeedView: Default + Send + Sync + 'static {
     /// [`ReadView::visit_entities`], before the first event.
     fn load(&mut self, entity: StoredEntity);
 
+    /// Returns the view with the entities of [`ReadView::visit_catalogue`], as if each had been loaded.
+    ///
+    /// # Errors
+    /// Storage errors.
+    fn of_catalogue(rows: &ReadView) -> Result<Self> {
+        let mut view = Self::default();
+        rows.visit_catalogue(&mut |entity| view.load(entity))?;
+        Ok(view)
+    }
+
     /// Applies the next event of the feed. `rows` are at the index of the event or later, so only
     /// data that never changes may be read from them.
     ///

@@ -12,7 +12,10 @@
 //! The texts are not kept. A changed row gets a new generation, which outdates its references, and
 //! these are swept out from time to time.
 
-use std::{collections::BTreeMap, ops::Bound};
+use std::{
+    collections::{BTreeMap, HashMap},
+    ops::Bound,
+};
 
 use crate::{
     phrase::{PhraseSpan, SearchPhrase, SpanKind},
@@ -48,6 +51,26 @@ const CORRECTED: u8 = 2;
 struct TermReference(u32);
 
 impl TermReference {
+    fn new(row: u32, generation: u8, weight: u8) -> Self {
+        Self((row << 12) | (u32::from(generation) << 4) | u32::from(weight))
+    }
+
+    /// Adds it to the references of a term, or to the last one if that is of the same row.
+    fn add_to(self, references: &mut Vec<Self>) {
+        match references.last_mut() {
+            Some(last) if last.0 >> 4 == self.0 >> 4 => {
+                last.0 = ((last.0 | self.0) & !u32::from(IS_CODE - 1)) | u32::from(last.weight().max(self.weight()));
+            }
+            _ => {
+                // With doubling, a third of the index would be unused.
+                if references.len() == references.capacity() {
+                    references.reserve_exact(references.len() / 4 + 1);
+                }
+                references.push(self);
+            }
+        }
+    }
+
     fn row(self) -> usize {
         (self.0 >> 12) as usize
     }
@@ -66,6 +89,31 @@ impl TermReference {
 }
 
 type TermMap = BTreeMap<Box<str>, Vec<TermReference>>;
+
+/// Terms of rows that were never cleared. They are not sorted, so adding one is several times faster
+/// than in a [`WordIndex`].
+#[derive(Default)]
+pub struct TermBatch {
+    terms: HashMap<Box<str>, Vec<TermReference>>,
+    /// The highest row plus one.
+    rows: usize,
+}
+
+impl TermBatch {
+    pub fn add_text(&mut self, row: u32, text: &str, weight: u8) {
+        if row as usize >= ROWS_MAX {
+            return;
+        }
+        self.rows = self.rows.max(row as usize + 1);
+        let new = TermReference::new(row, 0, weight);
+        index_terms(text, |term| match self.terms.get_mut(term) {
+            Some(references) => new.add_to(references),
+            None => {
+                self.terms.insert(term.into(), vec![new]);
+            }
+        });
+    }
+}
 
 /// The terms of all rows.
 #[derive(Debug, Default)]
@@ -99,17 +147,25 @@ impl WordIndex {
             self.generations.resize(row as usize + 1, 0);
         }
         let Some(generation) = self.generations.get(row as usize) else { return };
-        let new = TermReference((row << 12) | (u32::from(*generation) << 4) | u32::from(weight));
+        let new = TermReference::new(row, *generation, weight);
         let terms = if is_word(term) { &mut self.words } else { &mut self.others };
         let Some(references) = terms.get_mut(term) else {
             terms.insert(term.into(), vec![new]);
             return;
         };
-        match references.last_mut() {
-            Some(last) if last.0 >> 4 == new.0 >> 4 => {
-                last.0 = ((last.0 | new.0) & !u32::from(IS_CODE - 1)) | u32::from(last.weight().max(new.weight()));
-            }
-            _ => references.push(new),
+        new.add_to(references);
+    }
+
+    /// Adds the terms of a batch. A row may then have two references to a term, of which the better
+    /// one counts.
+    pub fn add_batch(&mut self, batch: TermBatch) {
+        self.generations.resize(self.generations.len().max(batch.rows), 0);
+        for (term, mut added) in batch.terms {
+            let terms = if is_word(&term) { &mut self.words } else { &mut self.others };
+            let references = terms.entry(term).or_default();
+            added.reserve_exact(references.len());
+            added.append(references);
+            *references = added;
         }
     }
 
@@ -250,5 +306,24 @@ mod tests {
             assert_eq!(has(&index, "later"), [IN_LABEL * WHOLE, 0]);
         }
         assert!(index.references("later").len() <= 128);
+    }
+
+    #[test]
+    fn a_batch_is_found_like_single_texts_until_its_row_changes() {
+        let (mut single, mut batched, mut batch) = (WordIndex::default(), WordIndex::default(), TermBatch::default());
+        let rows = [("Green tea", "tea from 龙井 hills"), ("Teapot 400X", "for green tea"), ("", "hills")];
+        for (row, (title, description)) in (0..).zip(rows) {
+            single.add_text(row, title, IN_TITLE);
+            single.add_text(row, description, IN_DESCRIPTION);
+            batched.add_text(row, title, IN_TITLE);
+            batch.add_text(row, description, IN_DESCRIPTION);
+        }
+        batched.add_batch(batch);
+        let has = |index: &WordIndex, text: &str| index.points(&SearchPhrase::parse(text).unwrap(), true, 3);
+        for text in ["tea", "green tea", "greentea", "龙井", "hill", "hillz", "400x"] {
+            assert_eq!(has(&batched, text), has(&single, text), "{text}");
+        }
+        batched.clear(0);
+        assert_eq!(has(&batched, "hills"), [0, 0, IN_DESCRIPTION * WHOLE]);
     }
 }

@@ -54,6 +54,22 @@ async fn a_node_that_started_without_products_prepares_its_search_when_it_gets_s
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_first_search_finds_the_descriptions_of_all_products() {
+    let bench = Bench::start().await;
+    // More than are indexed together.
+    for number in 100..360 {
+        let variant = json!({"code": format!("C{number}"), "price": money(100)});
+        let title = format!("Mug {number}");
+        let product = json!({"title": title, "description": "Glazed", "status": "ACTIVE", "variants": [variant]});
+        bench.write(post("/api/v2/products", product)).await.expect(201);
+    }
+    for number in [100, 359] {
+        let page = search(&bench, "search/products", &format!("glazed {number}")).await;
+        assert_eq!((text(&page["data"][0]["title"]), page["match"].as_str()), (format!("Mug {number}"), None));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn staff_find_an_order_and_its_customer_by_the_recipient_and_by_its_numbers() {
     let bench = Bench::start().await;
     let (sku, buyer) = (bench.sku("A", 100, 9).await, bench.account(1_000).await);
