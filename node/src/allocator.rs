@@ -4,7 +4,8 @@
 //! seconds later. By default mimalloc returns it to the kernel after 10 ms, which then clears each
 //! page before it is used again: 5 % of a busy node's time. Keeping it for [`KEPT_MS`] makes an
 //! order 7 to 11 % cheaper. Imports and exports free far more than they need again, so memory is
-//! returned at once while an import is open or the node is not busy.
+//! returned at once while an import is open or the node is not busy. Storing or removing the file of
+//! an import does not make it busy.
 //!
 //! This is the only unsafe code of the crate.
 #![allow(unsafe_code)]
@@ -14,8 +15,12 @@ use std::{
     time::Duration,
 };
 
-use agora_actors::{JobResult, Shop};
-use agora_domain::catalogue::Import;
+use agora_actors::{JobResult, ReadView, Shop};
+use agora_domain::{
+    Change,
+    catalogue::{Import, ImportPart},
+    document::DocumentBody,
+};
 
 /// Orders make many small allocations that are freed on another thread. This allocator is designed
 /// for that.
@@ -33,6 +38,8 @@ const KEPT_MS: c_long = 10_000;
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Minimum number of log entries between two checks at which a node counts as busy.
 const BUSY_ENTRIES_MIN: u64 = 10;
+/// Number of events that are read to find out what has made a node busy.
+const SAMPLED_EVENTS: usize = 16;
 
 /// Starts the job that sets how long freed memory is kept, unless `MIMALLOC_PURGE_DELAY` is set.
 pub fn start(shop: &Shop) {
@@ -44,11 +51,13 @@ pub fn start(shop: &Shop) {
 }
 
 async fn follow_load(shop: Shop, may_use_huge_pages: bool) -> JobResult {
-    let mut index = 0;
+    let (mut index, mut is_busy) = (0, false);
     loop {
-        let is_busy = shop.read_local().is_ok_and(|view| {
-            let entries = view.index().saturating_sub(std::mem::replace(&mut index, view.index()));
-            entries >= BUSY_ENTRIES_MIN && view.document_ids::<Import>(Import::OPEN, None, false).next().is_none()
+        is_busy = shop.read_local().is_ok_and(|view| {
+            let before = std::mem::replace(&mut index, view.index());
+            index.saturating_sub(before) >= BUSY_ENTRIES_MIN
+                && view.document_ids::<Import>(Import::OPEN, None, false).next().is_none()
+                && (is_busy || !writes_file(&view, before))
         });
         keep_freed_memory(if is_busy { KEPT_MS } else { 0 });
         if may_use_huge_pages {
@@ -58,6 +67,13 @@ async fn follow_load(shop: Shop, may_use_huge_pages: bool) -> JobResult {
         }
         tokio::time::sleep(CHECK_INTERVAL).await;
     }
+}
+
+/// Whether the first events after an index store or remove a part of the file of an import.
+fn writes_file(view: &ReadView, after: u64) -> bool {
+    let is_part =
+        |change: &Change| matches!(change, Change::Document(_, event) if event.kind() == ImportPart::KIND.number);
+    view.feed(after, SAMPLED_EVENTS).is_ok_and(|events| events.iter().any(|event| is_part(&event.fact.change)))
 }
 
 /// Returns false if the operator has disabled huge pages for this process.

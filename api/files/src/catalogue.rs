@@ -109,6 +109,16 @@ pub struct ImportedProduct {
     pub is_bare_sku: bool,
 }
 
+impl ImportedProduct {
+    /// Adds a variant. Many products have only one, for which `push` would take the memory of four.
+    pub(crate) fn add_variant(&mut self, variant: ImportedVariant) {
+        if self.variants.is_empty() {
+            self.variants.reserve_exact(1);
+        }
+        self.variants.push(variant);
+    }
+}
+
 /// A category with a row of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportedCategory {

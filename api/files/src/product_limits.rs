@@ -32,6 +32,7 @@ impl Shelf {
         self.fit(&mut product);
         self.fit_lists(&mut product);
         self.distinguish(&mut product);
+        product.variants.shrink_to_fit();
         self.catalogue.products.push(product);
     }
 

@@ -79,7 +79,8 @@ struct Grouped {
 
 /// A product whose rows are still being read.
 struct Group {
-    product: ImportedProduct,
+    /// In a box, whose memory is free as soon as the product has moved to the shelf.
+    product: Box<ImportedProduct>,
     /// Whether the row with the fields of the product was read.
     has_head: bool,
     /// Whether a row had a variant, which may have been invalid.
@@ -143,7 +144,7 @@ impl Grouped {
         let at = *self.by_handle.entry(handle.to_owned()).or_insert_with(|| {
             let (row, line) = (cells.record.row, cells.record.line);
             let product = ImportedProduct { row, line, external_id: handle.to_owned(), ..ImportedProduct::default() };
-            self.products.push(Group { product, has_head: false, has_variants: false });
+            self.products.push(Group { product: Box::new(product), has_head: false, has_variants: false });
             self.products.len() - 1
         });
         let group = &self.products[at];
@@ -204,6 +205,7 @@ impl Grouped {
         let names = self.option_names.map(|column| shelf.text(cells, column));
         let is_default = !self.is_own && names[0] == "Title" && cells.text(self.option_values[0]) == "Default Title";
         product.options = names.into_iter().take_while(|name| !name.is_empty() && !is_default).collect();
+        product.options.shrink_to_fit();
     }
 
     fn read_variant(&mut self, at: usize, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<(), Skipped> {
@@ -255,7 +257,7 @@ impl Grouped {
             }
             shelf.compare_tax_class(product, &variant, class);
         }
-        product.variants.push(variant);
+        product.add_variant(variant);
         Ok(())
     }
 }
@@ -308,7 +310,10 @@ impl RowReader for Grouped {
     }
 
     fn finish(&mut self, shelf: &mut Shelf) {
-        for Group { mut product, has_head, has_variants } in std::mem::take(&mut self.products) {
+        self.by_handle = HashMap::new();
+        shelf.catalogue.products.reserve_exact(self.products.len());
+        for Group { product, has_head, has_variants } in std::mem::take(&mut self.products) {
+            let mut product = *product;
             if !has_head {
                 let place = CellPlace { row: product.row, line: product.line, column: "Title", value: "" };
                 let message = format!("no row of {} has a title: its first row is missing", product.external_id);

@@ -223,7 +223,7 @@ impl Magento {
         if product.title.is_empty() {
             product.title.clone_from(&variant.sku_code);
         }
-        product.variants.push(variant);
+        product.add_variant(variant);
         self.products.push(product);
         Ok(())
     }

@@ -182,7 +182,7 @@ impl Medusa {
             add_price(*column, terms, &variant.sku_code, cells, shelf);
         }
         shelf.claim(&variant);
-        self.products[at].variants.push(variant);
+        self.products[at].add_variant(variant);
         Ok(())
     }
 }

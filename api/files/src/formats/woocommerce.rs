@@ -537,7 +537,7 @@ impl RowReader for Woocommerce {
             }
             let mut product = self.product(cells, shelf);
             shelf.claim(&variant);
-            product.variants.push(variant);
+            product.add_variant(variant);
             self.products.push(product);
         }
     }

@@ -3,6 +3,8 @@
 
 use std::{
     io::{self, Read, Write},
+    panic::resume_unwind,
+    thread,
     time::Duration,
 };
 
@@ -122,17 +124,40 @@ impl PackedFile {
         answers: ImportAnswers,
         then: impl FnOnce(&Self, ReadFile) -> T + Send + 'static,
     ) -> ApiResult<(Self, T)> {
-        let permit = READERS.acquire().await;
-        let read = shop.run_blocking(move || {
-            let _permit = permit;
+        run_reader(shop, move || {
             let file = agora_files::read(&|| Ok(self.open()), &answers)?;
             let result = then(&self, file);
-            Ok::<_, FileError>((self, result))
-        });
-        let read =
-            read.await.map_err(|error| Problem::new(Code::Internal, format!("the file could not be read: {error}")))?;
-        read.map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))
+            Ok((self, result))
+        })
+        .await
     }
+
+    /// Returns the contents of the file. The thread that reads them ends, because the allocator keeps
+    /// what other threads free for the thread that has allocated it.
+    ///
+    /// # Errors
+    /// 400 for a file that cannot be imported.
+    pub async fn into_contents(self, shop: &Shop, answers: ImportAnswers) -> ApiResult<ReadFile> {
+        run_reader(shop, move || {
+            let reader = thread::spawn(move || agora_files::read(&|| Ok(self.open()), &answers));
+            reader.join().unwrap_or_else(|panic| resume_unwind(panic))
+        })
+        .await
+    }
+}
+
+async fn run_reader<T: Send + 'static>(
+    shop: &Shop,
+    read: impl FnOnce() -> Result<T, FileError> + Send + 'static,
+) -> ApiResult<T> {
+    let permit = READERS.acquire().await;
+    let read = shop.run_blocking(move || {
+        let _permit = permit;
+        read()
+    });
+    let read =
+        read.await.map_err(|error| Problem::new(Code::Internal, format!("the file could not be read: {error}")))?;
+    read.map_err(|error| Problem::invalid(FieldError::body("", "INVALID_FILE", error.to_string())))
 }
 
 #[cfg(test)]

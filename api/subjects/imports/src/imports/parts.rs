@@ -122,7 +122,7 @@ pub async fn stored_file(api: &ApiState, import: &Import) -> ApiResult<Option<Pa
         let mut stored = stored?;
         stored.sort_by_key(|part| part.number);
         stored.dedup_by_key(|part| part.number);
-        let mut packed = Vec::new();
+        let mut packed = Vec::with_capacity(stored.len() * PART_BYTES);
         for part in stored {
             STANDARD_NO_PAD.decode_vec(part.data, &mut packed).map_err(Problem::storage)?;
         }
