@@ -103,3 +103,12 @@ pub fn common_in_path(name: &str) -> Option<Value> {
         }
     })
 }
+
+/// Returns the names of two lists of parameters, which are `N` together.
+pub const fn joined<const N: usize>(first: &[&'static str], others: &[&'static str]) -> [&'static str; N] {
+    let mut all = [""; N];
+    let (start, rest) = all.split_at_mut(first.len());
+    start.copy_from_slice(first);
+    rest.copy_from_slice(others);
+    all
+}

@@ -79,8 +79,20 @@ impl TableFormat {
     }
 }
 
-/// Returns the cells of an address: recipient, telephone number, country, region, city, district, both
-/// lines and postcode.
+/// The columns of the address to which an order is shipped.
+pub const ADDRESS_COLUMNS: &[TableColumn] = &[
+    TableColumn::text("recipient"),
+    TableColumn::text("phone"),
+    TableColumn::text("country"),
+    TableColumn::text("region"),
+    TableColumn::text("city"),
+    TableColumn::text("district"),
+    TableColumn::text("line1"),
+    TableColumn::text("line2"),
+    TableColumn::text("postal_code"),
+];
+
+/// Returns the cells of an address, in the order of [`ADDRESS_COLUMNS`].
 pub fn address_cells(address: Address) -> [String; 9] {
     let Address { name, phone, country, region, city, district, line1, line2, postal_code } = address;
     [name, phone, country, region.unwrap_or_default(), city, district, line1, line2, postal_code]

@@ -23,7 +23,7 @@ use agora_domain::{
     people::Permission,
     pricing::{Bill, BillLine},
 };
-use agora_files::export::{TableColumn, TableWriter, address_cells};
+use agora_files::export::{ADDRESS_COLUMNS, TableColumn, TableWriter, address_cells};
 use agora_views::{OrderQuery, orders::OrderEntry};
 
 use super::{
@@ -50,6 +50,9 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("order_total"),
     TableColumn::code("currency"),
     TableColumn::text("note"),
+];
+/// What `details=1` adds before the address, for accounting and shipping labels.
+const DETAIL_COLUMNS: &[TableColumn] = &[
     TableColumn::number("line_discount"),
     TableColumn::number("line_tax"),
     TableColumn::number("line_payable"),
@@ -57,26 +60,23 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("order_tax"),
     TableColumn::code("payment_status"),
     TableColumn::code("payment_provider"),
-    TableColumn::text("recipient"),
-    TableColumn::text("phone"),
-    TableColumn::text("country"),
-    TableColumn::text("region"),
-    TableColumn::text("city"),
-    TableColumn::text("district"),
-    TableColumn::text("line1"),
-    TableColumn::text("line2"),
-    TableColumn::text("postal_code"),
+];
+/// What `refunds=1` adds after the details.
+const REFUND_COLUMNS: &[TableColumn] = &[
     TableColumn::number("refunded_quantity"),
     TableColumn::number("line_refunded"),
     TableColumn::number("line_refunded_tax"),
     TableColumn::number("order_refunded"),
+];
+/// What `reductions=1` adds after the refunds.
+const REDUCTION_COLUMNS: &[TableColumn] = &[
     TableColumn::number("removed_quantity"),
     TableColumn::number("line_reduced"),
     TableColumn::number("line_reduced_tax"),
     TableColumn::number("order_reduced"),
 ];
 
-/// Further details. They follow whichever [`COLUMNS`] a file has, because programs read those by position.
+/// Further details. They follow whichever columns a file has, because programs read those by position.
 const LAST_COLUMNS: &[TableColumn] = &[
     TableColumn::number("line_tax_percent"),
     TableColumn::text("customer_email"),
@@ -91,14 +91,7 @@ const LAST_COLUMNS: &[TableColumn] = &[
 /// Separates the values in a cell that has several.
 const SEPARATOR: &str = "; ";
 
-/// Number of [`COLUMNS`] that `details=1` adds, for accounting and shipping labels.
-const DETAIL_COLUMNS: usize = 16;
-/// Number of [`COLUMNS`] that `refunds=1` adds after the details.
-const REFUND_COLUMNS: usize = 4;
-/// Number of [`COLUMNS`] that `reductions=1` adds after the refunds.
-const REDUCTION_COLUMNS: usize = 4;
-
-/// Returns the cells of the [`DETAIL_COLUMNS`] for the line at position `at`.
+/// Returns the cells of the [`DETAIL_COLUMNS`] and of the address for the line at position `at`.
 fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> Vec<String> {
     let money = |minor| Money::new(minor, order.total.currency).major().to_string();
     let (bill, address) = (order.bill(), caller.shown_order_address(order.address().cloned().unwrap_or_default()));
@@ -121,7 +114,7 @@ fn details(caller: Caller, order: &Order, at: usize, line: &Line) -> Vec<String>
 }
 
 /// Returns the cells of the [`REFUND_COLUMNS`].
-fn refunds(order: &Order, line_id: u32) -> [String; REFUND_COLUMNS] {
+fn refunds(order: &Order, line_id: u32) -> [String; REFUND_COLUMNS.len()] {
     let money = |minor| Money::new(minor, order.total.currency).major().to_string();
     let lines = || order.refunds().flat_map(|refund| &refund.shares.lines).filter(|line| line.line_id == line_id);
     [
@@ -133,7 +126,7 @@ fn refunds(order: &Order, line_id: u32) -> [String; REFUND_COLUMNS] {
 }
 
 /// Returns the cells of the [`REDUCTION_COLUMNS`].
-fn reductions(order: &Order, line_id: u32) -> [String; REDUCTION_COLUMNS] {
+fn reductions(order: &Order, line_id: u32) -> [String; REDUCTION_COLUMNS.len()] {
     let money = |minor| Money::new(minor, order.total.currency).major().to_string();
     let lines = || order.reductions().flat_map(|less| &less.shares.lines).filter(|line| line.line_id == line_id);
     [
@@ -225,12 +218,17 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
     }
     let (caller, masks) = (call.caller, call.code_masks()?);
     download(&call, rows, "orders", format, move |rows, output| {
-        let omitted = usize::from(!has_details) * DETAIL_COLUMNS
-            + usize::from(!has_refunds) * REFUND_COLUMNS
-            + usize::from(!has_reductions) * REDUCTION_COLUMNS;
-        let mut columns = COLUMNS[..COLUMNS.len() - omitted].to_vec();
-        if has_details {
-            columns.extend(LAST_COLUMNS);
+        let mut columns = COLUMNS.to_vec();
+        for (is_wanted, further) in [
+            (has_details, DETAIL_COLUMNS),
+            (has_details, ADDRESS_COLUMNS),
+            (has_refunds, REFUND_COLUMNS),
+            (has_reductions, REDUCTION_COLUMNS),
+            (has_details, LAST_COLUMNS),
+        ] {
+            if is_wanted {
+                columns.extend(further);
+            }
         }
         let mut file = TableWriter::begin(output, format, "Orders", &columns)?;
         let mut after = None;

@@ -14,6 +14,7 @@ use agora_api_base::{
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
+        parameters,
         query::Query,
     },
     response::{
@@ -55,11 +56,7 @@ pub const LIST_PARAMETERS: &[&str] = &with_selection::<17>(&["limit", "cursor", 
 
 /// Returns [`SELECTION_PARAMETERS`] followed by `others`. A constant with a wrong `N` does not compile.
 pub const fn with_selection<const N: usize>(others: &[&'static str]) -> [&'static str; N] {
-    let mut all = [""; N];
-    let (first, rest) = all.split_at_mut(SELECTION_PARAMETERS.len());
-    first.copy_from_slice(SELECTION_PARAMETERS);
-    rest.copy_from_slice(others);
-    all
+    parameters::joined(SELECTION_PARAMETERS, others)
 }
 
 /// The filters and the sorting of a request.

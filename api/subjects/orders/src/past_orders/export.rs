@@ -12,11 +12,10 @@ use agora_api_base::{
 };
 use agora_domain::{
     Money,
-    address::Address,
     buyers::{PastLine, PastOrder},
     time::Timestamp,
 };
-use agora_files::export::{TableColumn, TableWriter};
+use agora_files::export::{ADDRESS_COLUMNS, TableColumn, TableWriter, address_cells};
 use serde_json::json;
 
 /// Maximum number of orders that are read at once.
@@ -24,7 +23,7 @@ const PAGE: usize = 200;
 /// Separates the values in a cell that has several.
 const SEPARATOR: &str = "; ";
 
-const COLUMNS: &[TableColumn] = &[
+const ORDER_COLUMNS: &[TableColumn] = &[
     TableColumn::text("source"),
     TableColumn::text("order_no"),
     TableColumn::code("created_at"),
@@ -51,15 +50,8 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("carriers"),
     TableColumn::text("tracking_numbers"),
     TableColumn::text("note"),
-    TableColumn::text("recipient"),
-    TableColumn::text("phone"),
-    TableColumn::text("country"),
-    TableColumn::text("region"),
-    TableColumn::text("city"),
-    TableColumn::text("district"),
-    TableColumn::text("line1"),
-    TableColumn::text("line2"),
-    TableColumn::text("postal_code"),
+];
+const BILLING_COLUMNS: &[TableColumn] = &[
     TableColumn::text("billing_name"),
     TableColumn::text("billing_phone"),
     TableColumn::text("billing_country"),
@@ -69,6 +61,8 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::text("billing_line1"),
     TableColumn::text("billing_line2"),
     TableColumn::text("billing_postal_code"),
+];
+const LINE_COLUMNS: &[TableColumn] = &[
     TableColumn::text("sku_code"),
     TableColumn::text("name"),
     TableColumn::number("quantity"),
@@ -77,12 +71,6 @@ const COLUMNS: &[TableColumn] = &[
 
 fn amount(order: &PastOrder, minor: i64) -> String {
     Money::new(minor, order.currency).major().to_string()
-}
-
-fn address_cells(address: Option<&Address>) -> [String; 9] {
-    let Address { name, phone, country, region, city, district, line1, line2, postal_code } =
-        address.cloned().unwrap_or_default();
-    [name, phone, country, region.unwrap_or_default(), city, district, line1, line2, postal_code]
 }
 
 /// Returns the cells that all rows of an order share.
@@ -118,8 +106,8 @@ fn order_cells(order: &PastOrder) -> Vec<String> {
         numbers.join(SEPARATOR),
         order.note.clone(),
     ];
-    cells.extend(address_cells(order.shipping_address.as_ref()));
-    cells.extend(address_cells(order.billing_address.as_ref()));
+    cells.extend(address_cells(order.shipping_address.clone().unwrap_or_default()));
+    cells.extend(address_cells(order.billing_address.clone().unwrap_or_default()));
     cells
 }
 
@@ -132,7 +120,8 @@ pub async fn export(call: &Call, filter: PastOrderFilter) -> ApiResult<Reply> {
     let format = table_format(&call.query()?)?;
     let rows = call.view(Reading::Many).await?;
     download(call, rows, "past-orders", format, move |rows, output| {
-        let mut file = TableWriter::begin(output, format, "Past orders", COLUMNS)?;
+        let columns = [ORDER_COLUMNS, ADDRESS_COLUMNS, BILLING_COLUMNS, LINE_COLUMNS].concat();
+        let mut file = TableWriter::begin(output, format, "Past orders", &columns)?;
         let mut after = None;
         loop {
             let found = filter.find(rows, after, PAGE)?;

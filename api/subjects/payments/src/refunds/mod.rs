@@ -39,6 +39,9 @@ use self::{
 };
 
 const PATH: &str = "/api/v2/refunds";
+const FILTERS: &[&str] = &["order_no", "status_in", "provider", "to_pay", "created_gte", "created_lt", "created_lte"];
+const LIST_PARAMETERS: &[&str] = &parameters::joined::<9>(FILTERS, &["limit", "cursor"]);
+const EXPORT_PARAMETERS: &[&str] = &parameters::joined::<9>(FILTERS, &["format", "bom"]);
 
 pub fn endpoints() -> Vec<Endpoint> {
     let mut all = vec![
@@ -53,33 +56,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Lists refunds, newest first. Buyers must name one of their orders.")
-            .reads(&[
-                "order_no",
-                "status_in",
-                "provider",
-                "to_pay",
-                "created_gte",
-                "created_lt",
-                "created_lte",
-                "limit",
-                "cursor",
-            ])
+            .reads(LIST_PARAMETERS)
             .describes(parameter)
             .gives("RefundPage"),
         Endpoint::get("/api/v2/exports/refunds", Access::Shop, "exportRefunds", export::export)
             .needs(Permission::PaymentsRead)
             .about("Returns the refunds of a list as a file, the oldest first.")
-            .reads(&[
-                "order_no",
-                "status_in",
-                "provider",
-                "to_pay",
-                "created_gte",
-                "created_lt",
-                "created_lte",
-                "format",
-                "bom",
-            ])
+            .reads(EXPORT_PARAMETERS)
             .describes(parameter),
         Endpoint::get("/api/v2/refunds/{refund_id}", Access::Shop, "getRefund", reads::one)
             .needs(Permission::PaymentsRead)
