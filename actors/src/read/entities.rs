@@ -4,9 +4,10 @@ use std::ops::{Bound, Range};
 
 use agora_apply::schema;
 use agora_domain::{
-    Account, Document, Entity, Kind, Order, OrderId, Sku, Uid,
-    catalogue::{Category, Product},
-    document::{DocumentBody, ListKey},
+    Account, Claim, Document, Entity, Kind, Order, OrderId, Sku, Uid,
+    catalogue::{Category, PRODUCT_OLD_SLUGS, Product},
+    claim,
+    document::{DocumentBody, DocumentId, ListKey},
 };
 use agora_storage::{Error, Keyspace, Result, key};
 
@@ -56,6 +57,21 @@ impl ReadView {
             }
         })?;
         self.visit(|order| visit(StoredEntity::Order(order)))
+    }
+
+    /// Returns the former slugs with their products. Reads all names that are taken, so the caller must
+    /// run on a thread of its own.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn old_slugs(&self) -> Result<Vec<(String, DocumentId<Product>)>> {
+        let mut slugs = Vec::new();
+        self.visit(|taken: Claim| {
+            if let (PRODUCT_OLD_SLUGS, slug) = claim::parts(&taken.name) {
+                slugs.push((slug.to_owned(), DocumentId::from(taken.owner)));
+            }
+        })?;
+        Ok(slugs)
     }
 
     fn visit_listed<T: DocumentBody>(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {

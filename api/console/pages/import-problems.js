@@ -77,7 +77,9 @@ const causes = () => ({
   ORPHAN_ROW: t('The row belongs to no product or order that can be imported.'),
   OTHER_TRACKING_NO: t('The order has another tracking number. If that is wrong, correct it on the page of its shipment.'),
   PICTURE_MISSING: t('The picture could not be downloaded.'),
-  POLICY_DIFFERS: t('The shop has this SKU already, without the limits or the bundle of the file. Set them on its page.'),
+  POLICY_DIFFERS: t(
+    'The shop has this SKU already, without the limits, the bundle, the safety stock or the name of the file. Set them on its page.',
+  ),
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
@@ -97,12 +99,16 @@ const causes = () => ({
   UNKNOWN_COUNTRY: t('The country is not known. Write its code, such as DE.'),
   TYPE_AS_CATEGORY: t('The file has no collections, so each product gets the category in this column.'),
   UNKNOWN_CURRENCY: t('The currency is not clear. Write its code, such as EUR.'),
+  UNKNOWN_LEVEL: t('The shop has no such customer level. Add it, and import the file again.'),
   UNKNOWN_LOCATION: t('The shop has no location with this code or name.'),
   UNKNOWN_ORDER: t('No single order has this number.'),
   UNKNOWN_PARENT: t('The product of this variant is not in the file.'),
   UNKNOWN_SKU: t('There is no such SKU.'),
   UNKNOWN_TAX_CLASS: t('The shop has no tax class of this name. Add it before you sell the product.'),
   UNKNOWN_WORD: t('This word is not known.'),
+  WALLET_NOT_CREDITED: t(
+    'An import credits no money. This is the sum of the wallets in the file. Credit what is missing with “Change wallet” on each customer’s page.',
+  ),
 });
 
 /** @param {Issue} issue */
@@ -130,6 +136,7 @@ const OF_MANY_ROWS = [
   'SHEET_JOINED',
   'SHEET_LEFT_OUT',
   'TYPE_AS_CATEGORY',
+  'WALLET_NOT_CREDITED',
 ];
 /** The causes of these say what happens. */
 const WITH_EFFECT = [

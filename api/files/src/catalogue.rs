@@ -136,6 +136,18 @@ pub struct ImportedPolicy {
     pub bundle: Vec<(String, u32)>,
 }
 
+/// The safety policy of a SKU. With a service level, its safety stock is calculated.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ImportedSafety {
+    /// Fixed units by the code or the name of their location.
+    pub levels: Vec<(String, u32)>,
+    pub low_threshold: Option<u64>,
+    pub service_level: Option<serde_json::Number>,
+    pub lead_time_days: Option<u32>,
+    pub window_days: Option<u32>,
+    pub quantity_max: Option<u32>,
+}
+
 /// A variant of a product, which becomes a SKU.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ImportedVariant {
@@ -165,6 +177,11 @@ pub struct ImportedVariant {
     pub located: Vec<(String, u64)>,
     #[serde(skip)]
     pub policy: Option<Box<ImportedPolicy>>,
+    #[serde(skip)]
+    pub safety: Option<Box<ImportedSafety>>,
+    /// The name of its SKU, if that is not made from title and options.
+    #[serde(skip)]
+    pub sku_name: Option<Box<str>>,
 }
 
 impl ImportedVariant {
@@ -188,6 +205,8 @@ impl ImportedVariant {
             sale: None,
             located: Vec::new(),
             policy: None,
+            safety: None,
+            sku_name: None,
         }
     }
 

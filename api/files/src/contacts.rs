@@ -97,9 +97,14 @@ impl<'a> FieldRow<'a> {
 
     /// Returns the values of a cell that has several.
     pub fn list(&mut self, field: ColumnField) -> Vec<String> {
+        self.items(field, |text| text.split([',', ';', '，']).map(str::to_owned).collect())
+    }
+
+    /// Returns the values into which `split` divides a cell.
+    pub fn items(&mut self, field: ColumnField, split: fn(&str) -> Vec<String>) -> Vec<String> {
         let text = self.shelf.text(&self.cells, self.fields.find(field));
         let text = self.fit(field, &text, TEXT_CHARS_MAX);
-        let items = text.split([',', ';', '，']).map(|item| one_line(item.trim())).filter(|item| !item.is_empty());
+        let items = split(&text).into_iter().map(|item| one_line(item.trim())).filter(|item| !item.is_empty());
         items.map(|item| self.fit(field, &item, NAME_CHARS_MAX)).collect()
     }
 

@@ -62,13 +62,14 @@ use std::io::{self, Read};
 pub use amount::{BadDecimalMark, DecimalMark};
 pub use assignment::{AssignedColumn, PlainTable};
 pub use catalogue::{
-    Catalogue, ExportedPriceList, ImportedCategory, ImportedPolicy, ImportedPrice, ImportedProduct, ImportedStock,
-    ImportedVariant, ListedPrice, PriceAudience, PriceTag, PriceTerms, SalePrice, StockTarget, Visibility,
+    Catalogue, ExportedPriceList, ImportedCategory, ImportedPolicy, ImportedPrice, ImportedProduct, ImportedSafety,
+    ImportedStock, ImportedVariant, ListedPrice, PriceAudience, PriceTag, PriceTerms, SalePrice, StockTarget,
+    Visibility,
 };
 pub use dates::{BadDateOrder, DateOrder};
 pub use encoding::{BadEncoding, TextEncoding};
 pub use error::FileError;
-pub use escape::{category_levels, category_path};
+pub use escape::{category_levels, category_path, join_list};
 pub use fields::{AddressPart, BadColumnMap, BadTableMode, ColumnField, ColumnMap, TableMode};
 pub use formats::ImportKind;
 pub use html::plain_text;

@@ -67,6 +67,7 @@ pub enum ProblemCode {
     UnknownWord,
     UnknownSku,
     UnknownLocation,
+    WalletNotCredited,
 }
 
 /// What happens to the row.

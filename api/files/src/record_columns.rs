@@ -189,6 +189,8 @@ const fn format(
 
 /// The name of Agora's export of past orders.
 pub const OWN_PAST_ORDERS: &str = "agora_past_orders";
+/// The name of Agora's export of customers.
+pub const OWN_CUSTOMERS: &str = "agora_customers";
 
 #[rustfmt::skip]
 static FORMATS: [RecordFormat; 11] = [
@@ -222,7 +224,7 @@ static FORMATS: [RecordFormat; 11] = [
     format("woocommerce_customers", "WooCommerce customers", TableMode::Customers, &["username", "last active", "sign up", "email"]),
     format("wordpress_users", "WordPress users", TableMode::Customers, &["user_login", "user_email"]),
     format("wordpress_users", "WordPress users", TableMode::Customers, &["user_registered", "user_email"]),
-    format("agora_customers", "Agora customers", TableMode::Customers, &["customer_id", "spent", "wallet", "last_order_at"]),
+    format(OWN_CUSTOMERS, "Agora customers", TableMode::Customers, &["customer_id", "spent", "wallet", "last_order_at"]),
 ];
 
 impl RecordFormat {

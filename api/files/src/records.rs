@@ -66,6 +66,11 @@ pub struct ImportedCustomer {
     pub created_at: Option<Moment>,
     /// The address for deliveries comes first.
     pub addresses: Vec<ImportedAddress>,
+    /// The code or the name of a customer level, or empty for none. `None` if the file has no levels.
+    #[serde(skip)]
+    pub level: Option<String>,
+    #[serde(skip)]
+    pub is_disabled: bool,
 }
 
 /// How far an order had come when the file was written.

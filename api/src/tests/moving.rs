@@ -76,6 +76,13 @@ async fn fill(bench: &Bench, hashes: &[String]) {
     put(bench, &format!("skus/{}/policy", text(&tea)), 0, limits).await;
     let bundle = json!({"bundle": [{"sku_id": cup, "quantity": 2}, {"sku_id": tea, "quantity": 1}]});
     put(bench, &format!("skus/{}/policy", text(&set)), 0, bundle).await;
+    let levels = json!([{"location_id": north, "quantity": 5}]);
+    let fixed = json!({"mode": "MANUAL", "quantity": 4, "locations": levels, "low_threshold": 0});
+    put(bench, &format!("stock/safety-policies/{}", text(&tea)), 0, fixed).await;
+    put(bench, &format!("stock/safety-policies/{gone}"), 0, json!({"mode": "MANUAL", "low_threshold": 9})).await;
+    let path = format!("skus/{}", text(&set));
+    let version = read(bench, &path).await["version"].as_u64().unwrap();
+    bench.write(patch(&format!("/api/v2/{path}"), version, json!({"name": "=Gift, boxed"}))).await.expect(200);
     let gold = json!({
         "code": "GOLD", "name": "Gold, members", "customer_levels": ["GOLD", "VIP"], "agent_tiers": ["A1"],
         "starts_at": "2020-01-01T08:30:00Z", "ends_at": "2090-01-01T00:00:00Z",
@@ -122,8 +129,12 @@ async fn contents(bench: &Bench) -> Value {
         names.extend(all[what]["data"].as_array().unwrap().iter().map(|one| (text(&one["id"]), text(&one[name]))));
     }
     for (id, code) in names.iter().filter(|(id, _)| id.starts_with("sku_")) {
-        all[code] =
-            json!([read(bench, &format!("skus/{id}/policy")).await, read(bench, &format!("skus/{id}/stock")).await]);
+        let safety = read(bench, &format!("stock/safety-policies/{id}")).await;
+        all[code] = json!([
+            read(bench, &format!("skus/{id}/policy")).await,
+            read(bench, &format!("skus/{id}/stock")).await,
+            safety
+        ]);
     }
     for slug in SLUGS {
         all[slug] = read(bench, &format!("products/{slug}")).await;
@@ -180,6 +191,157 @@ async fn a_shop_that_imports_the_exports_equals_the_one_that_wrote_them() {
             assert_eq!((&redirects["problems"], &redirects["missing_pages"]), (&json!([]), &json!([])), "{format}");
             assert_eq!(contents(&new).await, expected, "{format}");
         }
+    }
+}
+
+async fn exported(bench: &Bench, what: &str) -> Vec<u8> {
+    bench.send(get(&format!("/api/v2/exports/{what}"))).await.body.to_vec()
+}
+
+/// magento/magento2#20282
+#[tokio::test(flavor = "multi_thread")]
+async fn former_addresses_of_products_and_categories_move_with_the_redirects() {
+    let (old, new) = (Bench::start().await, Bench::start().await);
+    let mugs = text(&create(&old, "categories", json!({"name": "Mugs"})).await["id"]);
+    old.write(patch(&format!("/api/v2/categories/{mugs}"), 1, json!({"name": "Cups"}))).await.expect(200);
+    let variant = json!({"code": "T", "price": money(1)});
+    let tea = json!({"title": "Tea", "status": "ACTIVE", "category_ids": [mugs], "variants": [variant]});
+    let path = format!("/api/v2/products/{}", text(&create(&old, "products", tea).await["id"]));
+    for (version, slug) in [(1, "green"), (2, "longjing"), (3, "green")] {
+        old.write(patch(&path, version, json!({"slug": slug}))).await.expect(200);
+    }
+    new.import("", exported(&old, "products?complete=1").await).await;
+    for (bench, created) in [(&new, 3), (&new, 0), (&old, 0)] {
+        let result = import_redirects(bench, exported(&old, "redirects").await).await;
+        assert_eq!(json!([result["created"], result["problems"], result["missing_pages"]]), json!([created, [], []]));
+    }
+    for bench in [&old, &new] {
+        let cups = text(&read(bench, "categories").await["data"][0]["id"]).replace("cat_", "/c/cups-");
+        let former = mugs.replace("cat_", "/c/mugs-");
+        for (from, to) in [("/p/tea", "/p/green"), ("/products/longjing", "/p/green"), (former.as_str(), cups.as_str())]
+        {
+            let moved = super::console::load(bench, Method::GET, from, &[("accept", "text/html")]).await;
+            assert_eq!(moved.header("location"), Some(to), "{from}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_calculated_safety_stock_moves_as_its_terms() {
+    let (old, new) = (Bench::start().await, Bench::start().await);
+    let terms = json!({
+        "mode": "DYNAMIC", "service_level": 0.975, "lead_time_days": 4, "window_days": 14, "quantity_max": 10,
+        "low_threshold": 2,
+    });
+    put(&old, &format!("stock/safety-policies/{}", old.sku("A", 500, 9).await), 0, terms.clone()).await;
+    for bench in [&new, &new, &old] {
+        let import = bench.import("", exported(&old, "products?complete=1").await).await;
+        assert_eq!(codes(bench, &import).await, [""; 0]);
+    }
+    let sku = text(&read(&new, "skus/by-code/A").await["id"]);
+    let policy = read(&new, &format!("stock/safety-policies/{sku}")).await;
+    for (name, value) in terms.as_object().unwrap() {
+        assert_eq!(&policy[name], value, "{name}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn safety_stock_needs_valid_cells_a_new_sku_and_the_permission_for_stock() {
+    let bench = Bench::start().await;
+    add_north(&bench).await;
+    bench.sku("OLD", 500, 0).await;
+    let file = |code: &str, end: &str| {
+        format!("{OWN},Safety stock,Service level,Lead time (days)\n{code},{code},,{code},5.00,CNY,{end}\n")
+    };
+    for (code, end, problem) in [
+        ("A", "many,,", "INVALID_NUMBER"),
+        ("B", ",0.5,4", "INVALID_NUMBER"),
+        ("C", ",0.95,", "INVALID_NUMBER"),
+        ("D", "N1=2,0.95,4", "INVALID_NUMBER"),
+        ("E", "South=2,,", "UNKNOWN_LOCATION"),
+        ("OLD", "N1=2,,", "POLICY_DIFFERS"),
+    ] {
+        assert_eq!(codes(&bench, &bench.import("", file(code, end)).await).await, [problem], "{end}");
+    }
+    let token = bench.signed_in_as("CATALOG").await;
+    bench.write(sign_in::with(start("", file("F", "N1=2,,")), &token)).await.problem(403, "FORBIDDEN");
+}
+
+async fn add_gold(bench: &Bench) {
+    let levels = json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 20}]});
+    bench.write(patch("/api/v2/config/levels", 1, levels)).await.expect(200);
+}
+
+/// Returns the response about each customer, without what belongs to one shop.
+async fn customers(bench: &Bench) -> Value {
+    let mut all = json!({});
+    for row in bench.exported_rows("customers", "").await {
+        let mut customer = read(bench, &format!("customers/{}", text(&row["customer_id"]))).await;
+        strip(&mut customer);
+        customer["customer_since"] = customer["imported"]["customer_since"].take();
+        customer.as_object_mut().unwrap().retain(|name, _| !["id", "imported", "wallets"].contains(&name.as_str()));
+        all[text(&row["email"])] = customer;
+    }
+    all
+}
+
+/// magento/magento2#21914 (a second address), magento/magento2#36409 (a column without effect) and
+/// PrestaShop/PrestaShop#27677 (the group).
+#[tokio::test(flavor = "multi_thread")]
+async fn customers_move_with_all_but_their_money() {
+    let old = Bench::start().await;
+    add_gold(&old).await;
+    let file = "Email,Name,Created at,Country,City,Address,Zip,Billing name,Billing address,Billing country\n\
+                ada@example.com,Ada,2020-01-02T03:04:05Z,DE,Dresden,Am Markt 1,01067,\"Bo, \"\"B\"\"\",Ring 2,AT\n\
+                cy@example.com,Cy,2021-01-02T03:04:05Z,,,,,,,\n";
+    old.import("?mode=customers", file).await;
+    for row in old.exported_rows("customers", "").await {
+        let (id, is_ada) = (text(&row["customer_id"]), row["name"] == "Ada");
+        let change = if is_ada {
+            json!({"level": "GOLD", "tags": ["a, b", "c; d"], "note": "=Calls\nfirst", "accepts_marketing": true})
+        } else {
+            json!({"status": "DISABLED", "tags": ["Gold"], "accepts_sms_marketing": false})
+        };
+        old.write(ask(Method::PATCH, &format!("/api/v2/customers/{id}")).json(&change)).await.expect(200);
+        for amount in [money(1_250), json!({"amount": 300, "currency": "JPY"})] {
+            let credit = json!({"amount": amount, "reason": "top up"});
+            old.write(post(&format!("/api/v2/wallets/{id}/adjust"), credit)).await.expect(200);
+        }
+    }
+    let expected = customers(&old).await;
+    assert_eq!(expected["ada@example.com"]["addresses"].as_array().unwrap().len(), 2);
+
+    for format in ["csv", "xlsx", "ndjson"] {
+        let (new, file) = (Bench::start().await, exported(&old, &format!("customers?format={format}")).await);
+        let issues = new.send(preview("", file.clone())).await.expect(200)["issues"].take();
+        let issue = |code: &str| issues.as_array().unwrap().iter().find(|issue| issue["code"] == code).unwrap();
+        assert_eq!(issue("UNKNOWN_LEVEL")["value"], "GOLD", "{format}");
+        assert_eq!(issue("WALLET_NOT_CREDITED")["value"], "25.00 CNY, 600 JPY", "{format}");
+        add_gold(&new).await;
+        for outcome in [[2, 0, 0, 0], [0, 0, 2, 0]] {
+            let import = new.import("", file.clone()).await;
+            assert_eq!(counts(&import), outcome, "{format}");
+            assert_eq!(codes(&new, &import).await, ["WALLET_NOT_CREDITED"], "{format}");
+            assert_eq!(customers(&new).await, expected, "{format}");
+        }
+        for row in new.exported_rows("customers", "").await {
+            assert_eq!((row["wallet"].as_f64(), &row["other_wallets"]), (Some(0.0), &json!("")), "{format}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_registered_customer_is_preferred_to_the_guest_with_the_same_address() {
+    let (guest, registered) = ("a,Guest,0,0,,ada@example.com,GUEST,no", "b,Ada,0,0,,ada@example.com,REGISTERED,yes");
+    let bench = Bench::start().await;
+    for [first, second] in [[guest, registered], [registered, guest]] {
+        let file = format!(
+            "customer_id,name,spent,wallet,last_order_at,email,registration,accepts_marketing\n{first}\n{second}\n"
+        );
+        let shown = bench.send(preview("", file)).await.expect(200);
+        let (customer, issue) = (&shown["customers"][0], &shown["issues"][0]);
+        let found = json!([customer["name"], customer["accepts_marketing"], issue["code"]]);
+        assert_eq!(found, json!(["Ada", false, "DUPLICATE_CUSTOMER"]));
     }
 }
 

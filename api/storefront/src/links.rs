@@ -12,6 +12,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     catalogue::slug_of,
+    id::PrefixedId,
     shop::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect, WebLink},
 };
 use agora_views::{ViewExtent, text::plain_spellings};
@@ -77,6 +78,13 @@ fn next_link(api: &ApiState, rows: &StoreRows, link: &WebLink) -> ApiResult<Opti
     if let Some(target) = Redirect::follow(link, &|from: &str| rows.redirect_target(from))? {
         return Ok(Some(target));
     }
+    // One redirect of a category's id serves all its names.
+    if let ["c", name] = parts[..]
+        && let Some(path) = CategoryLink::id_in(name).map(|id| format!("/c/{}", id.uid()))
+        && rows.redirect_target(&path)?.is_some()
+    {
+        return Ok(Some(link.at_path(&path)));
+    }
     Ok(former_page(api, rows, &parts)?.map(|path| link.at_path(&path)))
 }
 
@@ -109,6 +117,10 @@ fn former_product(api: &ApiState, rows: &StoreRows, name: &str) -> ApiResult<Opt
         return Ok(Some(path));
     }
     let plain = slug_of(name);
+    // A former slug that was imported as a redirect.
+    if rows.redirect_target(&format!("/p/{plain}"))?.is_some() {
+        return Ok(Some(product_path(&plain)));
+    }
     let found = api.tables.read_in(ViewExtent::Catalogue, |tables, _| {
         tables.products.with_plain_slug(&plain).map(|found| found.slug.clone())
     });

@@ -28,7 +28,7 @@ pub use request::StockRequest;
 pub use reservation::{
     NewReservation, RESERVATION_OWNERS, Reservation, ReservationAction, ReservationRequest, ReservationStatus,
 };
-pub use safety::{SafetyLevel, SafetyMode, SafetyPolicy};
+pub use safety::{SAFETY_DAYS_MAX, SafetyLevel, SafetyMode, SafetyPolicy, WINDOW_DAYS_DEFAULT, WINDOW_DAYS_MIN};
 pub use safety_formula::{SERVICE_LEVELS, service_factor};
 pub use settings::{AllocationStrategy, DefaultLocation, StockSettings};
 pub use transfer::{Transfer, TransferAction, TransferStatus};

@@ -12,6 +12,12 @@ use crate::{
     sku::LocationId,
 };
 
+/// Maximum of the lead time and of the window, in days.
+pub const SAFETY_DAYS_MAX: u32 = 365;
+pub const WINDOW_DAYS_MIN: u32 = 7;
+/// Whole weeks, so that each day of the week counts equally.
+pub const WINDOW_DAYS_DEFAULT: u32 = 28;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum SafetyMode {

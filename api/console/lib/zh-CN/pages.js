@@ -729,8 +729,11 @@ export default {
     '缺少价目表条件的列，因此新建的价目表处于暂停状态。请检查后再启用。',
   'The file has no combinations, so each product becomes a draft with one variant. Import products with combinations as a table of your own, with one row for each.':
     '文件不含规格组合，因此每个商品都成为只有一个规格的草稿。有规格组合的商品请用自己的表格导入，每个组合一行。',
-  'The shop has this SKU already, without the limits or the bundle of the file. Set them on its page.':
-    '店铺已有此 SKU，但没有文件中的限额或套装。请在其页面上设置。',
+  'The shop has this SKU already, without the limits, the bundle, the safety stock or the name of the file. Set them on its page.':
+    '店铺已有此 SKU，但没有文件中的限额、套装、安全库存或名称。请在其页面上设置。',
+  'The shop has no such customer level. Add it, and import the file again.': '店铺没有此客户等级。请先添加，再重新导入文件。',
+  'An import credits no money. This is the sum of the wallets in the file. Credit what is missing with “Change wallet” on each customer’s page.':
+    '导入不会增加余额。这是文件中所有钱包的合计。缺少的余额请在各客户页面用“调整余额”补上。',
   'The SKU has received units at another location, so these are not booked. Transfer them, or import a table with SKU, location and stock.':
     '此 SKU 已在其他仓库入库，因此这些数量未入账。请调拨，或导入包含 SKU、仓库和库存的表格。',
   'The sale has ended already.': '促销期已结束。',

@@ -61,6 +61,13 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::number("Backorder limit"),
     TableColumn::number("Presale quota"),
     TableColumn::text("Bundle"),
+    TableColumn::text("Safety stock"),
+    TableColumn::number("Alert threshold"),
+    TableColumn::code("Service level"),
+    TableColumn::number("Lead time (days)"),
+    TableColumn::number("Sales window (days)"),
+    TableColumn::number("Safety stock limit"),
+    TableColumn::text("SKU name"),
     TableColumn::text("Category schedule"),
     TableColumn::code("Row type"),
 ];
@@ -260,6 +267,13 @@ fn own_cells<'a>(product: &'a ImportedProduct, variant: Option<&'a ImportedVaria
         cells.extend([policy.purchase_cap_per_user, policy.backorder_cap, policy.presale_quota].map(number));
         cells.push(pairs(&policy.bundle));
     }
+    cells.resize(position("Safety stock"), Cell::default());
+    if let Some(safety) = variant.and_then(|variant| variant.safety.as_deref()) {
+        cells.extend([pairs(&safety.levels), number(safety.low_threshold), number(safety.service_level.as_ref())]);
+        cells.extend([safety.lead_time_days, safety.window_days, safety.quantity_max].map(number));
+    }
+    cells.resize(position("SKU name"), Cell::default());
+    cells.push(variant.and_then(|variant| variant.sku_name.as_deref()).unwrap_or_default().into());
     cells.resize(position("Row type"), Cell::default());
     cells.push(if product.is_bare_sku { "sku" } else { "" }.into());
     cells

@@ -1,17 +1,17 @@
 //! Customers, one in each row. Magento adds a row for each further address.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use agora_domain::buyers::ADDRESSES_MAX;
 
-use super::{Properties, RowReader};
+use super::{Properties, RowReader, own_customers::OwnCustomers};
 use crate::{
     contacts::{FieldColumns, FieldRow},
     fields::{AddressPart, ColumnField},
     problem::ProblemCode,
     records::ImportedCustomer,
-    shelf::{Shelf, Skipped},
-    table::Cells,
+    shelf::{Shelf, Skipped, split_list},
+    table::{CellPlace, Cells},
 };
 
 #[rustfmt::skip]
@@ -24,6 +24,9 @@ const CONSENT: [(&str, bool); 13] = [
 pub struct Customers {
     properties: Properties,
     fields: FieldColumns,
+    own: Option<OwnCustomers>,
+    /// Positions of the customers that were guests in the shop that wrote the file.
+    guests: HashSet<usize>,
     /// Position of each customer by the e-mail address or, without one, by the digits of the telephone number.
     by_contact: HashMap<String, usize>,
     /// Row of each id.
@@ -33,8 +36,16 @@ pub struct Customers {
 }
 
 impl Customers {
-    pub fn new(properties: Properties, fields: FieldColumns) -> Self {
-        Self { properties, fields, by_contact: HashMap::new(), ids: HashMap::new(), is_last_read: false }
+    pub fn new(properties: Properties, fields: FieldColumns, own: Option<OwnCustomers>) -> Self {
+        Self {
+            properties,
+            fields,
+            own,
+            guests: HashSet::new(),
+            by_contact: HashMap::new(),
+            ids: HashMap::new(),
+            is_last_read: false,
+        }
     }
 
     fn is_further_address(&self, cells: &Cells<'_>) -> bool {
@@ -65,7 +76,11 @@ impl Customers {
         let mut row = FieldRow { cells: *cells, fields: &self.fields, shelf };
         let message = "the e-mail address cannot exist: check its dots and its ending, as in ada@example.com";
         let email = row.email().map_err(|Skipped| row.skip(ColumnField::Email, ProblemCode::InvalidEmail, message))?;
-        let person = row.person();
+        let mut person = row.person();
+        // The number of a recipient may be somebody else's.
+        if self.own.is_some() && email.is_some() && row.raw(ColumnField::Phone).is_empty() {
+            person.phone = None;
+        }
         let digits = || person.phone.as_ref().map(|phone| phone.replace(|sign: char| !sign.is_ascii_digit(), ""));
         let Some(contact) = email.clone().or_else(digits) else {
             let field = if self.fields.has(ColumnField::Email) { ColumnField::Email } else { ColumnField::Phone };
@@ -74,8 +89,10 @@ impl Customers {
         };
         let [accepts_marketing, accepts_sms_marketing] = [ColumnField::Marketing, ColumnField::SmsMarketing]
             .map(|field| row.shelf.flag_or(cells, self.fields.find(field), &CONSENT));
-        if let Some(at) = self.by_contact.get(&contact) {
-            let first = &mut row.shelf.catalogue.customers[*at];
+        let is_guest = self.own.as_ref().is_some_and(|own| own.is_guest(cells));
+        let earlier = self.by_contact.get(&contact).copied();
+        if let Some(at) = earlier.filter(|at| is_guest || !self.guests.contains(at)) {
+            let first = &mut row.shelf.catalogue.customers[at];
             let mut message = format!("row {} is the same customer, and is used", first.row);
             let mut is_refused = false;
             for (kept, other) in [
@@ -104,8 +121,9 @@ impl Customers {
         let mut addresses: Vec<_> = person.shipping.into_iter().chain(person.billing).collect();
         addresses.dedup();
         self.ids.insert(external_id.clone(), cells.record.row);
-        self.by_contact.insert(contact, row.shelf.catalogue.customers.len());
-        let customer = ImportedCustomer {
+        let tags =
+            if self.own.is_some() { row.items(ColumnField::Tags, split_list) } else { row.list(ColumnField::Tags) };
+        let mut customer = ImportedCustomer {
             row: cells.record.row,
             line: cells.record.line,
             external_id,
@@ -114,14 +132,42 @@ impl Customers {
             name: person.name,
             accepts_marketing,
             accepts_sms_marketing,
-            tags: row.list(ColumnField::Tags),
+            tags,
             note: row.note(),
             created_at: row.moment(ColumnField::Date),
             addresses,
+            ..ImportedCustomer::default()
         };
-        shelf.catalogue.customers.push(customer);
+        if let Some(own) = &self.own {
+            own.complete(&mut customer, cells, shelf);
+        }
+        if let Some(at) = earlier {
+            self.guests.remove(&at);
+            replace_guest(at, customer, shelf);
+        } else {
+            let at = shelf.catalogue.customers.len();
+            self.by_contact.insert(contact, at);
+            self.guests.extend(is_guest.then_some(at));
+            shelf.catalogue.customers.push(customer);
+        }
         Ok(())
     }
+}
+
+/// Puts a registered customer in the place of the guest with the same address. A refusal of marketing stays.
+fn replace_guest(at: usize, mut customer: ImportedCustomer, shelf: &mut Shelf) {
+    let guest = &shelf.catalogue.customers[at];
+    customer.accepts_marketing = guest.accepts_marketing.filter(|yes| !yes).or(customer.accepts_marketing);
+    customer.accepts_sms_marketing = guest.accepts_sms_marketing.filter(|yes| !yes).or(customer.accepts_sms_marketing);
+    let place = CellPlace {
+        row: guest.row,
+        line: guest.line,
+        column: "email",
+        value: guest.email.as_deref().unwrap_or_default(),
+    };
+    let message = format!("row {} is the registered customer with this guest's address, and is used", customer.row);
+    shelf.problems.skip(&place, ProblemCode::DuplicateCustomer, message);
+    shelf.catalogue.customers[at] = customer;
 }
 
 impl RowReader for Customers {
@@ -130,6 +176,9 @@ impl RowReader for Customers {
     }
 
     fn read(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
+        if let Some(own) = &mut self.own {
+            own.count_wallets(cells);
+        }
         if self.is_further_address(cells) {
             self.read_address(cells, shelf);
         } else {
@@ -141,5 +190,9 @@ impl RowReader for Customers {
         self.is_last_read = false;
     }
 
-    fn finish(&mut self, _: &mut Shelf) {}
+    fn finish(&mut self, shelf: &mut Shelf) {
+        if let Some(own) = &self.own {
+            own.report_wallets(shelf);
+        }
+    }
 }

@@ -18,6 +18,7 @@ mod order_cells;
 mod order_status;
 mod orders;
 mod own_columns;
+mod own_customers;
 mod packed_items;
 pub mod prestashop;
 pub mod prestashop_combinations;

@@ -5,12 +5,14 @@ use std::collections::HashSet;
 
 use agora_domain::{
     catalogue::{CategoryStatus, SCHEDULE_MAX, ScheduledStatus},
-    sku::QUANTITY_UNITS_MAX,
-    stock::BUNDLE_COMPONENTS_MAX,
+    command::NAME_CHARS_MAX,
+    sku::{QUANTITY_UNITS_MAX, SKU_LOCATIONS_MAX},
+    stock::{BUNDLE_COMPONENTS_MAX, SAFETY_DAYS_MAX, WINDOW_DAYS_DEFAULT, WINDOW_DAYS_MIN, service_factor},
 };
+use serde_json::Number;
 
 use crate::{
-    catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedVariant},
+    catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant},
     escape::{split_marked, split_pair, unescape_text},
     problem::ProblemCode,
     shelf::{Shelf, list, one_line},
@@ -28,6 +30,11 @@ pub struct OwnColumns {
     /// For each customer, for backorders and for presales.
     limits: [Option<ColumnIndex>; 3],
     bundle: Option<ColumnIndex>,
+    safety_stock: Option<ColumnIndex>,
+    threshold: Option<ColumnIndex>,
+    /// Service level, lead time, window and limit of a calculated safety stock.
+    calculation: [Option<ColumnIndex>; 4],
+    sku_name: Option<ColumnIndex>,
     schedule: Option<ColumnIndex>,
     row_type: Option<ColumnIndex>,
 }
@@ -51,6 +58,11 @@ impl OwnColumns {
             located: columns.take(&["stock by location"]),
             limits: ["limit per customer", "backorder limit", "presale quota"].map(|name| columns.take(&[name])),
             bundle: columns.take(&["bundle"]),
+            safety_stock: columns.take(&["safety stock"]),
+            threshold: columns.take(&["alert threshold"]),
+            calculation: ["service level", "lead time (days)", "sales window (days)", "safety stock limit"]
+                .map(|name| columns.take(&[name])),
+            sku_name: columns.take(&["sku name"]),
             schedule: columns.take(&["category schedule"]),
             row_type: columns.take(&["row type"]),
         }
@@ -118,6 +130,55 @@ impl OwnColumns {
                 shelf.problems.change(&cells.place(self.bundle), ProblemCode::InvalidNumber, message);
             }
         }
+        if !cells.are_empty(&self.calculation) || !cells.are_empty(&[self.safety_stock, self.threshold]) {
+            variant.safety = self.safety(cells, shelf).map(Box::new);
+            if variant.safety.is_none() {
+                let message = "write the safety stock as default=4, NORTH=2, or give a service level such as 0.95 and \
+                               a lead time; all else are whole numbers: safety stock and alert threshold are left out";
+                shelf.problems.change(&cells.place(self.safety_stock), ProblemCode::InvalidNumber, message);
+            }
+        }
+        let name = one_line(&shelf.text(cells, self.sku_name));
+        if name.chars().count() > NAME_CHARS_MAX {
+            let message = format!("it has more than {NAME_CHARS_MAX} characters: it is left out");
+            shelf.problems.change(&cells.place(self.sku_name), ProblemCode::TextTooLong, message);
+        } else if !name.is_empty() {
+            variant.sku_name = Some(name.into());
+        }
+    }
+
+    fn safety(&self, cells: &Cells<'_>, shelf: &Shelf) -> Option<ImportedSafety> {
+        let [service_level, lead_time, window, limit] = self.calculation;
+        let ranges = [
+            (self.threshold, 0..=QUANTITY_UNITS_MAX),
+            (lead_time, 1..=SAFETY_DAYS_MAX),
+            (window, WINDOW_DAYS_MIN..=SAFETY_DAYS_MAX),
+            (limit, 0..=QUANTITY_UNITS_MAX),
+        ];
+        let mut numbers = [None; 4];
+        for (number, (column, range)) in numbers.iter_mut().zip(ranges) {
+            if let Some(given) = shelf.whole(cells.text(column)).ok()? {
+                *number = Some(u32::try_from(given).ok().filter(|given| range.contains(given))?);
+            }
+        }
+        let [threshold, lead_time_days, window_days, quantity_max] = numbers;
+        let (levels, low_threshold) = (quantities(cells, self.safety_stock)?, threshold.map(u64::from));
+        if cells.are_empty(&self.calculation) {
+            let is_valid =
+                levels.len() <= SKU_LOCATIONS_MAX && levels.iter().all(|(_, units)| *units <= QUANTITY_UNITS_MAX);
+            return is_valid.then(|| ImportedSafety { levels, low_threshold, ..ImportedSafety::default() });
+        }
+        let service_level = cells.text(service_level).replace(',', ".").parse::<Number>().ok()?;
+        let is_valid = levels.is_empty() && lead_time_days.is_some() && service_factor(&service_level).is_some();
+        let (service_level, window_days) = (Some(service_level), window_days.or(Some(WINDOW_DAYS_DEFAULT)));
+        is_valid.then_some(ImportedSafety {
+            levels,
+            low_threshold,
+            service_level,
+            lead_time_days,
+            window_days,
+            quantity_max,
+        })
     }
 
     fn policy(&self, sku_code: &str, cells: &Cells<'_>, shelf: &Shelf) -> Option<ImportedPolicy> {

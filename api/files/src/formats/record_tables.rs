@@ -1,13 +1,18 @@
 //! Recognises tables of customers, orders and tracking numbers, and chooses their reader.
 
 use super::{
-    CurrencyRule, ImportKind, Properties, RowReader, customers::Customers, order_cells::AMOUNTS, orders::Orders,
-    packed_items, spreadsheet, tracking::Parcels,
+    CurrencyRule, ImportKind, Properties, RowReader,
+    customers::Customers,
+    order_cells::AMOUNTS,
+    orders::Orders,
+    own_customers::{self, OwnCustomers},
+    packed_items, spreadsheet,
+    tracking::Parcels,
 };
 use crate::{
     contacts::FieldColumns,
     fields::{ColumnField, TableMode, currency_in},
-    record_columns::{RecordFormat, named},
+    record_columns::{OWN_CUSTOMERS, RecordFormat, named},
     table::Columns,
 };
 
@@ -37,6 +42,9 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     }
     let items = packed_items::columns(columns, &fields, format.name);
     columns.take_only(|at| items.contains(&at) || fields.0.iter().any(|(taken, _)| *taken == at));
+    if format.name == OWN_CUSTOMERS {
+        columns.take_all(|key, _| own_customers::IMPORTED.contains(&key).then_some(()));
+    }
     Some(reader(columns, fields, format.mode, Some(format)))
 }
 
@@ -72,7 +80,8 @@ pub fn reader(
     }
     match mode {
         TableMode::Customers => {
-            Box::new(Customers::new(Properties { kind: ImportKind::Customers, ..properties }, fields))
+            let own = (name == OWN_CUSTOMERS).then(|| OwnCustomers::new(columns));
+            Box::new(Customers::new(Properties { kind: ImportKind::Customers, ..properties }, fields, own))
         }
         TableMode::Tracking => Box::new(Parcels::new(Properties { kind: ImportKind::Tracking, ..properties }, fields)),
         TableMode::Orders => Box::new(Orders::new(properties, fields, columns)),

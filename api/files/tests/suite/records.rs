@@ -175,7 +175,8 @@ fn agora_reads_its_own_orders_and_customers() {
     let file = read(
         "customer_id,name,spent,wallet,last_order_at,email,phone\nacc_1,Ada,0,5,,ada@example.com,\nacc_2,Bo,0,0,,b***@example.com,\n",
     );
-    assert_eq!((file.format, problems(&file)), ("agora_customers", vec![(3, "email", Code::InvalidEmail)]));
+    let expected = vec![(2, "wallet", Code::WalletNotCredited), (3, "email", Code::InvalidEmail)];
+    assert_eq!((file.format, problems(&file)), ("agora_customers", expected));
     assert_eq!(file.ignored_columns, ["spent", "wallet", "last_order_at"]);
 }
 

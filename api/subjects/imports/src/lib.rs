@@ -2,6 +2,7 @@
 
 mod csv;
 mod exports;
+mod former_addresses;
 mod imports;
 mod jobs;
 mod redirects;

@@ -23,6 +23,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::{task::spawn_blocking, time::Instant};
 
+use crate::former_addresses::former_addresses;
+
 const FILE_BYTES_MAX: usize = 4 * 1_024 * 1_024;
 /// Maximum time for receiving a file.
 const FILE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -158,7 +160,7 @@ fn plan(
     })?;
     let mut result = RedirectImport { ignored_columns: table.ignored_columns, ..RedirectImport::default() };
     let (mut targets, mut writes) = (BTreeMap::<String, String>::new(), Vec::new());
-    let mut accepted = Vec::new();
+    let (mut accepted, former) = (Vec::new(), former_addresses(rows)?);
     for RedirectRow { row, from, to, has_extra_cells } in table.rows {
         let redirect = Redirect::new(&from, &to);
         let target_of = |from: &str| match targets.get(from) {
@@ -185,6 +187,7 @@ fn plan(
             let stored = rows.document_by_code::<Redirect>(&redirect.from)?;
             match stored {
                 Some(stored) if stored.read::<Redirect>()? == redirect => result.unchanged += 1,
+                None if former.get(&redirect.from) == Some(&redirect.to) => result.unchanged += 1,
                 stored => writes.push(RedirectWrite { row, redirect, stored: stored.map(|one| (one.id, one.version)) }),
             }
         }

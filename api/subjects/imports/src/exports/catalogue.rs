@@ -18,16 +18,16 @@ use agora_api_base::{
     web::shop_address,
 };
 use agora_domain::{
-    Document, Money, Sku, Uid,
-    catalogue::{Category, CategoryStatus, PriceList, Product, ProductStatus},
+    Document, Money, Sku, SkuId, Uid,
+    catalogue::{Category, CategoryStatus, PriceList, Product, ProductStatus, sku_name},
     document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
-    stock::{Location, SkuPolicy},
+    stock::{Location, SafetyMode, SafetyPolicy, SkuPolicy},
 };
 use agora_files::{
-    ImportedCategory, ImportedPolicy, ImportedProduct, ImportedVariant, PriceTag, Visibility, category_levels,
-    category_path,
+    ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, PriceTag, Visibility,
+    category_levels, category_path,
     export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, TableFormat},
 };
 
@@ -140,7 +140,25 @@ impl ExportedShop<'_> {
             variant.policy =
                 Some(Box::new(ImportedPolicy { purchase_cap_per_user, backorder_cap, presale_quota, bundle }));
         }
+        if self.has_stock {
+            variant.safety = self.safety(sku.id)?.map(Box::new);
+        }
         Ok(variant)
+    }
+
+    fn safety(&self, sku: SkuId) -> io::Result<Option<ImportedSafety>> {
+        let policy = self.rows.content::<SafetyPolicy>(SafetyPolicy::id_of(sku)).map_err(io::Error::other)?;
+        let Some(policy) = policy else { return Ok(None) };
+        let mut levels = Vec::new();
+        for level in policy.locations.iter().filter(|_| policy.mode == SafetyMode::Manual) {
+            let code = match level.location_id.document() {
+                Some(id) => self.rows.content::<Location>(id).map_err(io::Error::other)?.map(|location| location.code),
+                None => Some(level.location_id.to_string()),
+            };
+            levels.extend(code.map(|code| (code, level.quantity)));
+        }
+        let SafetyPolicy { low_threshold, service_level, lead_time_days, window_days, quantity_max, .. } = policy;
+        Ok(Some(ImportedSafety { levels, low_threshold, service_level, lead_time_days, window_days, quantity_max }))
     }
 
     fn bare_sku(&self, sku: &Sku) -> io::Result<ImportedProduct> {
@@ -167,7 +185,9 @@ impl ExportedShop<'_> {
         for variant in product.variants {
             let Some(sku) = self.rows.sku(variant.sku_id).map_err(io::Error::other)? else { continue };
             let of_sku = self.variant(&sku, variant.counts_stock())?;
+            let has_own_name = sku.terms.name != sku_name(&product.title, &variant.options);
             variants.push(ImportedVariant {
+                sku_name: has_own_name.then(|| sku.terms.name.as_str().into()),
                 can_backorder: variant.can_backorder(),
                 needs_shipping: variant.needs_shipping(),
                 sellable: sku.terms.sellable || paused.contains(&sku.id),

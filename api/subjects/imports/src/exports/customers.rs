@@ -13,9 +13,13 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
 };
-use agora_domain::{AccountKind, Currency, Money, buyers::Customer};
-use agora_files::export::{TableColumn, TableWriter, address_cells};
+use agora_domain::{Account, AccountKind, Currency, Money, address::Address, buyers::Customer};
+use agora_files::{
+    export::{TableColumn, TableWriter, address_cells},
+    join_list,
+};
 use agora_views::ShopTables;
+use serde_json::json;
 use tokio::runtime::Handle;
 
 /// Number of accounts that are read at once.
@@ -46,7 +50,20 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::code("accepts_sms_marketing"),
     TableColumn::text("tags"),
     TableColumn::text("note"),
+    TableColumn::code("status"),
+    TableColumn::code("registration"),
+    TableColumn::code("customer_since"),
+    TableColumn::text("further_addresses"),
+    TableColumn::text("other_wallets"),
 ];
+
+/// Returns the balances in other currencies than that of the shop, such as `EUR=5.00, JPY=300`.
+fn other_wallets(account: &Account, own: Currency) -> String {
+    let others = account.wallets.iter().filter(|(currency, wallet)| **currency != own && wallet.balance_minor != 0);
+    join_list(
+        others.map(|(currency, wallet)| format!("{currency}={}", Money::new(wallet.balance_minor, *currency).major())),
+    )
+}
 
 /// `GET /exports/customers`
 pub async fn export(call: Call) -> ApiResult<Reply> {
@@ -73,8 +90,10 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                 let figures = figures.as_ref();
                 let customer = rows.content::<Customer>(account.id.0).map_err(io::Error::other)?;
                 let customer = customer.unwrap_or_else(|| Customer::of_account(account.id));
-                let address = customer.addresses.into_iter().next().map(|saved| saved.address);
-                let address = caller.shown_address(address.unwrap_or_default());
+                let mut addresses = customer.addresses.into_iter().map(|saved| caller.shown_address(saved.address));
+                let address = addresses.next().unwrap_or_else(|| caller.shown_address(Address::default()));
+                let further: Vec<Address> = addresses.collect();
+                let since = customer.imported.and_then(|origin| origin.customer_since);
                 let mut cells = vec![
                     account.id.to_string(),
                     customer.name.unwrap_or_else(|| account.name.clone()),
@@ -91,7 +110,15 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                 cells.extend(address_cells(address));
                 let consents = [customer.accepts_marketing, customer.accepts_sms_marketing];
                 cells.extend(consents.map(|given| given.map_or("", |yes| if yes { "yes" } else { "no" }).to_owned()));
-                cells.extend([customer.tags.join(", "), customer.note]);
+                cells.extend([
+                    join_list(&customer.tags),
+                    customer.note,
+                    json!(customer.status).as_str().unwrap_or_default().to_owned(),
+                    json!(customer.registration).as_str().unwrap_or_default().to_owned(),
+                    since.map(|at| at.to_string()).unwrap_or_default(),
+                    if further.is_empty() { String::new() } else { json!(further).to_string() },
+                    other_wallets(account, currency),
+                ]);
                 file.row(&cells)?;
             }
             after = page.items.last().map(|account| account.id);

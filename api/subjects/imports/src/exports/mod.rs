@@ -36,7 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(prices_parameter),
         Endpoint::get("/api/v2/exports/redirects", Access::Shop, "exportRedirects", redirects::export)
             .needs(Permission::SettingsRead)
-            .about("Returns all redirects as a file that can be imported.")
+            .about("Returns the redirects, and former addresses of products and categories, as a file to import.")
             .reads(&["format", "bom"]),
         Endpoint::get("/api/v2/exports/orders", Access::Shop, "exportOrderLines", export_orders)
             .needs(Permission::OrdersRead)

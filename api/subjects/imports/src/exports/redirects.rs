@@ -14,6 +14,8 @@ use agora_api_base::{
 use agora_domain::{document::ListKey, id::PrefixedId, shop::Redirect};
 use agora_files::export::{TableColumn, TableWriter};
 
+use crate::former_addresses::former_addresses;
+
 const COLUMNS: &[TableColumn] = &[TableColumn::text("Redirect from"), TableColumn::text("Redirect to")];
 
 /// `GET /exports/redirects`
@@ -27,6 +29,9 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
             if let Some(Redirect { from, to }) = redirect {
                 file.row(&[from, to])?;
             }
+        }
+        for (from, to) in former_addresses(rows)? {
+            file.row(&[from, to])?;
         }
         file.finish()
     })

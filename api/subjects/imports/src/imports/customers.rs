@@ -4,7 +4,7 @@ use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
     Command,
-    buyers::{BuyerRequest, Customer, CustomerAction, CustomerOrigin, ImportedDetails, MovedCustomer},
+    buyers::{BuyerRequest, Customer, CustomerAction, CustomerOrigin, CustomerStatus, ImportedDetails, MovedCustomer},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
 };
 use agora_files::ImportedCustomer;
@@ -15,12 +15,21 @@ use super::{
     writer::{Done, RowPlan, StepPlan},
 };
 
-/// Converts a customer. The first tag that is the code or the name of a level assigns that level.
-pub fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
-    let level = given.tags.iter().find_map(|tag| {
-        let is_tag = |text: &str| text.to_lowercase() == tag.to_lowercase();
-        rules.levels.levels.iter().find(|level| is_tag(&level.code) || is_tag(&level.name))
-    });
+/// Returns the code of the level with this code or name.
+fn level_named(name: &str, rules: &ShopRules) -> Option<String> {
+    let is_name = |text: &str| text.to_lowercase() == name.to_lowercase();
+    let levels = || rules.levels.levels.iter();
+    let level = levels().find(|level| level.code == name);
+    let level = level.or_else(|| levels().find(|level| is_name(&level.code) || is_name(&level.name)));
+    level.map(|level| level.code.clone())
+}
+
+/// Converts a customer. In a file without levels, the first tag that is the code or the name of one assigns it.
+fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
+    let level = match &given.level {
+        Some(name) => level_named(name, rules),
+        None => given.tags.iter().find_map(|tag| level_named(tag, rules)),
+    };
     // A row without an id has its contact data in that place, which not all staff may see.
     let digits = given.phone.as_ref().map(|phone| phone.replace(|sign: char| !sign.is_ascii_digit(), ""));
     let external_id = Some(given.external_id.clone());
@@ -29,7 +38,7 @@ pub fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
         email: given.email.clone(),
         name: given.name.clone(),
         phone: given.phone.clone().unwrap_or_default(),
-        level: level.map(|level| level.code.clone()),
+        level,
         addresses: given.addresses.iter().map(|one| address(one, &rules.pricing.set().trade.country)).collect(),
         details: ImportedDetails {
             accepts_marketing: given.accepts_marketing,
@@ -73,21 +82,73 @@ pub fn only_reset(customer: &Customer) -> Option<RowIssue> {
 
 /// # Errors
 /// 500 when the rows cannot be read.
-pub fn plan(view: &ReadView, moved: &MovedCustomer) -> ApiResult<RowPlan> {
-    plan_from(view, find(view, moved)?, moved)
+pub fn plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<RowPlan> {
+    let moved = moved(given, rules);
+    plan_given(view, find(view, &moved)?, given, moved, rules)
+}
+
+/// Disables a customer whom the import has just created.
+///
+/// # Errors
+/// 500 when the rows cannot be read.
+pub fn plan_disabling(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<StepPlan> {
+    let action = CustomerAction::Manage {
+        level: None,
+        status: Some(CustomerStatus::Disabled),
+        accepts_marketing: None,
+        accepts_sms_marketing: None,
+        tags: None,
+        note: None,
+    };
+    Ok(find(view, &moved(given, rules))?.map_or(StepPlan::Nothing, |customer| perform(&customer, &action)))
+}
+
+fn perform(customer: &Customer, action: &CustomerAction) -> StepPlan {
+    let (id, operation) = (Some(customer.account_id.0), DocumentOperation::Perform(json_text(action)));
+    let request = DocumentRequest { kind: Customer::KIND.number, id, if_version: None, operation };
+    StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)
 }
 
 /// Returns the plan that has led to the latest change of a customer.
 ///
 /// # Errors
 /// 500 when the rows cannot be read.
-pub fn earlier_plan(view: &ReadView, moved: &MovedCustomer) -> ApiResult<RowPlan> {
-    let document = Customer::code_of(moved).map(|code| view.document_by_code::<Customer>(&code)).transpose()?;
+pub fn earlier_plan(view: &ReadView, given: &ImportedCustomer, rules: &ShopRules) -> ApiResult<RowPlan> {
+    let moved = moved(given, rules);
+    let document = Customer::code_of(&moved).map(|code| view.document_by_code::<Customer>(&code)).transpose()?;
     let before = match document.flatten() {
         Some(document) if document.version > 1 => view.content_as_of::<Customer>(document.id, document.index - 1)?,
         _ => None,
     };
-    plan_from(view, before, moved)
+    plan_given(view, before, given, moved, rules)
+}
+
+/// Adds what depends on the level and the status of a row.
+fn plan_given(
+    view: &ReadView,
+    before: Option<Customer>,
+    given: &ImportedCustomer,
+    mut moved: MovedCustomer,
+    rules: &ShopRules,
+) -> ApiResult<RowPlan> {
+    let mut found = Vec::new();
+    if let Some(level) = given.level.as_deref().filter(|level| !level.is_empty() && moved.level.is_none()) {
+        let message = "the shop has no such customer level: add it, and import the file again";
+        found.push(RowIssue::warning("UNKNOWN_LEVEL", message).for_value("level", level));
+    }
+    if let Some(before) = &before {
+        // An earned level is not assigned, because it would then rise no more.
+        if given.level.is_some() && view.customer_level(rules, before.account_id)? == moved.level {
+            moved.level = None;
+        }
+        if given.is_disabled && before.status == CustomerStatus::Active {
+            let message = "the shop has this customer already, and keeps its own values of: status";
+            found.push(RowIssue::warning("CUSTOMER_DIFFERS", message));
+        }
+    }
+    let (plan, mut warnings) = plan_from(view, before, &moved)?;
+    warnings.extend(found);
+    Ok((plan, warnings))
 }
 
 fn plan_from(view: &ReadView, before: Option<Customer>, moved: &MovedCustomer) -> ApiResult<RowPlan> {
@@ -124,10 +185,7 @@ fn plan_from(view: &ReadView, before: Option<Customer>, moved: &MovedCustomer) -
     if after == before {
         return Ok((Ok(StepPlan::Nothing), warnings));
     }
-    let operation = DocumentOperation::Perform(json_text(&CustomerAction::Complete(Box::new(moved.clone()))));
-    let id = Some(before.account_id.0);
-    let request = DocumentRequest { kind: Customer::KIND.number, id, if_version: None, operation };
-    Ok((Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)), warnings))
+    Ok((Ok(perform(&before, &CustomerAction::Complete(Box::new(moved.clone())))), warnings))
 }
 
 fn consents(customer: &Customer) -> [Option<bool>; 2] {

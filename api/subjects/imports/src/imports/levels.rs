@@ -64,6 +64,11 @@ impl ShopLocations {
         self.ids.get(&name.to_lowercase()).copied().flatten()
     }
 
+    /// Returns the location that gets the units of a name. The only location of a shop gets all.
+    pub fn receiver(&self, name: &str) -> Option<LocationId> {
+        self.find(name).or((!self.has_several).then_some(LocationId::DEFAULT))
+    }
+
     /// Returns whether the rows of a SKU are written one by one. A shop with one location gets their sum.
     pub fn are_named_by(&self, target: &StockTarget<'_>) -> bool {
         self.has_several && target.rows.iter().any(|row| row.location.is_some())
@@ -145,7 +150,7 @@ pub async fn write_opening_stock(
         let place = |issue: RowIssue| issue.at(variant.row, variant.line).for_value("SKU", &variant.sku_code);
         let mut targets = BTreeMap::from([(LocationId::DEFAULT, variant.unlocated_units())]);
         for (name, units) in &variant.located {
-            match locations.find(name).or((!locations.has_several).then_some(LocationId::DEFAULT)) {
+            match locations.receiver(name) {
                 Some(location) => *targets.entry(location).or_default() += units,
                 None => issues.push(place(RowIssue::of("UNKNOWN_LOCATION", NO_LOCATION).for_value("Location", name))),
             }

@@ -1,16 +1,18 @@
-//! Limits and bundles of new SKUs. They are written directly after the products, when all components exist.
+//! Limits, bundles, safety stock and names of new SKUs. They are written directly after the products, when all
+//! components exist.
 
 use agora_actors::ReadView;
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
     Command, Uid,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    stock::{BundleComponent, SkuPolicy},
+    sku::QUANTITY_UNITS_MAX,
+    stock::{BundleComponent, SafetyLevel, SafetyMode, SafetyPolicy, SkuPolicy},
 };
-use agora_files::{Catalogue, ImportedPolicy};
+use agora_files::{Catalogue, ImportedPolicy, ImportedSafety};
 
 use super::{
-    levels::unknown,
+    levels::{ShopLocations, unknown},
     row_issue::RowIssue,
     writer::{Done, ImportWriter, StepPlan, StoppedImport},
 };
@@ -20,24 +22,41 @@ use super::{
 /// # Errors
 /// [`StoppedImport`]
 pub async fn write(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Vec<RowIssue>, StoppedImport> {
-    let variants: Vec<_> = catalogue.variants().filter(|variant| variant.policy.is_some()).collect();
+    let variants: Vec<_> = catalogue.variants().collect();
+    let (import, locations) = (writer.import, ShopLocations::of(&writer.api.shop)?);
     let mut issues = Vec::new();
     for (number, variant) in (0..).zip(variants) {
-        let (code, Some(policy)) = (&variant.sku_code, &variant.policy) else { continue };
-        let done = writer.write("policy", number, |view| plan(view, writer.import, code, policy)).await?;
-        issues.extend(done.err().map(|issue| issue.at(variant.row, variant.line).for_value("SKU", code)));
+        let (code, mut found) = (&variant.sku_code, Vec::new());
+        if let Some(policy) = &variant.policy {
+            found.extend(writer.write("policy", number, |view| plan(view, import, code, policy)).await?.err());
+        }
+        if let Some(safety) = &variant.safety {
+            let plan = |view: &ReadView| plan_safety(view, import, code, safety, &locations);
+            found.extend(writer.write("safety", number, plan).await?.err());
+        }
+        if let Some(name) = &variant.sku_name {
+            found.extend(writer.write("name", number, |view| plan_name(view, import, code, name)).await?.err());
+        }
+        issues.extend(found.into_iter().map(|issue| issue.at(variant.row, variant.line).for_value("SKU", code)));
     }
     Ok(issues)
+}
+
+fn differs() -> RowIssue {
+    let message = "the shop has this SKU already, without the limits, the bundle, the safety stock or the name of the \
+                   file: set them on its page";
+    RowIssue::warning("POLICY_DIFFERS", message)
+}
+
+fn put<T: DocumentBody>(id: Uid, content: &T) -> StepPlan {
+    let operation = DocumentOperation::Put(json_text(content));
+    let request = DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation };
+    StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)
 }
 
 fn plan(view: &ReadView, import: Uid, code: &str, policy: &ImportedPolicy) -> ApiResult<Result<StepPlan, RowIssue>> {
     let Some(sku) = view.sku_by_code(code)? else { return Ok(Ok(StepPlan::Nothing)) };
     let (is_new, stored) = (sku.id.0 > import, view.content::<SkuPolicy>(sku.id.0)?);
-    let differs = || {
-        let message =
-            "the shop has this SKU already, without the limits or the bundle of the file: set them on its page";
-        RowIssue::warning("POLICY_DIFFERS", message)
-    };
     let mut bundle = Vec::new();
     for (code, quantity) in &policy.bundle {
         let Some(component) = view.sku_by_code(code)? else {
@@ -50,7 +69,58 @@ fn plan(view: &ReadView, import: Uid, code: &str, policy: &ImportedPolicy) -> Ap
     if !is_new || stored.is_some() {
         return Ok(if stored == Some(policy) { Ok(StepPlan::Nothing) } else { Err(differs()) });
     }
-    let (kind, operation) = (SkuPolicy::KIND.number, DocumentOperation::Put(json_text(&policy)));
-    let request = DocumentRequest { kind, id: Some(sku.id.0), if_version: None, operation };
-    Ok(Ok(StepPlan::Write(Box::new(Command::Document(request)), Done::Changed)))
+    Ok(Ok(put(sku.id.0, &policy)))
+}
+
+fn plan_safety(
+    view: &ReadView,
+    import: Uid,
+    code: &str,
+    given: &ImportedSafety,
+    locations: &ShopLocations,
+) -> ApiResult<Result<StepPlan, RowIssue>> {
+    let Some(sku) = view.sku_by_code(code)? else { return Ok(Ok(StepPlan::Nothing)) };
+    let ImportedSafety { levels, low_threshold, service_level, lead_time_days, window_days, quantity_max } =
+        given.clone();
+    let mut withheld: Vec<SafetyLevel> = Vec::new();
+    for (name, quantity) in levels.into_iter().filter(|(_, quantity)| *quantity > 0) {
+        let Some(location_id) = locations.receiver(&name) else {
+            let message = "not the code or the name of exactly one location of the shop: safety stock and alert \
+                           threshold are left out. Set them on the page of the SKU";
+            return Ok(Err(RowIssue::of("UNKNOWN_LOCATION", message).for_value("Safety stock", &name)));
+        };
+        match withheld.iter_mut().find(|level| level.location_id == location_id) {
+            Some(level) => level.quantity = level.quantity.saturating_add(quantity).min(QUANTITY_UNITS_MAX),
+            None => withheld.push(SafetyLevel { location_id, quantity }),
+        }
+    }
+    let mode = if service_level.is_some() { SafetyMode::Dynamic } else { SafetyMode::Manual };
+    let none = SafetyPolicy::none(sku.id);
+    let policy = SafetyPolicy { mode, low_threshold, service_level, lead_time_days, window_days, quantity_max, ..none };
+    let (id, policy) = (SafetyPolicy::id_of(sku.id), uncalculated(policy.withholding(withheld)));
+    let stored = view.content::<SafetyPolicy>(id)?.map(uncalculated);
+    if sku.id.0 < import || stored.is_some() {
+        return Ok(if stored == Some(policy) { Ok(StepPlan::Nothing) } else { Err(differs()) });
+    }
+    Ok(Ok(put(id, &policy)))
+}
+
+/// Returns a policy as it was before its first calculation.
+fn uncalculated(policy: SafetyPolicy) -> SafetyPolicy {
+    match policy.mode {
+        SafetyMode::Manual => policy,
+        SafetyMode::Dynamic => SafetyPolicy { locations: Vec::new(), inputs: Vec::new(), computed: None, ..policy },
+    }
+}
+
+fn plan_name(view: &ReadView, import: Uid, code: &str, name: &str) -> ApiResult<Result<StepPlan, RowIssue>> {
+    let Some(sku) = view.sku_by_code(code)?.filter(|sku| sku.terms.name != name) else {
+        return Ok(Ok(StepPlan::Nothing));
+    };
+    if sku.id.0 < import {
+        return Ok(Err(differs()));
+    }
+    let (sku, expected_version, name) = (sku.id, sku.version, Some(name.to_owned()));
+    let command = Command::ChangeSku { sku, expected_version, price: None, name, sellable: None };
+    Ok(Ok(StepPlan::Write(Box::new(command), Done::Changed)))
 }

@@ -68,7 +68,7 @@ impl Records {
     /// Plans the step `at`. The steps from `first` on have not been done yet.
     fn plan(&self, view: &ReadView, file: &ReadFile, first: usize, at: usize) -> ApiResult<RowPlan> {
         if let Some(customer) = file.catalogue.customers.get(at) {
-            customers::plan(view, &customers::moved(customer, &self.rules))
+            customers::plan(view, customer, &self.rules)
         } else if let Some(order) = file.catalogue.orders.get(at) {
             past_orders::plan(view, source(file), order)
         } else {
@@ -92,7 +92,12 @@ impl Records {
             *warnings.lock() = Some(found);
             Ok(plan)
         };
-        let done = writer.write("record", at as u64, plan).await?;
+        let mut done = writer.write("record", at as u64, plan).await?;
+        let disabled = file.catalogue.customers.get(at).filter(|customer| customer.is_disabled);
+        if let Some(customer) = disabled.filter(|_| done == Ok(Done::Created)) {
+            let plan = |view: &ReadView| customers::plan_disabling(view, customer, &self.rules).map(Ok);
+            done = writer.write("status", at as u64, plan).await?.and(done);
+        }
         let warnings = warnings.into_inner().map_or_else(|| self.replayed_warnings(writer, file, at), Ok)?;
         Ok((done.map_err(place), warnings.into_iter().map(place).collect()))
     }
@@ -106,7 +111,7 @@ impl Records {
     ) -> Result<Vec<RowIssue>, StoppedImport> {
         let view = writer.api.shop.read_local()?;
         let (_, warnings) = match file.catalogue.customers.get(at) {
-            Some(customer) => customers::earlier_plan(&view, &customers::moved(customer, &self.rules))?,
+            Some(customer) => customers::earlier_plan(&view, customer, &self.rules)?,
             None => self.plan(&view, file, at, at)?,
         };
         Ok(warnings)

@@ -73,7 +73,8 @@ impl FilePlan {
                 time_zone: given.time_zone.clone().filter(|_| access::has_records(file.kind)),
             },
             total: steps(&file.catalogue, pictures),
-            changes_stock: !file.catalogue.stock.is_empty(),
+            changes_stock: !file.catalogue.stock.is_empty()
+                || file.catalogue.variants().any(|one| one.safety.is_some()),
             has_opening_stock: file
                 .catalogue
                 .products

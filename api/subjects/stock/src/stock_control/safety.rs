@@ -27,18 +27,16 @@ use agora_domain::{
     id::PrefixedId,
     people::Permission,
     sku::{LocationId, QUANTITY_UNITS_MAX, SKU_LOCATIONS_MAX},
-    stock::{SERVICE_LEVELS, SafetyLevel, SafetyMode, SafetyPolicy, service_factor},
+    stock::{
+        SAFETY_DAYS_MAX, SERVICE_LEVELS, SafetyLevel, SafetyMode, SafetyPolicy, WINDOW_DAYS_DEFAULT, WINDOW_DAYS_MIN,
+        service_factor,
+    },
 };
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Number, Value, json};
 
 const PATH: &str = "/api/v2/stock/safety-policies/{sku_id}";
-/// Maximum of the lead time and of the window, in days.
-const DAYS_MAX: u32 = 365;
-const WINDOW_DAYS_MIN: u32 = 7;
-/// Whole weeks, so that each day of the week counts equally.
-const WINDOW_DAYS_DEFAULT: u32 = 28;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -87,8 +85,8 @@ pub fn schemas() -> Value {
             ("quantity?", schema::whole(0, units_max)),
             ("locations?", list_of(of("SafetyLevel"), 0, SKU_LOCATIONS_MAX)),
             ("service_level?", number()),
-            ("lead_time_days?", schema::whole(1, DAYS_MAX.into())),
-            ("window_days?", schema::whole(WINDOW_DAYS_MIN.into(), DAYS_MAX.into())),
+            ("lead_time_days?", schema::whole(1, SAFETY_DAYS_MAX.into())),
+            ("window_days?", schema::whole(WINDOW_DAYS_MIN.into(), SAFETY_DAYS_MAX.into())),
             ("quantity_max?", maybe_whole(0, units_max)),
         ]),
     })
@@ -211,8 +209,8 @@ impl NewSafetyPolicy {
         }
         SafetyPolicy {
             service_level: self.service_level,
-            lead_time_days: whole(check, "lead_time_days", self.lead_time_days, 1, DAYS_MAX),
-            window_days: whole(check, "window_days", self.window_days, WINDOW_DAYS_MIN, DAYS_MAX)
+            lead_time_days: whole(check, "lead_time_days", self.lead_time_days, 1, SAFETY_DAYS_MAX),
+            window_days: whole(check, "window_days", self.window_days, WINDOW_DAYS_MIN, SAFETY_DAYS_MAX)
                 .or(Some(WINDOW_DAYS_DEFAULT)),
             quantity_max: whole(check, "quantity_max", self.quantity_max, 0, QUANTITY_UNITS_MAX),
             computed: None,
