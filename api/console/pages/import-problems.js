@@ -20,6 +20,7 @@ const causes = () => ({
   CELL_ERROR: t('The formula has no result. Correct it in a spreadsheet.'),
   CODE_CHANGED: t('The code is too long or has several lines.'),
   CODE_DAMAGED: t('A spreadsheet may have rounded this code.'),
+  COLUMN_MATTERS: t('The column is not imported, but may change what prices, stock or consent mean. Check them.'),
   CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
   CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),
@@ -33,6 +34,7 @@ const causes = () => ({
     'Somebody has registered with this address, so the account gets no imported data. Reset its password for the real customer, then import again.',
   ),
   CUSTOMER_WITHOUT_EMAIL: t('Without an e-mail address, the customer can never sign in.'),
+  DITTO_MARK: t('The cell refers to the row above. Write its value.'),
   DUPLICATE_CUSTOMER: t('An earlier row has the same customer.'),
   DUPLICATE_HANDLE: t('An earlier product has the same handle.'),
   DUPLICATE_OPTIONS: t('Another variant has the same options.'),
@@ -43,6 +45,7 @@ const causes = () => ({
   ENDED: t('The sale has ended already.'),
   FILE_LEFT_OUT: t('Only the table in the archive is imported.'),
   FURTHER_PARCEL: t('An earlier row ships the whole order. This number is in the note of that shipment.'),
+  GIFT_CARD: t('Buyers of a gift card would get no code, so the product becomes a draft.'),
   HIDDEN_CELLS: t('Hidden rows and columns are imported too.'),
   INVALID_AMOUNT: t('This is not a valid price.'),
   INVALID_DATE: t('Write days as 2026-12-31, with the end after the start.'),
@@ -52,6 +55,7 @@ const causes = () => ({
   INVALID_PARCEL: t('The carrier or the tracking number is not valid.'),
   INVALID_PRICE_LIST: t('The terms of this price list are not valid.'),
   INVALID_PRODUCT: t('The shop cannot store this product.'),
+  INVALID_SALE_PRICE: t('The sale price is above the price, or in another currency. It is left out.'),
   IN_USE: t('Another product or an order uses a SKU or another value of this product.'),
   LEADING_ZEROS: t('The shop has this SKU without the leading zeros. If it is the same product, write it that way.'),
   LIMIT_EXCEEDED: t('A limit would be exceeded.'),
@@ -68,9 +72,11 @@ const causes = () => ({
   NEGATIVE_STOCK: t('Stock cannot be negative.'),
   NOTHING_TO_SHIP: t('The order has nothing left to ship.'),
   NOT_SUPPORTED: t('This kind of row or value cannot be imported.'),
+  NULL_CELL: t('Here and below, such a cell counts as empty.'),
   OLDER_STATUS: t('An earlier import has a later status of this order, which is kept.'),
   OPTIONS_DIFFER: t('The product exists with other options. Add its new variants on its page.'),
   ORDER_CANCELLED: t('The order is cancelled or refunded. Stop the parcel if it has not left.'),
+  ORDER_CONTINUED: t('Here and below, an item without a number and a date belongs to the order above it.'),
   ORDER_NUMBER_TAKEN: t('A past order of another day or buyer has the same number. Give this one a prefix in the file.'),
   ORDER_ON_HOLD: t('The order is on hold. Release it, and import this row again.'),
   ORDER_UNPAID: t('The order is not paid. Import this row again when it is.'),
@@ -80,6 +86,7 @@ const causes = () => ({
   POLICY_DIFFERS: t(
     'The shop has this SKU already, without the limits, the bundle, the safety stock or the name of the file. Set them on its page.',
   ),
+  PRICE_CONDITION: t('The column is not imported. The prices apply at once, to all quantities and customers.'),
   ROUNDED_BY_FORMAT: t('Cells in this column show rounded numbers. Only those with more than two decimals are imported rounded.'),
   SEVERAL_LOCATIONS: t('The SKU is at several locations. Count each location.'),
   SEVERAL_PARCELS: t('The order needs several parcels. Ship it on its page.'),
@@ -109,6 +116,7 @@ const causes = () => ({
   WALLET_NOT_CREDITED: t(
     'An import credits no money. This is the sum of the wallets in the file. Credit what is missing with “Change wallet” on each customer’s page.',
   ),
+  ZERO_PRICE: t('The SKU becomes free of charge. Leave the cell empty to keep its price.'),
 });
 
 /** @param {Issue} issue */
@@ -129,9 +137,11 @@ const effects = () => ({
 
 /** These are about a file, a sheet or a column, so no effect on one row is named. */
 const OF_MANY_ROWS = [
+  'COLUMN_MATTERS',
   'FILE_LEFT_OUT',
   'LIST_PAUSED',
   'MISSING_VARIANTS',
+  'PRICE_CONDITION',
   'ROUNDED_BY_FORMAT',
   'SHEET_JOINED',
   'SHEET_LEFT_OUT',
@@ -146,10 +156,15 @@ const WITH_EFFECT = [
   'CUSTOMER_UNVERIFIED',
   'CUSTOMER_WITHOUT_EMAIL',
   'FURTHER_PARCEL',
+  'GIFT_CARD',
+  'INVALID_SALE_PRICE',
+  'NULL_CELL',
   'OLDER_STATUS',
+  'ORDER_CONTINUED',
   'POLICY_DIFFERS',
   'STOCK_ELSEWHERE',
   'UNCOUNTED_STOCK',
+  'ZERO_PRICE',
 ];
 
 /** @param {Issue} issue */

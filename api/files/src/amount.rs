@@ -141,6 +141,7 @@ pub fn parse_decimal(text: &str, mark: DecimalMark, exponent: u32) -> Result<i64
 pub const PIECES: &[&str] = &[
     "pc", "pcs", "piece", "pieces", "unit", "units", "item", "items", "each", "ea", "qty", "stück", "stk", "st", "pièce", "pièces", "pce",
     "unité", "unités", "unidad", "unidades", "ud", "uds", "pieza", "piezas", "件", "个", "個", "只", "台", "单件", "每件",
+    "pz", "pezzo", "pezzi", "点", "枚",
 ];
 
 /// Returns a count without the word for pieces after it, as in `3 pcs`.

@@ -8,19 +8,21 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::{
     amount::{Evidence, without_pieces},
+    caveats::Caveat,
     column_additions::{is_scaled, is_weight_unit, split_addition},
     contacts::FieldColumns,
     delimited::Record,
     error::FileError,
     escape::shorten,
     fields::{
-        ColumnField, ColumnMap, MODELS, PRICE_CONDITIONS, TableMode, WEIGHTS, currency_in, is_in_cents, is_purchase,
+        ColumnField, ColumnMap, MODELS, TableMode, UNITS, WEIGHT_UNITS, WEIGHTS, currency_in, is_in_cents, is_purchase,
         title_stem,
     },
     formats::{RowReader, record_tables, spreadsheet},
     problem::{ProblemCode, Problems},
     question::{ImportAnswers, NumberHints, Question, about_map, about_mode},
     record_columns,
+    sale_columns::{is_about_sale, is_sale_price, is_usual_price, sale_day},
     stock_columns::stock_location,
     table::{CellPlace, Cells, ColumnIndex, Columns, key},
 };
@@ -34,7 +36,7 @@ const SAMPLE_ROWS: usize = 1_000;
 /// Maximum number of rows that are compared. A file with more is refused later.
 const ROWS_MAX: usize = 2_000_000;
 /// Beginnings of the names of columns that replace another one, such as `New stock`.
-const NEW: [&str; 5] = ["new ", "neuer ", "nouveau ", "nuevo ", "新"];
+const NEW: [&str; 7] = ["new ", "nuovo ", "nuova ", "neuer ", "nouveau ", "nuevo ", "新"];
 
 /// How a plain table is read.
 #[derive(Clone, Debug, Serialize)]
@@ -54,9 +56,8 @@ pub struct PlainTable {
     /// Whether the columns fit another mode as well.
     #[serde(skip)]
     is_mode_open: bool,
-    /// Columns that limit some prices, and are not imported.
     #[serde(skip)]
-    conditions: Vec<ColumnIndex>,
+    caveats: Vec<(ColumnIndex, Caveat)>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -79,13 +80,13 @@ impl PlainTable {
         mode.is_possible(|field| self.columns.iter().any(|column| column.field == field))
     }
 
-    /// Names the conditions of prices and the imported columns whose unit is not known, also after
+    /// Names the caveats and the imported columns whose unit is not known, also after
     /// the user has assigned them.
     pub(crate) fn report_columns(&self, row: u64, columns: &Columns, problems: &mut Problems) {
-        for at in &self.conditions {
+        for (at, caveat) in &self.caveats {
             let place = CellPlace { row: row.max(1), line: row.max(1), column: columns.name(*at), value: "" };
-            let message = "the column is not imported: the prices apply at once, to all quantities and customers";
-            problems.change(&place, ProblemCode::NotSupported, message);
+            let (code, message) = caveat.problem();
+            problems.change(&place, code, message);
         }
         let stocks = self.columns.iter().filter(|column| column.field == ColumnField::Stock).count();
         for (at, column) in self.columns.iter().enumerate().filter(|(_, column)| column.is_imported) {
@@ -176,8 +177,8 @@ pub fn assign(
     if let Some((at, true)) = survey.bare_weight {
         plan.fields[at] = Some(ColumnField::WeightG);
     }
-    let conditions: Vec<_> = survey.conditions.iter().filter(|(_, is_set)| *is_set).map(|(at, _)| *at).collect();
-    for at in &conditions {
+    let caveats: Vec<_> = survey.caveats.iter().filter(|(_, applies)| *applies).map(|(found, _)| *found).collect();
+    for (at, _) in &caveats {
         plan.is_open[*at] |= plan.fields[*at].is_none();
     }
 
@@ -215,7 +216,7 @@ pub fn assign(
         hints: NumberHints { stock: survey.stock, has_cents },
         is_doubtful: plan.is_doubtful,
         is_mode_open: plan.is_mode_open,
-        conditions,
+        caveats,
     }))
 }
 
@@ -321,6 +322,10 @@ impl Assignment {
         let mut plan = self.clone();
         if mode.is_about_goods() {
             plan.add_named(columns);
+            if mode == TableMode::Products {
+                plan.add_sale(columns);
+                plan.add_weight_with_unit(columns);
+            }
             return plan;
         }
         for (at, field) in record_columns::named(columns, mode).into_iter().filter(|(at, _)| self.fields[*at].is_none())
@@ -349,6 +354,9 @@ impl Assignment {
         let mut plan = self.named(columns, mode);
         if !plan.allows(mode) {
             plan.add_suggested(columns, mode);
+            if mode == TableMode::Products {
+                plan.add_sale(columns);
+            }
         }
         plan
     }
@@ -360,8 +368,8 @@ impl Assignment {
         candidates.sort_by_key(|&(_, rank, at)| (is_purchase(columns.key(at)), rank, at));
         for (mut field, _, at) in candidates {
             let name = columns.key(at);
-            // The German word means both.
-            if name == "lager" && self.find(ColumnField::Stock).is_some() {
+            // The German and the Italian word mean both.
+            if matches!(name, "lager" | "magazzino") && self.find(ColumnField::Stock).is_some() {
                 field = ColumnField::Location;
             }
             let is_for_buyers = field != ColumnField::Price || !is_purchase(name);
@@ -387,6 +395,46 @@ impl Assignment {
         }
         self.add_locations(columns);
         self.doubt_additions(columns, &is_given);
+    }
+
+    /// Returns the first column without a field whose name `is_wanted` accepts.
+    fn free(&self, columns: &Columns, is_wanted: impl Fn(&str) -> bool) -> Option<ColumnIndex> {
+        (0..columns.len()).find(|at| self.fields[*at].is_none() && is_wanted(columns.key(*at)))
+    }
+
+    /// Assigns a sale price and its days. Without another price, its name can mean the usual one.
+    fn add_sale(&mut self, columns: &Columns) {
+        let given = self.find(ColumnField::SalePrice);
+        let Some(sale) = given.or_else(|| self.free(columns, is_sale_price)) else { return };
+        let Some(price) = self.find(ColumnField::Price).or_else(|| self.free(columns, is_usual_price)) else { return };
+        self.fields[price] = Some(ColumnField::Price);
+        let is_limit = |at: ColumnIndex| at != sale && self.fields[at].is_none() && is_about_sale(columns.key(at));
+        // A column such as `Sale period` may say that the price does not apply now.
+        let has_unread_limit = (0..columns.len()).any(|at| is_limit(at) && sale_day(columns.key(at)).is_none());
+        if given.is_none() && (has_unread_limit || is_in_cents(columns.key(price))) {
+            self.is_open[sale] = true;
+            return;
+        }
+        self.fields[sale] = Some(ColumnField::SalePrice);
+        for field in [ColumnField::SaleFrom, ColumnField::SaleUntil] {
+            let is_day = |key: &str| sale_day(key) == Some(field);
+            let certain = self.free(columns, |key| is_day(key) && is_about_sale(key));
+            if let Some(at) = certain.or_else(|| self.free(columns, is_day)).filter(|_| !self.has(field)) {
+                (self.fields[at], self.is_open[at]) = (Some(field), certain.is_none());
+            }
+        }
+    }
+
+    /// Assigns a column of weights whose unit is in another column.
+    fn add_weight_with_unit(&mut self, columns: &Columns) {
+        let bare = self.free(columns, |key| WEIGHTS.contains(&key));
+        let Some(weight) = bare.filter(|_| !self.has(ColumnField::WeightG)) else { return };
+        let next = Some(weight + 1).filter(|at| UNITS.contains(&columns.key(*at)) && self.fields[*at].is_none());
+        let named =
+            self.find(ColumnField::WeightUnit).or_else(|| self.free(columns, |key| WEIGHT_UNITS.contains(&key)));
+        if let Some(unit) = named.or(next) {
+            (self.fields[weight], self.fields[unit]) = (Some(ColumnField::WeightG), Some(ColumnField::WeightUnit));
+        }
     }
 
     /// Asks about prices, stock and weights that have an unknown unit, or are left out because of an addition.
@@ -456,21 +504,19 @@ struct Survey {
     /// A column of weights without a unit in its name, and whether it has any. `None` once a cell
     /// has no unit either.
     bare_weight: Option<(ColumnIndex, bool)>,
-    /// Columns that can limit a price, each with whether a cell does.
-    conditions: Vec<(ColumnIndex, bool)>,
+    /// Columns that can be a caveat, each with whether a cell makes it one.
+    caveats: Vec<((ColumnIndex, Caveat), bool)>,
 }
 
 impl Survey {
     fn new(columns: &Columns, plan: &Assignment, mode: TableMode) -> Self {
         let mut survey = Self { samples: vec![Vec::new(); columns.len()], ..Self::default() };
-        let named = |names: &'static [&str]| (0..columns.len()).filter(move |at| names.contains(&columns.key(*at)));
         if mode == TableMode::Products && !plan.has(ColumnField::WeightG) {
-            survey.bare_weight = named(WEIGHTS).find(|at| plan.fields[*at].is_none()).map(|at| (at, false));
+            survey.bare_weight = plan.free(columns, |key| WEIGHTS.contains(&key)).map(|at| (at, false));
         }
-        if mode.is_about_goods() && plan.has(ColumnField::Price) {
-            let is_ignored = |at: &ColumnIndex| matches!(plan.fields[*at], None | Some(ColumnField::Ignore));
-            survey.conditions = named(PRICE_CONDITIONS).filter(is_ignored).map(|at| (at, false)).collect();
-        }
+        let ignored = (0..columns.len()).filter(|at| plan.fields[*at].is_none_or(|field| !mode.imports(field)));
+        let caveat = |at| Some(((at, Caveat::of(columns.key(at), mode, |field| plan.has(field))?), false));
+        survey.caveats = ignored.filter_map(caveat).collect();
         survey
     }
 
@@ -494,8 +540,8 @@ impl Survey {
             let unit = cells.text(Some(at)).trim_matches(|letter: char| !letter.is_alphabetic());
             self.bare_weight = is_weight_unit(&unit.to_lowercase()).then_some((at, true));
         }
-        for (at, is_set) in &mut self.conditions {
-            *is_set |= !matches!(cells.text(Some(*at)), "" | "0" | "1");
+        for ((at, caveat), applies) in &mut self.caveats {
+            *applies |= caveat.applies(cells.text(Some(*at)));
         }
         // A second column is no alternative if it has the same numbers, or only words.
         for &(rival, chosen) in &plan.rivals {

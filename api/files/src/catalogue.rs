@@ -33,14 +33,15 @@ impl Visibility {
         match word.trim().to_lowercase().as_str() {
             "active" | "published" | "aktiv" | "veröffentlicht" | "actif" | "publié" | "activo" | "publicado"
             | "上架" | "在售" | "销售中" | "enabled" | "publish" | "live" | "online" | "visible" | "on sale"
-            | "aktiviert" | "activé" | "en ligne" | "activa" | "已上架" | "出售中" | "已发布" | "启用" => {
-                Some(Self::Active)
-            }
+            | "aktiviert" | "activé" | "en ligne" | "activa" | "已上架" | "出售中" | "已发布" | "启用" | "attivo"
+            | "pubblicato" | "公開" | "販売中" => Some(Self::Active),
             "draft" | "proposed" | "rejected" | "unlisted" | "entwurf" | "brouillon" | "borrador" | "下架" | "草稿"
             | "仓库中" | "disabled" | "inactive" | "unpublished" | "offline" | "private" | "pending" | "hidden"
             | "inaktiv" | "deaktiviert" | "inactif" | "hors ligne" | "désactivé" | "inactivo" | "已下架" | "未上架"
-            | "禁用" | "停用" => Some(Self::Draft),
-            "archived" | "archiviert" | "archivé" | "archivado" | "已归档" => Some(Self::Archived),
+            | "禁用" | "停用" | "bozza" | "inattivo" | "非公開" | "下書き" => Some(Self::Draft),
+            "archived" | "archiviert" | "archivé" | "archivado" | "已归档" | "archiviato" | "廃止" => {
+                Some(Self::Archived)
+            }
             other => yes_or_no(other).map(|is_on| if is_on { Self::Active } else { Self::Draft }),
         }
     }
@@ -59,10 +60,9 @@ pub fn yes_or_no(word: &str) -> Option<bool> {
     let word = word.trim().trim_start_matches('\'').to_lowercase();
     match word.strip_suffix(".0").or(word.strip_suffix(",0")).unwrap_or(&word) {
         "1" | "true" | "yes" | "y" | "wahr" | "ja" | "vrai" | "oui" | "verdadero" | "sí" | "si" | "是" | "истина"
-        | "да" => Some(true),
-        "0" | "false" | "no" | "n" | "falsch" | "nein" | "faux" | "non" | "falso" | "否" | "ложь" | "нет" => {
-            Some(false)
-        }
+        | "да" | "sì" | "vero" | "はい" => Some(true),
+        "0" | "false" | "no" | "n" | "falsch" | "nein" | "faux" | "non" | "falso" | "否" | "ложь" | "нет"
+        | "いいえ" => Some(false),
         _ => None,
     }
 }

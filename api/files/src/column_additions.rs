@@ -15,13 +15,19 @@ const REMARKS: &[&str] = &[
     "neu", "ttc", "ht", "hors", "avec", "sans", "incluse", "brut", "vente", "con", "sin", "incluido", "neto", "bruto", "pvp", "venta",
     "含税", "不含税", "未税", "含税价", "零售", "零售价", "净重", "毛重", "必填", "选填", "税込", "税抜",
     "per", "pro", "je", "par", "por", "in", "en",
+    "inclusa", "esclusa", "ivato", "lordo", "vendita", "税込み", "税抜き", "税別", "必須",
 ];
-const AVAILABLE: &[&str] = &["available", "verfügbar", "disponible", "可用"];
+#[rustfmt::skip]
+const AVAILABLE: &[&str] = &[
+    "available", "verfügbar", "disponible", "可用",
+    "disponibile",
+];
 #[rustfmt::skip]
 const MULTIPLES: &[&str] = &[
     "p", "c", "¢", "k", "hundred", "hundreds", "thousand", "thousands", "million", "millions", "tausend", "tsd", "teur", "mio", "mille",
     "milliers", "mil", "miles", "dozen", "dozens", "cases", "boxes", "cartons", "packs", "pallets", "dutzend", "kartons", "kisten",
     "paletten", "vpe", "caisses", "palettes", "cajas", "stone", "t",
+    "migliaia", "cartoni", "confezioni", "ケース", "ダース",
 ];
 const CHINESE_MULTIPLES: [char; 8] = ['角', '百', '千', '万', '萬', '箱', '打', '吨'];
 

@@ -240,7 +240,7 @@ impl<'a> FieldRow<'a> {
         let code = &address.postal_code;
         if let Some(country) = Country::of(&address.country).filter(|_| !code.is_empty())
             && !country.allows_postal_code(code)
-            && country.allows_postal_code(&format!("0{code}"))
+            && ["0", "00"].iter().any(|zeros| country.allows_postal_code(&format!("{zeros}{code}")))
         {
             let message = "the postal code is too short: a spreadsheet has probably removed a zero before it";
             self.shelf.problems.keep(&self.place(side(AddressPart::PostalCode)), ProblemCode::CodeDamaged, message);
@@ -273,9 +273,9 @@ impl<'a> FieldRow<'a> {
     }
 }
 
-/// Returns whether a text has only Chinese characters, which have no blanks between words.
+/// Returns whether a text has only Chinese or Japanese characters, which have no blanks between words.
 fn is_in_hanzi(text: &str) -> bool {
-    text.chars().all(is_hanzi)
+    text.chars().all(|letter| is_hanzi(letter) || matches!(letter, '々' | '\u{3041}'..='\u{30ff}'))
 }
 
 fn is_hanzi(letter: char) -> bool {

@@ -1,5 +1,5 @@
 //! The fields that the columns of a plain table can have, their usual names in English, Chinese,
-//! German, French and Spanish, and a user's own assignment.
+//! German, French, Spanish, Italian and Japanese, and a user's own assignment.
 
 use std::{fmt, str::FromStr};
 
@@ -21,47 +21,69 @@ const SKU: &[&str] = &[
     "code", "artikelnummer", "artikelnr", "artikelnr.", "artikel-nr", "artikel-nr.", "art.-nr.", "art-nr", "art.nr.", "référence", "reference",
     "réf", "réf.", "ref", "ref.", "code article", "referencia", "código", "codigo", "código de producto", "sku编码", "商品编码", "规格编码",
     "商家编码", "编码", "货号", "商品货号", "产品编号", "商品编号", "编号", "款号",
+    "codice articolo", "codice prodotto", "cod. articolo", "cod. art.", "codice", "riferimento", "skuコード", "商品コード",
+    "品番", "商品番号", "商品管理番号",
 ];
 #[rustfmt::skip]
 const BARCODE: &[&str] = &[
     "barcode", "ean", "ean13", "ean-13", "gtin", "upc", "strichcode", "code-barres", "code barres", "código de barras", "codigo de barras", "条码",
     "条形码", "商品条码", "国际条码", "69码",
+    "codice a barre", "codice ean", "janコード", "バーコード",
 ];
 #[rustfmt::skip]
 const TITLE: &[&str] = &[
     "title", "name", "product name", "product title", "item name", "product", "item", "titel", "bezeichnung", "artikelbezeichnung", "artikelname",
     "produktname", "produkt", "artikel", "titre", "nom", "nom du produit", "désignation", "designation", "produit", "article", "título", "titulo",
     "nombre", "nombre del producto", "producto", "artículo", "商品名称", "产品名称", "商品标题", "商品名", "名称", "品名", "标题",
+    "nome prodotto", "nome articolo", "titolo", "nome", "prodotto", "articolo", "製品名", "タイトル",
 ];
 #[rustfmt::skip]
 const DESCRIPTION: &[&str] = &[
     "description", "product description", "beschreibung", "produktbeschreibung", "description du produit", "descripción", "descripcion", "商品描述",
     "描述", "商品详情", "详情",
+    "descrizione", "descrizione prodotto", "商品説明", "商品説明文", "説明",
 ];
 #[rustfmt::skip]
 const PRICE: &[&str] = &[
     "price", "unit price", "selling price", "sales price", "retail price", "new price", "preis", "verkaufspreis", "vk", "vk-preis", "vk brutto",
     "preis brutto", "einzelpreis", "neuer preis", "prix", "prix de vente", "prix ttc", "prix unitaire", "nouveau prix", "precio",
     "precio de venta", "precio unitario", "pvp", "nuevo precio", "价格", "售价", "销售价", "销售价格", "零售价", "单价", "商品价格", "新价格",
+    "prezzo", "prezzo di vendita", "prezzo unitario", "prezzo ivato", "nuovo prezzo", "販売価格", "価格", "税込価格", "売価",
+    "単価", "新価格",
 ];
-const CURRENCY: &[&str] = &["currency", "währung", "waehrung", "devise", "monnaie", "moneda", "divisa", "币种", "货币"];
+#[rustfmt::skip]
+const CURRENCY: &[&str] = &[
+    "currency", "währung", "waehrung", "devise", "monnaie", "moneda", "divisa", "币种", "货币",
+    "valuta", "通貨",
+];
 #[rustfmt::skip]
 const QUANTITY: &[&str] = &[
     "quantity", "qty", "stock", "on hand", "on_hand", "in stock", "inventory", "stock level", "units", "new stock", "bestand", "lagerbestand",
     "menge", "anzahl", "lager", "neuer bestand", "quantité", "quantite", "stock disponible", "en stock", "cantidad", "existencias", "inventario",
     "库存", "库存数量", "现有库存", "库存量", "数量", "新库存",
+    "giacenza", "quantità", "quantita", "q.tà", "qtà", "scorte", "magazzino", "nuova giacenza", "在庫数", "在庫数量", "在庫", "新在庫数",
 ];
-pub const WEIGHTS: &[&str] = &["weight", "gewicht", "poids", "peso", "重量"];
+#[rustfmt::skip]
+pub const WEIGHTS: &[&str] = &[
+    "weight", "gewicht", "poids", "peso", "重量",
+    "重さ",
+];
 #[rustfmt::skip]
 const CATEGORIES: &[&str] = &[
     "category", "categories", "kategorie", "kategorien", "warengruppe", "catégorie", "catégories", "categoría", "categorías", "categoria",
     "商品分类", "分类", "类目", "类别",
+    "categorie", "カテゴリ", "カテゴリー", "商品カテゴリ",
 ];
-const TAGS: &[&str] = &["tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签"];
+#[rustfmt::skip]
+const TAGS: &[&str] = &[
+    "tags", "tag", "schlagwörter", "étiquettes", "etiquetas", "标签",
+    "タグ",
+];
 #[rustfmt::skip]
 const STATUS: &[&str] = &[
     "status", "état", "estado", "状态", "商品状态", "statut", "active", "published", "visible", "aktiv", "veröffentlicht", "sichtbar",
     "actif", "publié", "activo", "publicado", "是否上架", "上架状态",
+    "stato", "attivo", "pubblicato", "公開状態", "公開ステータス", "ステータス",
 ];
 #[rustfmt::skip]
 const LOCATION: &[&str] = &[
@@ -69,11 +91,13 @@ const LOCATION: &[&str] = &[
     "location code", "stock location", "warehouse name", "warehouse code", "branch", "depot", "filiale", "lagername", "lagerstandort",
     "niederlassung", "entrepot", "nom de l'entrepôt", "dépôt", "magasin", "succursale", "almacen", "ubicacion", "bodega", "sucursal",
     "仓库名称", "仓库名", "仓库编码", "所在仓库", "门店", "门店名称", "倉庫",
+    "deposito", "倉庫名", "保管場所", "店舗", "店舗名",
 ];
 #[rustfmt::skip]
 const PICTURES: &[&str] = &[
     "picture", "pictures", "image", "images", "image url", "photo", "bild", "bilder", "bild-url", "foto", "imagen", "imágenes", "图片", "商品图片",
     "主图", "图片链接",
+    "immagine", "immagini", "画像", "商品画像", "画像url",
 ];
 const PRODUCT: &[&str] =
     &["handle", "product id", "parent", "parent sku", "model", "modell", "modèle", "modelo", "spu", "商品id", "款式"];
@@ -86,17 +110,27 @@ pub const PRICE_CONDITIONS: &[&str] = &[
     "end date", "customer group", "ab menge", "staffel", "staffelmenge", "mindestmenge", "gültig ab", "gültig bis", "kundengruppe",
     "quantité minimale", "quantité minimum", "date de début", "date de fin", "groupe de clients", "cantidad mínima", "válido desde",
     "válido hasta", "grupo de clientes", "起订量", "起批量", "生效日期", "生效时间", "失效日期", "客户等级", "会员等级",
+    "quantità minima", "valido dal", "valido fino al", "gruppo clienti", "最低注文数", "適用開始日", "適用終了日", "会員ランク",
 ];
+#[rustfmt::skip]
+pub const WEIGHT_UNITS: &[&str] = &[
+    "weight unit", "weight_unit", "weight units", "weight uom", "unit of weight", "gewichtseinheit", "unité de poids", "unidad de peso",
+    "unità di peso", "重量单位", "重量単位",
+];
+/// Names that mean the unit of a weight only directly after its column.
+pub const UNITS: &[&str] = &["unit", "uom", "einheit", "unité", "unidad", "unità", "单位", "単位"];
 const CENTS: &[&str] = &["cent", "cents", "ct", "centimes", "céntimos", "centimos", "centavos", "pence", "fen", "分"];
 #[rustfmt::skip]
 const PURCHASE: &[&str] = &[
     "purchase", "purchasing", "cost", "buy", "buying", "supplier", "wholesale", "ek", "einkauf", "einkaufspreis", "achat", "coût",
     "compra", "coste", "costo", "进价", "进货", "进货价", "成本", "成本价", "采购", "采购价", "批发", "批发价",
+    "acquisto", "ingrosso", "fornitore", "仕入", "仕入価格", "原価", "卸", "卸価格",
 ];
 #[rustfmt::skip]
 const OPTIONS: &[&str] = &[
     "size", "color", "colour", "variant", "größe", "groesse", "farbe", "variante", "taille", "couleur", "talla", "tamaño", "尺码", "尺寸", "颜色",
     "规格", "型号",
+    "taglia", "colore", "misura", "サイズ", "カラー", "色",
 ];
 
 /// The meaning of a column.
@@ -105,6 +139,10 @@ pub enum ColumnField {
     Sku,
     Title,
     Price,
+    SalePrice,
+    /// The first day of the sale price.
+    SaleFrom,
+    SaleUntil,
     Stock,
     Location,
     Currency,
@@ -114,6 +152,9 @@ pub enum ColumnField {
     WeightKg,
     WeightLb,
     WeightOz,
+    WeightJin,
+    /// Replaces the unit of the column of weights.
+    WeightUnit,
     Categories,
     Tags,
     Status,
@@ -203,9 +244,11 @@ impl AddressPart {
 
 impl ColumnField {
     #[rustfmt::skip]
-    pub const ALL: [Self; 77] = [
-        Self::Sku, Self::Title, Self::Price, Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
-        Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::Categories, Self::Tags, Self::Status, Self::Pictures, Self::Product,
+    pub const ALL: [Self; 82] = [
+        Self::Sku, Self::Title, Self::Price, Self::SalePrice, Self::SaleFrom, Self::SaleUntil,
+        Self::Stock, Self::Location, Self::Currency, Self::Barcode, Self::Description, Self::WeightG,
+        Self::WeightKg, Self::WeightLb, Self::WeightOz, Self::WeightJin, Self::WeightUnit,
+        Self::Categories, Self::Tags, Self::Status, Self::Pictures, Self::Product,
         Self::Option, Self::Id, Self::Email, Self::Phone, Self::Name, Self::FirstName, Self::LastName, Self::Marketing, Self::SmsMarketing,
         Self::Note, Self::Date, Self::OrderNo, Self::PaymentStatus, Self::ShippingStatus, Self::PaidAt, Self::ShippedAt, Self::CancelledAt,
         Self::Cancelled, Self::Source,
@@ -230,6 +273,9 @@ impl ColumnField {
             Self::Sku => ("sku", SKU),
             Self::Title => ("title", TITLE),
             Self::Price => ("price", PRICE),
+            Self::SalePrice => ("sale_price", &[]),
+            Self::SaleFrom => ("sale_from", &[]),
+            Self::SaleUntil => ("sale_until", &[]),
             Self::Stock => ("stock", QUANTITY),
             Self::Location => ("location", LOCATION),
             Self::Currency => ("currency", CURRENCY),
@@ -239,6 +285,8 @@ impl ColumnField {
             Self::WeightKg => ("weight_kg", &[]),
             Self::WeightLb => ("weight_lb", &[]),
             Self::WeightOz => ("weight_oz", &[]),
+            Self::WeightJin => ("weight_jin", &[]),
+            Self::WeightUnit => ("weight_unit", &[]),
             Self::Categories => ("categories", CATEGORIES),
             Self::Tags => ("tags", TAGS),
             Self::Status => ("status", STATUS),
@@ -293,7 +341,7 @@ impl ColumnField {
 
     /// Returns whether a table cannot have both fields.
     pub(crate) fn excludes(self, other: Self) -> bool {
-        let is_weight = |field: Self| matches!(field, Self::WeightG | Self::WeightKg | Self::WeightLb | Self::WeightOz);
+        let is_weight = |field: Self| field.weight_unit().is_some();
         self == other && !matches!(self, Self::Option | Self::Ignore) || is_weight(self) && is_weight(other)
     }
 
@@ -446,6 +494,11 @@ impl TableMode {
             | F::WeightKg
             | F::WeightLb
             | F::WeightOz
+            | F::WeightJin
+            | F::WeightUnit
+            | F::SalePrice
+            | F::SaleFrom
+            | F::SaleUntil
             | F::Categories
             | F::Pictures
             | F::Product

@@ -18,6 +18,7 @@
 mod amount;
 mod assignment;
 mod catalogue;
+mod caveats;
 mod column_additions;
 mod contacts;
 mod container;
@@ -47,6 +48,7 @@ mod records;
 mod redirects;
 mod report;
 mod request;
+mod sale_columns;
 mod sheet;
 mod shelf;
 mod source;

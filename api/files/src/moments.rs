@@ -14,11 +14,11 @@ use crate::{
 
 /// Maximum length of a date with its time, in bytes.
 const TEXT_BYTES_MAX: usize = 80;
-/// Beginnings of the names of the months in English, German, French and Spanish.
+/// Beginnings of the names of the months in English, German, French, Spanish and Italian.
 #[rustfmt::skip]
 const MONTHS: [&[&str]; 12] = [
-    &["jan", "ene"], &["feb", "fév", "fev"], &["mar", "mär", "mrz"], &["apr", "avr", "abr"], &["may", "mai"], &["jun", "juin"],
-    &["jul", "juil"], &["aug", "aoû", "aou", "ago"], &["sep"], &["oct", "okt"], &["nov"], &["dec", "dez", "déc", "dic"],
+    &["jan", "ene", "gen"], &["feb", "fév", "fev"], &["mar", "mär", "mrz"], &["apr", "avr", "abr"], &["may", "mai", "mag"], &["jun", "juin", "giu"],
+    &["jul", "juil", "lug"], &["aug", "aoû", "aou", "ago"], &["sep", "set"], &["oct", "okt", "ott"], &["nov"], &["dec", "dez", "déc", "dic"],
 ];
 const FILLERS: [&str; 16] =
     ["t", "at", "st", "nd", "rd", "th", "um", "er", "à", "de", "a", "las", "年", "月", "日", "号"];
@@ -105,7 +105,7 @@ impl WrittenTime {
         let text = serial_day(&text).unwrap_or(text);
         let hour_at = text.find(':').map(|at| text[..at].trim_end_matches(|sign: char| sign.is_ascii_digit()).len());
         let (date, time) = text.split_at(hour_at.unwrap_or(text.len()));
-        let half = [("上午", "am"), ("下午", "pm")]
+        let half = [("上午", "am"), ("下午", "pm"), ("午前", "am"), ("午後", "pm")]
             .into_iter()
             .find_map(|(word, half)| Some((date.trim_end().strip_suffix(word)?, half)));
         let (date, half) = half.unwrap_or((date, ""));

@@ -22,6 +22,8 @@ pub enum ProblemCode {
     CellError,
     CodeChanged,
     CodeDamaged,
+    ColumnMatters,
+    DittoMark,
     DuplicateCustomer,
     DuplicateHandle,
     DuplicateOptions,
@@ -29,6 +31,7 @@ pub enum ProblemCode {
     DuplicateParcel,
     DuplicateSku,
     FileLeftOut,
+    GiftCard,
     HiddenCells,
     InvalidAmount,
     InvalidDate,
@@ -36,6 +39,7 @@ pub enum ProblemCode {
     InvalidNumber,
     InvalidPriceList,
     InvalidProduct,
+    InvalidSalePrice,
     LeadingZeros,
     ListPaused,
     MergedNumber,
@@ -47,7 +51,10 @@ pub enum ProblemCode {
     MissingVariants,
     NegativeStock,
     NotSupported,
+    NullCell,
+    OrderContinued,
     OrphanRow,
+    PriceCondition,
     RoundedByFormat,
     SheetJoined,
     SheetLeftOut,
@@ -68,6 +75,7 @@ pub enum ProblemCode {
     UnknownSku,
     UnknownLocation,
     WalletNotCredited,
+    ZeroPrice,
 }
 
 /// What happens to the row.

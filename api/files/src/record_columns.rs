@@ -1,5 +1,5 @@
 //! The usual names of the columns of customers, orders and tracking numbers: those of other programs, and
-//! those in English, German, French, Spanish and Chinese.
+//! those in English, German, French, Spanish, Italian, Chinese and Japanese.
 //!
 //! Names are compared by their words, so `billing_city` and `Billing City` are the same. Each list is
 //! in order of preference, and separated by `|`.
@@ -16,15 +16,17 @@ use crate::{
 #[rustfmt::skip]
 const SHARED: &[(Field, &str)] = &[
     (Field::Email, "email|e mail|email address|e mail address|customer email|user email|mail|e mail adresse|adresse e mail|adresse email|\
-        courriel|correo electrónico|correo electronico|correo|邮箱|电子邮箱|电子邮件|买家邮箱|billing email|email billing|email 1"),
+        courriel|correo electrónico|correo electronico|correo|邮箱|电子邮箱|电子邮件|买家邮箱|billing email|email billing|email 1|\
+        indirizzo email|indirizzo e mail|メールアドレス|メール|注文者メールアドレス"),
     (Field::Phone, "customer phone|phone|phone number|telephone|mobile|tel|telefon|telefonnummer|handy|téléphone|portable|teléfono|telefono|\
-        móvil|手机号|手机号码|手机|电话|联系电话|phone 1"),
+        móvil|手机号|手机号码|手机|电话|联系电话|phone 1|cellulare|電話番号|携帯番号|注文者電話番号"),
     (Field::Name, "customer name|full name|customer|buyer|name|kunde|kundenname|client|nom du client|nom complet|nom|cliente|nombre completo|\
-        nombre|姓名|客户姓名|客户名称|客户|买家|买家会员名|会员姓名|display name"),
-    (Field::FirstName, "first name|firstname|given name|vorname|prénom|prenom|名"),
-    (Field::LastName, "last name|lastname|surname|family name|nachname|familienname|nom de famille|apellidos|apellido|姓"),
-    (Field::Note, "customer note|note|notes|comment|notiz|bemerkung|anmerkung|remarque|commentaire|nota|notas|observaciones|买家留言|备注"),
-    (Field::Shipping(Part::Name), "recipient|recipient name|empfänger|destinataire|destinatario|收货人|收货人姓名|收件人"),
+        nombre|姓名|客户姓名|客户名称|客户|买家|买家会员名|会员姓名|display name|nome e cognome|nome cliente|nominativo|nome|氏名|お名前|名前|顧客名|注文者氏名|注文者名"),
+    (Field::FirstName, "first name|firstname|given name|vorname|prénom|prenom|名|お名前(名)|氏名(名)|注文者名(名)"),
+    (Field::LastName, "last name|lastname|surname|family name|nachname|familienname|nom de famille|apellidos|apellido|姓|\
+        cognome|お名前(姓)|氏名(姓)|注文者名(姓)|注文者姓"),
+    (Field::Note, "customer note|note|notes|comment|notiz|bemerkung|anmerkung|remarque|commentaire|nota|notas|observaciones|买家留言|备注|備考"),
+    (Field::Shipping(Part::Name), "recipient|recipient name|empfänger|destinataire|destinatario|收货人|收货人姓名|收件人|お届け先名"),
     (Field::Shipping(Part::Phone), "recipient phone|收货人电话|收货人手机|收件人电话"),
     (Field::Shipping(Part::Line1), "lieferadresse|adresse de livraison|dirección de envío|收货地址"),
     (Field::Billing(Part::Line1), "rechnungsadresse|adresse de facturation|dirección de facturación|账单地址"),
@@ -32,13 +34,14 @@ const SHARED: &[(Field, &str)] = &[
 #[rustfmt::skip]
 const CUSTOMERS: &[(Field, &str)] = &[
     (Field::Id, "customer id|customer number|user id|id|kundennummer|kundennr|kunden nr|numéro client|n° client|id cliente|número de cliente|\
-        客户编号|会员编号|会员号"),
+        客户编号|会员编号|会员号|codice cliente|顧客id|顧客番号|会員id|会員番号"),
     (Field::Marketing, "accepts email marketing|accepts marketing|email marketing|marketing|newsletter|subscribed|werbung|infolettre|boletín|\
-        接受营销|订阅邮件|订阅|newsletter (0/1)|email subscriber status"),
+        接受营销|订阅邮件|订阅|newsletter (0/1)|email subscriber status|consenso marketing|メルマガ|メールマガジン"),
     (Field::SmsMarketing, "accepts sms marketing|sms marketing|短信营销"),
     (Field::Date, "created at|created|sign up|user registered|registered|date registered|customer since|kunde seit|registriert am|\
-        date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期|registration date|registration date (yyyy-mm-dd)|registration"),
-    (Field::Tags, "tags|schlagwörter|étiquettes|etiquetas|标签"),
+        date d'inscription|fecha de registro|fecha de alta|注册时间|注册日期|registration date|registration date (yyyy-mm-dd)|registration|\
+        data di registrazione|data registrazione|登録日|登録日時"),
+    (Field::Tags, "tags|schlagwörter|étiquettes|etiquetas|标签|タグ"),
     // Magento's customers with their addresses.
     (Field::Shipping(Part::FirstName), "_address_firstname"), (Field::Shipping(Part::LastName), "_address_lastname"),
     (Field::Shipping(Part::Company), "_address_company"), (Field::Shipping(Part::Phone), "_address_telephone"),
@@ -55,75 +58,84 @@ const CUSTOMERS: &[(Field, &str)] = &[
 const PARCELS: &[(Field, &str)] = &[
     (Field::OrderNo, "order number|order no|order #|order nr|order id|bestellnummer|bestellnr|bestell nr|auftragsnummer|auftragsnr|\
         numéro de commande|n° de commande|n° commande|número de pedido|numero de pedido|nº de pedido|nº pedido|订单号|订单编号|お客様管理番号|\
-        order|bestellung|commande|pedido"),
+        order|bestellung|commande|pedido|numero ordine|numero d'ordine|n ordine|n° ordine|id ordine|ordine|注文番号|受注番号|注文id"),
     (Field::TrackingNo, "tracking number|tracking numbers|tracking no|tracking #|tracking code|shipment tracking number|tracking|\
         sendungsnummer|paketnummer|trackingnummer|numéro de suivi|n° de suivi|número de seguimiento|numero de seguimiento|物流单号|快递单号|\
-        运单号|伝票番号"),
+        运单号|伝票番号|numero di spedizione|numero spedizione|codice di tracciamento|codice tracking|lettera di vettura|追跡番号|送り状番号|お問い合わせ番号"),
     (Field::Carrier, "carrier|carriers|shipment carrier|courier|tracking company|shipping carrier|carrier name|carrier code|\
         shipping company|shipping provider|delivery company|courier name|versanddienstleister|versanddienst|versandunternehmen|\
         versandpartner|paketdienst|paketdienstleister|lieferdienst|zusteller|spedition|frachtführer|transporteur|nom du transporteur|\
         société de transport|livreur|transportista|empresa de transporte|agencia de transporte|empresa de envío|mensajería|paquetería|\
-        物流公司|快递公司|承运商|承运公司|物流商|快递名称|配送業者|配送会社|運送会社"),
+        物流公司|快递公司|承运商|承运公司|物流商|快递名称|配送業者|配送会社|運送会社|corriere|vettore"),
 ];
 #[rustfmt::skip]
 const ORDERS: &[(Field, &str)] = &[
     (Field::Date, "order date|created at|date|bestelldatum|auftragsdatum|datum|date de commande|fecha del pedido|fecha de pedido|fecha|\
-        下单时间|订单创建时间|创建时间|订单日期|下单日期|日期|sale date"),
-    (Field::PaidAt, "paid at|paid date|date paid|bezahlt am|date de paiement|fecha de pago|付款时间|支付时间|订单付款时间"),
-    (Field::ShippedAt, "fulfilled at|shipped at|ship date|date shipped|versanddatum|date d'expédition|fecha de envío|发货时间"),
-    (Field::CancelledAt, "cancelled at|canceled at|storniert am|date d'annulation|fecha de cancelación|取消时间"),
+        下单时间|订单创建时间|创建时间|订单日期|下单日期|日期|sale date|data ordine|data dell'ordine|data|注文日時|注文日|受注日"),
+    (Field::PaidAt, "paid at|paid date|date paid|bezahlt am|date de paiement|fecha de pago|付款时间|支付时间|订单付款时间|data pagamento|入金日"),
+    (Field::ShippedAt, "fulfilled at|shipped at|ship date|date shipped|versanddatum|date d'expédition|fecha de envío|发货时间|\
+        data spedizione|data di spedizione|発送日|出荷日"),
+    (Field::CancelledAt, "cancelled at|canceled at|storniert am|date d'annulation|fecha de cancelación|取消时间|data annullamento|キャンセル日"),
     (Field::Cancelled, "cancelled|canceled"),
-    (Field::Status, "order status|status|bestellstatus|statut|état|estado|订单状态|状态"),
-    (Field::PaymentStatus, "financial status|payment status|zahlungsstatus|statut du paiement|estado del pago|支付状态|付款状态"),
-    (Field::ShippingStatus, "fulfillment status|fulfilment status|shipping status|versandstatus|statut de livraison|estado del envío|发货状态"),
+    (Field::Status, "order status|status|bestellstatus|statut|état|estado|订单状态|状态|stato ordine|stato|注文ステータス|対応状況|ステータス"),
+    (Field::PaymentStatus, "financial status|payment status|zahlungsstatus|statut du paiement|estado del pago|支付状态|付款状态|\
+        stato pagamento|stato del pagamento|入金状況|支払い状況"),
+    (Field::ShippingStatus, "fulfillment status|fulfilment status|shipping status|versandstatus|statut de livraison|estado del envío|发货状态|\
+        stato spedizione|発送状況|配送状況|出荷状況"),
     (Field::Sku, "lineitem sku|item sku"),
     (Field::Title, "lineitem name|item name|product name|商品标题|商品"),
-    (Field::Quantity, "lineitem quantity|quantity|qty|quantity refund|menge|anzahl|quantité|quantite|cantidad|数量|购买数量|商品数量"),
+    (Field::Quantity, "lineitem quantity|quantity|qty|quantity refund|menge|anzahl|quantité|quantite|cantidad|数量|购买数量|商品数量|\
+        quantità|quantita|q tà|qtà|個数"),
     (Field::Price, "lineitem price|item cost|item price"),
-    (Field::LineTotal, "line total|item total|positionssumme|total de la ligne|total de línea|小计|商品金额"),
+    (Field::LineTotal, "line total|item total|positionssumme|total de la ligne|total de línea|小计|商品金额|totale riga|小計"),
     (Field::LineDiscount, "lineitem discount|line discount"),
-    (Field::Discount, "cart discount amount|discount total|discount amount|order discount|discount|rabatt|remise|descuento|优惠金额|优惠"),
+    (Field::Discount, "cart discount amount|discount total|discount amount|order discount|discount|rabatt|remise|descuento|优惠金额|优惠|\
+        sconto|値引き|値引額|割引額|割引"),
     (Field::ShippingFee, "order shipping amount|order shipping|shipping total|shipping fee|shipping cost|shipping|versandkosten|versand|\
-        frais de port|frais de livraison|gastos de envío|envío|运费|邮费"),
+        frais de port|frais de livraison|gastos de envío|envío|运费|邮费|spese di spedizione|spese spedizione|送料"),
     (Field::Tax, "order total tax amount|order tax|tax total|taxes|tax|vat|order tax amount|mwst|ust|steuer|tva|iva|impuestos|税额|税费|\
-        order sales tax|sales tax"),
+        order sales tax|sales tax|imposte|消費税|税額"),
     (Field::Total, "order total amount|order total|grand total|total amount|total|gesamtbetrag|gesamtsumme|gesamt|summe|betrag|total ttc|\
-        montant total|montant|importe total|importe|实付金额|买家实际支付金额|订单金额|总金额|金额|amount"),
-    (Field::Refunded, "refunded amount|amount refunded|order refund amount|order refunded|refunded|erstattet|remboursé|reembolsado|退款金额"),
-    (Field::Coupons, "discount code|coupon code|coupons|coupon|gutschein|gutscheincode|code promo|cupón|优惠券"),
-    (Field::PaymentMethod, "payment method title|payment method|payment provider|zahlungsart|mode de paiement|forma de pago|método de pago|支付方式"),
+        montant total|montant|importe total|importe|实付金额|买家实际支付金额|订单金额|总金额|金额|amount|totale ordine|totale|importo|合計金額|請求金額|合計"),
+    (Field::Refunded, "refunded amount|amount refunded|order refund amount|order refunded|refunded|erstattet|remboursé|reembolsado|退款金额|\
+        rimborsato|rimborso|返金額"),
+    (Field::Coupons, "discount code|coupon code|coupons|coupon|gutschein|gutscheincode|code promo|cupón|优惠券|codice sconto|クーポンコード"),
+    (Field::PaymentMethod, "payment method title|payment method|payment provider|zahlungsart|mode de paiement|forma de pago|método de pago|支付方式|\
+        metodo di pagamento|支払方法|支払い方法|お支払い方法|決済方法"),
     (Field::PaymentReference, "payment reference|payment id|transaction id|transaktionsnummer|支付单号"),
-    (Field::ShippingMethod, "shipping method title|shipping method|versandart|mode de livraison|método de envío|配送方式"),
+    (Field::ShippingMethod, "shipping method title|shipping method|versandart|mode de livraison|método de envío|配送方式|\
+        metodo di spedizione|配送方法"),
 ];
 #[rustfmt::skip]
 const ADDRESS: &[(Part, &str)] = &[
-    (Part::Name, "name|full name|nom|nombre"),
+    (Part::Name, "name|full name|nom|nombre|nome|氏名"),
     (Part::FirstName, "first name|vorname|prénom"),
-    (Part::LastName, "last name|nachname|apellidos"),
-    (Part::Company, "company|firma|société|entreprise|empresa|公司"),
-    (Part::Phone, "phone|telefon|téléphone|teléfono"),
+    (Part::LastName, "last name|nachname|apellidos|cognome"),
+    (Part::Company, "company|firma|société|entreprise|empresa|公司|azienda|ragione sociale|会社名"),
+    (Part::Phone, "phone|telefon|téléphone|teléfono|telefono|電話番号"),
     (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|street 1|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
-        dirección|direccion|calle|详细地址|地址"),
+        dirección|direccion|calle|详细地址|地址|indirizzo|via|住所|住所1|番地"),
     (Part::HouseNumber, "house number|house no|house nr|housenumber|street number|street no|building number|hausnummer|hausnr|haus nr|\
-        numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌"),
-    (Part::Line2, "address2|address 2|address line 2|line2|street 2|adresszusatz|complément d'adresse"),
+        numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌|numero civico|civico|n civico"),
+    (Part::Line2, "address2|address 2|address line 2|line2|street 2|adresszusatz|complément d'adresse|住所2|建物名"),
     (Part::District, "district|区县|区"),
-    (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市"),
-    (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省"),
-    (Part::PostalCode, "zip|zip code|zipcode|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码"),
-    (Part::Country, "country code|country|country region|land|pays|país|pais|国家|country id"),
+    (Part::City, "city|town|ort|stadt|ville|ciudad|localidad|población|城市|市|città|citta|comune|località|市区町村"),
+    (Part::Region, "province code|state code|province|state|region|bundesland|région|provincia|省份|省|prov|都道府県"),
+    (Part::PostalCode, "zip|zip code|zipcode|postcode|postal code|plz|postleitzahl|code postal|código postal|codigo postal|邮编|邮政编码|\
+        cap|郵便番号"),
+    (Part::Country, "country code|country|country region|land|pays|país|pais|国家|country id|paese|nazione|国"),
 ];
 /// Names that mean the house number only after the column of a street. French ones can also be before it.
 const NUMBERS: &str = "no|nr|nummer|número|numero|núm|num|nº|n°|numéro|hausnummer|house number";
 const FRENCH_NUMBERS: &str = "nº|n°|numéro";
 /// Words before or after the part of an address.
-const SHIPPING: &str = "shipping|default address|delivery|ship to|ship|lieferung|livraison|envío";
-const BILLING: &str = "billing|bill to|rechnung|facturation|facturación";
+const SHIPPING: &str = "shipping|default address|delivery|ship to|ship|lieferung|livraison|envío|spedizione|di spedizione|お届け先|配送先|送付先";
+const BILLING: &str = "billing|bill to|rechnung|facturation|facturación|fatturazione|di fatturazione|請求先|注文者";
 /// Names of the number of an order that catalogues use for the number of an article.
-const UNCERTAIN_NUMBERS: &str = "bestellnummer|bestellnr|bestell nr|order|bestellung|commande|pedido";
+const UNCERTAIN_NUMBERS: &str = "bestellnummer|bestellnr|bestell nr|order|bestellung|commande|pedido|ordine|注文番号";
 /// Common carriers whose parcels are not tracked.
 const OTHER_CARRIERS: &str = "hermes|evri|royal mail|parcelforce|tnt|deutsche post|postnl|bpost|colissimo|chronopost|la poste|\
-    mondial relay|correos|seur|mrw|canada post|australia post|yamato|sagawa|japan post|ヤマト運輸|佐川急便|日本郵便";
+    mondial relay|correos|seur|mrw|canada post|australia post|yamato|sagawa|japan post|ヤマト運輸|佐川急便|日本郵便|brt|sda|poste italiane";
 /// The rank of a name that is used only if no other column has its field.
 const LAST_RANK: usize = 1_000;
 
@@ -149,6 +161,9 @@ fn vocabulary(lists: &[&[(Field, &str)]], goods: &[Field]) -> Vocabulary {
             for (name, side) in names.split('|').flat_map(|name| sides.split('|').map(move |side| (name, side))) {
                 add(&format!("{side} {name}"), field);
                 add(&format!("{name} {side}"), field);
+                if !side.starts_with(char::is_lowercase) {
+                    add(&format!("{side}{name}"), field);
+                }
             }
         }
         names.split('|').for_each(|name| add(name, Field::Shipping(*part)));

@@ -80,11 +80,14 @@ impl WeightUnit {
     /// Returns the unit that a name or the heading of a column contains.
     pub fn of(text: &str) -> Option<Self> {
         let words = text.split(|letter: char| !letter.is_alphanumeric());
-        words.filter(|word| !word.is_empty()).find_map(|word| match word {
-            "g" | "gram" | "grams" | "gramm" | "grammes" | "gramos" | "gr" | "克" | "г" => Some(Self::GRAM),
+        // Fluid ounces are a volume.
+        words.take_while(|word| !matches!(*word, "fl" | "fluid")).find_map(|word| match word {
+            "g" | "gram" | "grams" | "gramm" | "grammes" | "gramos" | "gr" | "grammi" | "グラム" | "克" | "г" => {
+                Some(Self::GRAM)
+            }
             "mg" => Some(Self(1_000)),
-            "斤" => Some(Self(500_000_000)),
-            "kg" | "kilogram" | "kilograms" | "kilogramm" | "公斤" | "千克" | "kgs" | "kilo" | "кг" => {
+            "斤" | "市斤" | "jin" => Some(Self(500_000_000)),
+            "kg" | "kilogram" | "kilograms" | "kilogramm" | "公斤" | "千克" | "kgs" | "kilo" | "キロ" | "кг" => {
                 Some(Self(1_000_000_000))
             }
             "lb" | "lbs" | "pound" | "pounds" => Some(Self(453_592_370)),
@@ -317,9 +320,20 @@ impl Shelf {
 
     /// Returns a price that may be left out. An invalid one is reported and dropped.
     pub fn optional_price(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<PriceTag> {
+        let currency = separate_currency(cells.text(column)).currency.or(self.terms.currency)?;
+        self.optional_price_in(cells, column, currency)
+    }
+
+    /// Like [`Self::optional_price`], with the currency of a cell that names none.
+    pub fn optional_price_in(
+        &mut self,
+        cells: &Cells<'_>,
+        column: Option<ColumnIndex>,
+        currency: Currency,
+    ) -> Option<PriceTag> {
         let text = cells.text(column);
         let written = separate_currency(text);
-        let currency = written.currency.or(self.terms.currency)?;
+        let currency = written.currency.unwrap_or(currency);
         let exponent = if self.terms.unit == AmountUnit::Major { currency.exponent() } else { 0 };
         match parse_decimal(written.number, self.terms.mark, exponent) {
             Ok(minor) if minor > 0 => Some(PriceTag(Money::new(minor, currency))),
@@ -485,7 +499,12 @@ impl Shelf {
             self.problems.change(&cells.place(column), ProblemCode::BarcodeDamaged, message);
             return None;
         }
-        let barcode = one_line(&narrow(text));
+        let mut barcode = one_line(&narrow(text));
+        if !self.has_exact_codes {
+            // Programs that took the column for numbers add a decimal.
+            let digits = barcode.strip_suffix(".0").filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()));
+            barcode.truncate(if is_placeholder(&barcode) { 0 } else { digits.unwrap_or(&barcode).len() });
+        }
         if barcode.chars().count() > CODE_CHARS_MAX {
             let message = format!("a barcode has at most {CODE_CHARS_MAX} characters: it is left empty");
             self.problems.change(&cells.place(column), ProblemCode::TextTooLong, message);
@@ -497,6 +516,16 @@ impl Shelf {
     /// Returns a weight in whole grams. Zero means that the weight is unknown. `unit` is that of the
     /// column, for cells that name none.
     pub fn weight_g(&mut self, cells: &Cells<'_>, column: Option<ColumnIndex>, unit: WeightUnit) -> Option<u64> {
+        self.weight_in(cells, column, Some(unit))
+    }
+
+    /// Like [`Self::weight_g`]. Without `unit`, the cell has to name one.
+    pub fn weight_in(
+        &mut self,
+        cells: &Cells<'_>,
+        column: Option<ColumnIndex>,
+        unit: Option<WeightUnit>,
+    ) -> Option<u64> {
         let text = unescape_code(cells.text(column));
         if text.is_empty() {
             return None;
@@ -504,7 +533,7 @@ impl Shelf {
         let number =
             text.trim_end_matches(|letter: char| letter.is_alphabetic() || letter.is_whitespace() || letter == '.');
         let unit = match text[number.len()..].trim_matches('.').trim() {
-            "" => Some(unit),
+            "" => unit,
             written => WeightUnit::of(&written.to_lowercase()),
         };
         // Six decimals are enough for a gram in every unit.
@@ -605,6 +634,12 @@ impl Shelf {
     pub fn claim(&mut self, variant: &ImportedVariant) {
         self.codes.insert(variant.sku_code.clone(), variant.row);
     }
+}
+
+/// Returns whether a cell for a code says that there is none.
+pub fn is_placeholder(text: &str) -> bool {
+    let words = "0|-|--|–|—|/|n/a|na|none|nan|tbd|pending|unknown|keine|folgt|offen|aucun|ninguno|nessuno|无|暂无|なし";
+    words.split('|').any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// Returns whether a spreadsheet has changed a long number to a form such as `9.52E+12`.

@@ -343,7 +343,7 @@ fn clear_nulls(record: &mut Record, columns: &Columns, is_reported: &mut bool, p
     for (at, cell) in record.cells.iter_mut().enumerate().filter(|(_, cell)| matches!(cell.trim(), "NULL" | "\\N")) {
         if !std::mem::replace(is_reported, true) {
             let place = CellPlace { row: record.row, line: record.line, column: columns.name(at), value: cell };
-            problems.change(&place, ProblemCode::MissingValue, "here and below, such a cell counts as empty");
+            problems.change(&place, ProblemCode::NullCell, "here and below, such a cell counts as empty");
         }
         cell.clear();
     }

@@ -10,6 +10,7 @@ use crate::{
 const FIGURES: &[&str] = &[
     "min", "max", "minimum", "maximum", "value", "status", "unit", "total", "reserved", "available", "old", "new", "alt", "neu", "gesamt",
     "incoming", "committed", "unavailable", "on order", "reserviert", "verfügbar", "bestellt", "在途", "可用", "锁定",
+    "minima", "massima", "disponibile", "impegnata", "引当",
 ];
 
 /// Returns the location in the name of a column, and whether the name can mean nothing else.

@@ -172,8 +172,24 @@ impl<'a> Cells<'a> {
 }
 
 /// Words in the last row of a table that adds up the others.
-const TOTALS: [&str; 12] =
-    ["total", "totals", "sum", "summe", "gesamt", "gesamtsumme", "somme", "totaux", "suma", "合计", "总计", "小计"];
+const TOTALS: &[&str] = &[
+    "total",
+    "totals",
+    "sum",
+    "summe",
+    "gesamt",
+    "gesamtsumme",
+    "somme",
+    "totaux",
+    "suma",
+    "合计",
+    "总计",
+    "小计",
+    "totale",
+    "合計",
+    "総計",
+    "小計",
+];
 
 /// Returns whether a cell names the sum of the rows above.
 pub fn is_total(text: &str) -> bool {

@@ -15,10 +15,11 @@ use crate::{
 };
 
 #[rustfmt::skip]
-const CONSENT: [(&str, bool); 13] = [
+const CONSENT: [(&str, bool); 19] = [
     ("subscribed", true), ("abonniert", true), ("abonné", true), ("suscrito", true), ("已订阅", true),
     ("unsubscribed", false), ("not subscribed", false), ("not_subscribed", false), ("never subscribed", false),
     ("abgemeldet", false), ("désabonné", false), ("dado de baja", false), ("已退订", false),
+    ("iscritto", true), ("希望する", true), ("受け取る", true), ("non iscritto", false), ("希望しない", false), ("受け取らない", false),
 ];
 
 pub struct Customers {

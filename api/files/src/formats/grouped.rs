@@ -187,7 +187,7 @@ impl Grouped {
         if product.status == Visibility::Active && shelf.flag(cells, self.gift_card) == Some(true) {
             product.status = Visibility::Draft;
             let message = "buyers of a gift card would get no code: the product becomes a draft";
-            shelf.problems.change(&cells.place(self.gift_card), ProblemCode::NotSupported, message);
+            shelf.problems.change(&cells.place(self.gift_card), ProblemCode::GiftCard, message);
         }
         if self.tax_class.is_some() {
             product.tax_class = shelf.tax_class(cells, self.tax_class);

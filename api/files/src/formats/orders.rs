@@ -478,7 +478,7 @@ impl RowReader for Orders {
             let message = "here and below, an item without a number and a date belongs to the order above it";
             if !self.told.contains(&message) {
                 self.told.push(message);
-                row.change(Field::OrderNo, ProblemCode::MissingValue, message);
+                row.change(Field::OrderNo, ProblemCode::OrderContinued, message);
             }
             (at, String::new())
         } else {

@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
     amount::without_pieces,
-    catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag},
+    catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, SalePrice},
     copies::ENTRY_BYTES,
     fields::{ColumnField, TableMode, currency_in, title_stem},
     problem::ProblemCode,
@@ -22,6 +22,7 @@ use crate::{
 
 /// Name of the format for programs.
 pub const NAME: &str = "spreadsheet";
+const DITTO_MARKS: [&str; 6] = ["〃", "同上", "ditto", "dito", "dto.", "idem"];
 
 /// Accepts a header with enough usual names for products or for changes.
 pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
@@ -55,10 +56,13 @@ pub fn reader(columns: &Columns, fields: &[ColumnField], mode: TableMode, has_ba
         stock: stock.iter().map(located).collect(),
         price,
         price_currency: price.and_then(|at| currency_in(columns.key(at))),
+        sale_price: find(ColumnField::SalePrice),
+        sale_days: [ColumnField::SaleFrom, ColumnField::SaleUntil].map(find),
         currency: find(ColumnField::Currency),
         barcode: find(ColumnField::Barcode),
         description: find(ColumnField::Description),
         weight: fields.iter().enumerate().find_map(|(at, field)| Some((at, field.weight_unit()?))),
+        weight_unit: find(ColumnField::WeightUnit),
         categories: find(ColumnField::Categories),
         tags: find(ColumnField::Tags),
         status: find(ColumnField::Status),
@@ -84,10 +88,13 @@ struct Spreadsheet {
     price: Option<ColumnIndex>,
     /// The currency in the name of the column.
     price_currency: Option<Currency>,
+    sale_price: Option<ColumnIndex>,
+    sale_days: [Option<ColumnIndex>; 2],
     currency: Option<ColumnIndex>,
     barcode: Option<ColumnIndex>,
     description: Option<ColumnIndex>,
     weight: Option<(ColumnIndex, WeightUnit)>,
+    weight_unit: Option<ColumnIndex>,
     categories: Option<ColumnIndex>,
     tags: Option<ColumnIndex>,
     status: Option<ColumnIndex>,
@@ -117,6 +124,25 @@ impl Spreadsheet {
     fn named_currency(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Result<Option<Currency>, Skipped> {
         let of_row = shelf.currency(cells, self.currency)?;
         shelf.one_currency(&cells.place(self.price), of_row, self.price_currency)
+    }
+
+    fn sale(&self, cells: &Cells<'_>, usual: PriceTag, shelf: &mut Shelf) -> Option<SalePrice> {
+        let currency = currency_in(cells.columns.key(self.sale_price?)).unwrap_or(usual.0.currency);
+        let price = shelf.optional_price_in(cells, self.sale_price, currency).filter(|price| *price != usual)?;
+        let place = cells.place(self.sale_price);
+        if price.0.currency != usual.0.currency || price.0.minor > usual.0.minor {
+            let message = "the sale price is above the price, or in another currency: it is left out";
+            shelf.problems.change(&place, ProblemCode::InvalidSalePrice, message);
+            return None;
+        }
+        let [from, until] = shelf.sale_days(&place, self.sale_days.map(|column| cells.text(column)))?;
+        Some(SalePrice { price, from, until })
+    }
+
+    fn weight_g(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Option<u64> {
+        let (column, unit) = self.weight?;
+        let unit = self.weight_unit.map_or(Some(unit), |at| WeightUnit::of(&cells.text(Some(at)).to_lowercase()));
+        shelf.weight_in(cells, Some(column), unit)
     }
 
     fn opening_stock(&self, cells: &Cells<'_>, shelf: &mut Shelf) -> Vec<(String, u64)> {
@@ -185,7 +211,8 @@ impl Spreadsheet {
         let mut variant = ImportedVariant {
             options,
             barcode: shelf.barcode(cells, self.barcode),
-            weight_g: self.weight.and_then(|(column, unit)| shelf.weight_g(cells, Some(column), unit)),
+            weight_g: self.weight_g(cells, shelf),
+            sale: self.sale(cells, price, shelf),
             ..ImportedVariant::new((cells.record.row, cells.record.line), sku_code, price)
         };
         for (location, units) in stock {
@@ -223,8 +250,8 @@ impl Spreadsheet {
             title,
             description: shelf.text(cells, self.description),
             status: shelf.status(cells, self.status).unwrap_or_default(),
-            categories: split_list(cells.text(self.categories)),
-            tags: split_list(cells.text(self.tags)),
+            categories: split_list(&cells.text(self.categories).replace('，', ",")),
+            tags: split_list(&cells.text(self.tags).replace(['，', '、'], ",")),
             options: self.options.iter().map(|(_, name)| shelf.copies.of(name)).collect(),
             pictures: split_list(cells.text(self.pictures)),
             variants: vec![variant],
@@ -283,7 +310,7 @@ impl Spreadsheet {
                     place.insert((row, new));
                     if new.0.minor == 0 {
                         let message = "the SKU becomes free of charge: leave the cell empty to keep its price";
-                        shelf.problems.keep(&cells.place(self.price), ProblemCode::InvalidAmount, message);
+                        shelf.problems.keep(&cells.place(self.price), ProblemCode::ZeroPrice, message);
                     }
                     shelf.catalogue.prices.push(ImportedPrice::of_sku((row, line), &sku_code, new));
                 }
@@ -311,7 +338,7 @@ impl RowReader for Spreadsheet {
             (false, None) => ImportKind::Prices,
         };
         let mut properties = Properties::new(NAME, "Spreadsheet", kind);
-        properties.prices = self.price.into_iter().collect();
+        properties.prices = self.price.into_iter().chain(self.sale_price.filter(|_| self.is_catalogue)).collect();
         properties.has_points = false;
         if self.currency.is_some() {
             properties.currency = CurrencyRule::InFile;
@@ -326,6 +353,14 @@ impl RowReader for Spreadsheet {
         if words.iter().any(|word| is_total(word)) && words.contains(&"") {
             let message = "the row adds up the others: it is left out";
             shelf.problems.leave_out(&cells.place(self.sku.or(self.title)), ProblemCode::NotSupported, message);
+            return;
+        }
+        let of_products = [self.title, self.product, self.categories, self.description].into_iter().flatten();
+        let of_products = of_products.chain(self.options.iter().map(|(at, _)| *at)).filter(|_| self.is_catalogue);
+        let mut texts = [self.sku, self.location].into_iter().flatten().chain(of_products).map(Some);
+        if let Some(column) = texts.find(|column| DITTO_MARKS.contains(&cells.text(*column))) {
+            let message = "the cell refers to the row above: write its value";
+            shelf.problems.skip(&cells.place(column), ProblemCode::DittoMark, message);
             return;
         }
         for (column, _) in &self.stock {

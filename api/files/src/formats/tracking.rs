@@ -14,7 +14,7 @@ use crate::{
     fields::ColumnField,
     problem::ProblemCode,
     records::ImportedParcel,
-    shelf::{Shelf, Skipped, is_rounded},
+    shelf::{Shelf, Skipped, is_placeholder, is_rounded},
     table::Cells,
 };
 
@@ -51,6 +51,9 @@ pub fn order_number(row: &mut FieldRow<'_>) -> Result<String, Skipped> {
 pub fn tracking_numbers(cell: &str) -> Result<Vec<String>, (ProblemCode, String)> {
     let mut numbers = Vec::new();
     for text in cell.split([',', ';', '|', '\n', '，', '；', '、']).map(str::trim).filter(|text| !text.is_empty()) {
+        if is_placeholder(text) {
+            continue;
+        }
         let has_zeros = text.bytes().all(|byte| byte.is_ascii_digit())
             && text
                 .get(DIGITS_KEPT..)

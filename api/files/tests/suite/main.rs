@@ -5,6 +5,7 @@ mod columns;
 mod containers;
 mod customers;
 mod formats;
+mod languages;
 mod misreads;
 mod papers;
 mod platforms;

@@ -204,7 +204,7 @@ fn a_condition_of_prices_is_a_question_and_a_warning() {
         let mut file = read(&text);
         assert!(file.questions.iter().any(|question| question.id == QuestionId::Map && question.is_open));
         assert!(!asks(&mut file));
-        assert_eq!(codes(&file), [(1, Code::NotSupported)]);
+        assert_eq!(codes(&file), [(1, Code::PriceCondition)]);
         let answers = ImportAnswers {
             map: file.table.map(|table| table.map()),
             currency: file.terms.currency,
@@ -212,7 +212,7 @@ fn a_condition_of_prices_is_a_question_and_a_warning() {
         };
         let answered = read_bytes(text.as_bytes(), &answers).unwrap();
         assert!(answered.questions.iter().all(|question| !question.is_open));
-        assert_eq!(codes(&answered), [(1, Code::NotSupported)]);
+        assert_eq!(codes(&answered), [(1, Code::PriceCondition)]);
     }
     assert_eq!(codes(&read("sku,price,min qty\nA,5.00,1\n")), []);
 }
@@ -220,7 +220,7 @@ fn a_condition_of_prices_is_a_question_and_a_warning() {
 #[test]
 fn a_new_price_of_zero_is_a_warning() {
     let file = read("sku,price\nA,0\nB,\nC,1\n");
-    assert_eq!((file.catalogue.prices.len(), codes(&file)), (2, vec![(2, Code::InvalidAmount)]));
+    assert_eq!((file.catalogue.prices.len(), codes(&file)), (2, vec![(2, Code::ZeroPrice)]));
 }
 
 #[test]
@@ -245,7 +245,7 @@ fn the_null_of_a_database_is_an_empty_cell() {
     let file = read("sku,name,price,ean,description\nA,Null,1,NULL,\\N\nB,NULL,1,NULL,\n");
     let product = &file.catalogue.products[0];
     assert_eq!((&*product.title, &*product.description, &product.variants[0].barcode), ("Null", "", &None));
-    assert_eq!(codes(&file), [(2, Code::MissingValue), (3, Code::MissingTitle)]);
+    assert_eq!(codes(&file), [(2, Code::NullCell), (3, Code::MissingTitle)]);
 }
 
 #[test]
@@ -268,7 +268,7 @@ fn a_gift_card_of_shopify_is_not_put_on_sale() {
         "Handle,Title,Variant SKU,Variant Price,Gift Card,Status\ng,Gift,G,10,TRUE,active\nc,Cup,C,5,FALSE,active\n",
     );
     let statuses: Vec<_> = file.catalogue.products.iter().map(|product| product.status.name()).collect();
-    assert_eq!((statuses, codes(&file)), (vec!["DRAFT", "ACTIVE"], vec![(2, Code::NotSupported)]));
+    assert_eq!((statuses, codes(&file)), (vec!["DRAFT", "ACTIVE"], vec![(2, Code::GiftCard)]));
 }
 
 /// From Shopware 10603, Dolibarr 12826 and Open Food Network 10461.
@@ -279,4 +279,67 @@ fn numbers_that_other_shops_have_misread_are_exact_or_rejected() {
     let file = read("sku,name,price\nA,Cup,\"1,250.50\"\nB,Pot,0.12\nC,Pan,\"0,34\"\n");
     assert_eq!(prices(&file), ["1250.50 EUR", "0.12 EUR"]);
     assert_eq!(codes(&file), [(4, Code::InvalidAmount)]);
+}
+
+fn sales(file: &ReadFile) -> Vec<Option<String>> {
+    file.catalogue.variants().map(|variant| variant.sale.as_ref().map(|sale| sale.price.0.to_string())).collect()
+}
+
+#[test]
+fn a_plain_table_has_sale_prices() {
+    for names in
+        ["Price,Sale price", "Regular price,sale_price", "Preis,Aktionspreis (EUR)", "原价,促销价", "Prix,Prix promo"]
+    {
+        let file = read(format!("sku,name,{names}\nA,Cup,5,4\nB,Pot,5,\nC,Pan,5,0\nD,Jar,5,5\nE,Lid,5,6\n"));
+        assert_eq!(sales(&file), [Some("4.00 EUR".to_owned()), None, None, None, None], "{names}");
+        assert_eq!(codes(&file), [(6, Code::InvalidSalePrice)]);
+    }
+    let file = read("sku,name,price,currency,sale price,sale ends\nA,Cup,500,JPY,400,31.12.2030\nB,Pot,5,USD,4,soon\n");
+    assert_eq!((sales(&file), codes(&file)), (vec![Some("400 JPY".to_owned()), None], vec![(3, Code::InvalidDate)]));
+    assert_eq!(file.catalogue.products[0].variants[0].sale.as_ref().unwrap().until.as_deref(), Some("2030-12-31"));
+}
+
+#[test]
+fn a_sale_price_that_may_mean_something_else_is_a_question() {
+    for text in ["sku,name,cost,sale price\nA,Cup,2,5\n", "sku,name,price,sale price,on sale\nA,Cup,5,4,no\n"] {
+        let file = read(text);
+        assert_eq!((prices(&file), sales(&file)), (vec!["5.00 EUR".to_owned()], vec![None]));
+        assert!(file.questions.iter().any(|question| question.id == QuestionId::Map && question.is_open));
+    }
+}
+
+#[test]
+fn a_weight_has_the_unit_of_its_row_or_column() {
+    let weights = |file: &ReadFile| file.catalogue.variants().map(|variant| variant.weight_g).collect::<Vec<_>>();
+    for unit in ["Weight unit", "Unit"] {
+        let file = read(format!("sku,name,price,Weight,{unit}\nA,a,5,2,LB\nB,b,5,3,\nC,c,5,8,fl oz\nD,d,5,1,斤\n"));
+        assert_eq!(weights(&file), [Some(907), None, None, Some(500)]);
+        assert_eq!(codes(&file), [(3, Code::InvalidNumber), (4, Code::InvalidNumber)]);
+    }
+    assert_eq!(weights(&read("货号,品名,价格,重量(斤)\nA,米,5,2.5\n")), [Some(1_250)]);
+    assert_eq!(weights(&read("sku,name,price,Weight (g),Weight unit\nA,a,5,200,kg\n")), [Some(200)]);
+}
+
+#[test]
+fn an_ignored_column_that_changes_the_meaning_of_others_is_reported() {
+    for (start, harmless, other) in [
+        ("sku,price,Preiseinheit\nA,4,", "1", "100"),
+        ("sku,name,price,unit\nA,Screw,4,", "kg", "100 pcs"),
+        ("sku,name,price,Discount %\nA,Cup,10,", "0", "20"),
+        ("sku,qty,type\nA,5,", "simple", "OUT"),
+        ("Order number,Date,Item,Price,Discount (%)\n1,2026-03-04,Mug,50,", "0", "10"),
+        ("Email,Newsletter,Unsubscribed\na@example.com,yes,", "no", "yes"),
+    ] {
+        assert_eq!(codes(&read(format!("{start}{harmless}\n"))), []);
+        assert_eq!(codes(&read(format!("{start}{other}\n"))), [(1, Code::ColumnMatters)], "{start}");
+    }
+}
+
+#[test]
+fn a_word_in_place_of_a_value_is_not_imported() {
+    let file = read("sku,name,price,ean\nA,a,5,0\nB,b,5,N/A\nC,c,5,4006381333931.0\nD,〃,5,\n");
+    let barcodes: Vec<_> = file.catalogue.variants().map(|variant| variant.barcode.as_deref()).collect();
+    assert_eq!((barcodes, codes(&file)), (vec![None, None, Some("4006381333931")], vec![(5, Code::DittoMark)]));
+    let file = read("Order number,Carrier,Tracking number\n1001,DHL,Pending\n");
+    assert_eq!((file.catalogue.parcels.len(), codes(&file)), (0, vec![(2, Code::MissingValue)]));
 }

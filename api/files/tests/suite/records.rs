@@ -388,7 +388,10 @@ fn an_item_without_a_number_belongs_to_the_order_directly_above() {
     assert_eq!(totals, [("1", 1_200), ("3", 500)]);
     let rows: Vec<_> = problems(&file).into_iter().map(|(row, _, code)| (row, code)).collect();
     let missing = Code::MissingValue;
-    assert_eq!(rows, [(3, missing), (6, missing), (7, Code::OrphanRow), (8, Code::CellError), (10, missing)]);
+    assert_eq!(
+        rows,
+        [(3, Code::OrderContinued), (6, missing), (7, Code::OrphanRow), (8, Code::CellError), (10, missing)]
+    );
 }
 
 #[test]
