@@ -239,7 +239,11 @@ static FORMATS: [RecordFormat; 11] = [
     format("woocommerce_customers", "WooCommerce customers", TableMode::Customers, &["username", "last active", "sign up", "email"]),
     format("wordpress_users", "WordPress users", TableMode::Customers, &["user_login", "user_email"]),
     format("wordpress_users", "WordPress users", TableMode::Customers, &["user_registered", "user_email"]),
-    format(OWN_CUSTOMERS, "Agora customers", TableMode::Customers, &["customer_id", "spent", "wallet", "last_order_at"]),
+    RecordFormat {
+        // PrestaShop has a date in the column of this name.
+        own_names: &[("registration", Field::Ignore)],
+        ..format(OWN_CUSTOMERS, "Agora customers", TableMode::Customers, &["customer_id", "spent", "wallet", "last_order_at"])
+    },
 ];
 
 impl RecordFormat {
@@ -265,7 +269,7 @@ pub fn named(columns: &Columns, mode: TableMode) -> Vec<(ColumnIndex, Field)> {
         };
         let (field, rank) =
             own.or_else(|| house_number(known, columns, at)).or_else(|| known.get(&name).copied()).or_else(bare)?;
-        mode.imports(field).then_some((rank, at, field))
+        (field != Field::Ignore && mode.imports(field)).then_some((rank, at, field))
     };
     let mut found: Vec<_> = (0..columns.len()).filter_map(find).collect();
     found.sort_by_key(|&(rank, at, _)| (rank, at));
