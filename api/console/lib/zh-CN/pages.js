@@ -778,17 +778,21 @@ export default {
     '店铺中已有去掉前导零的同一 SKU。如果是同一商品，请在文件中去掉前导零。',
   'The file has no collections, so each product gets the category in this column.':
     '文件中没有商品系列，因此按此列为每个商品设置分类。',
-  'Buyers of a gift card would get no code, so the product becomes a draft.': '购买礼品卡的买家不会收到卡号，因此该商品导入为草稿。',
+  'Buyers of a gift card would get no code, so the product becomes a draft.':
+    '购买礼品卡的买家不会收到卡号，因此该商品导入为草稿。',
   'The sale price is above the price, or in another currency. It is left out.': '促销价高于售价或币种不同，不导入该促销价。',
   'Here and below, such a cell counts as empty.': '此处及以下的此类单元格均视为空。',
-  'Here and below, an item without a number and a date belongs to the order above it.': '此处及以下没有订单号和日期的商品行，均归入其上方的订单。',
-  'The column is not imported. The prices apply at once, to all quantities and customers.': '此列不导入。价格将立即生效，适用于所有数量和所有客户。',
+  'Here and below, an item without a number and a date belongs to the order above it.':
+    '此处及以下没有订单号和日期的商品行，均归入其上方的订单。',
+  'The column is not imported. The prices apply at once, to all quantities and customers.':
+    '此列不导入。价格将立即生效，适用于所有数量和所有客户。',
   'The SKU becomes free of charge. Leave the cell empty to keep its price.': '该 SKU 将变为免费。如需保留原价，请将单元格留空。',
   'Unit of weight': '重量单位',
   'Price during a sale': '促销价',
   'First day of the sale': '促销开始日期',
   'Last day of the sale': '促销结束日期',
-  'The column is not imported, but may change what prices, stock or consent mean. Check them.': '此列不导入，但它可能改变价格、库存或营销许可的含义，请核对。',
+  'The column is not imported, but may change what prices, stock or consent mean. Check them.':
+    '此列不导入，但它可能改变价格、库存或营销许可的含义，请核对。',
   'The cell refers to the row above. Write its value.': '此单元格表示“同上”，请填写实际内容。',
   'This word is not known.': '无法识别此词。',
   'The product of this variant is not in the file.': '文件中找不到此规格所属的商品。',
