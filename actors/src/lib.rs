@@ -28,6 +28,7 @@
 //! | `forward`, `submit` | one write on any node: forwarded to the leader, with retries |
 //! | `freshness` | how fresh the rows must be for a query |
 //! | [`shop`] | the façade |
+//! | `feed_reader` | follows the feed, for sockets, webhooks and notifications |
 //!
 //! **Invariants**
 //!
@@ -48,6 +49,7 @@ mod document_watches;
 mod due_queues;
 mod due_rows;
 pub mod external;
+mod feed_reader;
 mod flows;
 mod forward;
 mod freshness;
@@ -83,6 +85,7 @@ pub use self::network::network_of;
 pub use agora_domain as domain;
 pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError, World};
 pub use config::ShopConfig;
+pub use feed_reader::FeedReader;
 pub use jobs::{Job, JobResult};
 pub use metrics::ShopMetrics;
 pub use quote::{GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, shown_prices};

@@ -27,6 +27,8 @@ const SUBJECTS: &[Subject] = &[
     agora_api_providers::SUBJECT,
     agora_api_imports::SUBJECT,
     agora_api_feed::SUBJECT,
+    agora_api_webhooks::SUBJECT,
+    agora_api_notifications::SUBJECT,
     agora_api_reports::SUBJECT,
     agora_api_base::SUBJECT,
     agora_api_cluster::SUBJECT,

@@ -118,6 +118,8 @@ const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-fulfilment", &["agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
     ("agora-api-imports", &["agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),
     ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
+    ("agora-api-webhooks", &["agora-api-feed"]),
+    ("agora-api-notifications", &["agora-api-feed", "agora-api-orders"]),
 ];
 
 /// A folder, the name of its crate, and the crates that it may use.

@@ -182,6 +182,9 @@ pub enum Command {
         listed: bool,
     },
     Reversal(Box<ReversalRequest>),
+    /// Changes different documents, all or none. Only jobs send this, and only for kinds without a flow
+    /// of their own.
+    Documents(Vec<DocumentRequest>),
 }
 
 impl Command {
@@ -225,6 +228,7 @@ impl Command {
             Self::Shipment(request) => request.required_level(),
             Self::Aftersale(request) => request.required_level(),
             Self::Reversal(request) => request.required_level(),
+            Self::Documents(requests) => requests.iter().map(required_level).fold(AUDIT_LEVEL, u32::max),
             Self::ListSku { .. } => AUDIT_LEVEL,
             // These can be decided at the first level, see [`Self::at_level`].
             Self::CreateSku { .. }
@@ -280,7 +284,8 @@ impl Command {
             | Self::Shipment(_)
             | Self::Aftersale(_)
             | Self::ListSku { .. }
-            | Self::Reversal(_) => Cow::Borrowed(self),
+            | Self::Reversal(_)
+            | Self::Documents(_) => Cow::Borrowed(self),
         }
     }
 }

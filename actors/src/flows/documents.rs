@@ -37,6 +37,19 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     Ok(decided)
 }
 
+/// Decides requests for different documents as one transaction. Its outcome is that of the first.
+pub(super) async fn together(checkout: &Checkout<'_>, requests: &[DocumentRequest]) -> FlowResult<Decided> {
+    let (first, others) = requests.split_first().ok_or_else(|| failed("there is no document to write".to_owned()))?;
+    let mut decided = request(checkout, first).await?;
+    let outcome = decided.outcome.clone();
+    for other in others {
+        let id = other.id.unwrap_or_else(|| checkout.ids.next(checkout.now_ms, checkout.reign));
+        write_also(checkout, id, other, &mut decided).await?;
+    }
+    decided.outcome = outcome;
+    Ok(decided)
+}
+
 /// Adds the change of one document to a transaction. `own` contains the numbers of the grants of
 /// this document that the transaction already holds. Without them, it must not hold any grants.
 pub(super) async fn write(

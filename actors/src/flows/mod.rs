@@ -167,5 +167,6 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
             Box::pin(stock_control::request(checkout, request)).await
         }
         Command::Document(request) => documents::request(checkout, request).await,
+        Command::Documents(requests) => Box::pin(documents::together(checkout, requests)).await,
     }
 }

@@ -17,6 +17,7 @@ pub mod response;
 pub mod shared;
 pub mod state;
 pub mod subject;
+pub mod vault;
 pub mod web;
 
 use serde_json::Value;

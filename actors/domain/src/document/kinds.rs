@@ -13,6 +13,7 @@ use crate::{
     aftersales::{Aftersale, AftersaleSettings},
     buyers::{Cart, Customer, CustomerLevels, CustomerSession, PastOrder},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
+    feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment},
     id::Uid,
     media::MediaFile,
@@ -77,6 +78,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Export>(),
     DocumentRules::of::<Redirect>(),
     DocumentRules::of::<PastOrder>(),
+    DocumentRules::of::<FeedCursor>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

@@ -51,6 +51,10 @@ impl DocumentBody for ApiKey {
             ("permissions=providers:write", PAYMENTS_LEVEL),
             ("permissions=aftersales:write", FULFILMENT_LEVEL),
             ("permissions=audit:read", AUDIT_LEVEL),
+            ("permissions=webhooks:read", AUDIT_LEVEL),
+            ("permissions=webhooks:write", AUDIT_LEVEL),
+            ("permissions=notifications:read", AUDIT_LEVEL),
+            ("permissions=notifications:write", AUDIT_LEVEL),
         ],
     };
     const SECRETS: &'static [&'static str] = &["secret_hash"];

@@ -61,10 +61,18 @@ pub enum Permission {
     AftersalesWrite,
     #[serde(rename = "audit:read")]
     AuditRead,
+    #[serde(rename = "webhooks:read")]
+    WebhooksRead,
+    #[serde(rename = "webhooks:write")]
+    WebhooksWrite,
+    #[serde(rename = "notifications:read")]
+    NotificationsRead,
+    #[serde(rename = "notifications:write")]
+    NotificationsWrite,
 }
 
 impl Permission {
-    pub const ALL: [Self; 28] = [
+    pub const ALL: [Self; 32] = [
         Self::OrdersRead,
         Self::OrdersWrite,
         Self::ShipmentsWrite,
@@ -93,6 +101,10 @@ impl Permission {
         Self::ProvidersWrite,
         Self::AftersalesWrite,
         Self::AuditRead,
+        Self::WebhooksRead,
+        Self::WebhooksWrite,
+        Self::NotificationsRead,
+        Self::NotificationsWrite,
     ];
 
     /// Returns the name that the API uses.
@@ -126,6 +138,10 @@ impl Permission {
             Self::ProvidersWrite => "providers:write",
             Self::AftersalesWrite => "aftersales:write",
             Self::AuditRead => "audit:read",
+            Self::WebhooksRead => "webhooks:read",
+            Self::WebhooksWrite => "webhooks:write",
+            Self::NotificationsRead => "notifications:read",
+            Self::NotificationsWrite => "notifications:write",
         }
     }
 
@@ -137,7 +153,7 @@ impl Permission {
 
 /// A set of permissions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Permissions(u32);
+pub struct Permissions(u64);
 
 impl Permissions {
     pub const NONE: Self = Self(0);

@@ -6,8 +6,9 @@ use super::permission::{Permission, Permissions};
 
 use Permission::{
     AftersalesWrite, CatalogRead, CatalogWrite, ChangesRead, ClusterRead, ClusterWrite, CustomersRead, CustomersWrite,
-    OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite, PromotionsRead, PromotionsWrite, RefundsApprove,
-    RefundsWrite, SettingsRead, ShipmentsWrite, StaffRead, StockRead, StockWrite, WalletsWrite,
+    NotificationsRead, NotificationsWrite, OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite, PromotionsRead,
+    PromotionsWrite, RefundsApprove, RefundsWrite, SettingsRead, ShipmentsWrite, StaffRead, StockRead, StockWrite,
+    WalletsWrite,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,6 +91,8 @@ impl Role {
                 PaymentsRead,
                 RefundsWrite,
                 AftersalesWrite,
+                NotificationsRead,
+                NotificationsWrite,
             ]),
             Self::Catalog => Permissions::of(&[CatalogRead, CatalogWrite, StockRead, SettingsRead]),
             Self::Warehouse => {
@@ -106,6 +109,7 @@ impl Role {
                 PromotionsRead,
                 PaymentsRead,
                 AftersalesWrite,
+                NotificationsRead,
                 SettingsRead,
             ]),
             Self::Finance => Permissions::of(&[

@@ -7,6 +7,7 @@ use agora_domain::{
     buyers::{Cart, Customer, CustomerLevels, CustomerSession, PastOrder},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     document::{DocumentBody, KINDS},
+    feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment},
     media::MediaFile,
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
@@ -197,6 +198,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"return_address":"","support_limit_minor":1,"auto_approve_types":[],"auto_approve_max_minor":1,"decide_within":"2d","return_within":"7d","close_after":"7d","flag_cases_per_month":5,"flag_rate_bps":5000,"support_daily_limit_minor":4,"private_photos":true}"#,
         ]),
         check::<Redirect>(&[r#"{"from":"/pages/tea","to":"/p/tea"}"#]),
+        check::<FeedCursor>(&[r#"{"consumer":"notifier","after":7}"#]),
         check::<PastOrder>(&[
             r##"{"source":"shopify","number":"#1001","customer_id":"acc_01m7vzb9ad0000000100000006","email":"ada@example.com","name":"Ada","phone":"030 0000003","placed_at":"2021-03-01T10:00:00.000Z","paid_at":"2021-03-01T10:01:00.000Z","shipped_at":"2021-03-02T10:00:00.000Z","cancelled_at":null,"cancelled":false,"payment_status":"PARTIALLY_REFUNDED","shipping_status":"SHIPPED","lines":[{"name":"Tea","sku_code":"TEA","quantity":2,"unit_price_minor":500}],"currency":"EUR","discount_minor":100,"shipping_minor":400,"tax_minor":85,"total_minor":1300,"refunded_minor":450,"coupon_codes":["SPRING"],"shipping_address":{"name":"Ada","phone":"030 0000003","country":"DE","region":null,"city":"Berlin","district":"","line1":"Weg 1","line2":"","postal_code":"10115"},"billing_address":null,"shipping_method":"Standard","payment_method":"Card","payment_reference":"c1.1","parcels":[{"carrier":"DHL","tracking_no":"JD01"}],"note":"Rang twice","code":"shopify\n1001"}"##,
         ]),

@@ -1,9 +1,10 @@
-//! The commands that correct orders or expect an amount, which need feature level 8.
+//! The commands that correct orders, expect an amount or write several documents, which need feature level 8.
 
 use agora_domain::{
     Command,
     address::Address,
     aftersales::{AftersaleRequest, CaseCommand, CaseStep, RefundTerms},
+    feed_cursor::FeedCursor,
     order::{LineUnits, OrderAction, OrderCorrection, PaymentMethod, Removal},
 };
 
@@ -28,4 +29,5 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         .into_iter()
         .map(|correction| Command::OrderAction { order: ORDER, action: OrderAction::Correct(correction) })
         .chain([Command::Aftersale(Box::new(AftersaleRequest { by: "clerk".into(), is_manager: true, command }))])
+        .chain([Command::Documents(vec![FeedCursor { consumer: "notifier".into(), after: 7 }.put(Some(1))])])
 }

@@ -76,6 +76,7 @@ enum Request<'a> {
     Transfer(&'a TransferCommand),
     ListSku { sku: SkuId, expected_version: u64, terms: (Option<Money>, Option<&'a str>, Option<bool>), listed: bool },
     Reversal(&'a ReversalRequest),
+    Documents(&'a [DocumentRequest]),
 }
 
 /// Contents are JSON text, as the API has written it.
@@ -167,6 +168,7 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::Payment(request) => Self::Payment(request),
             Command::Stock(request) => Self::Stock(request),
             Command::Reversal(request) => Self::Reversal(request),
+            Command::Documents(requests) => Self::Documents(requests),
             Command::Refund(request) => Self::Refund(request),
             Command::Reconciliation(request) => Self::Reconciliation(request),
             // A retry may arrive at a node that only supports the text, or after the details were

@@ -1,5 +1,5 @@
 //! The merchant's accounts at payment providers and carriers: `families` for their differences,
-//! `routes` and `bodies`, `vault` for their secrets, and `registry` for the clients that use them.
+//! `routes` and `bodies`, and `registry` for the clients that use them.
 
 mod bodies;
 pub mod callback_counts;
@@ -8,7 +8,6 @@ mod families;
 pub mod options;
 pub mod registry;
 mod routes;
-mod vault;
 
 use agora_api_base::subject::{Chapter, Subject};
 

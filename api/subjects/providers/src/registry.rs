@@ -7,6 +7,7 @@ use agora_api_base::{
     config::{ApiConfig, ServiceUrls},
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
+    vault::KeyVault,
 };
 use agora_connectors::{CarrierClient, MockProvider, PaymentProvider};
 use agora_domain::{
@@ -19,7 +20,7 @@ use agora_domain::{
 };
 use parking_lot::Mutex;
 
-use crate::{families::ServiceFamily, vault::KeyVault};
+use crate::families::ServiceFamily;
 
 /// Maximum number of clients that are kept with their parsed keys and open connections.
 const CLIENTS_MAX: usize = 64;

@@ -1,4 +1,4 @@
-//! Encrypts the secrets of provider accounts, so that the log, the rows and backups hold none.
+//! Encrypts the secrets of accounts at other services, so that the log, the rows and backups hold none.
 //!
 //! The stored text is the base64 of a nonce and the AES-256-GCM ciphertext of a JSON object.
 

@@ -1,0 +1,57 @@
+//! The position up to which a consumer inside the cluster has handled the feed.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction,
+        to_json,
+    },
+    id::Uid,
+    people::{AuditTopic, Permission},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FeedCursor {
+    /// Such as `notifier`, or the id of a webhook.
+    pub consumer: String,
+    /// Log index of the last entry that was handled.
+    pub after: u64,
+}
+
+impl FeedCursor {
+    pub fn id_of(consumer: &str) -> Uid {
+        Uid::hash_of(format!("feed_cursor:{consumer}").as_bytes())
+    }
+
+    /// Returns the request that stores the cursor. With `if_version`, which is 0 for a new one, a
+    /// transaction that contains it takes effect only once.
+    pub fn put(&self, if_version: Option<u64>) -> DocumentRequest {
+        let operation = DocumentOperation::Put(to_json(self).expect("a cursor has no map"));
+        DocumentRequest { kind: Self::KIND.number, id: Some(Self::id_of(&self.consumer)), if_version, operation }
+    }
+}
+
+impl DocumentBody for FeedCursor {
+    const KIND: DocumentKind = DocumentKind {
+        number: 51,
+        name: "feed_cursor",
+        id_prefix: "cur_",
+        event_prefix: "shop.feed_cursor",
+        event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::ChangesRead,
+        audit_topic: AuditTopic::Settings,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn perform(self, action: NoAction) -> Result<(Self, &'static str), CodedRefusal> {
+        match action {}
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        Vec::new()
+    }
+}

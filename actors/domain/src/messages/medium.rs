@@ -1,0 +1,48 @@
+//! The ways in which a message reaches its recipient.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum Medium {
+    Email,
+    Sms,
+    /// Subscribe messages of a mini program.
+    Wechat,
+    Dingtalk,
+    Wecom,
+    Slack,
+    /// The list of notifications in the console or in a customer's account.
+    Inbox,
+}
+
+impl Medium {
+    pub const ALL: [Self; 7] =
+        [Self::Email, Self::Sms, Self::Wechat, Self::Dingtalk, Self::Wecom, Self::Slack, Self::Inbox];
+
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Email => "EMAIL",
+            Self::Sms => "SMS",
+            Self::Wechat => "WECHAT",
+            Self::Dingtalk => "DINGTALK",
+            Self::Wecom => "WECOM",
+            Self::Slack => "SLACK",
+            Self::Inbox => "INBOX",
+        }
+    }
+
+    /// Returns the number of the lane that sends its messages. The inbox needs none.
+    pub fn lane(self) -> Option<u16> {
+        match self {
+            Self::Email => Some(22),
+            Self::Sms => Some(23),
+            Self::Wechat => Some(24),
+            Self::Dingtalk => Some(25),
+            Self::Wecom => Some(26),
+            Self::Slack => Some(27),
+            Self::Inbox => None,
+        }
+    }
+}
