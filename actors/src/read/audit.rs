@@ -266,7 +266,7 @@ impl ReadView {
     }
 
     /// Returns the last or the first place of a list, among those up to `until`.
-    fn end_of(&self, list: AuditList, until: Place, is_last: bool) -> Result<Option<Place>> {
+    pub(super) fn end_of(&self, list: AuditList, until: Place, is_last: bool) -> Result<Option<Place>> {
         let (from, to) = (list.key(0, 0), list.key(until.0, until.1));
         let row = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), is_last).next();
         row.map(|row| listed_place(&row?.0)).transpose()

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::{
     body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL, value_of},
     decide::{self, DocumentRefusal, NextBody},
+    field_names::field_names,
     lists::{DocumentList, DocumentReference},
     request::{DocumentOperation, DocumentRequest},
     state::Document,
@@ -90,6 +91,7 @@ pub struct DocumentRules {
     links: fn(&str) -> Result<DocumentLinks, serde_json::Error>,
     referrers: fn(Uid) -> Vec<DocumentList>,
     initial: fn() -> Value,
+    field_names: fn() -> Option<&'static [&'static str]>,
 }
 
 type DecideDocument = fn(Option<&Document>, Uid, i64, &DocumentRequest) -> Result<Option<NextBody>, DocumentRefusal>;
@@ -112,6 +114,7 @@ impl DocumentRules {
             links: links::<T>,
             referrers: T::referrers,
             initial: || value_of(T::initial().as_ref()),
+            field_names: field_names::<T>,
         }
     }
 
@@ -136,6 +139,11 @@ impl DocumentRules {
     /// Returns [`DocumentBody::initial`] as JSON, which is `null` for most kinds.
     pub fn initial(&self) -> Value {
         (self.initial)()
+    }
+
+    /// Returns the names of the fields of the content, or `None` if it has a flattened field.
+    pub fn field_names(&self) -> Option<&'static [&'static str]> {
+        (self.field_names)()
     }
 
     /// Returns the text form of an id of this kind.

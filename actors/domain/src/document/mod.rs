@@ -16,6 +16,7 @@ pub mod body;
 mod decide;
 mod due;
 mod entity;
+mod field_names;
 mod id;
 pub mod kinds;
 mod lists;
