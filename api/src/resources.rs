@@ -46,13 +46,17 @@ const CHAPTER: Chapter = Chapter {
 /// Returns the table of all endpoints.
 pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = SUBJECTS.iter().flat_map(|subject| (subject.endpoints)());
+    let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
     of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(agora_api_reference::endpoints(document)).collect()
 }
 
-pub fn document() -> Value {
+fn schemas() -> Value {
     let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
-    let schemas = descriptions::with_common_fields(warnings::declare(schemas));
-    agora_api_reference::complete(openapi::document(&endpoints(), &schemas), SUBJECTS)
+    descriptions::with_common_fields(warnings::declare(schemas))
+}
+
+pub fn document() -> Value {
+    agora_api_reference::complete(openapi::document(&endpoints(), &schemas()), SUBJECTS)
 }
 
 /// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.

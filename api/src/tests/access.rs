@@ -6,6 +6,7 @@ use http::Method;
 use super::*;
 
 pub fn example(template: &str) -> String {
+    let template = template.replace("/events/{type}", "/events/order.order.paid");
     template.split('/').map(|part| if part.starts_with('{') { "1" } else { part }).collect::<Vec<_>>().join("/")
 }
 

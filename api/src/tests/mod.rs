@@ -1,7 +1,8 @@
 //! The API over a real shop: one node, its disk in memory, no HTTP sockets but where sockets are the point.
 //!
 //! Every answer that passes through the bench is held against the schema that the OpenAPI document gives for it, and
-//! against what every answer must carry; so each test also tests the document.
+//! against what every answer must carry; so each test also tests the document. The events of the shop are held against
+//! the schemas of their types.
 
 mod access;
 mod aftersales;
@@ -15,6 +16,7 @@ mod descriptions;
 mod discounts;
 mod documents;
 mod downloads;
+mod events;
 mod exports;
 mod feed;
 mod guards;
@@ -275,6 +277,7 @@ impl Bench {
         let body = body.collect().await.unwrap().to_bytes();
         let got = Got { status: parts.status.as_u16(), headers: parts.headers, body };
         self.check(&ask, &got);
+        self.check_new_events();
         got
     }
 

@@ -1,7 +1,11 @@
 //! What has happened in the shop: the feed of changes, and the audit trail.
 
 mod audit;
-pub mod changes;
+mod changes;
+pub mod event_schemas;
+pub mod events;
+mod lookup;
+mod pages;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -20,15 +24,17 @@ const CHAPTER: Chapter = Chapter {
             "Change feed",
             "All events, in order and without gaps. Follow it to keep another system up to date.",
         ),
+        ("events", "Events", "Finds events by type, object, trace id and time."),
+        ("schemas", "Event schemas", "All event types, and the JSON Schema of the `data` of each."),
         ("audit", "Audit trail", "Who changed what, with the values before and after."),
     ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [changes::endpoints(), audit::endpoints()].concat()
+    [changes::endpoints(), lookup::endpoints(), audit::endpoints()].concat()
 }
 
 fn schemas() -> Value {
-    let schemas = union([changes::schemas(), audit::schemas()]);
+    let schemas = union([changes::schemas(), lookup::schemas(), event_schemas::schemas(), audit::schemas()]);
     described(schemas, include_str!("descriptions.txt"))
 }

@@ -29,7 +29,7 @@ use super::{
     amounts::{AuditAmountView, amounts_of, unpriced_units_of},
     offers::{AuditOfferView, offers_of},
 };
-use crate::changes::{describe, terms};
+use crate::events::{describe, terms};
 
 /// The fields that name a document, the best one first.
 const NAMES: [&str; 5] = ["title", "name", "file_name", "email", "code"];

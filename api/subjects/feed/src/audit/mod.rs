@@ -143,7 +143,7 @@ fn password_reset(
 }
 
 /// Parses an id with the prefix of any kind of entity, or an order number.
-fn object_id(text: &str) -> Option<Uid> {
+pub fn object_id(text: &str) -> Option<Uid> {
     let prefixes = KINDS.iter().map(|rules| rules.kind.id_prefix).chain(["sku_", "acc_", "ord_", ""]);
     prefixes.filter_map(|prefix| text.trim().strip_prefix(prefix)).find_map(|bare| bare.parse().ok())
 }
@@ -164,7 +164,7 @@ fn filter(query: &Query<'_>) -> ApiResult<AuditFilter> {
 }
 
 /// Returns the first and the last log index of the requested period.
-fn indexes(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<(u64, u64)> {
+pub fn indexes(call: &Call, query: &Query<'_>, rows: &ReadView) -> ApiResult<(u64, u64)> {
     let zone = ShopZone::named(settings_in(rows, &call.api.shop)?.time_zone.as_deref());
     let period =
         |name| query.read_given(name, "a date such as 2026-11-20, or a time in RFC 3339", |text| zone.period(text));

@@ -87,7 +87,7 @@ fn type_of_status(status: OrderStatus) -> &'static str {
     }
 }
 
-fn event_type(event: &OrderEvent) -> &'static str {
+pub fn order_event_type(event: &OrderEvent) -> &'static str {
     match event {
         OrderEvent::Edited { .. } => EDITED,
         // Consumers must not see a second `shipped` for the same order.
@@ -124,8 +124,8 @@ fn event_type(event: &OrderEvent) -> &'static str {
     }
 }
 
-/// Returns the type and the data of an event.
-pub fn describe_order(event: &OrderEvent, caller: Caller) -> (&'static str, Value) {
+/// Returns the data of an event.
+pub fn describe_order(event: &OrderEvent, caller: Caller) -> Value {
     let status = event.status().as_str();
     let mut data = match event {
         OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
@@ -154,7 +154,7 @@ pub fn describe_order(event: &OrderEvent, caller: Caller) -> (&'static str, Valu
     for (name, value) in event.parts().iter().filter_map(|part| describe_part(part, caller)) {
         data[name] = value;
     }
-    (event_type(event), data)
+    data
 }
 
 fn describe_lines(lines: &[Line]) -> Value {

@@ -42,7 +42,7 @@ use list::{LIST_PARAMETERS, expands_customer, list};
 use replies::{ORDERS, order_of};
 use views::sees_remarks;
 
-pub use events::{describe_order, order_event_types};
+pub use events::{describe_order, order_event_type, order_event_types};
 pub use export::{EXPORT_PARAMETERS, export_orders};
 pub use views::OrderView;
 

@@ -56,13 +56,16 @@ pub fn types_of(kind: MoveKind) -> (&'static str, &'static str) {
     }
 }
 
-/// Returns the type and the data of an event in the feed.
-pub fn describe_movement(movement: &StockMovement) -> (&'static str, Value) {
-    let (name, event_type) = types_of(movement.kind);
+pub fn movement_event_type(movement: &StockMovement) -> &'static str {
+    types_of(movement.kind).1
+}
+
+/// Returns the data of an event in the feed.
+pub fn describe_movement(movement: &StockMovement) -> Value {
     let mut data = movement_fields(movement);
-    data["movement"] = name.into();
+    data["movement"] = types_of(movement.kind).0.into();
     data["delta"] = movement.effect().on_hand.into();
-    (event_type, data)
+    data
 }
 
 /// Returns the fields that the list and the feed have in common, as an object.

@@ -13,7 +13,7 @@ mod views;
 use agora_api_base::{endpoint::Endpoint, response::schema};
 use serde_json::Value;
 
-pub use self::events::describe_movement;
+pub use self::events::{describe_movement, movement_event_type};
 
 pub fn endpoints() -> Vec<Endpoint> {
     let groups =

@@ -1,0 +1,133 @@
+//! The data of the events of documents: their stored content without its secrets.
+//!
+//! A field has the schema that it has in the response of its kind, which is named after the kind.
+//! Fields that only responses have are left out. A kind needs an arm in [`stored_fields`] only for a
+//! field that its response lacks, gives another form, or always has although it is not always stored.
+
+use agora_api_base::response::schema::{
+    about, boolean, count, currency, id, integer, object, of, or_null, string, time,
+};
+use agora_domain::document::DocumentRules;
+use serde_json::{Map, Value, json};
+
+use super::entities::{array, fields_of};
+
+/// Fields that responses add to a content whose own fields are unknown, because it has a flattened one.
+const NOT_STORED: [&str; 8] =
+    ["id", "version", "log_index", "created_at", "updated_at", "warnings", "can_close", "provisional"];
+
+pub fn schema(rules: &DocumentRules, event_type: &str, components: &Value) -> Value {
+    let noun = rules.kind.name.replace('_', " ");
+    if event_type == rules.kind.event_type("deleted") {
+        return about(object([]), &format!("The {noun} was deleted, so the event has no data."));
+    }
+    let response = &components[response_name(rules.kind.name)];
+    let required = response["required"].as_array();
+    let stored = stored_fields(rules.kind.name, components);
+    let names: Vec<&str> = if let Some(names) = rules.field_names() {
+        names.to_vec()
+    } else {
+        let names = response["properties"].as_object().into_iter().flat_map(Map::keys);
+        names.map(String::as_str).filter(|name| !NOT_STORED.contains(name)).collect()
+    };
+    let field = |name: &str| {
+        if let Some((own, schema)) = stored.iter().find(|(own, _)| own.trim_end_matches('?') == name) {
+            return ((*own).to_owned(), schema.clone());
+        }
+        let is_required = required.is_some_and(|names| names.iter().any(|one| one == name));
+        let schema = response["properties"].get(name).cloned().unwrap_or_else(|| json!({}));
+        (if is_required { name.to_owned() } else { format!("{name}?") }, schema)
+    };
+    let fields: Vec<_> = names.into_iter().filter(|name| !rules.secrets.contains(name)).map(field).collect();
+    let schema = object(fields.iter().map(|(name, schema)| (name.as_str(), schema.clone())));
+    about(schema, &format!("The {noun} after the change."))
+}
+
+fn response_name(kind: &str) -> String {
+    match kind {
+        // The usual names belong to older request bodies.
+        "payment" => "PaymentAttempt".to_owned(),
+        "shipment" => "Parcel".to_owned(),
+        "transfer" => "StockTransfer".to_owned(),
+        _ => kind.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect(),
+    }
+}
+
+/// Returns the fields of a kind that differ from those of its response. Optional ones end in `?`.
+fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
+    let response = &components[response_name(kind)];
+    let nullable = |name: &'static str| (name, or_null(response["properties"][name].clone()));
+    match kind {
+        "settings" => fields_of(response, &["name?", "currency?", "time_zone?", "rounding?", "normal_order_overtime?"]),
+        "customer" => vec![
+            ("account_id", id("acc_")),
+            nullable("registration"),
+            nullable("email"),
+            nullable("name"),
+            nullable("level"),
+            ("invited_at?", time()),
+            ("addresses", array(object([("id", string()), ("address", of("Address"))]))),
+        ],
+        "cart" => {
+            let price = object([("amount_minor", integer()), ("currency", currency())]);
+            let price = about(price, "The unit price that the buyer has seen.");
+            vec![("lines", array(object([("sku_id", id("sku_")), ("quantity", count()), ("seen_price", price)])))]
+        }
+        "payment" => payment_fields(response),
+        "shipment" => {
+            let shared = ["carrier", "tracking_no", "status", "events", "service", "lacks_callbacks?"];
+            let own = [
+                ("routing_code", about(string(), "The carrier's code for sorting the parcel; may be empty.")),
+                ("is_subscribed", about(boolean(), "Whether the service has agreed to send callbacks.")),
+                ("calls", components["PaymentAttempt"]["properties"]["calls"].clone()),
+            ];
+            vec![("tracking", object(fields_of(&components["Tracking"], &shared).into_iter().chain(own)))]
+        }
+        "notification" => vec![
+            nullable("language"),
+            ("order_id", or_null(id("ord_"))),
+            ("order_version", about(or_null(count()), "The version of the order that the message describes.")),
+            ("problem", about(or_null(string()), "The kind of problem that an alert reports.")),
+            ("lineage", about(string(), "The history of the cluster in which the message was created.")),
+        ],
+        // No endpoint returns these kinds.
+        "message_recipient" => {
+            let consents = json!({"type": "object", "additionalProperties": count()});
+            vec![
+                ("read_index", about(count(), "Log index up to which the inbox has been read.")),
+                ("consents", about(consents, "The number of accepted messages, by WeChat's template id.")),
+            ]
+        }
+        "customer_session" => vec![("account_id", id("acc_"))],
+        "import_part" => vec![("number", count()), ("expires_at", time())],
+        "queue_place" => vec![
+            ("flash_sale", about(string(), "The code of the sale.")),
+            ("customer_id", id("acc_")),
+            ("admitted_at", time()),
+            ("expires_at", time()),
+        ],
+        "export" => vec![("file_name", string()), ("filters", about(string(), "The query of the request."))],
+        "feed_cursor" => vec![
+            ("consumer", about(string(), "Such as `notifier`, or the id of a webhook.")),
+            ("after", about(count(), "Log index of the last entry that was handled.")),
+        ],
+        _ => Vec::new(),
+    }
+}
+
+fn payment_fields(response: &Value) -> Vec<(&'static str, Value)> {
+    let optional = ["provider_account_id?", "transaction_id?", "paid_at?", "failure_reason?", "late?", "surplus?"];
+    let mut fields = fields_of(response, &optional);
+    fields.extend([
+        ("order_id", id("ord_")),
+        ("amount_minor", about(integer(), "In minor units of `currency`.")),
+        ("currency", currency()),
+        ("instalment?", of("Instalment")),
+        ("provider_ref?", about(string(), "The provider's id of the attempt.")),
+        ("refunded_minor", about(integer(), "The part of the amount that was refunded.")),
+        ("reversal_ids?", array(id("rev_"))),
+        ("rounding_minor?", about(integer(), "The part of the amount that the provider cannot collect.")),
+        ("excess_minor?", about(integer(), "What reversals have returned, and no refund accounts for yet.")),
+    ]);
+    fields
+}

@@ -1,0 +1,53 @@
+//! Selects events by their types.
+
+use std::{borrow::Cow, collections::BTreeSet};
+
+use agora_domain::{document::DocumentBody, feed_cursor::FeedCursor};
+
+use super::types::{KnownEventType, all_types, without_alias};
+
+/// Maximum number of names in one filter.
+const NAMES_MAX: usize = 50;
+
+/// A set of event types. It never has those of feed cursors: a consumer would otherwise receive the
+/// event of its own progress, and write the next one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TypeFilter(BTreeSet<Cow<'static, str>>);
+
+impl TypeFilter {
+    /// Parses types, their aliases, prefixes such as `order.*`, and `*`. Patterns omit the types of
+    /// bookkeeping, unless they have no others, as `buyers.cart.*`. Without names, nothing matches.
+    ///
+    /// # Errors
+    /// A message for the client: there are too many names, or one of them selects nothing.
+    pub fn parse(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, String> {
+        let known: Vec<_> = all_types().filter(|one| one.aggregate != FeedCursor::KIND.name).collect();
+        let mut types = BTreeSet::new();
+        for (count, name) in names.into_iter().enumerate() {
+            if count == NAMES_MAX {
+                return Err(format!("at most {NAMES_MAX} event types can be named: use a prefix such as order.*"));
+            }
+            let selected = select(&known, name.as_ref());
+            if selected.is_empty() {
+                let all: Vec<&str> = known.iter().map(|one| &*one.name).collect();
+                let (name, all) = (name.as_ref(), all.join(", "));
+                return Err(format!("{name:.80} is no event type; use *, a prefix such as order.*, or some of: {all}"));
+            }
+            types.extend(selected.into_iter().map(|one| one.name.clone()));
+        }
+        Ok(Self(types))
+    }
+
+    pub fn matches(&self, event_type: &str) -> bool {
+        self.0.contains(event_type)
+    }
+}
+
+fn select<'a>(known: &'a [KnownEventType], name: &str) -> Vec<&'a KnownEventType> {
+    let Some(prefix) = name.strip_suffix('*').filter(|prefix| prefix.is_empty() || prefix.ends_with('.')) else {
+        return known.iter().filter(|one| one.name == without_alias(name)).collect();
+    };
+    let (bookkeeping, others): (Vec<_>, Vec<_>) =
+        known.iter().filter(|one| one.name.starts_with(prefix)).partition(|one| one.is_bookkeeping());
+    if others.is_empty() { bookkeeping } else { others }
+}

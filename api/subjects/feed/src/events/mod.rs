@@ -1,0 +1,13 @@
+//! Events in the terms of the API: their types, their data, and the filters that select them.
+
+mod data;
+mod filter;
+mod types;
+mod view;
+
+pub(crate) use data::{describe, terms};
+pub use filter::TypeFilter;
+pub use types::event_type;
+pub(crate) use types::{ALIASES, DATA_VERSION, all_types, without_alias};
+pub(crate) use view::{EventView, event};
+pub use view::{event_at, event_id, parse_event_id, pushed_event};

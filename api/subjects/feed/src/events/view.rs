@@ -1,0 +1,173 @@
+//! An event as clients receive it.
+
+use std::{borrow::Cow, fmt::Write};
+
+use agora_actors::{FeedItem, ReadView};
+use agora_api_base::{
+    access::{auth::Caller, readers::may_read},
+    response::{
+        money::MoneyView,
+        text::{Text, Trace},
+        time::Time,
+    },
+};
+use agora_domain::{Change, people::Actor};
+use agora_storage::{Error, Result};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{
+    data::{EventDescription, describe},
+    types::DATA_VERSION,
+};
+
+#[derive(Serialize)]
+pub struct EventView {
+    pub id: String,
+    pub index: u64,
+    pub sub: u32,
+    #[serde(rename = "type")]
+    pub kind: Cow<'static, str>,
+    /// Version of the format of `data`.
+    version: u32,
+    aggregate: &'static str,
+    aggregate_id: String,
+    aggregate_version: u64,
+    time: Time,
+    /// Absent in events from before feature level 8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actor: Option<Text<Actor>>,
+    data: Value,
+    /// Stock before and after the event, if the event changed it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stock: Option<StockMoveView>,
+    trace_id: Text<Trace>,
+    /// Hash of the audit chain before this entry.
+    prev_hash: String,
+}
+
+#[derive(Serialize)]
+struct StockMoveView {
+    on_hand_pre: u64,
+    on_hand_post: u64,
+    reserved_pre: u64,
+    reserved_post: u64,
+}
+
+pub fn event_id(index: u64, sub: u32) -> String {
+    format!("evt_{index}_{sub}")
+}
+
+/// Returns the log index and the `sub` in the id of an event.
+pub fn parse_event_id(id: &str) -> Option<(u64, u32)> {
+    let (index, sub) = id.strip_prefix("evt_")?.split_once('_')?;
+    let (index, sub) = (index.parse().ok()?, sub.parse().ok()?);
+    // Numbers are also parsed with a sign or with leading zeros.
+    (event_id(index, sub) == id).then_some((index, sub))
+}
+
+/// # Errors
+/// Storage errors.
+pub fn event_at(view: &ReadView, index: u64, sub: u32) -> Result<Option<FeedItem>> {
+    view.feed_item(index, sub)
+}
+
+/// Returns an event for a receiver that has no page around it. The result does not depend on later
+/// changes, so a retry has the same content.
+///
+/// # Errors
+/// Storage errors, and a view that is older than the event.
+pub fn pushed_event(view: &ReadView, item: &FeedItem, caller: Caller, lineage: u128) -> Result<Value> {
+    let mut pushed = json!(event(item, caller));
+    pushed["lineage"] = json!(Text(Trace(lineage)));
+    pushed["timestamp"] = json!(Time(item.time_ms));
+    if let Change::Order(id, _) = &item.fact.change
+        && may_read(caller, &item.fact.change)
+    {
+        let order = view.order(*id)?.filter(|order| order.version() >= item.fact.version);
+        let order = order.ok_or_else(|| Error::corrupt(format!("the rows do not have {id} as of its event")))?;
+        let (order, data) = (order.at_version(item.fact.version), &mut pushed["data"]);
+        data["order_no"] = json!(id.number());
+        data["user_id"] = json!(order.account.to_string());
+        data["grand_total"] = json!(MoneyView::from(order.total));
+    }
+    Ok(pushed)
+}
+
+pub fn event(item: &FeedItem, caller: Caller) -> EventView {
+    let is_readable = may_read(caller, &item.fact.change);
+    let EventDescription { kind, aggregate, aggregate_id, data } = describe(&item.fact.change, caller, is_readable);
+    EventView {
+        id: event_id(item.index, item.sub),
+        index: item.index,
+        sub: item.sub,
+        kind,
+        version: DATA_VERSION,
+        aggregate,
+        aggregate_id,
+        aggregate_version: item.fact.version,
+        time: Time(item.time_ms),
+        actor: item.fact.origin.map(|origin| Text(origin.actor)),
+        data,
+        stock: item.fact.stock.filter(|_| is_readable).map(|stock| StockMoveView {
+            on_hand_pre: stock.on_hand_pre,
+            on_hand_post: stock.on_hand_post,
+            reserved_pre: stock.reserved_pre,
+            reserved_post: stock.reserved_post,
+        }),
+        trace_id: Text(Trace(item.fact.trace)),
+        prev_hash: hex(&item.prev_head),
+    }
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().fold(String::with_capacity(bytes.len() * 2), |mut text, byte| {
+        // Writing to a string cannot fail.
+        let _ = write!(text, "{byte:02x}");
+        text
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_domain::{
+        OrderId, SkuEvent, SkuId, Uid,
+        fact::{Fact, StockMove},
+        people::{Origin, Permission, Permissions},
+    };
+
+    use super::*;
+
+    #[test]
+    fn an_event_tells_where_when_what_and_why() {
+        let change = Change::Sku(SkuId(Uid(5)), SkuEvent::Reserved { order: OrderId(Uid(6)), quantity: 2 });
+        let stock = StockMove { on_hand_pre: 9, on_hand_post: 9, reserved_pre: 0, reserved_post: 2 };
+        let origin = Some(Origin { actor: Actor::Guest, address: Some([203, 0, 113, 7].into()) });
+        let reader = Caller { permissions: Permissions::of(&[Permission::StockRead]), ..Caller::ANYONE };
+        let fact = Fact { trace: 7, origin, version: 3, change, stock: Some(stock) };
+        let item = FeedItem { index: 12, sub: 1, time_ms: 0, prev_head: [0xab; 32], fact };
+        assert_eq!(
+            serde_json::to_value(event(&item, reader)).unwrap(),
+            json!({
+                "id": "evt_12_1", "index": 12, "sub": 1, "type": "inventory.stock.reserved", "version": 1,
+                "aggregate": "sku", "aggregate_id": "sku_00000000000000000000000005", "aggregate_version": 3,
+                "time": "1970-01-01T00:00:00.000Z", "actor": "guest",
+                "data": {
+                    "order_id": "ord_00000000000000000000000006", "order_no": "00000000000000000000000006",
+                    "quantity": 2,
+                },
+                "stock": {"on_hand_pre": 9, "on_hand_post": 9, "reserved_pre": 0, "reserved_post": 2},
+                "trace_id": "00000000000000000000000000000007",
+                "prev_hash": "ab".repeat(32),
+            })
+        );
+    }
+
+    #[test]
+    fn an_event_has_exactly_one_id() {
+        assert_eq!(parse_event_id(&event_id(u64::MAX, 7)), Some((u64::MAX, 7)));
+        for other in ["", "evt_", "evt_12", "12_1", "evt_012_1", "evt_+12_1", "evt_12_1_", "evt_12_4294967296"] {
+            assert_eq!(parse_event_id(other), None, "{other}");
+        }
+    }
+}

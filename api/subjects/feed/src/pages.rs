@@ -1,0 +1,213 @@
+//! Reading the feed forwards: a consumer's request, the checks of its position, and its pages.
+
+use std::{borrow::Cow, time::Duration};
+
+use agora_actors::{FeedItem, ReadView};
+use agora_api_base::{
+    access::auth::Caller,
+    endpoint::Call,
+    request::query::Query,
+    response::{
+        problem::{ApiResult, Code, Details, FieldError, Problem},
+        text::{Text, Trace},
+    },
+};
+use agora_domain::people::Actor;
+use serde::Serialize;
+use tokio::time::Instant;
+
+use crate::events::{EventView, TypeFilter, event, event_type};
+
+/// Default number of events on a page. A page may have more, because its last log entry is returned
+/// whole.
+pub const EVENTS_DEFAULT: usize = 100;
+/// Maximum number of events that a request may ask for.
+pub const EVENTS_MAX: usize = 1_000;
+/// Maximum number of events that a request for some event types reads before it returns its
+/// position: a fraction of a second of work.
+pub const EVENTS_READ_MAX: usize = 100_000;
+/// Time after which a client may retry on a node that is joining.
+const SOON: Duration = Duration::from_secs(1);
+/// Describes a parameter that lists event types.
+pub const TYPES_TEXT: &str = "Event types, their aliases or prefixes such as `order.*`, separated by commas. `*` is \
+    all but bookkeeping, such as carts and sessions. Default: all.";
+/// Tells a consumer that lost its position how to continue.
+const HINT: &str =
+    "read the current state with Min-Index set to head_index, then continue with after=head_index and this lineage";
+
+#[derive(Serialize)]
+pub struct ChangesView {
+    pub data: Vec<EventView>,
+    /// Index of the last entry that this node has applied.
+    pub head_index: u64,
+    /// Value of `after` for the next request.
+    pub next_after: u64,
+    /// Identity of the cluster's history. It changes when the cluster is restored.
+    pub lineage: Text<Trace>,
+}
+
+/// A request for events, and its position in the feed.
+pub struct Wanted {
+    pub after: u64,
+    pub limit: usize,
+    pub wait: Duration,
+    pub types: Option<TypeFilter>,
+    pub actor: Option<Actor>,
+    /// The history that the consumer knows.
+    pub lineage: Option<u128>,
+    /// Number of events that this request may still read.
+    pub events_left: usize,
+    /// The consumer. It receives the data of an event only if it may read the resource.
+    pub caller: Caller,
+}
+
+impl Wanted {
+    pub fn is_filtered(&self) -> bool {
+        self.types.is_some() || self.actor.is_some()
+    }
+
+    /// Appends events of the requested types to a page, and moves `after` past the entries that
+    /// were read. Returns true when the page is full and entries are left. Entries are never split.
+    fn take(&mut self, items: Vec<FeedItem>, page: &mut Vec<EventView>) -> bool {
+        for item in items {
+            if page.len() >= self.limit && item.index != self.after {
+                return true;
+            }
+            self.after = item.index;
+            if self.actor.is_some() && self.actor != item.fact.origin.map(|origin| origin.actor) {
+                continue;
+            }
+            if self.types.as_ref().is_none_or(|types| types.matches(&event_type(&item.fact.change))) {
+                page.push(event(&item, self.caller));
+            }
+        }
+        false
+    }
+}
+
+pub fn wanted(call: &Call) -> ApiResult<Wanted> {
+    let query = call.query()?;
+    let after = query.read("after", "a log index such as 120331", |text| text.parse().ok())?;
+    let limit = query.read("limit", &format!("a whole number from 1 to {EVENTS_MAX}"), |text| {
+        text.parse().ok().filter(|limit| (1..=EVENTS_MAX).contains(limit))
+    })?;
+    let wait = query.wait()?;
+    // Empty on the first request of a consumer that sends the lineage of its last page.
+    let lineage = query.read("lineage", "the lineage of an earlier page, 32 hex digits", |text| {
+        if text.is_empty() { Some(None) } else { from_hex(text).map(Some) }
+    })?;
+    Ok(Wanted {
+        after: after.unwrap_or(0),
+        limit: limit.unwrap_or(EVENTS_DEFAULT),
+        wait: wait.unwrap_or_default(),
+        types: types(&query, "types")?,
+        actor: query.actor()?,
+        lineage: lineage.flatten(),
+        events_left: EVENTS_READ_MAX,
+        caller: call.caller,
+    })
+}
+
+/// Parses a parameter that lists event types. An empty one counts as missing.
+pub fn types(query: &Query<'_>, name: &'static str) -> ApiResult<Option<TypeFilter>> {
+    let names: Vec<_> = query.get(name).into_iter().flat_map(|list| list.split(',')).collect();
+    let names: Vec<_> = names.into_iter().map(str::trim).filter(|name| !name.is_empty()).collect();
+    let filter = (!names.is_empty()).then(|| TypeFilter::parse(names)).transpose();
+    filter.map_err(|message| Problem::invalid(FieldError::parameter(name, "INVALID", message)))
+}
+
+/// Parses a lineage or a trace id.
+pub fn from_hex(text: &str) -> Option<u128> {
+    let is_hex = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if is_hex { u128::from_str_radix(text, 16).ok() } else { None }
+}
+
+/// Returns the lineage of the cluster.
+///
+/// # Errors
+/// 410 when the consumer knows another lineage, 503 when this node does not know it yet.
+pub fn lineage(call: &Call, wanted: &Wanted) -> ApiResult<u128> {
+    let lineage = call.api.lineage().ok_or_else(|| {
+        Problem::new(Code::Syncing, "this node has not joined its cluster yet: use another node").after(SOON)
+    })?;
+    if wanted.lineage.is_some_and(|known| known != lineage) {
+        let detail = "the cluster does not have the given lineage: it was restored or created again";
+        return Err(other_history(detail, "OTHER_LINEAGE", lineage, call.api.shop.cluster().applied_index()));
+    }
+    Ok(lineage)
+}
+
+/// Rejects a position beyond the end of the feed: the entries up to it were lost with an earlier
+/// history, and waiting for new ones would skip events. A node that lags does not know the end, so
+/// it requests it from the leader. Without a leader the end is unknown, and the position is
+/// accepted.
+pub async fn check_place(call: &Call, after: u64, lineage: u128) -> ApiResult<()> {
+    let cluster = call.api.shop.cluster();
+    if after <= cluster.applied_index() {
+        return Ok(());
+    }
+    let deadline = Instant::now() + Duration::from_millis(call.api.config.read_timeout_ms);
+    match cluster.journal().read_barrier(deadline).await {
+        Ok(end) if after > end => {
+            let detail = format!(
+                "after is {after}, but the feed ends at {end}: it is not from this feed, or the cluster was restored"
+            );
+            Err(other_history(detail, "BEYOND_END", lineage, end))
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+fn other_history(
+    detail: impl Into<Cow<'static, str>>,
+    reason: &'static str,
+    lineage: u128,
+    head_index: u64,
+) -> Box<Problem> {
+    let lineage = Trace(lineage).to_string();
+    Problem::new(Code::HistoryChanged, detail).with(Details::History { reason, head_index, lineage, hint: HINT })
+}
+
+/// Reads the feed from `wanted.after`, which moves past the entries that were read, up to the last
+/// applied one. Stops at the first events of the requested types, at the end of the feed, or when
+/// `wanted.events_left` is used up.
+pub async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
+    let head_index = view.index();
+    let oldest = view.feed_oldest()?;
+    if wanted.after.saturating_add(1) < oldest && is_cut(view, oldest)? {
+        return Err(truncated(oldest, head_index, lineage));
+    }
+    // Most events of a filtered feed are skipped, so it is read in large steps.
+    let step = if wanted.is_filtered() { EVENTS_MAX } else { wanted.limit };
+    let mut data = Vec::new();
+    loop {
+        let items = view.feed(wanted.after, step)?;
+        let is_last = items.len() < step;
+        wanted.events_left = wanted.events_left.saturating_sub(items.len());
+        let is_full = wanted.take(items, &mut data);
+        if is_last && !is_full {
+            // The last page also skips entries without events, such as a leader's first entry or a
+            // checkpoint.
+            wanted.after = head_index.max(wanted.after);
+        }
+        if is_last || !data.is_empty() || wanted.events_left == 0 {
+            return Ok(ChangesView { data, head_index, next_after: wanted.after, lineage: Text(Trace(lineage)) });
+        }
+        // Lets other requests of this thread run between two steps.
+        tokio::task::yield_now().await;
+    }
+}
+
+/// Whether the beginning of the feed was deleted. The audit chain of a complete feed starts at
+/// zero.
+fn is_cut(view: &ReadView, oldest: u64) -> ApiResult<bool> {
+    let items = view.feed(0, 1)?;
+    Ok(items.first().is_some_and(|first| first.index == oldest && first.prev_head != [0; 32]))
+}
+
+fn truncated(oldest: u64, head_index: u64, lineage: u128) -> Box<Problem> {
+    let oldest_after = oldest.saturating_sub(1);
+    let detail = format!("the events up to index {oldest_after} were deleted");
+    let lineage = Trace(lineage).to_string();
+    Problem::new(Code::FeedTruncated, detail).with(Details::Feed { oldest_after, head_index, lineage, hint: HINT })
+}
