@@ -1,64 +1,89 @@
 // The change feed: everything that has happened, one row per event, with its data. Every event is in a
 // log entry, and each entry contains the hash of those before it.
 
-import { heard, refresh, useResource } from '../lib/api.js';
+import { refresh, useResource } from '../lib/api.js';
 import { useFeed } from '../lib/feed.js';
-import { money, number } from '../lib/format.js';
+import { fromShopTime, money, number, toShopTime } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { route, setQuery } from '../lib/router.js';
+import { href, route, setQuery } from '../lib/router.js';
 import { html, useState } from '../lib/ui.js';
 import { actorName } from '../components/actor.js';
 import { Copy, Icon, Index, OrderNo, Time } from '../components/basic.js';
-import { Select } from '../components/fields.js';
+import { Select, Text } from '../components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
+import { SearchField } from '../components/table.js';
 import { groups, iconOf, names, pageOf } from './changes/events.js';
 
 /** @typedef {import('../types').Event} Event */
 
-/** Log entries per page, and as many more as a filter may have to skip. */
-const ENTRIES = 100;
-const ENTRIES_FILTERED = 5_000;
+const EVENTS_SHOWN = 100;
+const MINUTE_MS = 60_000;
+
+/**
+ * Returns the request for what was typed into the search, or nothing if that is not a complete id.
+ * @param {string} text @param {Record<string, any>} filters @returns {{ path: string, query?: Record<string, any> } | undefined}
+ */
+function lookupOf(text, filters) {
+  if (!text) return { path: '/events', query: filters };
+  if (/^evt_\d+_\d+$/.test(text)) return { path: `/events/${text}` };
+  if (/^[\da-f]{32}$/.test(text)) return { path: '/events', query: { ...filters, trace_id: text } };
+  return /^([a-z]{3}_)?[\da-z]{26}$/.test(text) ? { path: '/events', query: { ...filters, object: text } } : undefined;
+}
+
+/** Returns the end of a minute of the shop's clock, in RFC 3339. @param {string} minute Such as 2026-11-20T09:30. */
+function endOf(minute) {
+  if (!/^\d{4}-\d\d-\d\dT\d\d:\d\d$/.test(minute) || Number.isNaN(Date.parse(minute))) return undefined;
+  return new Date(fromShopTime(minute) + MINUTE_MS).toISOString();
+}
 
 export default function Changes() {
-  const { group = '', before } = route.value.query;
-  const wanted = groups()[group]?.[1];
-  const [end, setEnd] = useState(heard.value.index);
+  const { group = '', q = '', until = '', cursor } = route.value.query;
   const [open, setOpen] = useState('');
   const [fresh, setFresh] = useState(0);
-  const last = Number(before ?? end);
-  const first = Math.max(0, last - (wanted ? ENTRIES_FILTERED : ENTRIES));
-  const { data, error } = useResource('/changes', { after: first, limit: 1_000, types: wanted?.join(',') });
+  const filters = { type: groups()[group]?.[1].join(','), created_lt: endOf(until), cursor, limit: EVENTS_SHOWN };
+  const call = lookupOf(q.trim().toLowerCase(), filters);
+  const { data, error } = useResource(call?.path ?? false, call?.query);
   useFeed(
     Object.values(groups()).flatMap(([, all]) => all),
     changes => setFresh(fresh + changes.length),
   );
   const words = names();
-  const rows = /** @type {Event[]} */ (data?.data ?? []).filter(event => event.index <= last || !before).toReversed();
+  const rows = /** @type {Event[]} */ (call && data && !error ? (data.id ? [data] : data.data) : []);
   const latest = () => {
-    setEnd(heard.value.index);
     setFresh(0);
-    setQuery({ before: undefined });
+    setQuery({ q: undefined, until: undefined, cursor: undefined });
     refresh();
   };
 
   return html`
-    <${Page}
-      title=${t('Change feed')}
-      note=${t('Everything that has happened in the shop, in order and without gaps.')}
-      call=${{ path: '/changes', query: { after: first } }}>
+    <${Page} title=${t('Change feed')} note=${t('Everything that has happened in the shop, in order and without gaps.')} call=${call}>
       <${Card} flush label=${t('Change feed')}>
-        <div class="list-tools">
+        <div class="list-tools" style=${{ flexWrap: 'wrap' }}>
+          <${SearchField} placeholder=${t('Id, order number or trace id')} />
           <${Select}
             unseen
             data-size="s"
             label=${t('Type')}
             value=${group}
-            onInput=${(/** @type {string} */ next) => setQuery({ group: next, before: undefined })}
+            onInput=${(/** @type {string} */ next) => setQuery({ group: next, cursor: undefined })}
             options=${[['', t('All changes')], ...Object.entries(groups()).map(([key, [label]]) => [key, label])]}
           />
+          <div class="line">
+            <span class="small dim nowrap" aria-hidden="true">
+              ${t('Until')}
+            </span>
+            <${Text}
+              unseen
+              data-size="s"
+              type="datetime-local"
+              label=${t('Until')}
+              value=${until}
+              onInput=${(/** @type {string} */ next) => setQuery({ until: next, cursor: undefined })}
+            />
+          </div>
           <div class="end">
-            ${(fresh > 0 || before) && html`
+            ${(fresh > 0 || q || until || cursor) && html`
               <button type="button" class="btn" data-size="s" onClick=${latest}>
                 <${Icon} name="arrow-up" size="s" />
                 ${fresh > 0 ? t('{n} new', { n: fresh }) : t('Latest')}
@@ -66,8 +91,11 @@ export default function Changes() {
             `}
           </div>
         </div>
-        ${error ? html`<${Fault} error=${error} />` : !data && html`<${Loading} rows=${12} />`}
-        ${data && !rows.length && html`<${Empty} title=${t('No such changes here')}>${t('There may be older ones.')}<//>`}
+        ${!call && html`<${Empty} icon="search" title=${t('Enter a complete id, order number or trace id')} />`}
+        ${call && (error ? html`<${Fault} error=${error} />` : !data && html`<${Loading} rows=${12} />`)}
+        ${call && data && !error && !rows.length && html`
+          <${Empty} title=${t('No such changes here')}>${data.has_more && t('There may be older ones.')}<//>
+        `}
         <ul class="events">
           ${rows.map(event => {
             const key = `${event.index}.${event.sub}`;
@@ -92,15 +120,14 @@ export default function Changes() {
           })}
         </ul>
         <div class="card-foot">
-          <span>${t('Log entries {from} to {to}', { from: first + 1, to: last })}</span>
           <span class="btn-row push">
             <button
               type="button"
               class="btn"
               data-size="s"
-              disabled=${first === 0}
+              disabled=${!call || !data?.has_more}
               onClick=${() => {
-                setQuery({ before: first }, { replace: false });
+                setQuery({ cursor: data.next_cursor }, { replace: false });
                 scrollTo(0, 0);
               }}>
               ${t('Older')}
@@ -153,10 +180,21 @@ const Details = ({ event }) => {
           [t('Version'), event.aggregate_version],
           event.stock && [t('On hand'), `${number(event.stock.on_hand_pre)} → ${number(event.stock.on_hand_post)}`],
           event.stock && [t('Reserved'), `${number(event.stock.reserved_pre)} → ${number(event.stock.reserved_post)}`],
+          [t('Event'), html`<span class="mono tiny">${`evt_${event.index}_${event.sub}`}</span>`],
           [t('Trace'), html`<span class="mono tiny">${event.trace_id}</span>`],
           [t('Hash of the log before it'), html`<span class="mono tiny">${event.prev_hash.slice(0, 16)}…</span>`],
         ]}
       />
+      <div class="btn-row">
+        ${!['claim', 'quota'].includes(event.aggregate) && event.aggregate_id && html`
+          <a class="btn" data-size="s" href=${href('/changes', { q: event.aggregate_id })}>
+            ${t('All its changes')}
+          </a>
+        `}
+        <a class="btn" data-size="s" href=${href('/changes', { q: event.trace_id, until: toShopTime(event.time).join('T') })}>
+          ${t('Changes of the same request')}
+        </a>
+      </div>
       <div class="line">
         <code class="code">${json}</code>
         <${Copy} text=${json} />

@@ -58,6 +58,23 @@ test('a write-off shows its value, and opens from anywhere in its row', async ()
   await dialog().getByText('7', { exact: true }).waitFor();
 });
 
+test('the change feed finds events by their object, their request and their time', async () => {
+  const { id: sku_id } = await api('POST', '/skus', { sku_code: `FOUND-${run}`, name: `Found ${run}`, price: cny(100) });
+  await api('POST', '/stock/adjust', { sku_id, delta: 6, reason: `Counted ${run}` });
+  await visit({ bypassCSP: true });
+  await signIn();
+  await open('/changes');
+  const rows = page.locator('.events > li');
+  await page.getByLabel('Id, order number or trace id').fill(sku_id);
+  await rows.nth(2).waitFor({ state: 'detached' });
+  await rows.getByText(`Found ${run}`).click();
+  await assertAccessible('/changes, with an event');
+  await page.getByRole('link', { name: 'Changes of the same request' }).click();
+  await rows.getByText('Code taken').waitFor();
+  await page.getByLabel('Until').fill('2020-01-01T00:00');
+  await page.getByText('No such changes here').waitFor();
+});
+
 test('every type of event has words', async () => {
   // The rejection of an unknown type lists all known ones.
   const rejection = await api('GET', '/changes?types=unknown').catch(error => error.message);

@@ -61,6 +61,15 @@ test('the command of an example is quoted for a shell', () => {
   assert.ok(command.includes(`'https://a.example/shop/api/v2/accounts?a=1&b=%26'`) && command.includes(`"O'\\''Neil"`), command);
 });
 
+test('a developer finds the fields of an event', async () => {
+  await visit({ bypassCSP: true }, '/api-docs');
+  await page.getByRole('link', { name: 'Event types', exact: true }).click();
+  await page.getByRole('link', { name: 'order.order.paid', exact: true }).click();
+  await page.getByRole('button', { name: 'Fields of grand_total' }).click();
+  await page.getByText('In minor units').waitFor();
+  await assertAccessible('an event type');
+});
+
 test('a developer finds an operation and sends it twice, with one effect', async () => {
   await signInApi();
   const { secret } = await api('POST', '/api-keys', { name: `Reference ${run}`, permissions: ['catalog:write'] });

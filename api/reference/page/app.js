@@ -5,6 +5,7 @@ import { Toasts } from '../../console/components/toast.js';
 import { addWords, lang, t } from '../../console/lib/i18n.js';
 import { html, render, signal, useLayoutEffect, useState } from '../../console/lib/ui.js';
 import { ErrorsPage } from './errors.js';
+import { EventTypePage, EventTypesPage } from './events.js';
 import { Navigation } from './navigation.js';
 import { OperationPage } from './operation.js';
 import { ResourcePage, StartPage } from './overview.js';
@@ -39,6 +40,10 @@ function pageAt(reference, hash) {
   }
   if (resource) return { title: t(resource.title), tag: name, page: html`<${ResourcePage} resource=${resource} />` };
   if (kind === 'errors') return { title: t('Errors'), anchor: name, page: html`<${ErrorsPage} reference=${reference} marked=${name} />` };
+  if (kind === 'events') {
+    const page = name ? html`<${EventTypePage} key=${name} reference=${reference} name=${name} />` : html`<${EventTypesPage} />`;
+    return { title: name || t('Event types'), page };
+  }
   if (!kind) return { title: t('Introduction'), page: html`<${StartPage} reference=${reference} />` };
   const title = t('This version of the API has no such page');
   return {

@@ -45,6 +45,7 @@ export function Navigation({ reference, here, tag, isOpen, onLeave }) {
   const contents = () => html`
     <a ...${to('#/')}>${t('Introduction')}</a>
     <a ...${to('#/errors')}>${t('Errors')}</a>
+    <a ...${to('#/events')}>${t('Event types')}</a>
     ${reference.subjects.map(({ title, resources }) => html`
       <h2>${t(title)}</h2>
       ${resources.map(({ name, title, operations }) => html`

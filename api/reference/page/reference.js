@@ -12,7 +12,7 @@ import { examplesOf } from './examples.js';
 export const home = new URL('.', location.href).href;
 
 /** @param {string} path */
-async function load(path) {
+export async function load(path) {
   const reply = await fetch(home + path);
   if (!reply.ok) throw new Error(`${path}: ${reply.status} ${reply.statusText}`);
   return reply.json();

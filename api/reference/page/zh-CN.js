@@ -19,6 +19,12 @@ export default {
   'Correct the request.': '请修正请求。',
   'Default: `{value}`': '默认：`{value}`',
   Errors: '错误',
+  'Event types': '事件类型',
+  'The change feed, webhooks and sockets have these events. Each type has a JSON Schema of its `data`.':
+    '变更流、Webhook 和实时连接都使用这些事件。每种类型的 `data` 都有 JSON Schema。',
+  'Fields of every event': '所有事件共有的字段',
+  'alias {name}': '别名 {name}',
+  'not in *': '不含于 *',
   'Every error is `application/problem+json`. Decide by `code`, which is never renamed or translated. `applied` says whether the request had an effect.':
     '所有错误均为 `application/problem+json`。请依据 `code` 判断，它不会改名或翻译。`applied` 表示请求是否已生效。',
   'Example: `{value}`': '示例：`{value}`',
@@ -138,6 +144,8 @@ export default {
   Imports: '导入',
   Exports: '导出',
   'Change feed': '变更流',
+  Events: '事件',
+  'Event schemas': '事件结构',
   'Audit trail': '审计日志',
   Reports: '报表',
   Warnings: '警告',

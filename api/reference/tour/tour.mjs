@@ -1,5 +1,6 @@
 // A day in the demo shop that uses every operation once. Reads without parameters need no step.
 
+import { events } from './events.mjs';
 import { catalogue, rules, settings, stock } from './goods.mjs';
 import { cluster, services } from './operating.mjs';
 import { customer, signOut, staff } from './people.mjs';
@@ -22,6 +23,7 @@ export async function recordTour(home, shop, picture) {
   await payments(tour, colleague);
   await aftersales(tour, picture);
   await books(tour);
+  await events(tour);
   await services(tour);
   await settings(tour);
   await tour.readTheRest();
