@@ -6,6 +6,7 @@
 //! then one folder per provider with its `keys`, `messages` and `calls`.
 
 mod accounts;
+mod address_scope;
 mod alipay;
 mod callback;
 mod carriers;
@@ -17,10 +18,13 @@ mod keys;
 mod mock;
 mod provider;
 mod rsa;
+mod standard_webhooks;
 mod stripe;
+mod targets;
 mod wechat;
 
 pub use accounts::{connect, key_faults, key_fields};
+pub use address_scope::AddressScope;
 pub use alipay::ALIPAY_URL;
 pub use callback::{CallbackRefusal, ProviderNotice, callback_reply};
 pub use carriers::{
@@ -34,5 +38,7 @@ pub use mock::{MockCallback, MockCharge, MockProvider};
 pub use provider::{
     DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderUrls,
 };
+pub use standard_webhooks::WebhookSecret;
 pub use stripe::STRIPE_URL;
+pub use targets::{TargetClient, TargetRules};
 pub use wechat::WECHAT_URL;

@@ -1,25 +1,19 @@
 //! Downloads pictures from addresses that merchants give.
 //!
-//! A node reaches more than its users may: itself, the other nodes, and the network around them. So
-//! the host name is resolved here, each of its addresses is checked, and the connection goes to one
-//! of the checked addresses. A redirect is a new address with the same checks.
+//! [`TargetClient`] checks where each connection goes. A redirect is a new address with the same checks.
 
-use std::{
-    future::ready,
-    net::{IpAddr, SocketAddr},
-    time::Duration,
-};
+use std::time::Duration;
 
-use agora_connectors::http_client;
+use agora_connectors::{TargetClient, TargetRules};
 use bytes::{Bytes, BytesMut};
-use http::header::{ACCEPT, LOCATION};
-use reqwest::{
-    Response, Url,
-    dns::{Name, Resolve, Resolving},
+use http::{
+    Method,
+    header::{ACCEPT, LOCATION},
 };
-use tokio::{net::lookup_host, time::timeout};
+use reqwest::{Response, Url};
+use tokio::time::timeout;
 
-use crate::{address_scope::AddressScope, picture::PICTURE_BYTES_MAX};
+use crate::picture::PICTURE_BYTES_MAX;
 
 /// Maximum length of an address, in characters.
 pub const URL_CHARS_MAX: usize = 2_048;
@@ -57,8 +51,9 @@ pub async fn download(rules: &DownloadRules, address: &str) -> Result<Bytes, Str
 }
 
 async fn follow(rules: &DownloadRules, mut url: Url) -> Result<Bytes, String> {
+    let client = TargetClient::new(TargetRules { private_networks: rules.private_networks, section: "media" });
     for _ in 0..=REDIRECTS_MAX {
-        let response = request(&url, allowed(rules, &url).await?).await?;
+        let response = request(&client, rules, &url).await?;
         if !response.status().is_redirection() {
             return receive(response).await;
         }
@@ -69,61 +64,18 @@ async fn follow(rules: &DownloadRules, mut url: Url) -> Result<Bytes, String> {
     Err(format!("the server redirects more than {REDIRECTS_MAX} times"))
 }
 
-/// Returns the checked addresses of the server.
-async fn allowed(rules: &DownloadRules, url: &Url) -> Result<Vec<SocketAddr>, String> {
-    let (Some(host), Some(port), "http" | "https") = (url.host_str(), url.port_or_known_default(), url.scheme()) else {
-        return Err("the address must begin with https:// or http://".to_owned());
-    };
-    if !url.username().is_empty() || url.password().is_some() {
-        return Err("the address must not contain a user name or a password".to_owned());
-    }
+async fn request(client: &TargetClient, rules: &DownloadRules, url: &Url) -> Result<Response, String> {
+    let port = TargetRules::port_of(url)?;
     if !rules.ports.contains(&port) {
         return Err(format!(
             "port {port} is not allowed: `ports` in the section [media] of the configuration lists those that are"
         ));
     }
-    let addresses: Vec<SocketAddr> = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
-        Ok(address) => vec![SocketAddr::new(address, port)],
-        Err(_) => lookup_host((host, port)).await.map(Iterator::collect).unwrap_or_default(),
-    };
-    if addresses.is_empty() {
-        return Err(format!("there is no server with the name {host}"));
-    }
-    for address in &addresses {
-        match AddressScope::of(address.ip()) {
-            AddressScope::Public => {}
-            AddressScope::Private if rules.private_networks => {}
-            AddressScope::Private => {
-                return Err(format!(
-                    "{host} is in a private network: `private_networks` in the section [media] of the configuration \
-                     can allow that"
-                ));
-            }
-            AddressScope::Special => {
-                return Err(format!("the address of {host} is not that of a server on the internet"));
-            }
-        }
-    }
-    Ok(addresses)
-}
-
-/// Answers every question with the checked addresses, so that no name is resolved a second time.
-struct Checked(Vec<SocketAddr>);
-
-impl Resolve for Checked {
-    fn resolve(&self, _name: Name) -> Resolving {
-        let addresses = self.0.clone();
-        Box::pin(ready(Ok(Box::new(addresses.into_iter()) as _)))
-    }
-}
-
-async fn request(url: &Url, addresses: Vec<SocketAddr>) -> Result<Response, String> {
-    let client =
-        http_client().dns_resolver(Checked(addresses)).referer(false).build().map_err(|error| error.to_string())?;
-    let sent = client.get(url.clone()).header(ACCEPT, ACCEPTED).send().await;
+    let sent = client.request(Method::GET, url.as_str())?.header(ACCEPT, ACCEPTED).send().await;
     sent.map_err(|error| {
         tracing::debug!(%error, "a picture cannot be downloaded");
-        format!("{} does not respond as a web server", url.host_str().unwrap_or_default())
+        TargetClient::refusal(&error)
+            .unwrap_or_else(|| format!("{} does not respond as a web server", url.host_str().unwrap_or_default()))
     })
 }
 

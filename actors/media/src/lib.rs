@@ -3,7 +3,6 @@
 //! Reading order: [`picture`] (checks and scales a picture), [`worker`] (does so in another process),
 //! [`store`], [`s3`] and [`library`] (what this node has), [`download`] (pictures from other servers).
 
-pub mod address_scope;
 pub mod download;
 pub mod library;
 pub mod picture;

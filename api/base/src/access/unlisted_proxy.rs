@@ -3,7 +3,7 @@
 
 use std::{net::IpAddr, time::Duration};
 
-use agora_media::address_scope::AddressScope;
+use agora_connectors::AddressScope;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use agora_media::address_scope::AddressScope;
+use agora_connectors::AddressScope;
 use http::HeaderMap;
 
 /// Returns the buyer's address on the internet, as far as the request shows it.

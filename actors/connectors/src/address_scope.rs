@@ -9,9 +9,8 @@ pub enum AddressScope {
     Public,
     /// This computer, or another one in a private network.
     Private,
-    /// No server that could have a picture: link-local and multicast addresses, and those for special
-    /// purposes. Forms of IPv6 that contain an IPv4 address count too, because they could lead
-    /// anywhere.
+    /// No ordinary server: link-local and multicast addresses, and those for special purposes. Forms of
+    /// IPv6 that contain an IPv4 address count too, because they could lead anywhere.
     Special,
 }
 
