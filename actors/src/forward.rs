@@ -25,6 +25,7 @@ use tokio::time::Instant;
 use crate::{
     external::LaneStatus,
     leader::Leader,
+    leader_services::LeaderServices,
     metrics::ShopCounters,
     node::ShopNode,
     request::{Attempt, WriteError, WriteRequest, Written},
@@ -179,6 +180,19 @@ pub(crate) async fn lanes_of(node: &ShopNode, leader: u64, deadline: Instant) ->
     codec::decode(&reply).ok()?
 }
 
+/// Sends a query to a service of the leader, which may be this node.
+pub(crate) async fn query(node: &ShopNode, leader: u64, message: Vec<u8>, deadline: Instant) -> Option<Vec<u8>> {
+    if leader == node.id {
+        return answer_query(node, &message);
+    }
+    let reply = node.raft.call(leader, Bytes::from(message), deadline).await.ok()?;
+    codec::decode(&reply).ok()?
+}
+
+fn answer_query(node: &ShopNode, message: &[u8]) -> Option<Vec<u8>> {
+    node.services.answer(message, node.journal().log_time_ms())
+}
+
 /// Answers writes forwarded by other nodes. Until it is opened, which happens when the shop is
 /// ready, it replies that there is no leader.
 #[derive(Default)]
@@ -198,6 +212,9 @@ impl PeerService for PeerDesk {
         Box::pin(async move {
             if request == LANES_REQUEST {
                 return Bytes::from(codec::encode(&leader.and_then(|leader| leader.node.lane_statuses().ok())));
+            }
+            if LeaderServices::is_query(&request) {
+                return Bytes::from(codec::encode(&leader.and_then(|leader| answer_query(&leader.node, &request))));
             }
             let reply = match (leader, Forwarded::decode(&request)) {
                 (None, _) => ForwardReply::No(WriteError::NoLeader),

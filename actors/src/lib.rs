@@ -26,6 +26,7 @@
 //! | `jobs` | background work, on the leader or on every node |
 //! | `stock_control` | the leader's jobs for stock alerts, safety stock and stock checks |
 //! | `forward`, `submit` | one write on any node: forwarded to the leader, with retries |
+//! | `leader_services` | queries for what a job keeps in the leader's memory |
 //! | `freshness` | how fresh the rows must be for a query |
 //! | [`shop`] | the façade |
 //! | `feed_reader` | follows the feed, for sockets, webhooks and notifications |
@@ -61,6 +62,7 @@ pub mod inflight;
 mod items;
 mod jobs;
 mod leader;
+mod leader_services;
 pub mod machine;
 pub mod metrics;
 mod network;
@@ -87,6 +89,7 @@ pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError,
 pub use config::ShopConfig;
 pub use feed_reader::FeedReader;
 pub use jobs::{Job, JobResult};
+pub use leader_services::LeaderService;
 pub use metrics::ShopMetrics;
 pub use quote::{GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, shown_prices};
 pub use read::{CaseError, FeedItem, Movement, OrderFilter, Page, ReadView, StoredEntity};

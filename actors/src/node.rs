@@ -15,6 +15,7 @@ use crate::{
     config::ShopConfig,
     external::lane::{CallLanes, LaneStatus},
     hosts::Hosts,
+    leader_services::LeaderServices,
     machine::ShopMachine,
     metrics::ShopCounters,
     request::WriteError,
@@ -41,6 +42,7 @@ pub(crate) struct ShopNode {
     pub(crate) settings: Arc<SettingsInForce>,
     pub(crate) lanes: Arc<CallLanes>,
     pub(crate) stock: Arc<StockSignals>,
+    pub(crate) services: LeaderServices,
 }
 
 impl ShopNode {

@@ -17,11 +17,12 @@ use crate::{
     config::ShopConfig,
     document_watches::DocumentWatch,
     external::{Connector, LaneConfig, LaneStatus, worker},
-    forward::{PeerDesk, lanes_of},
+    forward::{PeerDesk, lanes_of, query},
     freshness::FreshRows,
     hosts::{HostSet, Hosts},
     jobs::{self, Job, JobResult},
     leader::{Leader, watch_reigns},
+    leader_services::{LeaderService, LeaderServices},
     machine::ShopMachine,
     metrics::{ShopCounters, ShopMetrics, WriteStages},
     node::ShopNode,
@@ -101,6 +102,7 @@ impl Shop {
             settings,
             lanes,
             stock,
+            services: LeaderServices::default(),
         });
         let leader = Arc::new(Leader::new(Arc::clone(&node)));
         desk.open(&leader);
@@ -206,6 +208,28 @@ impl Shop {
                 return self.local_lanes().map_err(|error| ReadError::Storage(error.to_string()));
             }
             lanes_of(node, leader, deadline).await.ok_or(ReadError::NoLeader)
+        })
+    }
+
+    /// Lets this node answer [`Self::ask_leader`] under a name.
+    pub fn serve_as_leader(&self, name: &'static str, service: LeaderService) {
+        self.inner.node.services.add(name, service);
+    }
+
+    /// Returns the reply of a service on the leader. Do not call it below feature level 8.
+    ///
+    /// # Errors
+    /// [`ReadError::NoLeader`], also if the leader has no such service.
+    pub fn ask_leader(
+        &self,
+        name: &str,
+        request: &[u8],
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<Vec<u8>, ReadError>> {
+        let message = LeaderServices::message(name, request);
+        Box::pin(async move {
+            let leader = self.leader().ok_or(ReadError::NoLeader)?;
+            query(&self.inner.node, leader, message, deadline).await.ok_or(ReadError::NoLeader)
         })
     }
 
