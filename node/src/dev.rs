@@ -146,6 +146,7 @@ fn write_cluster(dir: &Path, shape: Shape) -> anyhow::Result<()> {
         .context("--http-port is too high: the ports after it would exceed 65535")?;
     plan.header = HEADER.to_owned();
     plan.changed = vec![("log", "format", "text".into())];
+    plan.changed.push(("webhooks", "private_networks", "allow".into()));
     let mut drafts = plan.drafts(&Secrets::fresh()?)?;
     for draft in &mut drafts {
         draft.data_dir = format!("n{}", draft.node_id);

@@ -345,6 +345,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         connections_max: config.http.connections_max,
         backups: backup::settings(config),
         media: media::settings(config)?,
+        webhooks_reach_private_networks: config.webhooks_reach_private_networks,
         font_dirs: config.font_dirs.clone(),
         limits: config.limits.clone(),
         services: config.services.clone(),

@@ -48,6 +48,7 @@ pub mod stock;
 pub mod time;
 pub mod transaction;
 pub mod typed;
+pub mod webhooks;
 
 pub use account::{Account, AccountCommand, AccountEvent, AccountKind};
 pub use claim::{Claim, ClaimCommand, ClaimEvent};

@@ -67,6 +67,8 @@ pub struct ApiConfig {
     pub certificates: Option<Arc<dyn Expiry>>,
     pub backups: BackupConfig,
     pub media: MediaConfig,
+    /// Whether the receivers of webhooks may be on this computer or in a private network.
+    pub webhooks_reach_private_networks: bool,
     /// Directories with fonts for labels and packing slips, the preferred one first. Default: none.
     pub font_dirs: Vec<PathBuf>,
     pub limits: LimitsConfig,
@@ -98,6 +100,7 @@ impl Default for ApiConfig {
             certificates: None,
             backups: BackupConfig::default(),
             media: MediaConfig::default(),
+            webhooks_reach_private_networks: false,
             font_dirs: Vec::new(),
             limits: LimitsConfig::default(),
             services: ServiceUrls::default(),

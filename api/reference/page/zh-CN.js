@@ -147,6 +147,8 @@ export default {
   Events: '事件',
   'Event schemas': '事件结构',
   'Audit trail': '审计日志',
+  Webhooks: 'Webhook 推送',
+  'Parked deliveries': '暂存的推送',
   Reports: '报表',
   Warnings: '警告',
   Operation: '运维',

@@ -6,6 +6,7 @@ import { cluster, services } from './operating.mjs';
 import { customer, signOut, staff } from './people.mjs';
 import { Recorder } from './recorder.mjs';
 import { aftersales, books, carts, orders, payments } from './selling.mjs';
+import { webhooks } from './webhooks.mjs';
 
 /** @param {string} home @param {any} shop What `agora dev --json` prints. @param {Blob} picture */
 export async function recordTour(home, shop, picture) {
@@ -24,6 +25,7 @@ export async function recordTour(home, shop, picture) {
   await aftersales(tour, picture);
   await books(tour);
   await events(tour);
+  await webhooks(tour);
   await services(tour);
   await settings(tour);
   await tour.readTheRest();

@@ -70,6 +70,7 @@ mod uncharged;
 mod variants;
 mod wallet_credits;
 mod warnings;
+mod webhooks;
 
 use std::{
     net::IpAddr,

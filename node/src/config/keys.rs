@@ -88,6 +88,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
         "Pictures. With the store s3, all nodes share a bucket; bucket, endpoint, region, prefix and key are the same \
          in all files.",
     ),
+    ("webhooks", "The servers to which events are sent, the same in all files."),
     ("papers", "Labels and packing slips."),
     ("payments", "Addresses of the payment providers, the same in all files. Their keys are entered in the console."),
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
@@ -501,6 +502,13 @@ pub const KEYS: &[Key] = &[
         Rule::Choice { default: "refuse", allowed: &["refuse", "allow"] },
         "Whether the shop may also download pictures from this host and from private networks. If so, everybody \
          who may upload pictures can make the node send requests to servers there.",
+    ),
+    key(
+        "webhooks",
+        "private_networks",
+        Rule::Choice { default: "refuse", allowed: &["refuse", "allow"] },
+        "Whether receivers may be on this host or in a private network. If so, everybody who may create webhooks can \
+         make the node send requests to servers there, and read their responses.",
     ),
     key(
         "papers",

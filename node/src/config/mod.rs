@@ -107,6 +107,7 @@ pub struct Config {
     pub storage: StorageSettings,
     pub backup: BackupSettings,
     pub media: MediaSettings,
+    pub webhooks_reach_private_networks: bool,
     /// Directories with fonts for papers: the configured one, then those of the system.
     pub font_dirs: Vec<PathBuf>,
     pub services: ServiceUrls,
@@ -340,6 +341,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let storage = storage(reader);
     let (backup_dir, backup_keep) = (reader.text("backup", "dir"), reader.size("backup", "keep"));
     let media = media::media(reader, env);
+    let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);
     let services = services::urls(reader, folder);
     let log_format =
@@ -369,6 +371,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         storage: storage?,
         backup: BackupSettings { dir: backup_dir?, keep: backup_keep? },
         media: media?,
+        webhooks_reach_private_networks: private_webhooks?,
         font_dirs: font_dirs?,
         services: services?,
         log_format: log_format?,

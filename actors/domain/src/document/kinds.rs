@@ -27,6 +27,7 @@ use crate::{
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
     },
+    webhooks::{ParkedDelivery, Webhook},
 };
 
 /// All kinds. `actors/README.md` has the steps to add one.
@@ -80,6 +81,8 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Redirect>(),
     DocumentRules::of::<PastOrder>(),
     DocumentRules::of::<FeedCursor>(),
+    DocumentRules::of::<Webhook>(),
+    DocumentRules::of::<ParkedDelivery>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

@@ -19,6 +19,7 @@ use agora_domain::{
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
     },
+    webhooks::{ParkedDelivery, Webhook},
 };
 use serde_json::Value;
 
@@ -199,6 +200,12 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Redirect>(&[r#"{"from":"/pages/tea","to":"/p/tea"}"#]),
         check::<FeedCursor>(&[r#"{"consumer":"notifier","after":7}"#]),
+        check::<Webhook>(&[
+            r#"{"name":"ERP","url":"https://erp.example.com/agora","types":["order.*"],"status":"DISABLED","disabled_reason":"ACCESS_LOST","failing_since":"2026-11-10T16:00:00.000Z","permissions":["orders:read"],"managed_by":"shop","lineage":"00000000000000000000000000000007","announces_restore":true,"start_index":7,"replay":{"from_index":1,"to_index":5,"number":9},"sealed_secret":"AAAA","sealed_previous_secret":"BBBB","previous_secret_expires_at":"2026-11-11T16:00:00.000Z"}"#,
+        ]),
+        check::<ParkedDelivery>(&[
+            r#"{"webhook_id":"whk_01m7vzb9ad0000000100000006","status":"DEAD","events":[{"id":"evt_9_2","previous_id":"evt_8_1"}],"attempts":15,"last_error":"status 500","next_attempt_at":null,"expires_at":"2026-12-10T16:00:00.000Z"}"#,
+        ]),
         check::<PastOrder>(&[
             r##"{"source":"shopify","number":"#1001","customer_id":"acc_01m7vzb9ad0000000100000006","email":"ada@example.com","name":"Ada","phone":"030 0000003","placed_at":"2021-03-01T10:00:00.000Z","paid_at":"2021-03-01T10:01:00.000Z","shipped_at":"2021-03-02T10:00:00.000Z","cancelled_at":null,"cancelled":false,"payment_status":"PARTIALLY_REFUNDED","shipping_status":"SHIPPED","lines":[{"name":"Tea","sku_code":"TEA","quantity":2,"unit_price_minor":500}],"currency":"EUR","discount_minor":100,"shipping_minor":400,"tax_minor":85,"total_minor":1300,"refunded_minor":450,"coupon_codes":["SPRING"],"shipping_address":{"name":"Ada","phone":"030 0000003","country":"DE","region":null,"city":"Berlin","district":"","line1":"Weg 1","line2":"","postal_code":"10115"},"billing_address":null,"shipping_method":"Standard","payment_method":"Card","payment_reference":"c1.1","parcels":[{"carrier":"DHL","tracking_no":"JD01"}],"note":"Rang twice","code":"shopify\n1001"}"##,
         ]),

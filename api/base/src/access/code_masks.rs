@@ -204,6 +204,15 @@ impl CodeMasks {
     }
 }
 
+/// Masks the codes in a message that no request has asked for, if staff may read it.
+///
+/// # Errors
+/// 500 and 503 when the rows cannot be read.
+pub fn mask_for_staff(api: &ApiState, reader: Caller, message: &mut Value) -> ApiResult<()> {
+    let masks = CodeMasks::new(api, reader, Requester::of(reader.principal.actor()))?;
+    masks.map_or(Ok(()), |masks| masks.mask_json(message).map(drop))
+}
+
 /// Masks the codes in the result of a handler.
 ///
 /// # Errors

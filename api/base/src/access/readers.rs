@@ -8,6 +8,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentRules, KINDS},
     media::MediaFile,
     people::{AuditTopic, Permission},
+    webhooks::Webhook,
 };
 
 use AuditTopic::{Access, Catalog, Customers, Exports, Money, Orders, Prices, Settings, SignIns, Stock};
@@ -54,6 +55,7 @@ pub fn may_read(caller: Caller, change: &Change) -> bool {
             }
         }
         Change::Document(_, event) if is_photo(event) => has(OrdersRead),
+        Change::Document(_, event) if is_wider_webhook(event, caller) => false,
         Change::Document(_, event) => {
             DocumentRules::find(event.kind()).is_some_and(|rules| has(rules.kind.read_permission))
         }
@@ -64,6 +66,12 @@ pub fn may_read(caller: Caller, change: &Change) -> bool {
 fn is_photo(event: &DocumentEvent) -> bool {
     let DocumentEvent::Written { kind, body, .. } = event else { return false };
     *kind == MediaFile::KIND.number && MediaFile::parse(body).is_ok_and(|file| file.order_id.is_some())
+}
+
+/// Whether an event writes a webhook that receives more than a client may read.
+fn is_wider_webhook(event: &DocumentEvent, caller: Caller) -> bool {
+    let DocumentEvent::Written { kind, body, .. } = event else { return false };
+    *kind == Webhook::KIND.number && !Webhook::parse(body).is_ok_and(|webhook| webhook.is_within(caller.permissions))
 }
 
 #[cfg(test)]

@@ -29,6 +29,7 @@ use agora_domain::{
     id::PrefixedId,
     payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
     people::Permission,
+    webhooks::Webhook,
 };
 use agora_views::{
     ShopTables,
@@ -90,6 +91,7 @@ pub fn schemas() -> Value {
             ("refunds_to_approve?", count()),
             ("refunds_to_pay?", count()),
             ("credits_to_approve?", count()),
+            ("webhooks_failing?", count()),
             ("low_stock?", count()),
             ("as_of_index", count()),
         ]),
@@ -171,6 +173,9 @@ struct TasksView {
     /// Credits to wallets with the status REQUESTED, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     credits_to_approve: Option<u64>,
+    /// Webhooks that are failing or disabled, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    webhooks_failing: Option<u64>,
     /// SKUs in the list of stock with `low=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     low_stock: Option<usize>,
@@ -240,6 +245,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
         refunds_to_pay: if has_payments { refunds_to_pay(&rows)? } else { None },
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,
+        webhooks_failing: waiting::<Webhook>(&rows, Webhook::IN_TROUBLE, call.may(Permission::WebhooksRead))?,
         low_stock,
         as_of_index,
     };

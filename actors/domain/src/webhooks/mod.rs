@@ -1,0 +1,7 @@
+//! The servers to which events are sent, and the events that they have not accepted.
+
+mod parked_delivery;
+mod webhook;
+
+pub use parked_delivery::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookEventId};
+pub use webhook::{WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookFault, WebhookReplay, WebhookStatus};

@@ -1,0 +1,181 @@
+//! What a node knows about webhooks in its memory, and the queries by which other nodes reach that of
+//! the leader.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use agora_api_base::{
+    config::ApiConfig,
+    parts::Part,
+    prometheus::MetricsPage,
+    response::problem::{ApiResult, Problem},
+    state::ApiState,
+    vault::KeyVault,
+};
+use agora_connectors::{ProviderKeys, TargetClient, TargetRules, WebhookSecret};
+use agora_domain::{
+    Uid,
+    document::DocumentId,
+    id::PrefixedId,
+    webhooks::{ParkedDelivery, Webhook, WebhookEventId},
+};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::{sync::Notify, time::Instant};
+
+use crate::{
+    attempt::{WebhookAttempt, WebhookAttemptResult},
+    schedule::{DeliverySchedule, WebhookProgress},
+};
+
+/// Maximum number of attempts that are kept of one webhook.
+const ATTEMPTS_MAX: usize = 1_000;
+const SERVICE: &str = "webhooks";
+const SECRET: &str = "secret";
+
+/// The schedule of a webhook, which its worker, its calls and the job share.
+pub struct SharedSchedule {
+    pub schedule: Mutex<DeliverySchedule>,
+    /// Tells the worker that somebody else has changed the schedule.
+    pub changed: Notify,
+}
+
+/// Empty unless this node is the leader.
+#[derive(Default)]
+pub struct RunningWebhooks {
+    pub schedules: Mutex<BTreeMap<Uid, Arc<SharedSchedule>>>,
+    /// Newest first.
+    pub attempts: Mutex<BTreeMap<Uid, VecDeque<WebhookAttempt>>>,
+    succeeded: AtomicU64,
+    failed: AtomicU64,
+    pub dead: AtomicU64,
+}
+
+pub struct WebhookBoard {
+    pub rules: TargetRules,
+    pub client: TargetClient,
+    vault: KeyVault,
+    pub running: Arc<RunningWebhooks>,
+    /// Tells the job that a webhook was created through this node.
+    pub created: Notify,
+}
+
+impl Part for WebhookBoard {
+    fn new(config: &ApiConfig) -> Self {
+        let rules = TargetRules { private_networks: config.webhooks_reach_private_networks, section: "webhooks" };
+        let (client, vault) = (TargetClient::new(rules), KeyVault::new(&config.node_secret));
+        Self { rules, client, vault, running: Arc::default(), created: Notify::new() }
+    }
+}
+
+impl WebhookBoard {
+    pub fn seal(&self, secret: &str) -> String {
+        self.vault.encrypt(&ProviderKeys([(SECRET.to_owned(), secret.to_owned())].into()))
+    }
+
+    pub fn open(&self, sealed: &str) -> Option<WebhookSecret> {
+        WebhookSecret::parse(self.vault.decrypt(sealed)?.0.get(SECRET)?)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum BoardQuery {
+    /// Lists the attempts whose numbers are below `before`.
+    Attempts { before: u64, result: Option<WebhookAttemptResult>, limit: usize },
+    /// Adds an attempt that a person has made, and returns it with its number. `delivered` is the parked
+    /// event that it has delivered.
+    Record { attempt: Box<WebhookAttempt>, delivered: Option<(DocumentId<ParkedDelivery>, WebhookEventId)> },
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct BoardReply {
+    pub attempts: Vec<WebhookAttempt>,
+    pub progress: Option<WebhookProgress>,
+}
+
+impl RunningWebhooks {
+    /// Returns the number that the attempt has got.
+    pub fn record(&self, webhook: Uid, attempt: WebhookAttempt) -> u64 {
+        let counter = if attempt.error.is_none() { &self.succeeded } else { &self.failed };
+        counter.fetch_add(1, Ordering::Relaxed);
+        let mut all = self.attempts.lock();
+        let log = all.entry(webhook).or_default();
+        let number = log.front().map_or(0, |newest| newest.number) + 1;
+        log.truncate(ATTEMPTS_MAX - 1);
+        log.push_front(WebhookAttempt { number, ..attempt });
+        number
+    }
+
+    fn answer(&self, webhook: Uid, query: BoardQuery, now: i64) -> BoardReply {
+        let shared = self.schedules.lock().get(&webhook).cloned();
+        let attempts = match query {
+            BoardQuery::Attempts { before, result, limit } => {
+                let all = self.attempts.lock();
+                let older = all.get(&webhook).into_iter().flatten().filter(|attempt| attempt.number < before);
+                older
+                    .filter(|attempt| result.is_none_or(|wanted| attempt.result == wanted))
+                    .take(limit)
+                    .cloned()
+                    .collect()
+            }
+            BoardQuery::Record { attempt, delivered } => {
+                if let Some((shared, (delivery, event))) = shared.as_ref().zip(delivered) {
+                    shared.schedule.lock().redelivered(delivery.uid(), event);
+                    shared.changed.notify_one();
+                }
+                let number = self.record(webhook, (*attempt).clone());
+                vec![WebhookAttempt { number, ..*attempt }]
+            }
+        };
+        BoardReply { attempts, progress: shared.map(|shared| shared.schedule.lock().progress(now)) }
+    }
+}
+
+/// Returns the log time, which runs only on the leader.
+pub fn log_time_ms(api: &ApiState) -> i64 {
+    api.shop.cluster().journal().log_time_ms()
+}
+
+/// Lets this node answer [`ask_leader`].
+pub fn serve(api: &ApiState) {
+    let running = Arc::clone(&api.part::<WebhookBoard>().running);
+    let service = move |request: &[u8], now: i64| {
+        let (webhook, query): (DocumentId<Webhook>, BoardQuery) = serde_json::from_slice(request).ok()?;
+        serde_json::to_vec(&running.answer(webhook.uid(), query, now)).ok()
+    };
+    api.shop.serve_as_leader(SERVICE, Arc::new(service));
+}
+
+/// # Errors
+/// 503 if the leader does not reply.
+pub async fn ask_leader(api: &ApiState, webhook: DocumentId<Webhook>, query: BoardQuery) -> ApiResult<BoardReply> {
+    let request = serde_json::to_vec(&(webhook, query)).map_err(Problem::storage)?;
+    let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
+    serde_json::from_slice(&api.shop.ask_leader(SERVICE, &request, deadline).await?).map_err(Problem::storage)
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    const ATTEMPTS: &str = "agora_webhook_attempts_total";
+    const LAG: &str = "agora_webhook_lag_seconds";
+    let (running, now) = (&api.part::<WebhookBoard>().running, log_time_ms(api));
+    page.head(ATTEMPTS, "counter", "Calls to the receivers of webhooks while this node was the leader.");
+    for (result, calls) in [("succeeded", &running.succeeded), ("failed", &running.failed)] {
+        page.sample(ATTEMPTS, &format!("result=\"{result}\""), calls.load(Ordering::Relaxed));
+    }
+    let dead = running.dead.load(Ordering::Relaxed);
+    page.counter("agora_webhook_dead_total", "Events that webhooks no longer retry.", dead);
+    let schedules = running.schedules.lock().clone();
+    if !schedules.is_empty() {
+        page.head(LAG, "gauge", "Age of a webhook's oldest event that is neither delivered nor parked.");
+    }
+    for (id, shared) in schedules {
+        let lag_ms = shared.schedule.lock().progress(now).lag_ms;
+        page.sample(LAG, &format!("webhook=\"{}\"", DocumentId::<Webhook>::from(id)), lag_ms / 1_000);
+    }
+}

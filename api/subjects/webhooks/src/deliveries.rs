@@ -1,0 +1,280 @@
+//! The attempts and the parked deliveries of a webhook, and the calls that a person requests.
+//!
+//! The node that receives such a request makes the call, and reports it to the leader's log.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::{auth::Access, revocation},
+    documents::{self, DocumentView, path_id},
+    endpoint::{Call, Endpoint},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
+    response::{
+        page::{self, PageView},
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{about, body, count, id, list, object, of, one_of, open_object, or_null, string, time},
+        text::Trace,
+    },
+};
+use agora_api_feed::events::{TypeFilter, event_type};
+use agora_domain::{
+    Document,
+    document::{DocumentBody, DocumentId, DocumentOperation},
+    id::PrefixedId,
+    people::Permission,
+    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookEventId, WebhookFault},
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use crate::{
+    access::find,
+    attempt::{WebhookAttempt, WebhookAttemptResult},
+    board::{BoardQuery, ask_leader},
+    sender::WebhookSender,
+    subscription::{WebhookSubscription, id_of},
+};
+
+/// Number of the latest log entries in which the model for a test event is searched.
+const RECENT_ENTRIES: u64 = 2_000;
+/// Maximum number of events that this search reads.
+const RECENT_EVENTS_MAX: usize = 20_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let calls = [
+        Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/ping", "pingWebhook", ping)
+            .about("Sends `webhook.ping`, and returns the attempt.")
+            .may_take("Nothing"),
+        Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", send_test)
+            .about("Sends a copy of a recent event of a type, marked as a test, and returns the attempt.")
+            .takes("WebhookTest"),
+        Endpoint::act(
+            Method::POST,
+            "/api/v2/webhook-deliveries/{parked_delivery_id}/redeliver",
+            "redeliverParkedDelivery",
+            redeliver,
+        )
+        .about("Sends the first event of a parked or dead delivery now, and returns the attempt.")
+        .may_take("Nothing"),
+    ];
+    let reads = [
+        Endpoint::get("/api/v2/webhooks/{webhook_id}/deliveries", Access::Shop, "listWebhookAttempts", attempts)
+            .about("Lists the last 1,000 attempts with request and response, newest first. A new leader has none.")
+            .reads(&["result", "limit", "cursor"])
+            .describes(parameter)
+            .may_fail_with(&[Code::CursorExpired])
+            .gives("WebhookAttemptPage"),
+        Endpoint::get("/api/v2/webhooks/{webhook_id}/parked-deliveries", Access::Shop, "listParkedDeliveries", parked)
+            .about("Lists the parked and dead deliveries of a webhook, newest first.")
+            .reads(&["status", "limit", "cursor"])
+            .describes(parameter)
+            .may_fail_with(&[Code::CursorExpired])
+            .gives("ParkedDeliveryPage"),
+        Endpoint::get("/api/v2/webhook-deliveries/{parked_delivery_id}", Access::Shop, "getParkedDelivery", read)
+            .about("Returns a parked or dead delivery.")
+            .gives("ParkedDelivery"),
+    ];
+    let calls = calls.map(|call| call.requires(Access::Shop).needs(Permission::WebhooksWrite).gives("WebhookAttempt"));
+    calls.into_iter().chain(reads.map(|read| read.needs(Permission::WebhooksRead))).collect()
+}
+
+fn results() -> Value {
+    one_of(&WebhookAttemptResult::ALL.map(WebhookAttemptResult::as_str))
+}
+
+fn statuses() -> Value {
+    one_of(&ParkedStatus::ALL.map(ParkedStatus::as_str))
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    match name {
+        "result" => Some(about(results(), "Selects by result.")),
+        "status" => Some(about(statuses(), "Selects by status.")),
+        _ => None,
+    }
+}
+
+pub fn schemas() -> Value {
+    let headers = || json!({"type": "object", "additionalProperties": string()});
+    let mut attempts = page::schema("WebhookAttempt");
+    attempts["properties"]["progress"] = or_null(of("WebhookProgress"));
+    json!({
+        "WebhookTest": body([("type", json!({"type": "string", "examples": ["order.order.paid"]}))]),
+        "WebhookAttempt": object([
+            ("number", count()),
+            ("event_id", string()),
+            ("type", string()),
+            ("aggregate_id", or_null(string())),
+            ("at", time()),
+            ("duration_ms", count()),
+            ("result", results()),
+            ("error", or_null(string())),
+            ("request", of("WebhookRequest")),
+            ("response", or_null(of("WebhookResponse"))),
+        ]),
+        "WebhookRequest": object([("url", string()), ("headers", headers()), ("body", string())]),
+        "WebhookResponse": object([("status", count()), ("headers", headers()), ("body", string())]),
+        "WebhookProgress":
+            object([("delivered_index", count()), ("waiting", count()), ("parked", count()), ("lag_ms", count())]),
+        "WebhookAttemptPage": attempts,
+        "WaitingEvent": object([("id", string()), ("previous_id", or_null(string()))]),
+        "ParkedDelivery": documents::schema::<ParkedDelivery>(object([
+            ("webhook_id", id(Webhook::KIND.id_prefix)),
+            ("status", statuses()),
+            ("events", list("WaitingEvent")),
+            ("event?", open_object([])),
+            ("attempts", count()),
+            ("last_error", string()),
+            ("next_attempt_at", or_null(time())),
+            ("expires_at", or_null(time())),
+        ])),
+        "ParkedDeliveryPage": page::schema("ParkedDelivery"),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WebhookTest {
+    #[serde(rename = "type")]
+    event_type: String,
+}
+
+async fn attempts(call: Call) -> ApiResult<Reply> {
+    let (id, query) = (path_id::<Webhook>(&call)?, call.query()?);
+    let result = query.read_choice("result", &WebhookAttemptResult::ALL, WebhookAttemptResult::as_str)?;
+    let (limit, name) = (query.limit()?, format!("{} {id} {result:?}", call.route()));
+    let before = call.cursor(&query, &name)?.and_then(|cursor| u64::try_from(cursor.after).ok()).unwrap_or(u64::MAX);
+    let view = call.view(Reading::One).await?;
+    find(&call, &view, id)?;
+    let reply = ask_leader(&call.api, id, BoardQuery::Attempts { before, result, limit: limit + 1 }).await?;
+    let (has_more, mut data) = (reply.attempts.len() > limit, reply.attempts);
+    data.truncate(limit);
+    let next = data.last().filter(|_| has_more).map(|last| Cursor { after: last.number.into(), index: view.index() });
+    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+    let mut body = json!(PageView { data, has_more, next_cursor, as_of_index: view.index() });
+    body["progress"] = json!(reply.progress);
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+fn show(subscription: &WebhookSubscription, view: &ReadView, document: &Document) -> ApiResult<Value> {
+    let delivery: ParkedDelivery = document.read()?;
+    let event = subscription.message(view, first_event(&delivery)?)?;
+    let mut shown = json!(DocumentView::with(delivery, document, document.index));
+    shown["event"] = event;
+    Ok(shown)
+}
+
+fn first_event(delivery: &ParkedDelivery) -> ApiResult<WaitingEvent> {
+    delivery.events.first().copied().ok_or_else(|| Problem::storage("a parked delivery has no event"))
+}
+
+async fn parked(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Webhook>(&call)?;
+    let wanted = call.query()?.read_choice("status", &ParkedStatus::ALL, ParkedStatus::as_str)?;
+    let statuses = ParkedStatus::ALL.into_iter().filter(|status| wanted.is_none_or(|wanted| wanted == *status));
+    let lists: Vec<_> = statuses.map(|status| status.list(id.uid())).collect();
+    let (_, webhook) = find(&call, &call.view(Reading::One).await?, id)?;
+    let subscription = WebhookSubscription::new(&call.api, &webhook)?;
+    let item = |view: &ReadView, document: &Document| show(&subscription, view, document).map(Some);
+    documents::merged_page::<ParkedDelivery, _>(&call, &lists, true, item).await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<ParkedDelivery>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+    let (_, webhook) = find(&call, &view, document.read::<ParkedDelivery>()?.webhook_id)?;
+    let body = show(&WebhookSubscription::new(&call.api, &webhook)?, &view, &document)?;
+    Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
+}
+
+/// Returns rows that confirm the client's credential. The usual check follows the handler, which is too
+/// late for a call.
+async fn confirmed_view(call: &Call) -> ApiResult<ReadView> {
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    revocation::check(&view, call.caller.credential)?;
+    Ok(view)
+}
+
+fn sender_of(call: &Call, view: &ReadView, id: DocumentId<Webhook>) -> ApiResult<WebhookSender> {
+    WebhookSender::new(&call.api, view, &find(call, view, id)?.1)?.map_err(|fault| {
+        let remedy = if fault == WebhookFault::SecretUnreadable { "rotate its secret" } else { "resume it" };
+        let detail = format!("nothing is sent to this webhook, because of {}: {remedy}", json!(fault));
+        Problem::new(Code::InvalidTransition, detail)
+    })
+}
+
+/// Responds with an attempt. The call was made, so it is shown even if the leader cannot be reached.
+async fn recorded(
+    call: &Call,
+    id: DocumentId<Webhook>,
+    attempt: WebhookAttempt,
+    delivered: Option<(DocumentId<ParkedDelivery>, WebhookEventId)>,
+) -> Reply {
+    let query = BoardQuery::Record { attempt: Box::new(attempt.clone()), delivered };
+    let numbered = ask_leader(&call.api, id, query).await.ok().and_then(|mut reply| reply.attempts.pop());
+    Reply::json(Success::Ok, &numbered.unwrap_or(attempt))
+}
+
+async fn ping(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Webhook>(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    let sender = sender_of(&call, &confirmed_view(&call).await?, id)?;
+    let message = sender.subscription.own_message("", "webhook.ping");
+    Ok(send_as_test(&call, id, &sender, message).await)
+}
+
+async fn send_test(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Webhook>(&call)?;
+    let given = parse::<WebhookTest>(&call.body().await?)?.event_type;
+    let invalid = |message: String| Problem::invalid(FieldError::body("/type", "INVALID", message));
+    let wanted = given.as_str();
+    if !TypeFilter::parse([wanted]).map_err(invalid)?.matches(wanted) {
+        return Err(invalid("must be the full name of one type, such as order.order.paid".to_owned()));
+    }
+    let view = confirmed_view(&call).await?;
+    let sender = sender_of(&call, &view, id)?;
+    let recent = view.feed(view.index().saturating_sub(RECENT_ENTRIES), RECENT_EVENTS_MAX)?;
+    let model =
+        recent.iter().rfind(|item| event_type(&item.fact.change) == wanted && sender.subscription.may_read(item));
+    let message = match model {
+        Some(item) => sender.subscription.message(&view, WaitingEvent { id: id_of(item), previous_id: None })?,
+        None => sender.subscription.own_message("", wanted),
+    };
+    drop((view, recent));
+    Ok(send_as_test(&call, id, &sender, message).await)
+}
+
+async fn send_as_test(call: &Call, id: DocumentId<Webhook>, sender: &WebhookSender, mut message: Value) -> Reply {
+    message["id"] = format!("test_{}", Trace(call.api.new_trace())).into();
+    message["test"] = true.into();
+    let (attempt, _) = sender.send(message).await;
+    recorded(call, id, attempt, None).await
+}
+
+async fn redeliver(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<ParkedDelivery>(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    let view = confirmed_view(&call).await?;
+    let delivery: ParkedDelivery = documents::find(&view, id)?.read()?;
+    let (sender, event) = (sender_of(&call, &view, delivery.webhook_id)?, first_event(&delivery)?);
+    let message = sender.subscription.message(&view, event)?;
+    drop(view);
+    let (attempt, _) = sender.send(message).await;
+    let delivered = attempt.error.is_none().then_some((id, event.id));
+    let reply = recorded(&call, delivery.webhook_id, attempt, delivered).await;
+    // Only the leader's job changes a delivery that is parked.
+    if delivered.is_some() && delivery.status == ParkedStatus::Dead {
+        call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);
+        documents::write_unkeyed::<ParkedDelivery>(&call, Some(id.uid()), None, DocumentOperation::Remove).await?;
+    }
+    Ok(reply)
+}

@@ -1,0 +1,175 @@
+//! Loads the schedule of a webhook from the rows, and stores its changes.
+
+use std::time::Duration;
+
+use agora_actors::{ReadView, Written};
+use agora_api_base::{
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+    },
+    response::problem::ApiResult,
+    state::ApiState,
+};
+use agora_domain::{
+    Change, Command, Uid,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    feed_cursor::FeedCursor,
+    id::PrefixedId,
+    time::Timestamp,
+    webhooks::{ParkedDelivery, ParkedStatus, Webhook, WebhookAction, WebhookEventId, WebhookReplay},
+};
+use tokio::time::Instant;
+
+use crate::{
+    schedule::{DeliverySchedule, EventSource, HISTORY, LIVE, PARKED_MAX, ScheduleChanges},
+    subscription::{WebhookSubscription, id_of, item_of},
+};
+
+/// What follows a webhook's id in the names of its cursors: the two parts of a
+/// [`crate::schedule::SourceMark`], and for a replay its number.
+const LIVE_CURSORS: [&str; 2] = ["", ":previous"];
+pub const REPLAY_CURSORS: [&str; 3] = [":replay", ":replay:previous", ":replay:number"];
+pub const CURSORS: [&str; 5] =
+    [LIVE_CURSORS[0], LIVE_CURSORS[1], REPLAY_CURSORS[0], REPLAY_CURSORS[1], REPLAY_CURSORS[2]];
+/// Maximum number of groups of documents in a transaction. That many full parked deliveries have 3 MB.
+const GROUPS_MAX: usize = 100;
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub fn object_of(change: &Change) -> Uid {
+    match change {
+        Change::Sku(id, _) => id.0,
+        Change::Order(id, _) => id.0,
+        Change::Account(id, _) => id.0,
+        Change::Claim(id, _) => id.0,
+        Change::Document(id, _) | Change::Quota(id, _) => *id,
+    }
+}
+
+fn consumer(webhook: Uid, suffix: &str) -> String {
+    format!("{}{suffix}", DocumentId::<Webhook>::from(webhook))
+}
+
+fn cursor(view: &ReadView, webhook: Uid, suffix: &str) -> ApiResult<Option<u64>> {
+    Ok(view.content::<FeedCursor>(FeedCursor::id_of(&consumer(webhook, suffix)))?.map(|cursor| cursor.after))
+}
+
+/// Returns the last selected event of the entry that a cursor names.
+fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>) -> ApiResult<Option<WebhookEventId>> {
+    let Some(before) = index.and_then(|index| index.checked_sub(1)) else { return Ok(None) };
+    Ok(view.feed(before, 1)?.iter().rfind(|item| wanted.selects(item)).map(id_of))
+}
+
+/// Returns `None` if the webhook does not exist.
+pub fn load(api: &ApiState, id: Uid) -> ApiResult<Option<DeliverySchedule>> {
+    let view = api.shop.read_local()?;
+    let Some(webhook) = view.content::<Webhook>(id)? else { return Ok(None) };
+    let after = cursor(&view, id, LIVE_CURSORS[0])?.unwrap_or(webhook.start_index);
+    let last = last_event(&view, &WebhookSubscription::new(api, &webhook)?, cursor(&view, id, LIVE_CURSORS[1])?)?;
+    let live = EventSource::new(after, u64::MAX, last);
+    let mut schedule = DeliverySchedule::new(id, live, webhook.failing_since.map(Timestamp::ms));
+    for stored in view.document_ids::<ParkedDelivery>(ParkedStatus::Parked.list(id), None, false).take(PARKED_MAX) {
+        let stored = stored?.uid();
+        let Some(delivery) = view.content::<ParkedDelivery>(stored)? else { continue };
+        let object = match delivery.events.first().map(|first| first.id) {
+            Some(WebhookEventId::RESTORE) => HISTORY,
+            Some(first) => object_of(&item_of(&view, first)?.fact.change),
+            None => continue,
+        };
+        schedule.load_parked(stored, object, delivery);
+    }
+    Ok(Some(schedule))
+}
+
+pub fn load_replay(
+    view: &ReadView,
+    id: Uid,
+    replay: WebhookReplay,
+    wanted: &WebhookSubscription,
+) -> ApiResult<EventSource> {
+    let [after, previous, number] = REPLAY_CURSORS.map(|suffix| cursor(view, id, suffix));
+    let (after, previous) = if number? == Some(replay.number) { (after?, previous?) } else { (None, None) };
+    let after = after.unwrap_or(replay.from_index.saturating_sub(1));
+    Ok(EventSource::new(after, replay.to_index, last_event(view, wanted, previous)?))
+}
+
+fn request<T: DocumentBody>(id: Uid, operation: DocumentOperation) -> DocumentRequest {
+    DocumentRequest { kind: T::KIND.number, id: Some(id), if_version: None, operation }
+}
+
+/// Returns the requests that store the changes of a schedule. The cursors come last.
+pub fn requests(view: &ReadView, webhook: Uid, changes: ScheduleChanges) -> ApiResult<Vec<Vec<DocumentRequest>>> {
+    let mut groups = Vec::new();
+    for (id, delivery) in changes.deliveries {
+        let operation = match delivery {
+            Some(delivery) => DocumentOperation::Put(json_text(&delivery)),
+            None if view.document::<ParkedDelivery>(id.into())?.is_some() => DocumentOperation::Remove,
+            None => continue,
+        };
+        groups.push(vec![request::<ParkedDelivery>(id, operation)]);
+    }
+    for (number, mark) in changes.marks {
+        let suffixes: &[&str] = if number == LIVE { &LIVE_CURSORS } else { &REPLAY_CURSORS };
+        let values = suffixes.iter().zip([mark.after, mark.previous, number]);
+        groups.push(
+            values.map(|(suffix, after)| FeedCursor { consumer: consumer(webhook, suffix), after }.put(None)).collect(),
+        );
+    }
+    Ok(groups)
+}
+
+async fn submit(api: &ApiState, command: Command) -> ApiResult<Written> {
+    Ok(api.shop.submit(write_once(api, command), Instant::now() + WRITE_TIMEOUT).await?)
+}
+
+/// Writes groups of documents in their order, in as few transactions as possible. None is divided.
+pub async fn write(api: &ApiState, groups: Vec<Vec<DocumentRequest>>) -> ApiResult<()> {
+    for groups in groups.chunks(GROUPS_MAX) {
+        accepted(submit(api, Command::Documents(groups.concat())).await?)?;
+    }
+    Ok(())
+}
+
+/// Performs an action, unless the webhook has been deleted or no longer has `if_version`.
+pub async fn perform(api: &ApiState, id: Uid, if_version: Option<u64>, action: &WebhookAction) -> ApiResult<()> {
+    let request =
+        DocumentRequest { if_version, ..request::<Webhook>(id, DocumentOperation::Perform(json_text(action))) };
+    submit(api, Command::Document(request)).await.map(drop)
+}
+
+pub async fn remove_cursors(api: &ApiState, webhook: Uid, suffixes: &[&str]) -> ApiResult<()> {
+    let mut removals = Vec::new();
+    for suffix in suffixes {
+        if cursor(&api.shop.read_local()?, webhook, suffix)?.is_some() {
+            let id = FeedCursor::id_of(&consumer(webhook, suffix));
+            removals.push(vec![request::<FeedCursor>(id, DocumentOperation::Remove)]);
+        }
+    }
+    write(api, removals).await
+}
+
+/// Removes some parked deliveries of deleted webhooks, and returns whether there were any. Dead ones
+/// expire by themselves.
+pub async fn remove_orphans(api: &ApiState) -> ApiResult<bool> {
+    let orphans = orphans(&api.shop.read_local()?)?;
+    let removal = |id: &Uid| vec![request::<ParkedDelivery>(*id, DocumentOperation::Remove)];
+    let removals: Vec<_> = orphans.iter().map(removal).collect();
+    write(api, removals).await?;
+    Ok(!orphans.is_empty())
+}
+
+/// Reads one delivery of each webhook, until it finds a deleted one.
+fn orphans(view: &ReadView) -> ApiResult<Vec<Uid>> {
+    let list = |webhook: u128| ParkedStatus::Parked.list(Uid(webhook));
+    let mut from = 0;
+    while let Some(first) = view.document_ids_between::<ParkedDelivery>(list(from), list(u128::MAX)).next() {
+        let Some(delivery) = view.content::<ParkedDelivery>(first?)? else { break };
+        let webhook = delivery.webhook_id.uid().0;
+        if view.document(delivery.webhook_id)?.is_none() {
+            let ids = view.document_ids_between::<ParkedDelivery>(list(webhook), list(webhook + 1));
+            return Ok(ids.take(PARKED_MAX).collect::<Result<_, _>>()?);
+        }
+        from = webhook + 1;
+    }
+    Ok(Vec::new())
+}

@@ -1,0 +1,192 @@
+//! Signs a message and sends it to a webhook's receiver.
+
+use std::{collections::BTreeMap, error::Error, iter::successors, time::Duration};
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    response::{problem::ApiResult, text::Trace},
+    state::ApiState,
+};
+use agora_connectors::{TargetClient, WebhookSecret};
+use agora_domain::{
+    document::DocumentId,
+    id::PrefixedId,
+    people::{ApiKey, Permissions, Staff, StaffStatus},
+    time::Timestamp,
+    webhooks::{Webhook, WebhookFault},
+};
+use http::Method;
+use jiff::fmt::rfc2822::DateTimeParser;
+use serde_json::Value;
+use tokio::time::{Instant, timeout};
+
+use crate::{
+    attempt::{WebhookAttempt, WebhookAttemptResult, WebhookRequest, WebhookResponse},
+    board::WebhookBoard,
+    schedule::SendResult,
+    subscription::WebhookSubscription,
+};
+
+/// Maximum time until the head of the response has arrived.
+const CALL_TIMEOUT: Duration = Duration::from_secs(15);
+/// Maximum time for its body. The status alone decides the result.
+const BODY_TIMEOUT: Duration = Duration::from_secs(1);
+/// Maximum size of a request's body in the log.
+const REQUEST_BYTES_MAX: usize = 8 * 1_024;
+/// Maximum size of what is read of a response's body.
+const RESPONSE_BYTES_MAX: usize = 2 * 1_024;
+/// Maximum number of a response's headers in the log.
+const HEADERS_MAX: usize = 16;
+/// Maximum size of an error, and of the name or the value of a header, in the log.
+const LINE_BYTES_MAX: usize = 256;
+
+pub struct WebhookSender {
+    api: ApiState,
+    url: String,
+    /// The current secret first.
+    secrets: Vec<WebhookSecret>,
+    previous_secret_expires_ms: i64,
+    pub subscription: WebhookSubscription,
+}
+
+impl WebhookSender {
+    /// Returns a sender, or the reason why nothing may be sent to the webhook.
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn new(api: &ApiState, view: &ReadView, webhook: &Webhook) -> ApiResult<Result<Self, WebhookFault>> {
+        if api.lineage().is_none_or(|lineage| Trace(lineage).to_string() != webhook.lineage) {
+            return Ok(Err(WebhookFault::Restored));
+        }
+        if !has_manager(view, webhook, api.shop.wall_ms())? {
+            return Ok(Err(WebhookFault::AccessLost));
+        }
+        let board = api.part::<WebhookBoard>();
+        let Some(secret) = board.open(&webhook.sealed_secret) else { return Ok(Err(WebhookFault::SecretUnreadable)) };
+        let previous = webhook.sealed_previous_secret.as_deref().and_then(|sealed| board.open(sealed));
+        Ok(Ok(Self {
+            api: api.clone(),
+            url: webhook.url.clone(),
+            secrets: [secret].into_iter().chain(previous).collect(),
+            previous_secret_expires_ms: webhook.previous_secret_expires_at.map_or(0, Timestamp::ms),
+            subscription: WebhookSubscription::new(api, webhook)?,
+        }))
+    }
+
+    pub async fn send(&self, message: Value) -> (WebhookAttempt, SendResult) {
+        let text = |name: &str| message[name].as_str().map(str::to_owned);
+        let (event_id, body) = (text("id").unwrap_or_default(), message.to_string());
+        let (now_ms, began) = (self.api.shop.wall_ms(), Instant::now());
+        let secrets = if now_ms < self.previous_secret_expires_ms { &self.secrets[..] } else { &self.secrets[..1] };
+        let signed = WebhookSecret::headers(secrets, &event_id, now_ms / 1_000, body.as_bytes());
+        let headers = signed.into_iter().chain([("content-type", "application/json".to_owned())]);
+        let request = WebhookRequest {
+            url: self.url.clone(),
+            headers: headers.map(|(name, value)| (name.to_owned(), value)).collect(),
+            body: beginning(body.as_bytes(), REQUEST_BYTES_MAX),
+        };
+        let response = self.exchange(&request.headers, body).await;
+        let error = match &response {
+            Ok(response) => error_of(response.status),
+            Err(error) => Some(beginning(error.as_bytes(), LINE_BYTES_MAX)),
+        };
+        let response = response.ok();
+        let result = result_of(error.clone(), response.as_ref(), now_ms);
+        let attempt = WebhookAttempt {
+            number: 0,
+            event_id,
+            event_type: text("type").unwrap_or_default(),
+            aggregate_id: text("aggregate_id"),
+            at: Timestamp::clamped(now_ms),
+            duration_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
+            result: if error.is_none() { WebhookAttemptResult::Succeeded } else { WebhookAttemptResult::Failed },
+            error,
+            request,
+            response,
+        };
+        (attempt, result)
+    }
+
+    async fn exchange(&self, headers: &BTreeMap<String, String>, body: String) -> Result<WebhookResponse, String> {
+        let request = self.api.part::<WebhookBoard>().client.request(Method::POST, &self.url)?;
+        let request = headers.iter().fold(request, |request, (name, value)| request.header(name, value));
+        let sent = timeout(CALL_TIMEOUT, request.body(body).send()).await;
+        let mut response =
+            sent.map_err(|_| format!("no response within {} s", CALL_TIMEOUT.as_secs()))?.map_err(|error| {
+                // The outer errors contain the address, which may have a token.
+                let cause = successors(error.source(), |&cause| cause.source()).last().map(ToString::to_string);
+                TargetClient::refusal(&error).or(cause).unwrap_or_else(|| "the request has failed".to_owned())
+            })?;
+        let is_needed = |name: &str| name == "retry-after" || name == "location";
+        let headers = response.headers().iter().enumerate();
+        let headers = headers.filter(|(place, (name, _))| *place < HEADERS_MAX || is_needed(name.as_str()));
+        let line = |bytes: &[u8]| beginning(bytes, LINE_BYTES_MAX);
+        let headers = headers.map(|(_, (name, value))| (line(name.as_str().as_bytes()), line(value.as_bytes())));
+        let (status, headers) = (response.status().as_u16(), headers.collect());
+        let mut body = Vec::new();
+        let read = async {
+            while body.len() < RESPONSE_BYTES_MAX
+                && let Ok(Some(chunk)) = response.chunk().await
+            {
+                body.extend_from_slice(&chunk[..chunk.len().min(RESPONSE_BYTES_MAX)]);
+            }
+        };
+        let _ = timeout(BODY_TIMEOUT, read).await;
+        Ok(WebhookResponse { status, headers, body: beginning(&body, RESPONSE_BYTES_MAX) })
+    }
+}
+
+/// Whether the client that manages a webhook still has its permissions.
+fn has_manager(view: &ReadView, webhook: &Webhook, now_ms: i64) -> ApiResult<bool> {
+    let granted = if let Ok(id) = DocumentId::<Staff>::parse_prefixed(&webhook.managed_by) {
+        let staff = view.content::<Staff>(id.uid())?;
+        let staff = staff.filter(|staff| staff.status == StaffStatus::Active && staff.account_id.is_none());
+        staff.map(|staff| staff.role.permissions())
+    } else if let Ok(id) = DocumentId::<ApiKey>::parse_prefixed(&webhook.managed_by) {
+        let key = view.content::<ApiKey>(id.uid())?.filter(|key| key.expires_at.is_none_or(|at| at.ms() > now_ms));
+        key.map(|key| Permissions::of(&key.permissions))
+    } else {
+        return Ok(true);
+    };
+    Ok(granted.is_some_and(|granted| webhook.is_within(granted)))
+}
+
+fn beginning(bytes: &[u8], bytes_max: usize) -> String {
+    String::from_utf8_lossy(&bytes[..bytes.len().min(bytes_max)]).into_owned()
+}
+
+fn error_of(status: u16) -> Option<String> {
+    match status {
+        200..=299 => None,
+        300..=399 => Some(format!("status {status}: redirects are not followed, so give the final address")),
+        _ => Some(format!("status {status}")),
+    }
+}
+
+fn result_of(error: Option<String>, response: Option<&WebhookResponse>, now_ms: i64) -> SendResult {
+    let Some(error) = error else { return SendResult::Accepted };
+    let pause = response.and_then(|response| pause_ms(response.headers.get("retry-after")?, now_ms));
+    match (response.map(|response| response.status), pause) {
+        (Some(410), _) => SendResult::Gone,
+        (Some(429), _) | (Some(503), Some(_)) => SendResult::Throttled(pause),
+        _ => SendResult::Failed(error),
+    }
+}
+
+/// Parses `Retry-After`: a number of seconds, or a date.
+fn pause_ms(retry_after: &str, now_ms: i64) -> Option<i64> {
+    let seconds = retry_after.parse::<i64>().ok().map(|seconds| seconds.saturating_mul(1_000));
+    seconds.or_else(|| Some(DateTimeParser::new().parse_timestamp(retry_after).ok()?.as_millisecond() - now_ms))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retry_after_is_a_number_of_seconds_or_a_date() {
+        assert_eq!(pause_ms("120", 0), Some(120_000));
+        assert_eq!(pause_ms("Thu, 01 Jan 1970 00:01:00 GMT", 10_000), Some(50_000));
+        assert_eq!(pause_ms("soon", 0), None);
+    }
+}

@@ -1,0 +1,93 @@
+//! Which events a webhook receives, and their messages.
+
+use agora_actors::{FeedItem, ReadView};
+use agora_api_base::{
+    access::{
+        auth::{Caller, Principal},
+        code_masks::mask_for_staff,
+        readers::may_read,
+    },
+    response::{
+        problem::{ApiResult, Problem},
+        text::Trace,
+        time::Time,
+    },
+    state::ApiState,
+};
+use agora_api_feed::events::{TypeFilter, event_at, event_type, pushed_event};
+use agora_domain::{
+    Change,
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    people::{Permissions, Staff},
+    webhooks::{ParkedDelivery, WaitingEvent, Webhook, WebhookEventId},
+};
+use serde_json::{Value, json};
+
+pub struct WebhookSubscription {
+    api: ApiState,
+    filter: TypeFilter,
+    reader: Caller,
+    lineage: u128,
+}
+
+impl WebhookSubscription {
+    /// # Errors
+    /// 500 if this release does not know one of its types.
+    pub fn new(api: &ApiState, webhook: &Webhook) -> ApiResult<Self> {
+        let reader = Caller {
+            principal: Principal::Shop,
+            permissions: Permissions::of(&webhook.permissions),
+            account: None,
+            may_be_staff: DocumentId::<Staff>::parse_prefixed(&webhook.managed_by).is_ok(),
+            ..Caller::ANYONE
+        };
+        let filter = TypeFilter::parse(&webhook.types).map_err(Problem::storage)?;
+        Ok(Self { api: api.clone(), filter, reader, lineage: api.lineage().unwrap_or_default() })
+    }
+
+    pub fn selects(&self, item: &FeedItem) -> bool {
+        let change = &item.fact.change;
+        // The failures of such an event would cause the next one.
+        let is_parking = matches!(change, Change::Document(_, event) if event.kind() == ParkedDelivery::KIND.number);
+        !is_parking && self.filter.matches(&event_type(change)) && self.may_read(item)
+    }
+
+    pub fn may_read(&self, item: &FeedItem) -> bool {
+        may_read(self.reader, &item.fact.change)
+    }
+
+    /// # Errors
+    /// 500 if the rows do not have the event.
+    pub fn message(&self, view: &ReadView, event: WaitingEvent) -> ApiResult<Value> {
+        if event.id == WebhookEventId::RESTORE {
+            return Ok(self.own_message(&format!("history_{}", Trace(self.lineage)), "cluster.history.changed"));
+        }
+        let mut message = pushed_event(view, &item_of(view, event.id)?, self.reader, self.lineage)?;
+        mask_for_staff(&self.api, self.reader, &mut message)?;
+        message["previous_id"] = json!(event.previous_id);
+        Ok(message)
+    }
+
+    /// Returns a message that is not in the feed.
+    pub fn own_message(&self, id: &str, event_type: &str) -> Value {
+        json!({
+            "id": id,
+            "type": event_type,
+            "timestamp": Time(self.api.shop.wall_ms()),
+            "lineage": Trace(self.lineage).to_string(),
+            "previous_id": null,
+            "data": {},
+        })
+    }
+}
+
+pub fn id_of(item: &FeedItem) -> WebhookEventId {
+    WebhookEventId { index: item.index, sub: item.sub }
+}
+
+/// # Errors
+/// 500 if the rows do not have the event.
+pub fn item_of(view: &ReadView, id: WebhookEventId) -> ApiResult<FeedItem> {
+    event_at(view, id.index, id.sub)?.ok_or_else(|| Problem::storage(format!("the feed does not have {id}")))
+}
