@@ -40,6 +40,7 @@ impl Default for ShopConfig {
                 normal_order_overtime: None,
                 language: None,
                 further_languages: None,
+                public_url: None,
             },
             live_entities_max: 100_000,
             hosts: 2,

@@ -27,7 +27,7 @@ pub use agora_api_base::{
         limits::{AddressRange, LimitsConfig},
         tokens::readable_password,
     },
-    config::{ApiConfig, BackupConfig, FirstOwner, MediaConfig, ServiceUrls},
+    config::{ApiConfig, BackupConfig, FirstOwner, MediaConfig, NotificationsConfig, ServiceUrls},
     cors::{is_origin, is_secure_origin},
     https::{Expiry, HANDSHAKE, Https},
     response::time::time_zone_name,
@@ -35,7 +35,9 @@ pub use agora_api_base::{
 };
 pub use agora_api_cluster::backups::backups_view;
 pub use agora_api_people::passwords::{hash_password, is_password_hash};
-pub use agora_connectors::{ALIPAY_URL, KUAIDI100_URL, OutboundClient, SF_URL, STRIPE_URL, WECHAT_URL};
+pub use agora_connectors::{
+    ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, OutboundClient, SF_URL, STRIPE_URL, WECHAT_MESSAGES_URL, WECHAT_URL,
+};
 pub use agora_media::{
     download::DownloadRules,
     s3::{S3Addressing, S3Settings, S3Store},

@@ -145,7 +145,7 @@ fn write_cluster(dir: &Path, shape: Shape) -> anyhow::Result<()> {
         .checked_add(shape.nodes)
         .context("--http-port is too high: the ports after it would exceed 65535")?;
     plan.header = HEADER.to_owned();
-    plan.changed = vec![("log", "format", "text".into())];
+    plan.changed = vec![("log", "format", "text".into()), ("notifications", "preview", true.into())];
     plan.changed.push(("webhooks", "private_networks", "allow".into()));
     let mut drafts = plan.drafts(&Secrets::fresh()?)?;
     for draft in &mut drafts {
@@ -320,6 +320,7 @@ mod tests {
         assert_eq!(prepare(&args).unwrap(), (shape, true));
         let (places, config) = fleet::places(&args.data_dir, 3).unwrap();
         assert_eq!((places[2].http.port(), places[2].peer.port()), (18_083, 18_086));
+        assert!(config.notifications.preview && !config.notifications.private_networks);
         assert_eq!(config.data_dir, args.data_dir.join("n1"));
         args.http_port = None;
         assert_eq!(prepare(&args).unwrap(), (shape, false));

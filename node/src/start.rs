@@ -349,6 +349,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         font_dirs: config.font_dirs.clone(),
         limits: config.limits.clone(),
         services: config.services.clone(),
+        notifications: config.notifications,
         ..ApiConfig::default()
     })
 }

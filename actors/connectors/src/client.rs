@@ -38,26 +38,37 @@ pub fn http_client() -> ClientBuilder {
         .user_agent("agora")
 }
 
-/// The way to payment providers and carriers. The default is direct, and trusts public authorities.
+/// The way to payment providers, carriers and message services. The default is direct, and trusts
+/// public authorities.
 #[derive(Clone, Default)]
-pub struct OutboundClient(Option<Client>);
+pub struct OutboundClient {
+    client: Option<Client>,
+    authorities: Vec<CertificateDer<'static>>,
+}
 
 impl OutboundClient {
     /// Returns a client that also trusts `authorities`, or `None` if `proxy` is neither empty nor the
     /// URL of an HTTP proxy.
-    pub fn new(proxy: &str, authorities: Vec<CertificateDer<'static>>) -> Option<Self> {
+    pub fn new(proxy: &str, mut authorities: Vec<CertificateDer<'static>>) -> Option<Self> {
         let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(authorities);
+        authorities.retain(|authority| roots.add(authority.clone()).is_ok());
         let mut builder = http_client().tls_backend_preconfigured(tls(roots));
         if !proxy.is_empty() {
             let url = Url::parse(proxy).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
             builder = builder.proxy(Proxy::all(url).ok()?);
         }
-        Some(Self(Some(builder.build().ok()?)))
+        Some(Self { client: Some(builder.build().ok()?), authorities })
+    }
+
+    /// Returns those that are trusted besides the public ones.
+    pub(crate) fn authorities(&self) -> &[CertificateDer<'static>] {
+        &self.authorities
     }
 
     pub(crate) fn get(&self) -> Client {
-        self.0.clone().unwrap_or_else(|| http_client().build().expect("the configuration of the client is constant"))
+        self.client
+            .clone()
+            .unwrap_or_else(|| http_client().build().expect("the configuration of the client is constant"))
     }
 }
 

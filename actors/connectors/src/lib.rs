@@ -15,6 +15,7 @@ mod exchange;
 mod failure;
 mod formats;
 mod keys;
+mod messages;
 mod mock;
 mod provider;
 mod rsa;
@@ -34,6 +35,9 @@ pub use carriers::{
 pub use client::{OutboundClient, http_client};
 pub use failure::PaymentFailure;
 pub use keys::{KeyFault, KeyField, ProviderKeys};
+pub use messages::{
+    ALIYUN_SMS_URL, MessageClient, MessageNetwork, OutgoingMessage, SendFailure, WECHAT_MESSAGES_URL, sms_number,
+};
 pub use mock::{MockCallback, MockCharge, MockProvider};
 pub use provider::{
     DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderUrls,

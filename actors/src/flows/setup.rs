@@ -32,6 +32,7 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
             time_zone: Some(setup.time_zone.clone()),
             language: Some(setup.language.or(chosen).unwrap_or_else(|| ShopLanguage::of_country(&setup.country))),
             further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::English])),
+            public_url: setup.public_url.clone().or(before.public_url),
             set_up_at: before.set_up_at.or(Some(Timestamp::clamped(checkout.now_ms))),
             ..before
         };

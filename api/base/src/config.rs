@@ -73,6 +73,7 @@ pub struct ApiConfig {
     pub font_dirs: Vec<PathBuf>,
     pub limits: LimitsConfig,
     pub services: ServiceUrls,
+    pub notifications: NotificationsConfig,
 }
 
 impl Default for ApiConfig {
@@ -104,12 +105,13 @@ impl Default for ApiConfig {
             font_dirs: Vec::new(),
             limits: LimitsConfig::default(),
             services: ServiceUrls::default(),
+            notifications: NotificationsConfig::default(),
         }
     }
 }
 
-/// The origins of the APIs of payment providers and carriers. They are empty by default, so that no
-/// test can reach a real one.
+/// The origins of the APIs of payment providers, carriers and message services. They are empty by
+/// default, so that no test can reach a real one.
 #[derive(Clone, Debug, Default)]
 pub struct ServiceUrls {
     pub wechat: String,
@@ -117,7 +119,18 @@ pub struct ServiceUrls {
     pub stripe: String,
     pub sf: String,
     pub kuaidi100: String,
+    pub aliyun_sms: String,
+    pub wechat_messages: String,
     pub client: OutboundClient,
+}
+
+/// The channels that a node allows.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct NotificationsConfig {
+    /// Whether a mail server, gateway or robot may be on this computer or in a private network.
+    pub private_networks: bool,
+    /// Whether the service `PREVIEW` is allowed, which sends nothing.
+    pub preview: bool,
 }
 
 /// How a node gets and keeps pictures.

@@ -12,6 +12,7 @@ export const warningText = ({ code, value, message }) =>
     NO_SHIPPING_FEES: t('No shipping method has fees in {value}, so buyers can’t order. Change the shipping settings.', {
       value,
     }),
+    NO_PUBLIC_URL: t('Enter the public address of the shop. Without it, e-mails have no links and passwords can’t be reset.'),
     MISSING_PAGE: t('The shop has no page at “{value}”, so visitors will see an error.', { value }),
     HIDDEN_CATEGORY: t('“{value}” is hidden, but the promotion applies to its products. Set a start, or pause it.', { value }),
   })[code] ?? message;

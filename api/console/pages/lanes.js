@@ -26,8 +26,18 @@ const states = () => ({
   OPEN: [t('Unreachable'), 'bad', 'alert'],
 });
 
+/** @returns {Record<string, string>} */
+const messageLanes = () => ({
+  email: t('E-mail'),
+  sms: 'SMS',
+  wechat_messages: t('WeChat messages'),
+  dingtalk: 'DingTalk',
+  wecom: 'WeCom',
+  slack: 'Slack',
+});
+
 /** @param {string} name */
-const laneName = name => trackingServices()[name]?.name ?? methodName(name);
+const laneName = name => trackingServices()[name]?.name ?? messageLanes()[name] ?? methodName(name);
 
 /** @param {import('../types').Lane} lane */
 function laneCard({ name, breaker, succeeded, failed, in_flight, waiting, delay_ms, last_error }) {

@@ -31,6 +31,7 @@ function General({ settings }) {
     path: '/settings',
     fields: [
       { name: 'name', label: t('Name of the shop') },
+      { name: 'public_url', label: t('Public address of the shop') },
       { name: 'currency', label: t('Currency') },
       { name: 'time_zone', label: t('Time zone') },
       { name: 'rounding', label: t('Rounding') },
@@ -93,6 +94,15 @@ function General({ settings }) {
             help=${t('Of amounts that are not whole, such as 10% of 0.05.')}
             onInput=${(/** @type {string} */ rounding) => set({ rounding })}
             options=${roundings}
+          />
+          <${Text}
+            type="url"
+            label=${t('Public address of the shop')}
+            placeholder="https://shop.example"
+            value=${values.public_url ?? ''}
+            fault=${fault('/public_url')}
+            help=${t('Links in e-mails and other messages begin with it.')}
+            onInput=${(/** @type {string} */ url) => set({ public_url: url || null })}
           />
         </div>
       <//>

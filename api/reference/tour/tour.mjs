@@ -1,12 +1,16 @@
 // A day in the demo shop that uses every operation once. Reads without parameters need no step.
 
 import { events } from './events.mjs';
+import { channels } from './channels.mjs';
 import { catalogue, rules, settings, stock } from './goods.mjs';
+import { messages, openChannel } from './notifications.mjs';
+import { mailLinks } from './mail-links.mjs';
 import { cluster, services } from './operating.mjs';
 import { customer, signOut, staff } from './people.mjs';
 import { Recorder } from './recorder.mjs';
 import { aftersales, books, carts, orders, payments } from './selling.mjs';
 import { webhooks } from './webhooks.mjs';
+import { templates } from './templates.mjs';
 
 /** @param {string} home @param {any} shop What `agora dev --json` prints. @param {Blob} picture */
 export async function recordTour(home, shop, picture) {
@@ -19,6 +23,7 @@ export async function recordTour(home, shop, picture) {
   await stock(tour);
   const buyer = await customer(tour);
   await rules(tour);
+  await openChannel(tour);
   await carts(tour, buyer);
   await orders(tour);
   await payments(tour, colleague);
@@ -26,8 +31,12 @@ export async function recordTour(home, shop, picture) {
   await books(tour);
   await events(tour);
   await webhooks(tour);
+  await messages(tour, buyer, colleague);
   await services(tour);
+  await channels(tour);
   await settings(tour);
+  await templates(tour);
+  mailLinks(tour);
   await tour.readTheRest();
   const deleted = ['ApiKey', 'Session', 'FlashSale', 'CouponBatch', 'Promotion', 'ShippingTemplate', 'Category', 'Location'];
   for (const kind of deleted) await tour.call(`delete${kind}`);

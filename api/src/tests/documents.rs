@@ -50,7 +50,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     let schemas = document["components"]["schemas"].as_object().unwrap();
     // The parts of imports are only read through their import, exports through the audit trail, and the
     // others through tokens.
-    let indirect = [ImportPart::KIND.name, "export", "queue_place", "customer_session", "feed_cursor"];
+    let indirect =
+        [ImportPart::KIND.name, "export", "message_recipient", "queue_place", "customer_session", "feed_cursor"];
     let kinds = KINDS.iter().map(|rules| rules.kind).filter(|kind| !indirect.contains(&kind.name));
     for kind in kinds {
         let schema: String = kind.name.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();

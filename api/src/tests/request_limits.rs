@@ -248,6 +248,11 @@ async fn resources(bench: &ProviderBench) -> Samples {
         let id = text(&bench.write(post(&path, body)).await.expect(201)["id"]);
         samples.ids.insert(id[..4].to_owned(), id);
     }
+    // The bench has no address for Aliyun, so a test message goes nowhere.
+    let settings = json!({"access_key_id": "a", "access_key_secret": "b", "sign_name": "c"});
+    let channel = json!({"service": "ALIYUN", "name": "SMS", "status": "DISABLED", "settings": settings});
+    let channel = bench.write(post("/api/v2/notification-channels", channel)).await.expect(201);
+    samples.ids.insert("nch_".to_owned(), text(&channel["id"]));
     samples
 }
 

@@ -18,14 +18,12 @@
 
 mod assets;
 mod buying;
-mod formats;
 mod language;
 mod layout;
 mod links;
 mod list_choice;
 mod lists;
 mod offers;
-mod price;
 mod product;
 mod rows;
 mod sitemap;

@@ -4,6 +4,7 @@
 //! page's content without loading the rest again, so the page works the same with and without it.
 
 use agora_actors::ShopRules;
+use agora_api_base::response::price::price_text;
 use agora_domain::id::PrefixedId;
 use maud::{Markup, html};
 use serde_json::{Value, json};
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 use crate::{
     buying::add_to_cart,
     layout::{PageHead, ShopFrame, icon},
-    price::price_text,
     rows::{CategoryLink, ProductTile, ShownProduct, ShownVariant, product_path},
     terms::{facts, price_note, regular_price},
     tiles::{blank_picture, is_scarce, picture_path, shelf, stock_text},

@@ -1,7 +1,7 @@
 //! The terms of an offer in words: savings, flash sale, presale, limits and delivery.
 
 use agora_actors::ShopRules;
-use agora_api_base::response::time::ShopZone;
+use agora_api_base::response::{price::price_text, time::ShopZone};
 use agora_domain::{
     Money,
     id::PrefixedId,
@@ -13,7 +13,6 @@ use maud::{Markup, html};
 use crate::{
     layout::{ShopFrame, icon},
     offers::GuestOffer,
-    price::price_text,
     rows::ShownVariant,
     visit::Visit,
 };

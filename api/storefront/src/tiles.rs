@@ -1,11 +1,11 @@
 //! Products in lists, their pictures, and their stock in words.
 
+use agora_api_base::response::price::price_text;
 use agora_domain::{Uid, id::PrefixedId};
 use maud::{Markup, html};
 
 use crate::{
     layout::ShopFrame,
-    price::price_text,
     rows::ProductTile,
     terms::{offer_label, regular_price},
     visit::Visit,

@@ -6,11 +6,11 @@
 
 use std::fmt::{Display, Write};
 
-use agora_api_base::{request::query::Query, web::shop_address};
+use agora_api_base::{request::query::Query, response::formats::LocalFormats, web::shop_address};
 use agora_domain::shop::{OfferedLanguages, ShopLanguage, WebLink};
 use http::{HeaderMap, Uri, request::Parts};
 
-use crate::{formats::LocalFormats, language, texts};
+use crate::{language, texts};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
 const PARAMETERS: &[&str] = &["lang", "q", "sort", "available", "after", "after_price", "sku", "picture", "next"];

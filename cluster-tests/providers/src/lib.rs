@@ -1,5 +1,6 @@
 //! Servers that behave like WeChat Pay, Alipay and Stripe, including their failures. `carriers` has
-//! one for Kuaidi100 and SF Express, and `bucket` an object store.
+//! one for Kuaidi100 and SF Express, `bucket` an object store, `mail` a mail server, and `messages` one
+//! for SMS, WeChat's messages and chat robots.
 //!
 //! Each verifies requests, keeps trades and refunds, and writes daily files. None opens a
 //! connection: callbacks are returned to the test, which delivers them late, repeatedly, in another
@@ -11,6 +12,8 @@ mod bucket;
 mod carriers;
 mod faults;
 mod keys;
+mod mail;
+mod messages;
 mod protocol;
 mod provider;
 mod records;
@@ -22,6 +25,8 @@ mod zip;
 pub use bucket::FakeBucket;
 pub use carriers::{FakeCarriers, SfSignature};
 pub use faults::{Forgery, Outage, Quirk, RefundMode};
+pub use mail::{FakeMailServer, Mail, MailSecurity};
+pub use messages::FakeMessageServices;
 pub use protocol::Callback;
 pub use provider::{Brand, FakeProvider};
 pub use records::{Trade, TradeStatus};

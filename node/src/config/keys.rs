@@ -8,7 +8,7 @@ use agora_actors::hosts::HOSTS_MAX;
 use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
 use agora_storage::backup::BACKUPS_MAX;
 
-use agora_api::{ALIPAY_URL, KUAIDI100_URL, SF_URL, STRIPE_URL, WECHAT_URL};
+use agora_api::{ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, SF_URL, STRIPE_URL, WECHAT_MESSAGES_URL, WECHAT_URL};
 
 /// The type and the bounds of a key's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,6 +17,8 @@ pub enum Rule {
     Number { default: u64, min: u64, max: u64 },
     /// One of the words in `allowed`.
     Choice { default: &'static str, allowed: &'static [&'static str] },
+    /// `true`, or by default `false`.
+    Flag,
     /// Text that may be absent.
     Text { default: &'static str },
     /// A required number, from 1 to `max`, without a sensible default.
@@ -92,7 +94,8 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("papers", "Labels and packing slips."),
     ("payments", "Addresses of the payment providers, the same in all files. Their keys are entered in the console."),
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
-    ("outbound", "How this node reaches payment providers and tracking services."),
+    ("notifications", "E-mail, SMS and chat messages, the same in all files. The channels are entered in the console."),
+    ("outbound", "How this node reaches payment providers, tracking services, Aliyun and WeChat."),
     ("log", "What the process writes to standard error."),
 ];
 
@@ -521,6 +524,26 @@ pub const KEYS: &[Key] = &[
     key("payments", "stripe_url", Rule::Text { default: STRIPE_URL }, "Address of Stripe."),
     key("carriers", "sf_url", Rule::Text { default: SF_URL }, "Address of SF Express or its sandbox."),
     key("carriers", "kuaidi100_url", Rule::Text { default: KUAIDI100_URL }, "Address of Kuaidi100."),
+    key(
+        "notifications",
+        "private_networks",
+        Rule::Choice { default: "refuse", allowed: &["refuse", "allow"] },
+        "Whether a mail server, SMS gateway or robot may be on this host or in a private network. If so, everybody \
+         who may change channels can make the node send requests to servers there.",
+    ),
+    key(
+        "notifications",
+        "preview",
+        Rule::Flag,
+        "Whether channels may use the service PREVIEW, which sends nothing. Only for trying things out.",
+    ),
+    key("notifications", "aliyun_url", Rule::Text { default: ALIYUN_SMS_URL }, "Address of Aliyun's SMS service."),
+    key(
+        "notifications",
+        "wechat_url",
+        Rule::Text { default: WECHAT_MESSAGES_URL },
+        "Address of WeChat's API for mini programs.",
+    ),
     key("outbound", "proxy", Rule::OptionalSecret, "An HTTP proxy, such as http://user:password@proxy.internal:3128."),
     key(
         "outbound",
@@ -570,6 +593,10 @@ pub fn setting(text: &str) -> Result<Setting, String> {
             .parse::<i64>()
             .map(|number| (key.section, key.name, number.into()))
             .map_err(|_| format!("{section}.{name} is {value:?}: give a whole number of {}", key.unit)),
+        Rule::Flag => value
+            .parse::<bool>()
+            .map(|is_on| (key.section, key.name, is_on.into()))
+            .map_err(|_| format!("{section}.{name} is {value:?}: give true or false")),
         Rule::Choice { .. } | Rule::Text { .. } => Ok((key.section, key.name, value.into())),
         Rule::NumberGiven { .. } | Rule::TextGiven | Rule::Secret | Rule::OptionalSecret => {
             Err(format!("{section}.{name} cannot be changed with --set"))
@@ -584,6 +611,7 @@ mod tests {
     #[test]
     fn a_setting_is_read_as_its_key_wants_it() {
         assert_eq!(setting("raft.entries_in_flight_max=4"), Ok(("raft", "entries_in_flight_max", 4.into())));
+        assert_eq!(setting("notifications.preview=true"), Ok(("notifications", "preview", true.into())));
         assert_eq!(setting("log.level = debug"), Ok(("log", "level", "debug".into())));
         for wrong in
             ["raft.entries_in_flight_max", "raft=4", "raft.entries=4", "raft.entries_in_flight_max=x", "node.id=4"]

@@ -21,7 +21,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use agora_api::{FirstOwner, LimitsConfig, ServiceUrls};
+use agora_api::{FirstOwner, LimitsConfig, NotificationsConfig, ServiceUrls};
 use agora_domain::shop::GeneralSettings;
 pub use agora_load::address::{Address, BadAddress};
 pub use media::MediaSettings;
@@ -111,6 +111,7 @@ pub struct Config {
     /// Directories with fonts for papers: the configured one, then those of the system.
     pub font_dirs: Vec<PathBuf>,
     pub services: ServiceUrls,
+    pub notifications: NotificationsConfig,
     pub log_format: LogFormat,
     /// A valid filter directive for the logging library.
     pub log_level: String,
@@ -344,6 +345,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);
     let services = services::urls(reader, folder);
+    let notifications = services::notifications(reader);
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
@@ -374,6 +376,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         webhooks_reach_private_networks: private_webhooks?,
         font_dirs: font_dirs?,
         services: services?,
+        notifications: notifications?,
         log_format: log_format?,
         log_level: log_level?,
         has_secrets,

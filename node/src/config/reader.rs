@@ -62,6 +62,15 @@ impl<'a> ConfigReader<'a> {
         self.number(section, name).and_then(|value| usize::try_from(value).ok())
     }
 
+    /// Returns a flag, which is off by default.
+    pub fn flag(&mut self, section: &str, name: &str) -> Option<bool> {
+        let Some(value) = self.value(section, name) else { return Some(false) };
+        if !value.is_bool() {
+            self.problem(format!("{section}.{name} is {value}: give true or false, without quotes"));
+        }
+        value.as_bool()
+    }
+
     /// Returns text, or its default.
     pub fn text(&mut self, section: &str, name: &str) -> Option<String> {
         let value = self.value(section, name);

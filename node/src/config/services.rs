@@ -1,8 +1,8 @@
-//! The sections `[payments]`, `[carriers]` and `[outbound]`.
+//! The sections `[payments]`, `[carriers]`, `[notifications]` and `[outbound]`.
 
 use std::path::Path;
 
-use agora_api::{OutboundClient, ServiceUrls, is_secure_origin};
+use agora_api::{NotificationsConfig, OutboundClient, ServiceUrls, is_secure_origin};
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 
 use super::reader::ConfigReader;
@@ -11,8 +11,24 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
     let [wechat, alipay, stripe] =
         ["wechat_url", "alipay_url", "stripe_url"].map(|name| origin(reader, "payments", name));
     let [sf, kuaidi100] = ["sf_url", "kuaidi100_url"].map(|name| origin(reader, "carriers", name));
+    let [aliyun, messages] = ["aliyun_url", "wechat_url"].map(|name| origin(reader, "notifications", name));
     let client = outbound(reader, folder)?;
-    Some(ServiceUrls { wechat: wechat?, alipay: alipay?, stripe: stripe?, sf: sf?, kuaidi100: kuaidi100?, client })
+    Some(ServiceUrls {
+        wechat: wechat?,
+        alipay: alipay?,
+        stripe: stripe?,
+        sf: sf?,
+        kuaidi100: kuaidi100?,
+        aliyun_sms: aliyun?,
+        wechat_messages: messages?,
+        client,
+    })
+}
+
+pub fn notifications(reader: &mut ConfigReader<'_>) -> Option<NotificationsConfig> {
+    let private_networks = reader.text("notifications", "private_networks").map(|choice| choice == "allow");
+    let preview = reader.flag("notifications", "preview");
+    Some(NotificationsConfig { private_networks: private_networks?, preview: preview? })
 }
 
 fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClient> {

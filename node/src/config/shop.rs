@@ -47,6 +47,7 @@ fn general_settings(reader: &mut ConfigReader<'_>) -> Option<GeneralSettings> {
         normal_order_overtime: None,
         language: None,
         further_languages: None,
+        public_url: None,
     })
 }
 

@@ -91,6 +91,7 @@ impl Draft {
                 Rule::Number { default, .. } => default.to_string(),
                 Rule::Choice { default, .. } | Rule::Text { default } => quoted(default),
                 Rule::OptionalSecret => quoted(""),
+                Rule::Flag => "false".to_owned(),
                 Rule::NumberGiven { .. } | Rule::TextGiven | Rule::Secret => {
                     unreachable!("{}.{} has no default and is not in a draft", key.section, key.name)
                 }
@@ -108,6 +109,7 @@ fn explained(key: &Key) -> String {
         Rule::Choice { default, allowed } => {
             format!("{} One of: {}; default: {default}.", key.about, allowed.join(", "))
         }
+        Rule::Flag => format!("{} Default: false.", key.about),
         Rule::Text { default } => format!("{} Default: {default:?}.", key.about),
         Rule::OptionalSecret => format!("{} Default: \"\".", key.about),
         Rule::NumberGiven { .. } | Rule::TextGiven | Rule::Secret => format!("{} No default.", key.about),

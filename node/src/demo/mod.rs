@@ -77,7 +77,21 @@ pub async fn load(dir: &Path, endpoints: Vec<Address>, shop_key: &str) -> anyhow
         file.and_then(|mut file| file.write_all(serde_json::to_string_pretty(&demo)?.as_bytes()))
             .with_context(|| format!("cannot write {}", note.display()))?;
     }
+    set_public_url(&client, &endpoints).await.context("cannot set the address of the demo shop")?;
     Ok(demo)
+}
+
+/// Makes the links in messages lead to the first node, unless the shop has an address.
+async fn set_public_url(client: &Client, endpoints: &[Address]) -> anyhow::Result<()> {
+    let settings = client.send(Method::GET, "/api/v2/settings", None, None).await?.success()?;
+    if let Some(first) = endpoints.first().filter(|_| settings.body["public_url"].is_null()) {
+        let key = format!("demo-address-{}", init::random_hex(8)?);
+        client
+            .patch("/api/v2/settings", &key, "*", &json!({"public_url": format!("http://{first}")}))
+            .await?
+            .success()?;
+    }
+    Ok(())
 }
 
 async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyhow::Result<Demo> {
@@ -91,6 +105,8 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     past_orders::create(client, &customers).await?;
     let clients = sales::clients(endpoints, shop_key)?;
     sales::sell(clients, &customers, &skus, ORDERS).await?;
+    // Only the orders from here on have messages.
+    create_mail_channel(client).await?;
     payments::pay_and_refund(client, &customers, &skus).await?;
     let plentiful = skus.iter().filter(|(code, _)| PLENTIFUL.contains(&code.as_str()));
     let plentiful: Vec<&str> = plentiful.map(|(_, id)| id.as_str()).collect();
@@ -102,6 +118,15 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     let account = customers.into_iter().next().context("there are no customers")?;
     payments::request_credit(client, &account).await?;
     Ok(Demo { account, skus, owner: None })
+}
+
+/// Lets the console show the e-mails that the shop would send.
+async fn create_mail_channel(client: &Client) -> anyhow::Result<()> {
+    let body = json!({"service": "PREVIEW", "name": "Preview of e-mails", "staff_recipients": [OWNER]});
+    // A refusal is no error: an earlier release's configuration lacks `preview`, and a shop whose note
+    // was deleted has its channel.
+    client.send(Method::POST, "/api/v2/notification-channels", Some("demo-mail"), Some(&body)).await?;
+    Ok(())
 }
 
 async fn create_owner(client: &Client) -> anyhow::Result<DemoOwner> {

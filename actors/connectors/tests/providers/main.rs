@@ -2,6 +2,8 @@
 
 mod callbacks;
 mod keys;
+mod mail;
+mod messages;
 mod mock;
 mod outbound;
 mod payments;

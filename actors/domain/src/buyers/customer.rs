@@ -2,9 +2,9 @@
 //!
 //! The document has the id of its account. An account does not need one in order to buy.
 //!
-//! Nothing proves that an e-mail address belongs to the person who enters it. So the guests with an
-//! address and the customer who registers with it have separate accounts. An imported customer is
-//! registered without a password, so only a reset by the shop opens that account.
+//! Anybody can enter any e-mail address. So the guests with an address and the customer who registers
+//! with it have separate accounts. An address is verified only by somebody who both reads its mail and
+//! has the password, or replaces it. An imported customer is registered without a password.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -15,6 +15,7 @@ use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL},
     id::{AccountId, Uid, as_text},
     people::{AuditTopic, Permission, email_key},
+    shop::ShopLanguage,
     time::Timestamp,
 };
 
@@ -22,6 +23,7 @@ use crate::{
 pub const ADDRESSES_MAX: usize = 20;
 
 const BY_MAILBOX: u8 = 1;
+const BY_INVITATION: u8 = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -58,8 +60,8 @@ pub struct SavedAddress {
 
 /// A member of staff has received the customer's password, and so can sign in as the customer.
 ///
-/// The record stays until the next reset. A change of the password does not remove it, because the
-/// member of staff may have made that change.
+/// The record stays until the next reset by the shop. Neither a change of the password nor a link
+/// removes it, because the member of staff may have changed the password or the address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordReset {
@@ -78,6 +80,9 @@ pub struct Customer {
     /// Replaces the name of the account, which cannot change.
     pub name: Option<String>,
     pub phone: String,
+    /// The language of messages. `None` for the shop's own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<ShopLanguage>,
     pub status: CustomerStatus,
     /// The level that staff have assigned.
     pub level: Option<String>,
@@ -96,6 +101,14 @@ pub struct Customer {
     /// Whether the latest reset of the password was made with a key.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reset_by_program: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub email_verified: bool,
+    /// The address that replaces `email` once it is confirmed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub new_email: Option<String>,
+    /// When the latest invitation was or will be sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invited_at: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub imported: Option<CustomerOrigin>,
     /// Consent to marketing by e-mail. `None` if it is not known.
@@ -122,6 +135,19 @@ pub enum CustomerAction {
         password_hash: String,
         /// `None` for a program.
         by_staff: Option<PasswordReset>,
+    },
+    /// [`Self::SetPassword`] by somebody who reads the mail of the address.
+    SetPasswordByLink {
+        password_hash: String,
+    },
+    VerifyEmail,
+    RequestEmail {
+        email: String,
+    },
+    /// Replaces the address by the requested one, and ends all sessions.
+    ChangeEmail,
+    Invite {
+        at: Timestamp,
     },
     /// Ends all sessions.
     SignOut,
@@ -152,6 +178,14 @@ pub enum CustomerAction {
 }
 
 impl Customer {
+    /// The list of the active imported customers who have neither a password nor an invitation.
+    pub const UNINVITED: ListKey = ListKey { list: BY_INVITATION, value: 0 };
+
+    /// Returns the key of a customer who has not accepted an invitation. Later ones come first.
+    pub fn invited(at_ms: i64) -> ListKey {
+        ListKey { list: BY_INVITATION, value: u128::from(u64::MAX - at_ms.unsigned_abs()) }
+    }
+
     /// Returns the customer of an account about which nothing else is known.
     pub fn of_account(account_id: AccountId) -> Self {
         Self {
@@ -160,6 +194,7 @@ impl Customer {
             email: None,
             name: None,
             phone: String::new(),
+            language: None,
             status: CustomerStatus::Active,
             level: None,
             addresses: Vec::new(),
@@ -169,6 +204,9 @@ impl Customer {
             code: None,
             password_reset: None,
             reset_by_program: false,
+            email_verified: false,
+            new_email: None,
+            invited_at: None,
             imported: None,
             accepts_marketing: None,
             accepts_sms_marketing: None,
@@ -210,9 +248,9 @@ impl Customer {
         customer.completed(moved)
     }
 
-    /// Whether the shop has decided who uses the account. Only then it may get another shop's data.
+    /// Whether the shop knows who uses the account. Only then it may get another shop's data.
     pub fn is_known_to_shop(&self) -> bool {
-        self.imported.is_some() || self.password_reset.is_some() || self.reset_by_program
+        self.imported.is_some() || self.email_verified || self.password_reset.is_some() || self.reset_by_program
     }
 
     /// Returns the customer with those values of another shop that it lacks, and without a consent that
@@ -285,6 +323,16 @@ impl Customer {
         self.registration == Some(Registration::Guest)
     }
 
+    pub fn needs_password(&self) -> bool {
+        self.registration == Some(Registration::Registered) && self.password_hash.is_none()
+    }
+
+    fn invitation_key(&self) -> Option<ListKey> {
+        let is_waiting = self.imported.is_some() && self.status == CustomerStatus::Active;
+        let key = self.invited_at.map(|at| Self::invited(at.ms())).or(is_waiting.then_some(Self::UNINVITED));
+        key.filter(|_| self.needs_password())
+    }
+
     pub fn address(&self, id: &str) -> Option<&Address> {
         self.addresses.iter().find(|saved| saved.id == id).map(|saved| &saved.address)
     }
@@ -331,9 +379,18 @@ impl DocumentBody for Customer {
         additions: &[
             ("password_reset", AUDIT_LEVEL),
             ("reset_password", AUDIT_LEVEL),
+            ("language", AUDIT_LEVEL),
             ("imported", AUDIT_LEVEL),
             ("complete", AUDIT_LEVEL),
             ("reset_by_program", AUDIT_LEVEL),
+            ("email_verified", AUDIT_LEVEL),
+            ("new_email", AUDIT_LEVEL),
+            ("invited_at", AUDIT_LEVEL),
+            ("set_password_by_link", AUDIT_LEVEL),
+            ("verify_email", AUDIT_LEVEL),
+            ("request_email", AUDIT_LEVEL),
+            ("change_email", AUDIT_LEVEL),
+            ("invite", AUDIT_LEVEL),
             ("accepts_marketing", AUDIT_LEVEL),
             ("accepts_sms_marketing", AUDIT_LEVEL),
             ("tags", AUDIT_LEVEL),
@@ -344,8 +401,15 @@ impl DocumentBody for Customer {
             ("manage/note", AUDIT_LEVEL),
         ],
     };
-    const SECRETS: &'static [&'static str] =
-        &["addresses_added", "password_hash", "sign_in_epoch", "code", "password_reset", "reset_by_program"];
+    const SECRETS: &'static [&'static str] = &[
+        "addresses_added",
+        "password_hash",
+        "sign_in_epoch",
+        "code",
+        "password_reset",
+        "reset_by_program",
+        "new_email",
+    ];
     type Action = CustomerAction;
 
     fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
@@ -359,8 +423,21 @@ impl DocumentBody for Customer {
                 return Ok((Self { reset_by_program: by_staff.is_none(), password_reset: by_staff, ..customer }, verb));
             }
             CustomerAction::SetPassword { password_hash } => {
-                return Ok((Self { password_hash: Some(password_hash), ..self.signed_out() }, "password_changed"));
+                let customer = Self { password_hash: Some(password_hash), new_email: None, ..self.signed_out() };
+                return Ok((customer, "password_changed"));
             }
+            CustomerAction::SetPasswordByLink { password_hash } => {
+                return Self { email_verified: true, ..self }.perform(CustomerAction::SetPassword { password_hash });
+            }
+            CustomerAction::VerifyEmail => self.email_verified = true,
+            CustomerAction::RequestEmail { email } => self.new_email = Some(email),
+            CustomerAction::ChangeEmail => {
+                if let Some(email) = self.new_email.take() {
+                    let code = Some(Registration::Registered.code(&email));
+                    self = Self { email: Some(email), code, email_verified: true, ..self.signed_out() };
+                }
+            }
+            CustomerAction::Invite { at } => self.invited_at = Some(at),
             CustomerAction::Manage { level: Some(level), .. } if self.is_guest() && !level.is_empty() => {
                 let detail = "a guest cannot have a level, because anybody can enter the e-mail address";
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
@@ -392,7 +469,7 @@ impl DocumentBody for Customer {
 
     fn list_keys(&self) -> Vec<ListKey> {
         let tagged = self.email.as_deref().filter(|email| Self::mailbox(email) != *email);
-        [ListKey::ALL].into_iter().chain(tagged.map(Self::tagged_like)).collect()
+        [ListKey::ALL].into_iter().chain(tagged.map(Self::tagged_like)).chain(self.invitation_key()).collect()
     }
 
     fn code(&self) -> Option<&str> {

@@ -18,6 +18,9 @@ use crate::{
     fulfilment::{CarrierAccount, Shipment},
     id::Uid,
     media::MediaFile,
+    messages::NotificationChannel,
+    messages::NotificationTemplate,
+    messages::{MessageRecipient, Notification},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
     people::{ApiKey, Session, Staff},
     pricing::{
@@ -83,6 +86,10 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<FeedCursor>(),
     DocumentRules::of::<Webhook>(),
     DocumentRules::of::<ParkedDelivery>(),
+    DocumentRules::of::<NotificationChannel>(),
+    DocumentRules::of::<NotificationTemplate>(),
+    DocumentRules::of::<Notification>(),
+    DocumentRules::of::<MessageRecipient>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{audit_topic::AuditTopic, own_account, permission::Permission, role::Role};
 use crate::{
-    document::{CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind},
+    document::{AUDIT_LEVEL, CodedRefusal, DOCUMENTS_LEVEL, DocumentBody, DocumentKind},
     id::AccountId,
 };
 
@@ -27,13 +27,16 @@ pub struct Staff {
     pub name: String,
     pub role: Role,
     pub status: StaffStatus,
-    /// Argon2id, as a PHC string.
+    /// Argon2id, as a PHC string. Empty with `needs_password`.
     pub password_hash: String,
     /// Raised to end all sessions: a session is valid as long as it has the same number.
     pub sign_in_epoch: u32,
     /// The only account whose data the member may use. `None` for no such restriction.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "own_account")]
     pub account_id: Option<AccountId>,
+    /// Whether the member was invited, and has not chosen a password yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_password: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +64,7 @@ impl DocumentBody for Staff {
         read_permission: Permission::StaffRead,
         audit_topic: AuditTopic::Access,
         level: DOCUMENTS_LEVEL,
-        additions: &[("account_id", own_account::OWN_ACCOUNT_LEVEL)],
+        additions: &[("account_id", own_account::OWN_ACCOUNT_LEVEL), ("needs_password", AUDIT_LEVEL)],
     };
     const SECRETS: &'static [&'static str] = &["password_hash", "sign_in_epoch"];
     type Action = StaffAction;
@@ -69,7 +72,9 @@ impl DocumentBody for Staff {
     fn perform(mut self, action: StaffAction) -> Result<(Self, &'static str), CodedRefusal> {
         self.sign_in_epoch = self.sign_in_epoch.wrapping_add(1);
         match action {
-            StaffAction::SetPassword { password_hash } => Ok((Self { password_hash, ..self }, "password_changed")),
+            StaffAction::SetPassword { password_hash } => {
+                Ok((Self { password_hash, needs_password: false, ..self }, "password_changed"))
+            }
             StaffAction::SignOut => Ok((self, "signed_out")),
         }
     }

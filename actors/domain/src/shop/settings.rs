@@ -66,6 +66,9 @@ pub struct GeneralSettings {
     /// Other languages that the storefront offers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub further_languages: Option<Vec<ShopLanguage>>,
+    /// The origin with which the links in messages begin, such as `https://shop.example`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub public_url: Option<String>,
     /// Time at which the shop was first set up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub set_up_at: Option<Timestamp>,
@@ -82,6 +85,7 @@ impl GeneralSettings {
             normal_order_overtime: self.normal_order_overtime.or(defaults.normal_order_overtime),
             language: self.language,
             further_languages: self.further_languages,
+            public_url: self.public_url,
             set_up_at: self.set_up_at,
         }
     }
@@ -97,7 +101,12 @@ impl DocumentBody for GeneralSettings {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Settings,
         level: DOCUMENTS_LEVEL,
-        additions: &[("set_up_at", AUDIT_LEVEL), ("language", AUDIT_LEVEL), ("further_languages", AUDIT_LEVEL)],
+        additions: &[
+            ("set_up_at", AUDIT_LEVEL),
+            ("language", AUDIT_LEVEL),
+            ("further_languages", AUDIT_LEVEL),
+            ("public_url", AUDIT_LEVEL),
+        ],
     };
     type Action = NoAction;
 

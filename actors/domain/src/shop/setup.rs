@@ -27,6 +27,8 @@ pub struct ShopSetup {
     pub time_zone: String,
     /// `None` means that of the country, unless the shop has chosen another than that of its country.
     pub language: Option<ShopLanguage>,
+    /// `None` keeps the address.
+    pub public_url: Option<String>,
 }
 
 /// The limits whose defaults depend on the currency, in hundredths of a yuan, a euro or a dollar.

@@ -10,6 +10,9 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment},
     media::MediaFile,
+    messages::NotificationChannel,
+    messages::NotificationTemplate,
+    messages::{MessageRecipient, Notification},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
     people::{ApiKey, Session, Staff},
     pricing::{
@@ -57,6 +60,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             "{}",
             r#"{"set_up_at":"2026-11-10T16:00:00.000Z"}"#,
             r#"{"language":"de","further_languages":["en","zh-CN"]}"#,
+            r#"{"public_url":"https://shop.example"}"#,
         ]),
         check::<CheckoutSettings>(&[
             r#"{"payment_methods":["balance","cash_on_delivery","bank_transfer","mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true}"#,
@@ -82,6 +86,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<Staff>(&[
             r#"{"email":"ada@example.com","name":"Ada","role":"OWNER","status":"ACTIVE","password_hash":"$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA","sign_in_epoch":0}"#,
             r#"{"email":"bob@example.com","name":"Bob","role":"SUPPORT","status":"ACTIVE","password_hash":"","sign_in_epoch":0,"account_id":"acc_01m7vzb9ad0000000100000007"}"#,
+            r#"{"email":"bob@example.com","name":"Bob","role":"SUPPORT","status":"ACTIVE","password_hash":"","sign_in_epoch":0,"needs_password":true}"#,
         ]),
         check::<ApiKey>(&[
             r#"{"name":"ERP","permissions":["orders:read","shipments:write"],"expires_at":"2027-01-01T00:00:00.000Z","created_by":"stf_01m7vzb9ad0000000100000005","hint":"7Qf2","secret_hash":"00"}"#,
@@ -96,7 +101,9 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Customer>(&[
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com"}"#,
+            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"GUEST","email":"ada@example.com","name":null,"phone":"","language":"de","status":"ACTIVE","level":null,"addresses":[],"addresses_added":0,"password_hash":null,"sign_in_epoch":0,"code":"guest:ada@example.com"}"#,
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","password_reset":{"by":"stf_01m7vzb9ad0000000100000006","at":"2026-11-10T16:00:00.000Z"}}"#,
+            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":null,"phone":"","status":"ACTIVE","level":null,"addresses":[],"addresses_added":0,"password_hash":"","sign_in_epoch":1,"code":"registered:ada@example.com","email_verified":true,"new_email":"ada@example.org","invited_at":"2026-11-10T16:00:00.000Z"}"#,
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","reset_by_program":true,"imported":{"external_id":"7001","customer_since":"2021-03-01T10:00:00.000Z"},"accepts_marketing":true,"accepts_sms_marketing":false,"tags":["VIP"],"note":"Calls first"}"#,
         ]),
         check::<Cart>(&[
@@ -198,6 +205,9 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"return_address":"Gate 2","support_limit_minor":50000,"auto_approve_types":["REFUND_ONLY","RETURN_REFUND","CLAIM"],"auto_approve_max_minor":10000,"decide_within":"2d","return_within":"7d","close_after":"7d","flag_cases_per_month":5,"flag_rate_bps":5000,"auto_approve_shipped":false,"return_window":"14d"}"#,
             r#"{"return_address":"","support_limit_minor":1,"auto_approve_types":[],"auto_approve_max_minor":1,"decide_within":"2d","return_within":"7d","close_after":"7d","flag_cases_per_month":5,"flag_rate_bps":5000,"support_daily_limit_minor":4,"private_photos":true}"#,
         ]),
+        check::<NotificationTemplate>(&[
+            r#"{"code":"order.paid/SMS/zh-CN","scene":"order.paid","medium":"SMS","language":"zh-CN","subject":"","body":"{{amount}}","provider_template_id":"SMS_1","parameters":{"no":"{{order_no}}"}}"#,
+        ]),
         check::<Redirect>(&[r#"{"from":"/pages/tea","to":"/p/tea"}"#]),
         check::<FeedCursor>(&[r#"{"consumer":"notifier","after":7}"#]),
         check::<Webhook>(&[
@@ -206,6 +216,13 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<ParkedDelivery>(&[
             r#"{"webhook_id":"whk_01m7vzb9ad0000000100000006","status":"DEAD","events":[{"id":"evt_9_2","previous_id":"evt_8_1"}],"attempts":15,"last_error":"status 500","next_attempt_at":null,"expires_at":"2026-12-10T16:00:00.000Z"}"#,
         ]),
+        check::<NotificationChannel>(&[
+            r#"{"medium":"EMAIL","service":"SMTP","name":"Mail","status":"ACTIVE","lineage":"00000000000000000000000000000007","scenes":["order.paid"],"staff_recipients":["ada@example.com"],"settings":{"host":"smtp.example.com"},"encrypted_keys":"AAAA"}"#,
+        ]),
+        check::<Notification>(&[
+            r#"{"scene":"ops.alert","medium":"EMAIL","status":"PENDING","channel_id":"nch_01m7vzb9ad0000000100000005","customer_id":"acc_01m7vzb9ad0000000100000007","staff_id":"stf_01m7vzb9ad0000000100000006","address":"ada@example.com","language":"de","order_id":"ord_01m7vzb9ad0000000100000008","order_version":2,"about_id":"payment","detail":"1","problem":"DEAD_LETTER","event_id":"evt_7_1","resend_of":"ntf_01m7vzb9ad0000000100000009","lineage":"00000000000000000000000000000007","send_at":"2021-03-01T10:00:00.000Z","calls":{"count":1,"last_error":"busy","next_at":"2021-03-01T10:00:01.000Z"},"result":"250","code":"a"}"#,
+        ]),
+        check::<MessageRecipient>(&[r#"{"read_index":7,"openid":"o1","consents":{"t1":2}}"#]),
         check::<PastOrder>(&[
             r##"{"source":"shopify","number":"#1001","customer_id":"acc_01m7vzb9ad0000000100000006","email":"ada@example.com","name":"Ada","phone":"030 0000003","placed_at":"2021-03-01T10:00:00.000Z","paid_at":"2021-03-01T10:01:00.000Z","shipped_at":"2021-03-02T10:00:00.000Z","cancelled_at":null,"cancelled":false,"payment_status":"PARTIALLY_REFUNDED","shipping_status":"SHIPPED","lines":[{"name":"Tea","sku_code":"TEA","quantity":2,"unit_price_minor":500}],"currency":"EUR","discount_minor":100,"shipping_minor":400,"tax_minor":85,"total_minor":1300,"refunded_minor":450,"coupon_codes":["SPRING"],"shipping_address":{"name":"Ada","phone":"030 0000003","country":"DE","region":null,"city":"Berlin","district":"","line1":"Weg 1","line2":"","postal_code":"10115"},"billing_address":null,"shipping_method":"Standard","payment_method":"Card","payment_reference":"c1.1","parcels":[{"carrier":"DHL","tracking_no":"JD01"}],"note":"Rang twice","code":"shopify\n1001"}"##,
         ]),

@@ -118,6 +118,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
             currency: cny(0).currency,
             time_zone: "Asia/Shanghai".into(),
             language: Some(language),
+            public_url: None,
         }))
     });
     commands

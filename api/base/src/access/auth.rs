@@ -111,6 +111,9 @@ pub struct Caller {
     pub permissions: Permissions,
     /// The only account whose data the client may use. `None` for no such restriction.
     pub account: Option<AccountId>,
+    /// The account of the guests with a customer's verified address. The customer may use its orders,
+    /// and nothing else of it.
+    pub guest_account: Option<AccountId>,
     /// False if [`crate::access::contact_data`] is masked for the client.
     pub sees_contacts: bool,
     /// True for staff, and for a customer whose password one of them may know.
@@ -128,6 +131,7 @@ impl Caller {
             principal,
             permissions: Permissions::NONE,
             account: Some(account),
+            guest_account: None,
             sees_contacts: true,
             may_be_staff: false,
             credential: Credential::Permanent,

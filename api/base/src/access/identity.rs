@@ -9,7 +9,7 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     AccountId, OrderId, Uid,
-    buyers::Customer,
+    buyers::{Customer, Registration},
     document::DocumentId,
     id::PrefixedId,
     people::{ApiKey, Credential, Permissions, Role, Staff},
@@ -86,11 +86,32 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
         let account = staff.account_id;
         let credential = Credential::StaffSession { id: session, role: staff.role, account };
         let principal = Principal::Staff(id);
-        return Ok(Caller { principal, permissions, account, sees_contacts, may_be_staff: true, credential });
+        return Ok(Caller {
+            principal,
+            permissions,
+            account,
+            sees_contacts,
+            may_be_staff: true,
+            credential,
+            ..Caller::ANYONE
+        });
     }
     if let Some((session, (id, customer))) = signed_in::<Customer>(api, token).await? {
         let (credential, may_be_staff) = (Credential::CustomerSession(session), customer.password_reset.is_some());
-        return Ok(Caller { may_be_staff, credential, ..Caller::buyer(Principal::Customer(AccountId(id))) });
+        let guest_account = match customer.email.filter(|_| customer.email_verified) {
+            Some(email) => api
+                .shop
+                .read_local()?
+                .document_by_code::<Customer>(&Registration::Guest.code(&email))?
+                .map(|guest| AccountId(guest.id)),
+            None => None,
+        };
+        return Ok(Caller {
+            guest_account,
+            may_be_staff,
+            credential,
+            ..Caller::buyer(Principal::Customer(AccountId(id)))
+        });
     }
     if let Some(cart) = api.tokens.carts.open(token) {
         return Ok(Caller::buyer(Principal::GuestCart(cart)));
@@ -114,7 +135,7 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     }
     let permissions = Permissions::of(&key.permissions);
     let (principal, credential) = (Principal::Program(id.uid()), Credential::Key(id.uid()));
-    Ok(Caller { principal, permissions, account: key.account_id, sees_contacts: true, may_be_staff: false, credential })
+    Ok(Caller { principal, permissions, account: key.account_id, credential, ..Caller::ANYONE })
 }
 
 async fn key_now(api: &ApiState, id: DocumentId<ApiKey>) -> ApiResult<Option<ApiKey>> {

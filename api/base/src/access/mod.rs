@@ -5,6 +5,7 @@ pub mod code_masks;
 mod contact_data;
 pub mod identity;
 pub mod limits;
+pub mod mail_links;
 pub mod own_account;
 pub mod permissions;
 pub mod person;

@@ -35,7 +35,12 @@ impl Call {
 
     /// Whether the client may use an order of this account, with its payments and refunds.
     pub fn may_use_order(&self, order: OrderId, account: AccountId) -> bool {
-        self.caller.may_use(account) || self.principal() == Principal::GuestOrder(order)
+        self.caller.may_use(account) || self.is_guest_of(order, account)
+    }
+
+    /// Whether the client has the rights of the guest who has placed an order of this account.
+    pub fn is_guest_of(&self, order: OrderId, account: AccountId) -> bool {
+        self.principal() == Principal::GuestOrder(order) || self.caller.guest_account == Some(account)
     }
 
     /// Reads the account to which a key or a member of staff is to be restricted.

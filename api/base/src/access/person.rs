@@ -44,7 +44,7 @@ impl Person for Staff {
     }
 
     fn valid_password_hash(&self) -> Option<&str> {
-        (self.status == StaffStatus::Active).then_some(&self.password_hash)
+        (self.status == StaffStatus::Active && !self.needs_password).then_some(&self.password_hash)
     }
 
     fn sign_in_epoch(&self) -> u32 {

@@ -18,6 +18,7 @@ use agora_domain::{
 };
 
 use crate::{
+    cors::is_secure_origin,
     request::fields::Whole,
     response::{
         money::Amount,
@@ -30,6 +31,8 @@ use crate::{
 pub const PASSWORD_CHARS_MIN: usize = 10;
 /// Maximum length of a password, in characters.
 pub const PASSWORD_CHARS_MAX: usize = 200;
+/// Maximum length of the shop's address. Providers accept callback URLs of 255 characters.
+pub const PUBLIC_URL_CHARS_MAX: usize = 190;
 
 /// Collects the errors of a request body.
 #[derive(Default)]
@@ -221,6 +224,16 @@ impl Check {
             self.wrong(at, "INVALID", format_args!("must be one of {names}"));
         }
         method
+    }
+
+    /// Checks the field `public_url`, and returns it in lower case and without a final slash.
+    pub fn public_url(&mut self, text: &str) -> String {
+        let origin = text.trim().trim_end_matches('/').to_ascii_lowercase();
+        if origin.len() > PUBLIC_URL_CHARS_MAX || !is_secure_origin(&origin) {
+            let message = format_args!("must be the shop's HTTPS address without a path, such as https://shop.example");
+            self.wrong(format_args!("/public_url"), "INVALID", message);
+        }
+        origin
     }
 
     /// Checks an e-mail address, and returns it in lower case. Only a message can show that it

@@ -2,8 +2,10 @@
 
 pub mod descriptions;
 pub mod download;
+pub mod formats;
 pub mod money;
 pub mod page;
+pub mod price;
 pub mod problem;
 pub mod reply;
 pub mod schema;

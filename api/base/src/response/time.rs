@@ -88,8 +88,13 @@ impl ShopZone {
 
     /// Writes a time as spreadsheets read it, such as `2026-11-20 08:53:20`.
     pub fn local_text(&self, time_ms: i64) -> String {
+        self.written(time_ms, "%Y-%m-%d %H:%M:%S")
+    }
+
+    /// Writes a time with a pattern of `strftime`.
+    pub fn written(&self, time_ms: i64, pattern: &str) -> String {
         let time = jiff::Timestamp::from_millisecond(time_ms).unwrap_or(jiff::Timestamp::MAX);
-        time.to_zoned(self.0.clone()).strftime("%Y-%m-%d %H:%M:%S").to_string()
+        time.to_zoned(self.0.clone()).strftime(pattern).to_string()
     }
 }
 

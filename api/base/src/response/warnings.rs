@@ -150,6 +150,7 @@ impl NameCheck {
 }
 
 pub const HIDDEN_CATEGORY: &str = "HIDDEN_CATEGORY";
+const NO_PUBLIC_URL: &str = "NO_PUBLIC_URL";
 
 #[derive(Debug, Serialize)]
 pub struct NameWarning {
@@ -160,14 +161,20 @@ pub struct NameWarning {
     message: String,
 }
 
+impl NameWarning {
+    /// Returns the warning about settings without `public_url` in a shop that sends e-mails.
+    pub fn no_public_url() -> Self {
+        let message = "e-mails have no links, and passwords cannot be reset: set public_url in /settings".to_owned();
+        Self { code: NO_PUBLIC_URL, pointer: "/public_url".to_owned(), value: String::new(), message }
+    }
+}
+
 /// Returns the schema of a warning with further fields.
 pub fn schema<'a>(more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
-    let codes = one_of(
-        &[Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory, Page]
-            .map(|one| one.warning("", "").code),
-    );
+    let checks = [Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory, Page];
+    let codes: Vec<&str> = checks.iter().map(|one| one.warning("", "").code).chain([NO_PUBLIC_URL]).collect();
     let fields = [
-        ("code", about(codes, "For programs.")),
+        ("code", about(one_of(&codes), "For programs.")),
         ("pointer", about(string(), "JSON pointer into the resource.")),
         ("value", about(string(), "The name that is probably misspelt.")),
         ("message", string()),

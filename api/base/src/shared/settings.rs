@@ -16,10 +16,13 @@ use serde_json::{Value, json};
 use crate::{
     documents::{FieldChanges, only_document},
     endpoint::{Call, Endpoint},
-    request::{check::Check, fields::nullable},
+    request::{
+        check::{Check, PUBLIC_URL_CHARS_MAX},
+        fields::nullable,
+    },
     response::{
         problem::ApiResult,
-        schema::{body, count, label, object, one_of, or_null, string, time},
+        schema::{body, count, label, object, one_of, or_null, string, text, time},
     },
 };
 
@@ -65,6 +68,7 @@ pub fn schemas() -> Value {
         ("normal_order_overtime?", or_null(overtime())),
         ("language?", or_null(language())),
         ("further_languages?", or_null(languages())),
+        ("public_url?", or_null(text(PUBLIC_URL_CHARS_MAX))),
     ]);
     patch["minProperties"] = 1.into();
     json!({
@@ -76,6 +80,7 @@ pub fn schemas() -> Value {
             ("normal_order_overtime", overtime()),
             ("language?", language()),
             ("further_languages?", languages()),
+            ("public_url?", string()),
             ("set_up_at?", time()),
             ("version", count()),
             ("log_index", count()),
@@ -114,6 +119,8 @@ struct SettingsPatch {
     language: Option<Option<ShopLanguage>>,
     #[serde(default, deserialize_with = "nullable")]
     further_languages: Option<Option<Vec<ShopLanguage>>>,
+    #[serde(default, deserialize_with = "nullable")]
+    public_url: Option<Option<String>>,
 }
 
 impl SettingsPatch {
@@ -147,6 +154,7 @@ impl SettingsPatch {
         set(&mut changes, "further_languages", self.further_languages, |given| {
             ShopLanguage::ALL.into_iter().filter(|language| given.contains(language)).collect::<Vec<_>>()
         });
+        set(&mut changes, "public_url", self.public_url, |url| check.public_url(&url));
         changes.done(check)
     }
 }

@@ -51,6 +51,7 @@ fn fields() -> Vec<FormField> {
         required("currency", FieldType::Currency),
         required("time_zone", FieldType::TimeZone),
         optional("language", FieldType::Choice(ShopLanguage::TAGS)),
+        optional("public_url", FieldType::Text("https://shop.example")),
     ]
 }
 
@@ -65,6 +66,7 @@ pub fn schemas() -> Value {
             ("currency", string()),
             ("time_zone", string()),
             ("language", one_of(ShopLanguage::TAGS)),
+            ("public_url", or_null(string())),
             ("set_up_at", or_null(time())),
             ("protections", list("Protection")),
         ]),
@@ -81,6 +83,7 @@ fn show(general: &GeneralSettings, country: &str, off: &[String]) -> Reply {
         "currency": general.currency.map(|currency| currency.to_string()),
         "time_zone": general.time_zone,
         "language": general.language.unwrap_or_else(|| ShopLanguage::of_country(country)),
+        "public_url": general.public_url,
         "set_up_at": general.set_up_at,
         "protections": protections.collect::<Value>(),
     });
@@ -112,8 +115,16 @@ fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
             reader.wrong("/currency", "INVALID", "must be a code of ISO 4217, such as CNY or EUR");
         }
         let language = given["language"].as_str().and_then(ShopLanguage::of_tag);
+        let public_url = text("public_url").map(|url| reader.check.public_url(&url));
         let complete = country.zip(currency).zip(text("time_zone"));
-        Ok(complete.map(|((country, currency), time_zone)| ShopSetup { name, country, currency, time_zone, language }))
+        Ok(complete.map(|((country, currency), time_zone)| ShopSetup {
+            name,
+            country,
+            currency,
+            time_zone,
+            language,
+            public_url,
+        }))
     })
 }
 

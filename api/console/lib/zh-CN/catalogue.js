@@ -17,6 +17,8 @@ export default {
   '“{value}” is not a currency code like CNY or USD. Payment providers will reject it.':
     '“{value}”不是 CNY、USD 这样的货币代码，支付渠道将拒绝收款。',
   '“{value}” is not a country code like CN or US.': '“{value}”不是 CN、US 这样的国家或地区代码。',
+  'Enter the public address of the shop. Without it, e-mails have no links and passwords can’t be reset.':
+    '请填写店铺公网地址，否则邮件中没有链接，也无法重置密码。',
   'No shipping method has fees in {value}, so buyers can’t order. Change the shipping settings.':
     '没有以 {value} 计费的配送方式，买家无法下单。请修改配送设置。',
   '“{value}” is hidden, but the promotion applies to its products. Set a start, or pause it.':

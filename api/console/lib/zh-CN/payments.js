@@ -40,6 +40,8 @@ export default {
   'Paid after it had expired': '超时后到账，订单已恢复',
   'Payment not completed': '支付未完成',
   'Provider account': '渠道账号',
+  'Notification channel': '通知渠道',
+  'Notification channel resumed': '通知渠道已恢复',
   Difference: '差异',
   'No calls': '暂无调用',
   Working: '正常',

@@ -7,6 +7,8 @@ mod customers;
 mod exports;
 mod handling;
 mod limits;
+mod notifications;
+mod mail_links;
 mod past_orders;
 mod printed_codes;
 mod promotion_limits;

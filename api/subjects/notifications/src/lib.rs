@@ -1,18 +1,39 @@
 //! Messages to buyers and staff.
+//!
+//! The `jobs` turn events into notifications and send them: `recipients` says where to, `facts` and
+//! `templates` what, and `channels` how. `log` and `inbox` show them.
+
+pub mod channels;
+mod facts;
+mod inbox;
+mod jobs;
+mod log;
+mod recipients;
+mod templates;
 
 use agora_api_base::{
     endpoint::Endpoint,
     response::{descriptions::described, schema::union},
-    subject::Subject,
+    subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject::new(endpoints, schemas);
+pub const SUBJECT: Subject = Subject { start: jobs::start, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Notifications",
+    tags: &[
+        ("notifications", "Notifications", "The log of the messages to buyers and staff."),
+        ("notification-channels", "Notification channels", "The services that deliver messages, and their scenes."),
+        ("notification-templates", "Notification templates", "The texts of messages, in each language."),
+    ],
+};
 
 fn endpoints() -> Vec<Endpoint> {
-    Vec::new()
+    [log::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints()].concat()
 }
 
 fn schemas() -> Value {
-    described(union([]), include_str!("descriptions.txt"))
+    let own = described(union([log::schemas(), inbox::schemas()]), include_str!("descriptions.txt"));
+    union([own, channels::schemas(), templates::schemas()])
 }

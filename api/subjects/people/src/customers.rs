@@ -134,6 +134,8 @@ pub fn schemas() -> Value {
             ("assigned_level?", string()),
             ("addresses?", schema::list("SavedAddress")),
             ("needs_password?", boolean()),
+            ("email_verified?", boolean()),
+            ("invited_at?", time()),
             ("imported?", object([("external_id", or_null(string())), ("customer_since", or_null(time()))])),
             ("accepts_marketing?", boolean()),
             ("accepts_sms_marketing?", boolean()),
@@ -201,6 +203,10 @@ struct CustomerPersonView {
     addresses: Vec<SavedAddressView>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     needs_password: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    email_verified: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    invited_at: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
     imported: Option<CustomerOrigin>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -249,6 +255,8 @@ impl CustomerView {
             level,
             addresses,
             password_hash,
+            email_verified,
+            invited_at,
             imported,
             accepts_marketing,
             accepts_sms_marketing,
@@ -269,6 +277,8 @@ impl CustomerView {
                 assigned_level: level,
                 addresses,
                 needs_password,
+                email_verified,
+                invited_at,
                 imported,
                 accepts_marketing,
                 accepts_sms_marketing,

@@ -5,6 +5,9 @@ mod accounts;
 mod api_keys;
 mod buyers;
 mod customers;
+mod invitations;
+mod mails;
+mod password_links;
 pub mod passwords;
 mod session_steps;
 mod sessions;
@@ -53,6 +56,8 @@ fn endpoints() -> Vec<Endpoint> {
         wallets::endpoints(),
         wallet_credits::endpoints(),
         sign_in::endpoints(),
+        password_links::endpoints(),
+        invitations::endpoints(),
         staff::endpoints(),
         sessions::endpoints(),
         api_keys::endpoints(),
@@ -68,6 +73,8 @@ fn schemas() -> Value {
         wallets::schemas(),
         wallet_credits::schemas(),
         sign_in::schemas(),
+        password_links::schemas(),
+        invitations::schemas(),
         staff::schemas(),
         sessions::schemas(),
         api_keys::schemas(),

@@ -293,17 +293,26 @@ pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Re
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let document = view.document::<P>(id.into())?.ok_or_else(session_ended)?;
     let person: P = document.read()?;
-    let account = account_mark(&call, person.code().unwrap_or_default(), Some(&person));
-    let attempt = PasswordAttempt { account, source: PasswordSource::Session };
-    if !has_password(&call, attempt, Some(id), Some(&person), given.current_password).await? {
-        return Err(Problem::invalid(FieldError::body("/current_password", "INVALID", "is not the current password")));
-    }
+    check_current_password(&call, id, &person, given.current_password).await?;
     let operation = DocumentOperation::Perform(json_text(&P::set_password(salted_hash(&call, new).await?)));
     // If staff have reset the password in the meantime, the reset wins.
     let written = write_unkeyed::<P>(&call, Some(id), Some(document.version), operation).await;
     let written =
         written.map_err(|problem| if problem.code == Code::VersionMismatch { session_ended() } else { problem })?;
     begin::<P>(&mut call, id, written_document(&written)?.read()?, Success::Ok).await
+}
+
+/// Checks the field `current_password` of somebody who has signed in.
+///
+/// # Errors
+/// 400 if it is wrong, 429 after several wrong ones.
+pub async fn check_current_password<P: Person>(call: &Call, id: Uid, person: &P, password: String) -> ApiResult<()> {
+    let account = account_mark(call, person.code().unwrap_or_default(), Some(person));
+    let attempt = PasswordAttempt { account, source: PasswordSource::Session };
+    if has_password(call, attempt, Some(id), Some(person), password).await? {
+        return Ok(());
+    }
+    Err(Problem::invalid(FieldError::body("/current_password", "INVALID", "is not the current password")))
 }
 
 /// Hashes a password with a salt that a retry of the request has, too, so that it is the same

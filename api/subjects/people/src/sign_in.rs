@@ -160,6 +160,7 @@ fn first_owner(call: &Call, view: &ReadView, email: &str) -> ApiResult<Option<St
         password_hash: owner.password_hash.clone(),
         sign_in_epoch: 0,
         account_id: None,
+        needs_password: false,
     }))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_actors::{
-    Consistency, ReadView,
+    Consistency, ReadView, Written,
     read::{AuditFilter, AuditSubject},
 };
 use agora_api_base::{
@@ -22,24 +22,29 @@ use agora_api_base::{
     },
     response::{
         page,
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{body, id, label, list, object, of, one_of, string},
+        schema::{body, boolean, id, label, list, object, of, one_of, string},
     },
 };
 use agora_domain::{
-    AccountId, Answer, Change, Command,
+    AccountId, Answer, Change, Command, KeyRef, Uid,
     buyers::Customer,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
+    messages::{Addressee, Scene},
     people::{Actor, ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{session_steps::salted_hash, sign_in};
+use crate::{
+    mails::{Mails, accepted_mail, cannot_invite},
+    session_steps::salted_hash,
+    sign_in,
+};
 
 const PATH: &str = "/api/v2/staff";
 const ONE: &str = "/api/v2/staff/{staff_id}";
@@ -53,7 +58,8 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createStaff", create)
             .needs(Permission::StaffWrite)
-            .about("Creates a member of staff. Without a `password`, the response contains a new one, once.")
+            .about("Creates a member of staff. Without `password` and `invite`, the response has a password, once.")
+            .may_fail_with(&[Code::MailUnavailable])
             .takes("NewStaff")
             .makes("StaffWithPassword"),
         documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
@@ -76,6 +82,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Replaces the password by a new one, which the response contains once, and ends all sessions.")
             .may_take("Nothing")
             .gives("StaffWithPassword"),
+        Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/invite", "inviteStaff", invite_again)
+            .needs(Permission::StaffWrite)
+            .about("Sends another invitation to a member who has not chosen a password yet.")
+            .may_take("Nothing")
+            .may_fail_with(&[Code::MailUnavailable])
+            .accepts("Nothing"),
         Endpoint::get(
             "/api/v2/staff/{staff_id}/reset-customers",
             Access::Shop,
@@ -110,6 +122,7 @@ pub fn schemas() -> Value {
         ("status", status()),
         // Present if the member is restricted to the data of one account.
         ("account_id?", id(AccountId::PREFIX)),
+        ("needs_password?", boolean()),
     ]));
     let mut with_password = staff.clone();
     with_password["properties"]["password"] = string();
@@ -130,6 +143,7 @@ pub fn schemas() -> Value {
             ("name", label(NAME_CHARS_MAX)),
             ("role", of("Role")),
             ("password?", sign_in::password()),
+            ("invite?", boolean()),
             ("account_id?", id(AccountId::PREFIX)),
         ]),
         "StaffPatch": patch,
@@ -152,6 +166,8 @@ struct NewStaff {
     role: Role,
     #[serde(default, deserialize_with = "present")]
     password: Option<String>,
+    #[serde(default)]
+    invite: bool,
     #[serde(default, deserialize_with = "present")]
     account_id: Option<String>,
 }
@@ -210,33 +226,66 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let email = check.email(format_args!("/email"), &given.email);
     let name = check.label(format_args!("/name"), &given.name, NAME_CHARS_MAX);
     let chosen = given.password.map(|password| check.password(format_args!("/password"), &password));
+    if given.invite && chosen.is_some() {
+        check.wrong(format_args!("/invite"), "INVALID", format_args!("cannot be combined with a password"));
+    }
     let account_id = match given.account_id {
         Some(account) => call.read_own_account(&mut check, &account).await?,
         None => None,
     };
     let (email, name) = check.done(email.zip(name))?;
     check_role(&call, given.role)?;
-    let (generated, password) = match chosen.flatten() {
-        Some(password) => (None, password),
-        None => new_password(&call, &email)?,
+    let (mails, generated, password_hash) = if given.invite {
+        (Some(Mails::new(&call.api, &read(&call.api, Consistency::Linearizable, None).await?)?), None, String::new())
+    } else {
+        let (generated, password) = match chosen.flatten() {
+            Some(password) => (None, password),
+            None => new_password(&call, &email)?,
+        };
+        (None, generated, salted_hash(&call, password).await?)
     };
     let staff = Staff {
         email,
         name,
         role: given.role,
         status: StaffStatus::Active,
-        password_hash: salted_hash(&call, password).await?,
+        password_hash,
         sign_in_epoch: 0,
         account_id,
+        needs_password: given.invite,
     };
     let operation = DocumentOperation::Create(json_text(&staff));
     let request = DocumentRequest { kind: Staff::KIND.number, id: None, if_version: None, operation };
     let written = call.write(Command::Document(request)).await?;
     let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    if let Some(mails) = mails {
+        // The member exists, so an error must not claim otherwise. A retry sends the invitation.
+        let invited = invite(&call, &mails, document.id, &staff).await;
+        invited.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    }
     let location = format!("{PATH}/{}", DocumentId::<Staff>::from(document.id));
     let view = WithPasswordView { staff: DocumentView::new(document, written.index)?, password: generated };
     let reply = Reply::json(Success::Created, &view).version(document.version).at(location);
     Ok(reply.written(written.index, written.replayed))
+}
+
+/// Sends one invitation for each idempotency key, besides another write under that key.
+async fn invite(call: &Call, mails: &Mails, id: Uid, staff: &Staff) -> ApiResult<Written> {
+    let key = KeyRef { hash: Uid::hash_of(&call.secret("invitation", "")?).0, fingerprint: id.0 };
+    let mail = mails.to(Scene::Invitation, Addressee::Staff(id), &staff.email);
+    call.write_under(key, Command::Document(mail.create())).await
+}
+
+async fn invite_again(mut call: Call) -> ApiResult<Reply> {
+    let id = call.id::<DocumentId<Staff>>("staff_id")?;
+    let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
+    let staff = below(&call, id).await?;
+    if !staff.needs_password || staff.status != StaffStatus::Active {
+        return Err(cannot_invite());
+    }
+    let mails = Mails::new(&call.api, &call.api.shop.read_local()?)?;
+    let written = invite(&call, &mails, id.uid(), &staff).await?;
+    Ok(accepted_mail().written(written.index, written.replayed))
 }
 
 /// Returns a new password twice: for the response, and to be hashed.

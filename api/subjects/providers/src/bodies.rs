@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    cors::is_secure_origin,
     request::{check::Check, fields::present},
     response::problem::ApiResult,
     state::ApiState,
@@ -23,8 +22,6 @@ use crate::{families::ServiceFamily, options::check_account_options, registry::P
 
 /// Maximum length of a field of the keys, in bytes. It is enough for several certificates.
 pub const KEY_BYTES_MAX: usize = 12 * 1_024;
-/// Maximum length of the shop's address. Providers accept callback URLs of 255 characters.
-pub const PUBLIC_URL_CHARS_MAX: usize = 190;
 
 /// New values by the name of their field. `null` and empty text remove a field. The types are
 /// checked by hand, because the parser's errors would quote secrets.
@@ -66,7 +63,7 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
             provider: self.provider,
             name: name(&mut check, &self.name),
             status: self.status,
-            public_url: public_url(&mut check, &self.public_url),
+            public_url: check.public_url(&self.public_url),
             ids: BTreeMap::new(),
             encrypted_keys: String::new(),
             options: self.options,
@@ -93,7 +90,7 @@ impl ProviderAccountPatch {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
         }
         account.name = self.name.map_or(account.name, |text| name(&mut check, &text));
-        account.public_url = self.public_url.map_or(account.public_url, |text| public_url(&mut check, &text));
+        account.public_url = self.public_url.map_or(account.public_url, |text| check.public_url(&text));
         account.status = self.status.unwrap_or(account.status);
         account.options = self.options.unwrap_or(account.options);
         check_account_options(&mut check, account.provider.name(), &account.options);
@@ -106,15 +103,6 @@ impl ProviderAccountPatch {
 
 fn name(check: &mut Check, text: &str) -> String {
     check.label(format_args!("/name"), text, NAME_CHARS_MAX).unwrap_or_default()
-}
-
-fn public_url(check: &mut Check, text: &str) -> String {
-    let origin = text.trim().trim_end_matches('/').to_ascii_lowercase();
-    if origin.len() > PUBLIC_URL_CHARS_MAX || !is_secure_origin(&origin) {
-        let message = format_args!("must be the shop's HTTPS address without a path, such as https://shop.example");
-        check.wrong(format_args!("/public_url"), "INVALID", message);
-    }
-    origin
 }
 
 /// Merges changes into the keys of an account, and checks that all of them belong together. Stored

@@ -10,6 +10,7 @@ use agora_api_base::{
     prometheus::MetricsPage,
     request::{
         body::parse,
+        check::PUBLIC_URL_CHARS_MAX,
         headers::{self, Reading},
     },
     response::{
@@ -38,7 +39,7 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use crate::{
-    bodies::{KEY_BYTES_MAX, NewProviderAccount, PUBLIC_URL_CHARS_MAX, ProviderAccountPatch},
+    bodies::{KEY_BYTES_MAX, NewProviderAccount, ProviderAccountPatch},
     families::ServiceFamily,
     options,
     registry::{ProviderRegistry, active_account, callback_url, find_account},

@@ -18,11 +18,13 @@ use agora_api_base::{
         schema::{or_null, string},
         warnings::{self, HIDDEN_CATEGORY, NameCheck, NameWarning},
     },
+    shared::settings::settings_in,
 };
 use agora_domain::{
     Uid,
     catalogue::ProductStatus,
     document::{DocumentBody, DocumentId},
+    messages::{Medium, NotificationChannel},
     people::Permission,
 };
 use agora_views::ShopTables;
@@ -84,6 +86,17 @@ fn in_rules(call: &Call, rules: &ShopRules, rows: &ReadView) -> ApiResult<Vec<Li
         resources.extend(resources_of("PriceList", &set.price_lists));
     }
     let mut listed = Vec::new();
+    // Only the active channel has the name of its medium as its code.
+    if rows.document_by_code::<NotificationChannel>(Medium::Email.as_str())?.is_some()
+        && settings_in(rows, &call.api.shop)?.public_url.is_none()
+    {
+        listed.push(ListedWarning {
+            warning: NameWarning::no_public_url(),
+            resource: "Settings",
+            id: None,
+            name: None,
+        });
+    }
     for (resource, id, content) in resources {
         if content["status"].as_str().is_some_and(|status| status != "ACTIVE") {
             continue;

@@ -108,6 +108,10 @@ pub enum Code {
     ConfigChangeInProgress,
     /// Some members do not support the new feature level.
     UpgradeBlocked,
+    /// The request needs an e-mail, and the shop cannot send any.
+    MailUnavailable,
+    /// The link of an e-mail has expired, was used, or is none.
+    LinkExpired,
     CursorExpired,
     AsOfOutOfRange,
     /// The requested part of the feed was deleted.
@@ -141,7 +145,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 73] = [
+    pub const ALL: [Self; 75] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -199,6 +203,8 @@ impl Code {
         Self::NodeIdReused,
         Self::ConfigChangeInProgress,
         Self::UpgradeBlocked,
+        Self::MailUnavailable,
+        Self::LinkExpired,
         Self::CursorExpired,
         Self::AsOfOutOfRange,
         Self::FeedTruncated,
@@ -326,6 +332,8 @@ impl Code {
                 (409, "CONFIG_CHANGE_IN_PROGRESS", "Another membership change is in progress", "成员变更正在进行")
             }
             Self::UpgradeBlocked => (409, "UPGRADE_BLOCKED", "The upgrade cannot be finished yet", "升级尚不能完成"),
+            Self::MailUnavailable => (409, "MAIL_UNAVAILABLE", "The shop cannot send e-mail", "店铺无法发送电子邮件"),
+            Self::LinkExpired => (410, "LINK_EXPIRED", "The link has expired or was used", "链接已过期或已被使用"),
             Self::CursorExpired => (410, "CURSOR_EXPIRED", "The cursor has expired", "分页游标已过期"),
             Self::AsOfOutOfRange => {
                 (410, "AS_OF_OUT_OF_RANGE", "The history does not reach back that far", "超出历史记录的范围")

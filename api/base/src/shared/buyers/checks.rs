@@ -5,7 +5,7 @@
 
 use agora_actors::{Consistency, OrderFilter, ReadView, WriteError};
 use agora_domain::{
-    AccountId, OrderStatus,
+    AccountId, OrderId, OrderStatus,
     address::Address,
     buyers::Customer,
     document::AUDIT_LEVEL,
@@ -160,17 +160,40 @@ impl Call {
         self.api.limits.count_guesses(self.principal(), self.network, unknown)
     }
 
-    /// Checks that a guest's token, which cannot be revoked, does not get goods shipped unpaid after
-    /// staff have disabled the guest.
+    /// Checks that a guest's order, whose token cannot be revoked, does not get goods shipped unpaid
+    /// after staff have disabled the guest.
     ///
     /// # Errors
     /// 403 if they have.
-    pub async fn check_guest_enabled(&self) -> ApiResult<()> {
-        let Principal::GuestOrder(order) = self.principal() else { return Ok(()) };
+    pub async fn check_guest_enabled(&self, order: OrderId) -> ApiResult<()> {
+        if !self.acts_as_guest(order)? {
+            return Ok(());
+        }
         let view = read(&self.api, Consistency::Linearizable, None).await?;
         let account = view.order(order)?.map_or(AccountId::NOBODY, |order| order.account);
         let guest = view.content::<Customer>(account.0)?;
         guest.and_then(|guest| guest.email).map_or(Ok(()), |email| check_not_disabled(&view, &email))
+    }
+
+    /// Call it after [`Self::check_order`], which brings the order into this node's rows.
+    fn acts_as_guest(&self, order: OrderId) -> ApiResult<bool> {
+        if self.caller.guest_account.is_none() {
+            return Ok(self.principal() == Principal::GuestOrder(order));
+        }
+        Ok(self.api.shop.read_local()?.order(order)?.is_some_and(|found| self.is_guest_of(order, found.account)))
+    }
+
+    /// Checks like [`Self::check_payment`], for an order that exists.
+    ///
+    /// # Errors
+    /// 409 if the wallet is to pay for the order of a guest.
+    pub fn check_order_payment(&self, order: OrderId, method: PaymentMethod) -> ApiResult<()> {
+        self.check_payment(method)?;
+        if method == PaymentMethod::Balance && self.acts_as_guest(order)? {
+            let detail = "the order was placed as a guest, so it has no wallet: choose another payment method";
+            return Err(Problem::new(Code::PaymentMethodUnavailable, detail));
+        }
+        Ok(())
     }
 
     /// Checks that a guest does not use the wallet, which all guests with one e-mail address share.

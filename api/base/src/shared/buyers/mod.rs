@@ -2,3 +2,4 @@
 
 pub mod cart_access;
 mod checks;
+pub mod language;

@@ -69,7 +69,9 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let newest_first = query.read_sorting([("-created_at", true), ("created_at", false)])?;
     let keys = match (query.order_no()?, call.principal(), call.caller.account) {
         (Some(order), ..) | (None, Principal::GuestOrder(order), _) => vec![Aftersale::of_order(order)],
-        (.., Some(customer)) => vec![Aftersale::of_customer(customer)],
+        (.., Some(customer)) => {
+            [customer].into_iter().chain(call.caller.guest_account).map(Aftersale::of_customer).collect()
+        }
         _ if only_overdue => vec![Aftersale::with_status(CaseStatus::InTransit)],
         _ if only_unpaid => vec![Aftersale::with_status(CaseStatus::Inspected)],
         _ if statuses.is_empty() => vec![ListKey::ALL],

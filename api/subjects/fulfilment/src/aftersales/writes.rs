@@ -52,7 +52,7 @@ pub async fn open(mut call: Call) -> ApiResult<Reply> {
         return preview(&call, &request).await;
     }
     call.check_order(request.order).await?;
-    call.check_guest_enabled().await?;
+    call.check_guest_enabled(request.order).await?;
     let (id, reply) = write(&call, CaseCommand::Open(request), Success::Created).await?;
     Ok(reply.at(format!("{PATH}/{id}")))
 }

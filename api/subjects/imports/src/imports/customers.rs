@@ -68,7 +68,8 @@ pub fn create(moved: &MovedCustomer) -> StepPlan {
 /// The warning for a customer who is not [`Customer::is_known_to_shop`].
 pub fn unverified() -> RowIssue {
     let message = "somebody has registered here with this e-mail address, and may be a stranger, so the account gets \
-                   no imported data: reset its password for the real customer, then import the file again";
+                   no imported data: import the file again when the address is verified, or after you have reset \
+                   the password for the real customer";
     RowIssue::warning("CUSTOMER_UNVERIFIED", message)
 }
 
@@ -77,7 +78,7 @@ pub fn unverified() -> RowIssue {
 pub fn only_reset(customer: &Customer) -> Option<RowIssue> {
     let message = "somebody has registered here with this e-mail address, and the account gets the imported data \
                    because its password was reset: unless that was done for the real customer, reset it again";
-    customer.imported.is_none().then(|| RowIssue::warning("CUSTOMER_RESET", message))
+    (customer.imported.is_none() && !customer.email_verified).then(|| RowIssue::warning("CUSTOMER_RESET", message))
 }
 
 /// # Errors

@@ -21,7 +21,10 @@ use agora_api_base::{
     },
     shared::{
         approvals::approval_rules,
-        buyers::cart_access::{StoredCart, check_not_disabled, guest_with},
+        buyers::{
+            cart_access::{StoredCart, check_not_disabled, guest_with},
+            language::remember_language,
+        },
         postal_address::AddressBody,
     },
 };
@@ -189,7 +192,10 @@ async fn complete(
         }
         purchase.account = Some(guest_account(call, view, email, purchase.destination.as_ref()).await?);
     }
-    purchase.account.map_or(Ok(()), |account| call.check_unpaid(view, account))?;
+    if let Some(account) = purchase.account {
+        call.check_unpaid(view, account)?;
+        remember_language(call, account).await;
+    }
     Ok(purchase)
 }
 

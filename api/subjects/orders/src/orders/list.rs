@@ -3,7 +3,7 @@
 //! Lists by customer and by a single status are read from the rows. All other conditions are
 //! checked in the table of the newest million orders, and for older orders in their rows. There, a
 //! request scans a limited number of orders, so a page can have fewer orders than requested, or
-//! none, although more follow.
+//! none, although more follow. A customer with a verified address also gets the orders of its guests.
 
 use std::sync::Arc;
 
@@ -60,6 +60,7 @@ pub const fn with_selection<const N: usize>(others: &[&'static str]) -> [&'stati
 }
 
 /// The filters and the sorting of a request.
+#[derive(Clone)]
 pub struct Selection {
     pub query: OrderQuery,
     /// The search text. The tables say what it stands for.
@@ -152,7 +153,7 @@ impl Selection {
     async fn find(
         self: &Arc<Self>,
         call: &Call,
-        rows: ReadView,
+        rows: &ReadView,
         after: Option<OrderId>,
         limit: usize,
     ) -> ApiResult<FoundOrders> {
@@ -192,6 +193,18 @@ impl Selection {
 }
 
 impl FoundOrders {
+    /// Merges the page of another account. The result ends where the first of both scans has ended.
+    fn merge(&mut self, other: Self, newest_first: bool, limit: usize) {
+        let rank = |id: OrderId| if newest_first { !id.0.0 } else { id.0.0 };
+        let end = self.next.into_iter().chain(other.next).min_by_key(|id| rank(*id));
+        self.orders.extend(other.orders);
+        self.orders.retain(|order| end.is_none_or(|end| rank(order.id) <= rank(end)));
+        self.orders.sort_by_key(|order| rank(order.id));
+        let is_cut = self.orders.len() > limit;
+        self.orders.truncate(limit);
+        self.next = if is_cut { self.orders.last().map(|order| order.id) } else { end };
+    }
+
     /// Adds the orders with these ids.
     fn take(&mut self, rows: &ReadView, query: &OrderQuery, ids: &[OrderId], limit: usize) -> ApiResult<()> {
         let mut last = self.orders.last().map(|order| order.id);
@@ -256,7 +269,14 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let (index, staleness) = (rows.index(), rows.staleness());
     let after = cursor.map(|cursor| OrderId(Uid(cursor.after)));
-    let found = selection.find(&call, rows, after, limit).await?;
+    let mut found = selection.find(&call, &rows, after, limit).await?;
+    let guest = call.caller.guest_account.filter(|_| query.given("user_id").is_none());
+    if guest.is_some() {
+        let query = OrderQuery { account: guest, ..selection.query.clone() };
+        let of_guest = Arc::new(Selection { query, ..Selection::clone(&selection) });
+        found.merge(of_guest.find(&call, &rows, after, limit).await?, selection.newest_first, limit);
+    }
+    drop(rows);
     let count = if is_counted {
         let selection = Arc::clone(&selection);
         let counted = call.tables(index, move |tables| {
@@ -264,7 +284,12 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
                 .text
                 .as_ref()
                 .map(|text| tables.order_text(text, selection.has_names, selection.sees_contacts));
-            tables.orders.count_matches(&OrderQuery { text, ..selection.query.clone() })
+            let query = OrderQuery { text, ..selection.query.clone() };
+            let mut count = tables.orders.count_matches(&query);
+            if guest.is_some() {
+                count.value += tables.orders.count_matches(&OrderQuery { account: guest, ..query }).value;
+            }
+            count
         });
         Some(counted.await?.0.into())
     } else {

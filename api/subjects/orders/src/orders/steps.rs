@@ -107,12 +107,12 @@ async fn submit(call: &Call, order: OrderId, mut command: Command) -> ApiResult<
     // The author is not part of the fingerprint, because a name can change before a retry.
     let key = call.key(&command)?;
     if matches!(command, Command::PayOrder { .. }) {
-        call.check_payment(PaymentMethod::Balance)?;
+        call.check_order_payment(order, PaymentMethod::Balance)?;
     }
     if let Command::OrderAction { action, .. } = &mut command {
         match action {
-            OrderAction::Pay(payment) => call.check_payment(payment.method)?,
-            OrderAction::PayOnDelivery { .. } => call.check_guest_enabled().await?,
+            OrderAction::Pay(payment) => call.check_order_payment(order, payment.method)?,
+            OrderAction::PayOnDelivery { .. } => call.check_guest_enabled(order).await?,
             OrderAction::ChangeAddress(address) if call.caller.is_buyer() => call.check_address(address).await?,
             OrderAction::Staff(_) | OrderAction::Correct(_) if call.caller.account.is_some() => {
                 return Err(Problem::new(Code::Forbidden, "only the shop's staff can do this: ask the shop"));

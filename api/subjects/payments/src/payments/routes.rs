@@ -153,9 +153,9 @@ async fn start(mut call: Call, default_provider: Option<PaymentMethod>) -> ApiRe
     let key = call.key(&command(request.clone()))?;
     let request = complete(request, call.address, &call.headers)?;
     call.check_order(request.order).await?;
-    call.check_payment(request.provider)?;
+    call.check_order_payment(request.order, request.provider)?;
     if request.provider == PaymentMethod::CashOnDelivery {
-        call.check_guest_enabled().await?;
+        call.check_guest_enabled(request.order).await?;
     }
     let written = call.write_under(key, command(request)).await?;
     let stored = wait_for(&call.api, written_payment(&written)?, wait, is_opened).await;

@@ -2,7 +2,9 @@
 //! [`crate::customers`].
 
 pub mod address_book;
+mod email_address;
 mod levels;
+mod order_links;
 mod profile;
 mod registration;
 
@@ -10,9 +12,24 @@ use agora_api_base::{endpoint::Endpoint, response::schema};
 use serde_json::Value;
 
 pub fn endpoints() -> Vec<Endpoint> {
-    [registration::endpoints(), profile::endpoints(), address_book::endpoints(), levels::endpoints()].concat()
+    [
+        registration::endpoints(),
+        profile::endpoints(),
+        address_book::endpoints(),
+        levels::endpoints(),
+        email_address::endpoints(),
+        order_links::endpoints(),
+    ]
+    .concat()
 }
 
 pub fn schemas() -> Value {
-    schema::merge([registration::schemas(), profile::schemas(), address_book::schemas(), levels::schemas()])
+    schema::merge([
+        registration::schemas(),
+        profile::schemas(),
+        address_book::schemas(),
+        levels::schemas(),
+        email_address::schemas(),
+        order_links::schemas(),
+    ])
 }

@@ -2,14 +2,14 @@
 
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
-    access::{auth::Access, person::session_ended},
+    access::{auth::Access, mail_links::sends_mail, person::session_ended},
     documents::{FieldChanges, change},
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse, check::Check, fields::present, headers::Reading},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, body, boolean, count, id, label, object, of, or_null, string, text},
+        schema::{self, body, boolean, count, id, label, object, of, one_of, or_null, string, text},
         text::Text,
     },
 };
@@ -19,6 +19,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::DocumentOperation,
     quota::QuotaKey,
+    shop::ShopLanguage,
     typed::plain_code,
 };
 use http::Method;
@@ -38,7 +39,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Profile"),
         Endpoint::write(Method::PATCH, PATH, "changeProfile", patch)
             .requires(Access::Customer)
-            .about("Changes the customer's name, telephone number or consents to marketing.")
+            .about("Changes the customer's name, telephone number, language or consents to marketing.")
             .takes("ProfilePatch")
             .gives("Profile"),
     ]
@@ -49,14 +50,19 @@ pub fn schemas() -> Value {
             "ProfilePatch": body([
                 ("name?", label(NAME_CHARS_MAX)),
                 ("phone?", text(PHONE_CHARS_MAX)),
+                ("language?", one_of(ShopLanguage::TAGS)),
                 ("accepts_marketing?", boolean()),
                 ("accepts_sms_marketing?", boolean()),
             ]),
             "Profile": object([
                 ("id", id("acc_")),
                 ("email", string()),
+                ("email_verified", boolean()),
+                ("new_email?", string()),
+                ("shop_sends_mail", boolean()),
                 ("name", string()),
                 ("phone", string()),
+                ("language?", one_of(ShopLanguage::TAGS)),
                 ("accepts_marketing?", boolean()),
                 ("accepts_sms_marketing?", boolean()),
                 ("level", or_null(string())),
@@ -76,6 +82,8 @@ struct ProfilePatch {
     #[serde(default, deserialize_with = "present")]
     phone: Option<String>,
     #[serde(default, deserialize_with = "present")]
+    language: Option<ShopLanguage>,
+    #[serde(default, deserialize_with = "present")]
     accepts_marketing: Option<bool>,
     #[serde(default, deserialize_with = "present")]
     accepts_sms_marketing: Option<bool>,
@@ -85,8 +93,14 @@ struct ProfilePatch {
 pub struct ProfileView {
     id: Text<AccountId>,
     email: String,
+    email_verified: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    new_email: Option<String>,
+    shop_sends_mail: bool,
     name: String,
     phone: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    language: Option<ShopLanguage>,
     #[serde(skip_serializing_if = "Option::is_none")]
     accepts_marketing: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -112,8 +126,12 @@ impl ProfileView {
             id: Text(account.id),
             wallets: wallets(&account),
             email: customer.email.unwrap_or_default(),
+            email_verified: customer.email_verified,
+            new_email: customer.new_email,
+            shop_sends_mail: sends_mail(&call.api, view)?,
             name: customer.name.unwrap_or(account.name),
             phone: customer.phone,
+            language: customer.language,
             accepts_marketing: customer.accepts_marketing,
             accepts_sms_marketing: customer.accepts_sms_marketing,
             level_name: defined.map(|level| &level.name).or(level.as_ref()).cloned(),
@@ -152,6 +170,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX)));
     let rules = call.api.shop.rules()?;
     changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &rules, &phone)));
+    changes.set("language", given.language);
     changes.set("accepts_marketing", given.accepts_marketing);
     changes.set("accepts_sms_marketing", given.accepts_sms_marketing);
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());

@@ -10,12 +10,13 @@ use agora_api_base::{
         reply::Reply,
         schema::{body, count, label, object, of, string, text},
     },
-    shared::buyers::cart_access::check_not_disabled,
+    shared::buyers::{cart_access::check_not_disabled, language::remember_language},
 };
 use agora_domain::{
-    Command, Uid,
+    AccountId, Command, Uid,
     buyers::{BuyerRequest, Customer, Registration},
     command::NAME_CHARS_MAX,
+    messages::Scene,
     typed::with_ascii_domain,
 };
 use http::Method;
@@ -24,6 +25,7 @@ use serde_json::{Value, json};
 
 use super::profile::{PHONE_CHARS_MAX, ProfileView, check_phone};
 use crate::{
+    mails::Mails,
     passwords::Passwords,
     session_steps::{Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere},
     sign_in::password,
@@ -122,14 +124,21 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let written = written.map_err(|problem| match problem.code {
         // The original problem contains the id of the other customer.
         code @ Code::DuplicateExternalId => {
-            Problem::new(code, "this e-mail address is already registered: sign in, or ask the shop for a new password")
+            Problem::new(code, "this e-mail address is already registered: sign in, or reset the password")
         }
         _ => problem,
     })?;
     // The response shows the account, which this node may not have applied yet.
-    read_session(&call.api, written.index).await?;
+    let view = read_session(&call.api, written.index).await?;
     let document = written_document(&written)?;
-    begin::<Customer>(&mut call, document.id, document.read()?, Success::Created).await
+    remember_language(&call, AccountId(document.id)).await;
+    let customer: Customer = document.read()?;
+    if let Some(mails) = Mails::available(&call.api, &view)? {
+        let mail = mails.to_customer(Scene::VerifyEmail, &customer);
+        mails.send_later(mails.limited_by_mailbox(&view, mail)?);
+    }
+    drop(view);
+    begin(&mut call, document.id, customer, Success::Created).await
 }
 
 async fn sign_in(mut call: Call) -> ApiResult<Reply> {

@@ -2,7 +2,7 @@
 
 use agora_domain::{Currency, Money};
 
-use crate::formats::{LocalFormats, SymbolPlace};
+use crate::response::formats::{LocalFormats, SymbolPlace};
 
 /// Symbols of currencies. One that several currencies share is clear in a shop that uses one of them.
 const SYMBOLS: &[(&str, &str)] = &[

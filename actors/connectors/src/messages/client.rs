@@ -1,0 +1,83 @@
+//! One client for all services, and the fields that a merchant enters for each.
+
+use agora_domain::messages::ChannelService;
+
+use super::{
+    aliyun::{self, AliyunSms},
+    message::{OutgoingMessage, SendFailure},
+    network::MessageNetwork,
+    robots::{self, ChatRobot, RobotBrand},
+    sms_gateway::{self, SmsGateway},
+    smtp::{self, SmtpRelay},
+    wechat::{self, WechatMessenger},
+};
+use crate::keys::{KeyFault, KeyField, KeyReader, ProviderKeys};
+
+pub struct MessageClient(ServiceClient);
+
+enum ServiceClient {
+    Smtp(Box<SmtpRelay>),
+    Aliyun(AliyunSms),
+    Gateway(Box<SmsGateway>),
+    Wechat(WechatMessenger),
+    Robot(ChatRobot),
+    Preview,
+}
+
+impl MessageClient {
+    /// The fields that decide who receives the secrets, and whether others can read them on the way.
+    pub const DESTINATION_FIELDS: [&str; 4] = ["host", "port", "security", "url"];
+
+    pub fn fields(service: ChannelService) -> &'static [KeyField] {
+        match service {
+            ChannelService::Smtp => smtp::FIELDS,
+            ChannelService::Aliyun => aliyun::FIELDS,
+            ChannelService::Webhook => sms_gateway::FIELDS,
+            ChannelService::Wechat => wechat::FIELDS,
+            ChannelService::Dingtalk => robots::SIGNED_FIELDS,
+            ChannelService::Wecom | ChannelService::Slack => robots::FIELDS,
+            ChannelService::Preview => &[],
+        }
+    }
+
+    /// Makes a client, without a request.
+    ///
+    /// # Errors
+    /// All faults of the fields.
+    pub fn new(service: ChannelService, keys: &ProviderKeys, network: &MessageNetwork) -> Result<Self, Vec<KeyFault>> {
+        let mut reader = KeyReader::new(keys, Self::fields(service));
+        let fields = &mut reader;
+        let client = match service {
+            ChannelService::Smtp => SmtpRelay::read(fields, network).map(Box::new).map(ServiceClient::Smtp),
+            ChannelService::Aliyun => AliyunSms::read(fields, network).map(ServiceClient::Aliyun),
+            ChannelService::Webhook => SmsGateway::read(fields, network).map(Box::new).map(ServiceClient::Gateway),
+            ChannelService::Wechat => WechatMessenger::read(fields, network).map(ServiceClient::Wechat),
+            ChannelService::Dingtalk => {
+                ChatRobot::read(RobotBrand::Dingtalk, fields, network).map(ServiceClient::Robot)
+            }
+            ChannelService::Wecom => ChatRobot::read(RobotBrand::Wecom, fields, network).map(ServiceClient::Robot),
+            ChannelService::Slack => ChatRobot::read(RobotBrand::Slack, fields, network).map(ServiceClient::Robot),
+            ChannelService::Preview => Some(ServiceClient::Preview),
+        };
+        match client {
+            Some(client) if reader.faults.is_empty() => Ok(Self(client)),
+            _ => Err(reader.faults),
+        }
+    }
+
+    /// Sends a message once, and returns the service's receipt. The call has no deadline of its own.
+    ///
+    /// # Errors
+    /// The reason. After an outage, the service may have accepted the message nevertheless.
+    pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
+        match &self.0 {
+            // Its future is much larger than the others.
+            ServiceClient::Smtp(relay) => Box::pin(relay.send(message, now_ms)).await,
+            ServiceClient::Aliyun(aliyun) => aliyun.send(message, now_ms).await,
+            ServiceClient::Gateway(gateway) => gateway.send(message, now_ms).await,
+            ServiceClient::Wechat(wechat) => wechat.send(message, now_ms).await,
+            ServiceClient::Robot(robot) => robot.send(message, now_ms).await,
+            ServiceClient::Preview => Ok("preview: nothing was sent".to_owned()),
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! Clients of the services that deliver messages to people. Start with `client`.
+
+mod aliyun;
+mod client;
+mod message;
+mod network;
+mod robots;
+mod sms_gateway;
+mod smtp;
+mod wechat;
+
+pub use aliyun::ALIYUN_SMS_URL;
+pub use client::MessageClient;
+pub use message::{OutgoingMessage, SendFailure, sms_number};
+pub use network::MessageNetwork;
+pub use wechat::WECHAT_MESSAGES_URL;

@@ -1,0 +1,271 @@
+//! E-mail through the merchant's SMTP server.
+//!
+//! The commands are sent one by one, because the same status means different things: a 5xx for the
+//! recipient concerns one message, and a 5xx for the password or the sender concerns all.
+
+use std::{
+    error::Error,
+    time::{Duration, UNIX_EPOCH},
+};
+
+use agora_domain::typed::with_ascii_domain;
+use lettre::{
+    Address, Message,
+    message::{
+        Mailbox, MultiPart, SinglePart,
+        header::{HeaderName, HeaderValue},
+    },
+    transport::smtp::{
+        Error as SmtpError,
+        authentication::{Credentials, DEFAULT_MECHANISMS},
+        client::{AsyncSmtpConnection, Certificate, TlsParameters},
+        commands::{Data, Mail, Rcpt},
+        extension::{ClientId, Extension, MailBodyParameter, MailParameter},
+    },
+};
+use parking_lot::Mutex;
+
+use super::{
+    message::{OutgoingMessage, SendFailure},
+    network::MessageNetwork,
+};
+use crate::{
+    address_scope::AddressScope,
+    keys::{KeyField, KeyReader},
+};
+
+pub const FIELDS: &[KeyField] = &[
+    KeyField::public("host"),
+    KeyField::public("port").optional(),
+    KeyField::public("security").optional(),
+    KeyField::public("username").optional(),
+    KeyField::secret("password").optional(),
+    KeyField::public("from_address"),
+    KeyField::public("from_name").optional(),
+    KeyField::public("reply_to").optional(),
+];
+const IMPLICIT_TLS_PORT: u16 = 465;
+const SUBMISSION_PORT: u16 = 587;
+/// Maximum time for connecting to one address.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum number of a host's addresses that are tried.
+const ADDRESSES_MAX: usize = 3;
+/// Maximum number of connections that are kept for further messages. Providers limit sign-ins.
+const IDLE_MAX: usize = 8;
+/// Time after which a kept connection is no longer used.
+const IDLE_MS_MAX: i64 = 30_000;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SmtpSecurity {
+    Starttls,
+    Tls,
+    None,
+}
+
+pub struct SmtpRelay {
+    host: String,
+    port: u16,
+    security: SmtpSecurity,
+    credentials: Option<Credentials>,
+    from: Address,
+    from_name: Option<String>,
+    reply_to: Option<Address>,
+    network: MessageNetwork,
+    /// Each with the time of its last use.
+    idle: Mutex<Vec<(i64, AsyncSmtpConnection)>>,
+}
+
+impl SmtpRelay {
+    pub fn read(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
+        let host = read_host(reader, network);
+        let port =
+            reader.parse("port", "a number from 1 to 65535", |text| text.parse::<u16>().ok().filter(|port| *port > 0));
+        let security = reader.parse("security", "STARTTLS, TLS or NONE", |text| match text {
+            "STARTTLS" => Some(SmtpSecurity::Starttls),
+            "TLS" => Some(SmtpSecurity::Tls),
+            "NONE" => Some(SmtpSecurity::None),
+            _ => None,
+        });
+        let port =
+            port.unwrap_or(if security == Some(SmtpSecurity::Tls) { IMPLICIT_TLS_PORT } else { SUBMISSION_PORT });
+        let security =
+            security.unwrap_or(if port == IMPLICIT_TLS_PORT { SmtpSecurity::Tls } else { SmtpSecurity::Starttls });
+        if port == IMPLICIT_TLS_PORT && security != SmtpSecurity::Tls {
+            reader.fault("security", "must be TLS on port 465");
+        } else if security == SmtpSecurity::None && !network.private_networks {
+            let message = "NONE is only for a relay in a private network, which `private_networks` in the section \
+                           [notifications] of the configuration must allow";
+            reader.fault("security", message);
+        }
+        let (username, password) = (reader.text("username"), reader.text("password"));
+        match (username, password) {
+            (Some(_), None) => reader.fault("password", "is required with a username"),
+            (None, Some(_)) => reader.fault("username", "is required with a password"),
+            _ => {}
+        }
+        let [from, reply_to] = ["from_address", "reply_to"]
+            .map(|field| reader.parse(field, "an e-mail address without a name, such as shop@example.com", address));
+        Some(Self {
+            host: host?,
+            port,
+            security,
+            credentials: username.zip(password).map(|(name, password)| Credentials::new(name.into(), password.into())),
+            from: from?,
+            from_name: reader.text("from_name").map(str::to_owned),
+            reply_to,
+            network: network.clone(),
+            idle: Mutex::default(),
+        })
+    }
+
+    pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
+        let recipient = address(&message.recipient)
+            .ok_or_else(|| SendFailure::Final("the recipient is no e-mail address".into()))?;
+        let content = self.compose(message, &recipient, now_ms)?;
+        let mut connection = match self.reuse(now_ms).await {
+            Some(connection) => connection,
+            None => self.connect().await?,
+        };
+        let receipt = self.transfer(&mut connection, recipient, &content).await?;
+        let mut idle = self.idle.lock();
+        if idle.len() < IDLE_MAX {
+            idle.push((now_ms, connection));
+        }
+        Ok(receipt)
+    }
+
+    fn compose(&self, message: &OutgoingMessage, recipient: &Address, now_ms: i64) -> Result<Vec<u8>, SendFailure> {
+        let name = one_line(self.from_name.as_deref().unwrap_or(&message.sender_name));
+        let id = message.id.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_', "-");
+        let mut builder = Message::builder()
+            .from(Mailbox::new((!name.is_empty()).then_some(name), self.from.clone()))
+            .to(Mailbox::new(None, recipient.clone()))
+            .subject(one_line(&message.subject))
+            .message_id(Some(format!("<{id}@{}>", self.from.domain())))
+            .date(UNIX_EPOCH + Duration::from_millis(now_ms.try_into().unwrap_or(0)))
+            // RFC 3834: absence notices are not sent in reply.
+            .raw_header(HeaderValue::new(HeaderName::new_from_ascii_str("Auto-Submitted"), "auto-generated".into()));
+        if let Some(reply_to) = &self.reply_to {
+            builder = builder.reply_to(Mailbox::new(None, reply_to.clone()));
+        }
+        let built = match &message.html {
+            Some(html) => builder.multipart(MultiPart::alternative_plain_html(message.text.clone(), html.clone())),
+            None => builder.singlepart(SinglePart::plain(message.text.clone())),
+        };
+        built
+            .map(|mail| mail.formatted())
+            .map_err(|error| SendFailure::Final(format!("cannot write the e-mail: {error}")))
+    }
+
+    async fn reuse(&self, now_ms: i64) -> Option<AsyncSmtpConnection> {
+        let (_, mut connection) = {
+            let mut idle = self.idle.lock();
+            idle.retain(|(used_ms, _)| now_ms - used_ms < IDLE_MS_MAX);
+            idle.pop()?
+        };
+        connection.test_connected().await.then_some(connection)
+    }
+
+    async fn connect(&self) -> Result<AsyncSmtpConnection, SendFailure> {
+        let server = format!("{}:{}", self.host, self.port);
+        let addresses = self.network.rules().addresses_of(&self.host, self.port).await.map_err(SendFailure::Outage)?;
+        if self.security == SmtpSecurity::None
+            && addresses.iter().any(|address| AddressScope::of(address.ip()) != AddressScope::Private)
+        {
+            return Err(SendFailure::Outage(format!("{server} is on the internet: choose STARTTLS or TLS")));
+        }
+        let hello = ClientId::Domain(self.from.domain().to_owned());
+        let tls = self.tls().map_err(|error| outage("cannot prepare TLS", &error))?;
+        let mut connected = Err(SendFailure::Outage(format!("{server} has no address")));
+        for address in addresses.into_iter().take(ADDRESSES_MAX) {
+            let implicit = (self.security == SmtpSecurity::Tls).then(|| tls.clone());
+            connected = AsyncSmtpConnection::connect_tokio1(address, Some(CONNECT_TIMEOUT), &hello, implicit, None)
+                .await
+                .map_err(|error| outage(&format!("cannot connect to {server}"), &error));
+            if connected.is_ok() {
+                break;
+            }
+        }
+        let mut connection = connected?;
+        if self.security == SmtpSecurity::Starttls {
+            let encrypted = connection.starttls(tls, &hello).await;
+            encrypted.map_err(|error| outage(&format!("cannot encrypt the connection to {server}"), &error))?;
+        }
+        if let Some(credentials) = &self.credentials {
+            let accepted = connection.auth(DEFAULT_MECHANISMS, credentials).await;
+            accepted.map_err(|error| outage("the mail server did not accept the username and password", &error))?;
+        }
+        Ok(connection)
+    }
+
+    fn tls(&self) -> Result<TlsParameters, SmtpError> {
+        let mut builder = TlsParameters::builder(self.host.clone());
+        for authority in self.network.client.authorities() {
+            builder = builder.add_root_certificate(Certificate::from_der(authority.to_vec())?);
+        }
+        builder.build_rustls()
+    }
+
+    async fn transfer(
+        &self,
+        connection: &mut AsyncSmtpConnection,
+        recipient: Address,
+        content: &[u8],
+    ) -> Result<String, SendFailure> {
+        let mut parameters = Vec::new();
+        // Only an address can be outside ASCII: names, the subject and the body are encoded.
+        if !content.is_ascii() {
+            if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
+                return Err(SendFailure::Final("the mail server accepts only addresses in ASCII".into()));
+            }
+            parameters = vec![MailParameter::SmtpUtfEight, MailParameter::Body(MailBodyParameter::EightBitMime)];
+        }
+        let sender = connection.command(Mail::new(Some(self.from.clone()), parameters)).await;
+        sender.map_err(|error| outage("the mail server did not accept the sender", &error))?;
+        connection.command(Rcpt::new(recipient, Vec::new())).await.map_err(|error| refusal("recipient", &error))?;
+        connection.command(Data).await.map_err(|error| refusal("message", &error))?;
+        let response = connection.message(content).await.map_err(|error| refusal("message", &error))?;
+        Ok(format!("{} {:.200}", response.code(), response.first_line().unwrap_or_default()))
+    }
+}
+
+/// Returns the host in ASCII.
+fn read_host(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<String> {
+    let host = reader.parse("host", "a name without a port, such as smtp.example.com", |text| {
+        text.chars().all(|letter| letter.is_alphanumeric() || ".-_".contains(letter)).then(|| text.to_owned())
+    })?;
+    let url = network.rules().check_url(&format!("https://{host}/")).map_err(|reason| reader.fault("host", reason));
+    url.ok()?.host_str().map(str::to_owned)
+}
+
+fn address(text: &str) -> Option<Address> {
+    if text.contains(char::is_control) { None } else { with_ascii_domain(text).parse().ok() }
+}
+
+fn one_line(text: &str) -> String {
+    text.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn describe(step: &str, error: &SmtpError) -> String {
+    let cause = one_line(&error.source().map_or_else(|| error.to_string(), ToString::to_string));
+    match error.status() {
+        Some(code) => format!("{step}: {code} {cause:.300}"),
+        None => format!("{step}: {cause:.300}"),
+    }
+}
+
+fn outage(step: &str, error: &SmtpError) -> SendFailure {
+    SendFailure::Outage(describe(step, error))
+}
+
+/// Many servers report a missing sign-in only when they learn the recipient.
+fn refusal(part: &str, error: &SmtpError) -> SendFailure {
+    let text = describe(&format!("the mail server did not accept the {part}"), error);
+    let lower = text.to_lowercase();
+    let is_relay_denied = lower.contains("relay access denied") || lower.contains("relaying denied");
+    match error.status().map(|code| code.to_string()).as_deref() {
+        None | Some("421" | "530") => SendFailure::Outage(text),
+        Some(_) if error.is_transient() || is_relay_denied => SendFailure::Temporary(text),
+        Some(_) => SendFailure::Final(text),
+    }
+}

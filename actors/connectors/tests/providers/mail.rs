@@ -1,0 +1,125 @@
+//! E-mail over SMTP.
+
+use agora_connectors::{MessageClient, MessageNetwork, OutboundClient, OutgoingMessage, ProviderKeys, SendFailure};
+use agora_domain::messages::ChannelService;
+use agora_fake_providers::{FakeMailServer, MailSecurity};
+
+use crate::setup::NOW_MS;
+
+fn keys(server: &FakeMailServer, changes: &[(&str, &str)]) -> ProviderKeys {
+    let port = server.port.to_string();
+    let usual = [
+        ("host", "127.0.0.1"),
+        ("port", port.as_str()),
+        ("security", "NONE"),
+        ("username", "shop"),
+        ("password", FakeMailServer::PASSWORD),
+        ("from_address", "shop@example.com"),
+    ];
+    ProviderKeys(usual.iter().chain(changes).map(|(name, value)| (name.to_string(), value.to_string())).collect())
+}
+
+fn relay(server: &FakeMailServer, changes: &[(&str, &str)]) -> MessageClient {
+    let client = OutboundClient::new("", vec![server.certificate.clone()]).unwrap();
+    let network = MessageNetwork { client, private_networks: true, ..MessageNetwork::default() };
+    MessageClient::new(ChannelService::Smtp, &keys(server, changes), &network).unwrap()
+}
+
+fn to(recipient: &str) -> OutgoingMessage {
+    let (recipient, id) = (recipient.to_owned(), "ntf_1".to_owned());
+    OutgoingMessage { recipient, id, subject: "Paid".into(), text: "Thank you".into(), ..OutgoingMessage::default() }
+}
+
+/// openreplay #3005: Gmail refuses mail without a `Message-ID`. Infisical #153: the username was
+/// used as the sender.
+#[tokio::test]
+async fn a_mail_has_both_parts_and_the_headers_that_receivers_demand() {
+    let mut server = FakeMailServer::start(MailSecurity::None);
+    let (text, html) = (format!("Grüße\n.\n.dot\n{}", "a".repeat(2_000)), "<p>感谢您的订单</p>".to_owned());
+    let message = OutgoingMessage { text: text.clone(), html: Some(html.clone()), ..to("ada@example.com") };
+    let receipt = relay(&server, &[("reply_to", "help@example.com")]).send(&message, NOW_MS).await;
+    assert_eq!(receipt.unwrap(), "250 2.0.0 Ok: queued");
+    let mail = server.mails.try_recv().unwrap();
+    assert_eq!((mail.text, mail.html), (text, html));
+    assert_eq!(
+        ["from", "to", "reply-to", "message-id", "auto-submitted"].map(|name| mail.headers[name].as_str()),
+        ["shop@example.com", "ada@example.com", "help@example.com", "<ntf_1@example.com>", "auto-generated"]
+    );
+    assert!(mail.headers["date"].ends_with("+0000"));
+}
+
+/// listmonk #2599: a comma in the sender's name stopped all mail. magento-2-smtp #210 and frappe
+/// #14522: names outside ASCII were lost or refused.
+#[tokio::test]
+async fn any_name_and_subject_stay_within_their_header() {
+    let mut server = FakeMailServer::start(MailSecurity::None);
+    let relay = relay(&server, &[]);
+    for (given, shown) in [
+        ("Tea, Coffee: <More>", "Tea, Coffee: <More>"),
+        ("三山茶 Müller™", "三山茶 Müller™"),
+        ("Tea\r\nBcc: eve@example.com", "Tea Bcc: eve@example.com"),
+    ] {
+        let message = OutgoingMessage { sender_name: given.into(), subject: given.into(), ..to("ada@example.com") };
+        relay.send(&message, NOW_MS).await.unwrap();
+        let mail = server.mails.try_recv().unwrap();
+        assert_eq!(mail.headers["from"].replace('"', ""), format!("{shown} <shop@example.com>"));
+        assert!(mail.subject == shown && !mail.headers.contains_key("bcc"), "{mail:?}");
+    }
+    assert_eq!(server.sign_ins(), 1, "the connection is used again");
+}
+
+/// zammad #2401 and Magento-SMTP-Pro #201: servers refused domains with umlauts.
+#[tokio::test]
+async fn an_international_domain_is_sent_in_ascii() {
+    let mut server = FakeMailServer::start(MailSecurity::None);
+    relay(&server, &[]).send(&to("ada@bücher.example"), NOW_MS).await.unwrap();
+    assert_eq!(server.mails.try_recv().unwrap().recipient, "ada@xn--bcher-kva.example");
+}
+
+#[tokio::test]
+async fn only_a_refusal_of_the_recipient_is_final() {
+    let mut server = FakeMailServer::start(MailSecurity::None);
+    let right = relay(&server, &[]);
+    for recipient in ["550@example.com", "ada@example.com>\r\nDATA", "a@example.com, b@example.com", "茶@example.com"]
+    {
+        let result = right.send(&to(recipient), NOW_MS).await;
+        assert!(matches!(result, Err(SendFailure::Final(_))), "{recipient}: {result:?}");
+    }
+    assert!(matches!(right.send(&to("451@example.com"), NOW_MS).await, Err(SendFailure::Temporary(_))));
+    for (changes, expected) in [
+        (&[("password", "wrong")][..], "535 5.7.8 Wrong password"),
+        (&[("username", ""), ("password", "")][..], "530 5.7.0 Authentication required"),
+    ] {
+        let result = relay(&server, changes).send(&to("ada@example.com"), NOW_MS).await;
+        assert!(matches!(&result, Err(SendFailure::Outage(text)) if text.ends_with(expected)), "{result:?}");
+    }
+    assert!(server.mails.try_recv().is_err());
+}
+
+#[tokio::test]
+async fn the_password_goes_only_to_a_server_with_a_trusted_certificate() {
+    let message = to("ada@example.com");
+    for (security, name) in [(MailSecurity::Starttls, "STARTTLS"), (MailSecurity::Tls, "TLS")] {
+        let mut server = FakeMailServer::start(security);
+        let network = MessageNetwork { private_networks: true, ..MessageNetwork::default() };
+        let wary = MessageClient::new(ChannelService::Smtp, &keys(&server, &[("security", name)]), &network).unwrap();
+        let result = wary.send(&message, NOW_MS).await;
+        assert!(matches!(&result, Err(SendFailure::Outage(text)) if text.contains("certificate")), "{result:?}");
+        assert_eq!(server.sign_ins(), 0);
+        relay(&server, &[("security", name)]).send(&message, NOW_MS).await.unwrap();
+        assert_eq!(server.mails.try_recv().unwrap().text, "Thank you");
+    }
+    let plain = FakeMailServer::start(MailSecurity::None);
+    let result = relay(&plain, &[("security", "STARTTLS")]).send(&message, NOW_MS).await;
+    assert!(matches!(&result, Err(SendFailure::Outage(text)) if text.contains("STARTTLS")), "{result:?}");
+    assert_eq!(plain.sign_ins(), 0);
+}
+
+#[tokio::test]
+async fn a_name_that_leads_to_a_private_network_is_refused() {
+    let server = FakeMailServer::start(MailSecurity::Starttls);
+    let keys = keys(&server, &[("host", "localhost"), ("security", "STARTTLS")]);
+    let relay = MessageClient::new(ChannelService::Smtp, &keys, &MessageNetwork::default()).unwrap();
+    let failure = relay.send(&to("ada@example.com"), NOW_MS).await.unwrap_err();
+    assert!(failure.to_string().contains("section [notifications]"), "{failure}");
+}

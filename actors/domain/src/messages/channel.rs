@@ -1,0 +1,163 @@
+//! The merchant's account at a service that delivers messages, and the scenes that it carries.
+//!
+//! Invariant: a medium that reaches buyers has at most one active channel.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    medium::Medium,
+    scene::{Audience, Scene},
+};
+use crate::{
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
+    people::{AuditTopic, Permission},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NotificationChannel {
+    pub medium: Medium,
+    pub service: ChannelService,
+    pub name: String,
+    pub status: ChannelStatus,
+    /// The history in which it was created or last resumed, as 32 hexadecimal digits.
+    pub lineage: String,
+    /// Scenes for buyers and staff. Use [`Self::carries`], which also knows the others.
+    pub scenes: Vec<Scene>,
+    /// The e-mail addresses or phone numbers that get the scenes for staff.
+    pub staff_recipients: Vec<String>,
+    /// The fields of the service that are not secret, such as its host.
+    pub settings: BTreeMap<String, String>,
+    /// The secret fields, encrypted with a key that only the nodes' configuration has.
+    pub encrypted_keys: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum ChannelService {
+    Smtp,
+    Aliyun,
+    /// A gateway for SMS that receives signed requests.
+    Webhook,
+    Wechat,
+    Dingtalk,
+    Wecom,
+    Slack,
+    /// Sends nothing, and succeeds.
+    Preview,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum ChannelStatus {
+    #[default]
+    Active,
+    Disabled,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChannelAction {
+    /// Lets the channel send in the history of a restored shop.
+    Resume { lineage: String },
+}
+
+impl ChannelService {
+    pub const ALL: [Self; 8] = [
+        Self::Smtp,
+        Self::Aliyun,
+        Self::Webhook,
+        Self::Wechat,
+        Self::Dingtalk,
+        Self::Wecom,
+        Self::Slack,
+        Self::Preview,
+    ];
+
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Smtp => "SMTP",
+            Self::Aliyun => "ALIYUN",
+            Self::Webhook => "WEBHOOK",
+            Self::Wechat => "WECHAT",
+            Self::Dingtalk => "DINGTALK",
+            Self::Wecom => "WECOM",
+            Self::Slack => "SLACK",
+            Self::Preview => "PREVIEW",
+        }
+    }
+
+    pub fn media(self) -> &'static [Medium] {
+        match self {
+            Self::Smtp => &[Medium::Email],
+            Self::Aliyun | Self::Webhook => &[Medium::Sms],
+            Self::Wechat => &[Medium::Wechat],
+            Self::Dingtalk => &[Medium::Dingtalk],
+            Self::Wecom => &[Medium::Wecom],
+            Self::Slack => &[Medium::Slack],
+            Self::Preview => &[Medium::Email, Medium::Sms],
+        }
+    }
+}
+
+impl NotificationChannel {
+    /// Maximum number of channels of a shop.
+    pub const CHANNELS_MAX: usize = 50;
+    pub const STAFF_RECIPIENTS_MAX: usize = 20;
+
+    pub fn lineage_text(lineage: u128) -> String {
+        format!("{lineage:032x}")
+    }
+
+    /// Whether a channel of this medium can deliver to an audience.
+    pub fn reaches(medium: Medium, audience: Audience) -> bool {
+        match medium {
+            Medium::Email => true,
+            Medium::Sms => audience != Audience::Mailbox,
+            Medium::Wechat => audience == Audience::Buyer,
+            Medium::Dingtalk | Medium::Wecom | Medium::Slack => audience == Audience::Staff,
+            Medium::Inbox => false,
+        }
+    }
+
+    /// Whether it sends the messages of a scene. Those of [`Audience::Mailbox`] cannot be turned off.
+    pub fn carries(&self, scene: Scene) -> bool {
+        let audience = scene.audience();
+        Self::reaches(self.medium, audience) && (audience == Audience::Mailbox || self.scenes.contains(&scene))
+    }
+
+    /// Whether it is active in this history. A restored copy of a shop has another one.
+    pub fn may_send(&self, lineage: u128) -> bool {
+        self.status == ChannelStatus::Active && self.lineage == Self::lineage_text(lineage)
+    }
+}
+
+impl DocumentBody for NotificationChannel {
+    const KIND: DocumentKind = DocumentKind {
+        number: 55,
+        name: "notification_channel",
+        id_prefix: "nch_",
+        event_prefix: "notifications.channel",
+        event_verbs: &["created", "changed", "resumed", "deleted"],
+        read_permission: Permission::NotificationsRead,
+        audit_topic: AuditTopic::Settings,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    const SECRETS: &'static [&'static str] = &["encrypted_keys"];
+    type Action = ChannelAction;
+
+    fn perform(self, action: ChannelAction) -> Result<(Self, &'static str), CodedRefusal> {
+        let ChannelAction::Resume { lineage } = action;
+        Ok((Self { lineage, ..self }, "resumed"))
+    }
+
+    /// An active channel that reaches buyers claims the name of its medium.
+    fn code(&self) -> Option<&str> {
+        (self.status == ChannelStatus::Active && Self::reaches(self.medium, Audience::Buyer))
+            .then(|| self.medium.as_str())
+    }
+}

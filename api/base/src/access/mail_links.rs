@@ -1,0 +1,201 @@
+//! The links in e-mails that prove who reads a mailbox.
+//!
+//! No link is stored. Its token names a person and an expiry, and has a keyed hash of that state of
+//! the account which the link changes, so it works once. The token is in the fragment, which reaches
+//! no log, and has an effect only in a `POST`, because mail scanners open links.
+
+use agora_actors::ReadView;
+use agora_domain::{
+    Document, Uid,
+    buyers::{Customer, CustomerStatus, Registration},
+    document::DocumentBody,
+    id::PrefixedId,
+    messages::{Medium, Notification, NotificationChannel, Scene},
+    people::{Staff, StaffStatus},
+};
+
+use crate::{
+    access::tokens::TokenKeys,
+    request::seal::{number, open, seal},
+    response::problem::{ApiResult, Code, Problem},
+    shared::settings::settings_in,
+    state::ApiState,
+};
+
+/// Lifetime of a link that resets a password, in milliseconds.
+pub const RESET_MS: i64 = 30 * 60 * 1_000;
+/// The `detail` of an `order.link` that leads to the list of a guest's orders.
+pub const ALL_ORDERS: &str = "ALL_ORDERS";
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+const INVITATION_MS: i64 = 7 * DAY_MS;
+const TOKEN_BYTES: usize = 16 + 16 + 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkPurpose {
+    Password,
+    Verification,
+    NewAddress,
+    GuestOrders,
+}
+
+/// A kind of documents whose owners get links.
+pub trait LinkHolder: DocumentBody {
+    /// Returns what must stay the same for a link to work, or `None` if there can be no such link. It
+    /// begins with the purpose.
+    fn link_state(&self, purpose: LinkPurpose) -> Option<String>;
+}
+
+impl LinkHolder for Staff {
+    fn link_state(&self, purpose: LinkPurpose) -> Option<String> {
+        (purpose == LinkPurpose::Password && self.status == StaffStatus::Active)
+            .then(|| format!("staff-password {} {}", self.email, self.sign_in_epoch))
+    }
+}
+
+impl LinkHolder for Customer {
+    fn link_state(&self, purpose: LinkPurpose) -> Option<String> {
+        let email = self.email.as_deref().filter(|_| self.status == CustomerStatus::Active)?;
+        let (is_registered, epoch) = (self.registration == Some(Registration::Registered), self.sign_in_epoch);
+        match purpose {
+            LinkPurpose::Password => is_registered.then(|| format!("password {email} {epoch}")),
+            LinkPurpose::Verification => is_registered.then(|| format!("verification {email}")),
+            LinkPurpose::NewAddress => self.new_email.as_ref().map(|new| format!("address {email} {new} {epoch}")),
+            LinkPurpose::GuestOrders => self.is_guest().then(|| format!("orders {email} {epoch}")),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct LinkToken {
+    person: Uid,
+    mark: u128,
+    expires_ms: i64,
+}
+
+impl LinkToken {
+    fn text(self, keys: &TokenKeys) -> String {
+        let bytes = [&self.person.0.to_be_bytes()[..], &self.mark.to_be_bytes(), &self.expires_ms.to_be_bytes()];
+        seal(&keys.secret("mail links", 0), bytes.concat())
+    }
+
+    /// Returns `None` for an expired token, and for any other text.
+    fn read(keys: &TokenKeys, text: &str, now_ms: i64) -> Option<Self> {
+        let bytes = open(&keys.secret("mail links", 0), text).filter(|bytes| bytes.len() == TOKEN_BYTES)?;
+        let expires_ms = i64::try_from(number::<8>(&bytes, 32)).ok().filter(|expires_ms| now_ms < *expires_ms)?;
+        Some(Self { person: Uid(number::<16>(&bytes, 0)), mark: number::<16>(&bytes, 16), expires_ms })
+    }
+}
+
+/// The lineage is part of the mark, because a restore brings back states whose links were used.
+fn mark(api: &ApiState, holder: &impl LinkHolder, purpose: LinkPurpose) -> Option<u128> {
+    let state = format!("mail link:{}", holder.link_state(purpose)?);
+    Some(number::<16>(&api.tokens.secret(&state, api.lineage()?), 0))
+}
+
+fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPurpose, for_ms: i64) -> Option<String> {
+    let (mark, expires_ms) = (mark(api, holder, purpose)?, api.shop.wall_ms() + for_ms);
+    Some(LinkToken { person, mark, expires_ms }.text(&api.tokens))
+}
+
+/// Returns the path and the fragment of the link in a message of a scene of
+/// [`agora_domain::messages::Audience::Mailbox`].
+///
+/// `None` means that the message must not be sent: its address is no longer that of the account, the
+/// account is disabled, or what it asks for is done.
+///
+/// # Errors
+/// Storage errors.
+pub fn link(api: &ApiState, view: &ReadView, message: &Notification) -> ApiResult<Option<String>> {
+    Ok(match (message.staff_id, message.customer_id) {
+        (Some(id), _) => view.content::<Staff>(id.uid())?.and_then(|staff| staff_link(api, id.uid(), &staff, message)),
+        (None, Some(id)) => view.content::<Customer>(id.0)?.and_then(|customer| customer_link(api, &customer, message)),
+        (None, None) => None,
+    })
+}
+
+/// Returns the lifetime of a link that sets a password, if the message is to have one.
+fn password_ms(scene: Scene, needs_password: bool) -> Option<i64> {
+    if scene == Scene::PasswordReset {
+        return Some(RESET_MS);
+    }
+    (scene == Scene::Invitation && needs_password).then_some(INVITATION_MS)
+}
+
+fn staff_link(api: &ApiState, id: Uid, staff: &Staff, message: &Notification) -> Option<String> {
+    let is_own = message.address.as_ref().is_none_or(|address| *address == staff.email);
+    let for_ms = password_ms(message.scene, staff.needs_password).filter(|_| is_own)?;
+    Some(format!("/console/#/password?token={}", token(api, id, staff, LinkPurpose::Password, for_ms)?))
+}
+
+fn customer_link(api: &ApiState, customer: &Customer, message: &Notification) -> Option<String> {
+    let scene = message.scene;
+    let rightful = if scene == Scene::ChangeEmail { &customer.new_email } else { &customer.email };
+    let page = |name: &str, purpose: LinkPurpose, for_ms: i64| {
+        Some(format!("/account#{name}={}", token(api, customer.account_id.0, customer, purpose, for_ms)?))
+    };
+    if scene == Scene::EmailChanged {
+        return Some("/account".to_owned());
+    }
+    if message.address.as_ref().or(customer.email.as_ref()) != rightful.as_ref() {
+        return None;
+    }
+    if scene == Scene::ChangeEmail {
+        page("change", LinkPurpose::NewAddress, DAY_MS)
+    } else if scene == Scene::VerifyEmail {
+        page("verify", LinkPurpose::Verification, DAY_MS).filter(|_| !customer.email_verified)
+    } else if scene != Scene::OrderLink {
+        page("password", LinkPurpose::Password, password_ms(scene, customer.needs_password())?)
+    } else if message.detail.as_deref() == Some(ALL_ORDERS) {
+        page("guest", LinkPurpose::GuestOrders, DAY_MS)
+    } else {
+        // The orders of an account need its password, because its address may be somebody else's.
+        let order = message.order_id?;
+        let token = if customer.is_guest() { format!("#{}", api.tokens.orders.token(order.0)) } else { String::new() };
+        Some(format!("/o/{}{token}", order.number()))
+    }
+}
+
+/// Returns the person whose link this is. A change that uses the link must name the document's version.
+///
+/// # Errors
+/// 410 for a link that has expired or was used, and for any other text.
+pub fn holder_of<P: LinkHolder>(
+    api: &ApiState,
+    view: &ReadView,
+    purpose: LinkPurpose,
+    text: &str,
+) -> ApiResult<(Document, P)> {
+    let expired = || Problem::new(Code::LinkExpired, "the link has expired or was already used: request a new one");
+    let token = LinkToken::read(&api.tokens, text, api.shop.wall_ms()).ok_or_else(expired)?;
+    let document = view.document::<P>(token.person.into())?.ok_or_else(expired)?;
+    let holder: P = document.read()?;
+    if mark(api, &holder, purpose) == Some(token.mark) { Ok((document, holder)) } else { Err(expired()) }
+}
+
+/// Whether the shop can send e-mails with links.
+///
+/// # Errors
+/// Storage errors.
+pub fn sends_mail(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
+    let Some(document) = view.document_by_code::<NotificationChannel>(Medium::Email.as_str())? else {
+        return Ok(false);
+    };
+    let channel: NotificationChannel = document.read()?;
+    let may_send = api.lineage().is_some_and(|lineage| channel.may_send(lineage));
+    Ok(may_send && settings_in(view, &api.shop)?.public_url.is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_expires_and_belongs_to_one_cluster() {
+        let (keys, token) = (TokenKeys::new("a"), LinkToken { person: Uid(7), mark: u128::MAX, expires_ms: RESET_MS });
+        let text = token.text(&keys);
+        assert_eq!(LinkToken::read(&keys, &text, RESET_MS - 1), Some(token));
+        assert_eq!(LinkToken::read(&keys, &text, RESET_MS), None);
+        assert_eq!(LinkToken::read(&TokenKeys::new("b"), &text, 0), None);
+        assert_eq!(LinkToken::read(&keys, &keys.browser_text(7, 7, 1), 0), None);
+    }
+}

@@ -1,0 +1,35 @@
+//! Remembers the language in which a buyer uses the shop, for the messages that follow.
+
+use agora_domain::{AUDIT_LEVEL, AccountId, buyers::Customer, document::DocumentOperation};
+use http::header::ACCEPT_LANGUAGE;
+use serde_json::json;
+
+use crate::{documents::write_unkeyed, endpoint::Call, response::problem::ApiResult};
+
+/// Maximum number of languages that are read of a request.
+const LANGUAGES_MAX: usize = 16;
+
+/// Stores the first offered language of `Accept-Language`, unless messages would have it anyway. A
+/// failure must not cost an order or a registration, so it is only logged.
+pub async fn remember_language(call: &Call, account: AccountId) {
+    if let Err(problem) = store(call, account).await {
+        tracing::debug!(%account, detail = %problem.detail, "cannot store the language of a buyer");
+    }
+}
+
+async fn store(call: &Call, account: AccountId) -> ApiResult<()> {
+    if !call.caller.is_buyer() || call.require_level(AUDIT_LEVEL).is_err() {
+        return Ok(());
+    }
+    let rules = call.api.shop.rules()?;
+    let accepted = call.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let wanted =
+        accepted.split(',').take(LANGUAGES_MAX).find_map(|one| rules.languages.named(one.split(';').next()?.trim()));
+    let Some(wanted) = wanted else { return Ok(()) };
+    let stored = call.api.shop.read_local()?.content::<Customer>(account.0)?.and_then(|customer| customer.language);
+    if stored.unwrap_or(rules.languages.own) != wanted {
+        let patch = DocumentOperation::Patch(json!({"language": wanted}).to_string());
+        write_unkeyed::<Customer>(call, Some(account.0), None, patch).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,325 @@
+//! Promise: a link by e-mail works once, for the reader of its mailbox, and gives a stranger nothing.
+
+use agora_domain::messages::{Notification, Scene};
+use futures_util::future::join_all;
+
+use super::*;
+use crate::tests::mailbox::{Mail, Mailbox};
+
+const ADA: &str = "ada@example.com";
+const NEW: &str = "ada@example.org";
+const NEW_PASSWORD: &str = "another long password";
+const RESET: &str = "customer/password-reset";
+
+/// The mails that have arrived and were not needed yet, because mails have no order.
+struct Inboxes {
+    server: Mailbox,
+    unread: Vec<Mail>,
+}
+
+impl Inboxes {
+    /// Returns the token after `marker` in a mail to this address.
+    async fn token(&mut self, to: &str, marker: &str) -> String {
+        loop {
+            if let Some(at) = self.unread.iter().position(|mail| mail.recipient == to && mail.text.contains(marker)) {
+                let mail = self.unread.remove(at);
+                let rest = mail.text.split_once(marker).unwrap().1;
+                return rest
+                    .chars()
+                    .take_while(|letter| letter.is_ascii_alphanumeric() || "-_".contains(*letter))
+                    .collect();
+            }
+            let mail = self.server.next_mail().await;
+            self.unread.push(mail);
+        }
+    }
+
+    async fn reset_link(&mut self, bench: &Bench, email: &str) -> String {
+        bench.send(auth(RESET, json!({"email": email}))).await.expect(202);
+        self.token(email, "#password=").await
+    }
+}
+
+async fn mailing_shop() -> (Bench, Inboxes, String) {
+    let (server, bench) = (Mailbox::start(), Bench::with(Mailbox::config()).await);
+    let inboxes = Inboxes { server, unread: Vec::new() };
+    inboxes.server.connect(&bench).await;
+    let url = change("/api/v2/settings", json!({"public_url": "https://shop.example"}));
+    bench.write(url.header("if-match", "*")).await.expect(200);
+    bench.write(patch("/api/v2/config/checkout", 1, json!({"payment_methods": ["balance", "mock"]}))).await.expect(200);
+    let sku = bench.sku("TEA", 1_000, 10).await;
+    (bench, inboxes, sku)
+}
+
+fn auth(route: &str, body: Value) -> Ask {
+    post(&format!("/api/v2/auth/{route}"), body).without("authorization")
+}
+
+fn choose(route: &str, token: &str) -> Ask {
+    auth(&format!("{route}/confirm"), json!({"token": token, "password": NEW_PASSWORD}))
+}
+
+fn confirm(route: &str, token: &str) -> Ask {
+    auth(&format!("{route}/confirm"), json!({"token": token}))
+}
+
+fn move_to(email: &str) -> Ask {
+    auth("customer/email", json!({"email": email, "current_password": PASSWORD}))
+}
+
+fn mails_of(bench: &Bench, scene: Scene) -> Vec<Notification> {
+    let view = bench.state.shop.read_local().unwrap();
+    let page = view.documents::<Notification>(Notification::of_scene(scene), None, 200).unwrap();
+    page.items.iter().map(|document| document.read().unwrap()).collect()
+}
+
+async fn guest_order(bench: &Bench, sku: &str) -> String {
+    let guest = Shopper::guest(bench).await;
+    guest.put(sku, 1).await;
+    text(&guest.check_out(as_guest()).await.expect(201)["order_no"])
+}
+
+async fn orders_of(bench: &Bench, token: &str) -> Value {
+    column(&bench.send(with(get("/api/v2/me/orders"), token)).await.expect(200)["data"], "order_no")
+}
+
+/// natlas #136: a link could be used again. PrestaShop #12040: other sessions stayed. authelia #2994:
+/// opening a link used it up.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reset_link_works_once_and_ends_other_sessions() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    let (ada, _) = Shopper::customer(&bench, ADA).await;
+    let token = inboxes.reset_link(&bench, ADA).await;
+    bench.send(get(&format!("/api/v2/auth/{RESET}/confirm"))).await.expect(405);
+    bench.send(auth(&format!("{RESET}/confirm"), json!({"token": token, "password": "short"}))).await.expect(400);
+    let verification = inboxes.token(ADA, "#verify=").await;
+    for wrong in [choose("password-reset", &token), choose(RESET, &verification), choose(RESET, &token[1..])] {
+        bench.send(wrong).await.problem(410, "LINK_EXPIRED");
+    }
+    let mut answers = join_all((0..3).map(|_| bench.send(choose(RESET, &token)))).await;
+    answers.sort_by_key(|got| got.status);
+    assert_eq!(answers.iter().map(|got| got.status).collect::<Vec<_>>(), [200, 410, 410]);
+    assert_eq!(answers[0].json()["customer"]["email_verified"], true);
+    ada.send(get("/api/v2/me/profile")).await.expect(401);
+    bench.send(auth("customer/login", json!({"email": ADA, "password": NEW_PASSWORD}))).await.expect(200);
+    assert!(!bench.send(get("/api/v2/changes?limit=200")).await.expect(200).to_string().contains(&token));
+}
+
+/// contao #7510
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_password_ends_a_reset_link() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    let (ada, _) = Shopper::customer(&bench, ADA).await;
+    let token = inboxes.reset_link(&bench, ADA).await;
+    let passwords = json!({"current_password": PASSWORD, "new_password": NEW_PASSWORD});
+    ada.send(auth("customer/password", passwords)).await.expect(200);
+    bench.send(choose(RESET, &token)).await.problem(410, "LINK_EXPIRED");
+}
+
+/// opencart #9610: each request sent a mail. Valour #211: the response showed who has an account.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_flood_sends_a_few_mails_reveals_nothing_and_locks_nobody_out() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    bench.send(registration(ADA)).await.expect(201);
+    let before = bench.state.shop.read_local().unwrap().index();
+    for _ in 0..20 {
+        for got in join_all((0..50).map(|_| bench.send(auth(RESET, json!({"email": ADA}))))).await {
+            assert_eq!((got.expect(202), got.header("x-log-index")), (json!({}), None));
+        }
+    }
+    let unknown = bench.send(auth(RESET, json!({"email": "nobody@example.com"}))).await;
+    assert_eq!((unknown.expect(202), unknown.header("x-log-index")), (json!({}), None));
+    let token = inboxes.token(ADA, "#password=").await;
+    // The test may run in two periods.
+    assert!(mails_of(&bench, Scene::PasswordReset).len() <= 4);
+    assert!(bench.state.shop.read_local().unwrap().index() - before < 100);
+    bench.send(choose(RESET, &token)).await.expect(200);
+    // The used link has renewed the limit. The other links of the flood may arrive first.
+    let mut next = inboxes.reset_link(&bench, ADA).await;
+    while bench.send(choose(RESET, &next)).await.status != 200 {
+        next = inboxes.token(ADA, "#password=").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_without_e_mail_says_so() {
+    let (bench, _) = open_shop().await;
+    let (ada, _) = Shopper::customer(&bench, ADA).await;
+    assert_eq!(ada.send(get("/api/v2/me/profile")).await.expect(200)["shop_sends_mail"], false);
+    for route in [RESET, "password-reset", "order-link"] {
+        bench.send(auth(route, json!({"email": ADA}))).await.problem(409, "MAIL_UNAVAILABLE");
+    }
+    for request in [auth("verify-email", json!({})), move_to(NEW)] {
+        ada.send(request).await.problem(409, "MAIL_UNAVAILABLE");
+    }
+    let invited = post("/api/v2/staff", json!({"email": ADA, "name": "Ada", "role": "SUPPORT", "invite": true}));
+    for request in [invited, post("/api/v2/customers/invite", json!({}))] {
+        bench.write(request).await.problem(409, "MAIL_UNAVAILABLE");
+    }
+    assert_eq!(bench.send(get("/api/v2/staff")).await.expect(200)["data"], json!([]));
+    assert!(mails_of(&bench, Scene::VerifyEmail).is_empty());
+}
+
+/// woocommerce #52425 and magento2 #13493: a guest's orders never reached the account.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_verified_customer_has_the_orders_placed_as_a_guest() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let first = guest_order(&bench, &tea).await;
+    let (ada, _) = Shopper::customer(&bench, ADA).await;
+    ada.put(&tea, 1).await;
+    let own = text(&ada.check_out(json!({"payment_provider": "mock"})).await.expect(201)["order_no"]);
+    let path = format!("/api/v2/orders/{first}");
+    ada.send(get(&path)).await.expect(404);
+    let token = inboxes.token(ADA, "#verify=").await;
+    assert_eq!(ada.send(confirm("verify-email", &token)).await.expect(200)["email_verified"], true);
+    let later = guest_order(&bench, &tea).await;
+
+    let (mut listed, mut cursor) = (Vec::new(), String::new());
+    for has_more in [true, true, false] {
+        let page = ada.send(get(&format!("/api/v2/me/orders?limit=1&cursor={cursor}"))).await.expect(200);
+        assert_eq!(page["has_more"], has_more);
+        listed.push(text(&page["data"][0]["order_no"]));
+        cursor = page["next_cursor"].as_str().unwrap_or_default().to_owned();
+    }
+    let mut expected = [first, own, later];
+    expected.sort_by(|a, b| b.cmp(a));
+    assert_eq!(listed, expected);
+
+    let guest = text(&ada.send(get(&path)).await.expect(200)["user_id"]);
+    ada.send(get(&format!("/api/v2/wallets/{guest}"))).await.expect(404);
+    let pay = |provider: &str| post(&format!("{path}/pay"), json!({"provider": provider}));
+    ada.send(pay("balance")).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
+    ada.send(pay("mock")).await.expect(200);
+}
+
+/// vendure #1699: an address alone must not show its orders.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stranger_who_has_registered_an_address_never_gets_its_orders() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let order = guest_order(&bench, &tea).await;
+    let (stranger, _) = Shopper::customer(&bench, ADA).await;
+    let (other, _) = Shopper::customer(&bench, "eve@example.com").await;
+    let (ada_elsewhere, _) = Shopper::customer(&bench, NEW).await;
+    other.send(move_to(ADA)).await.expect(202);
+    for (route, marker) in [("verify-email", "#verify="), ("customer/email", "#change=")] {
+        let opened = confirm(route, &inboxes.token(ADA, marker).await);
+        bench.write(opened.clone()).await.expect(401);
+        assert_eq!(ada_elsewhere.send(opened).await.problem(403, "FORBIDDEN")["details"]["reason"], "OTHER_ACCOUNT");
+    }
+    assert_eq!(orders_of(&bench, &stranger.token).await, json!([]));
+
+    stranger.send(move_to("eve@example.org")).await.expect(202);
+    let escape = inboxes.token("eve@example.org", "#change=").await;
+    let token = inboxes.reset_link(&bench, ADA).await;
+    let ada = text(&bench.send(choose(RESET, &token)).await.expect(200)["access_token"]);
+    assert_eq!(orders_of(&bench, &ada).await, json!([order]));
+    stranger.send(get("/api/v2/me/orders")).await.expect(401);
+    bench.write(with(confirm("customer/email", &escape), &ada)).await.problem(410, "LINK_EXPIRED");
+}
+
+/// VirtoCommerce vc-platform #1389 and dcrstakepool #320: the old mailbox could still reset the password.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_address_needs_the_password_and_ends_the_links_of_the_old_one() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    let (ada, _) = Shopper::customer(&bench, ADA).await;
+    bench.send(registration("bob@example.com")).await.expect(201);
+    let (verification, reset) = (inboxes.token(ADA, "#verify=").await, inboxes.reset_link(&bench, ADA).await);
+    ada.send(auth("customer/email", json!({"email": NEW, "current_password": "wrong"}))).await.expect(400);
+
+    ada.send(move_to("bob@example.com")).await.expect(202);
+    let taken = confirm("customer/email", &inboxes.token("bob@example.com", "#change=").await);
+    assert_eq!(ada.send(taken.clone()).await.problem(409, "DUPLICATE_EXTERNAL_ID").get("details"), None);
+    ada.send(move_to(NEW)).await.expect(202);
+    ada.send(taken).await.problem(410, "LINK_EXPIRED");
+
+    let changed = ada.send(confirm("customer/email", &inboxes.token(NEW, "#change=").await)).await.expect(200);
+    assert_eq!((&changed["customer"]["email"], &changed["customer"]["email_verified"]), (&json!(NEW), &json!(true)));
+    inboxes.token(ADA, NEW).await;
+    bench.send(choose(RESET, &reset)).await.problem(410, "LINK_EXPIRED");
+    bench.write(with(confirm("verify-email", &verification), &text(&changed["access_token"]))).await.expect(410);
+    for sent in mails_of(&bench, Scene::PasswordReset) {
+        let (view, sent) = (bench.state.shop.read_local().unwrap(), Notification { address: Some(ADA.into()), ..sent });
+        let again = agora_api_base::access::mail_links::link(&bench.state, &view, &sent).unwrap();
+        assert_eq!(again, None, "a resend must not reach the old address");
+    }
+    bench.send(auth("customer/login", json!({"email": NEW, "password": PASSWORD}))).await.expect(200);
+    bench.send(registration(ADA)).await.expect(201);
+}
+
+/// natlas #136 also names invitations.
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_are_invited_and_reset_their_passwords() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    let create =
+        post("/api/v2/staff", json!({"email": ADA, "name": "Ada", "role": "SUPPORT", "invite": true})).key("k");
+    let made = bench.send(create.clone()).await.expect(201);
+    assert_eq!((&made["needs_password"], made.get("password")), (&json!(true), None));
+    assert_eq!(bench.send(create).await.expect(201), made);
+    assert_eq!(mails_of(&bench, Scene::Invitation).len(), 1);
+    bench.send(auth("login", json!({"email": ADA, "password": ""}))).await.expect(401);
+
+    let token = inboxes.token(ADA, "/console/#/password?token=").await;
+    bench.send(choose(RESET, &token)).await.expect(410);
+    assert_eq!(bench.send(choose("password-reset", &token)).await.expect(200)["staff"]["id"], made["id"]);
+    bench.send(choose("password-reset", &token)).await.expect(410);
+    let path = format!("/api/v2/staff/{}", text(&made["id"]));
+    bench.write(post(&format!("{path}/invite"), json!({}))).await.problem(409, "INVALID_TRANSITION");
+
+    bench.send(auth("password-reset", json!({"email": " ADA@example.com"}))).await.expect(202);
+    let token = inboxes.token(ADA, "?token=").await;
+    bench.write(change(&path, json!({"status": "DISABLED"})).header("if-match", "*")).await.expect(200);
+    bench.send(choose("password-reset", &token)).await.expect(410);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn imported_customers_are_invited_once_and_at_intervals() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    let rows: Vec<String> = (0..101).map(|n| format!("C{n},c{n}@example.com\n")).collect();
+    bench.import("?mode=customers&map=1=name,2=email", format!("Name,Mail\n{}", rows.concat())).await;
+    bench.send(registration(ADA)).await.expect(201);
+    for has_more in [true, false, false] {
+        assert_eq!(bench.write(post("/api/v2/customers/invite", json!({}))).await.expect(202)["has_more"], has_more);
+    }
+    let mut mails = mails_of(&bench, Scene::Invitation);
+    mails.sort_by_key(|mail| mail.send_at);
+    assert_eq!(mails.len(), 101);
+    assert!(mails.windows(2).all(|pair| pair[1].send_at.ms() - pair[0].send_at.ms() >= 1_000));
+
+    let last = mails.pop().unwrap();
+    let invite = post(&format!("/api/v2/customers/{}/invite", last.customer_id.unwrap()), json!({}));
+    bench.write(invite.clone()).await.expect(202);
+    let token = inboxes.token(&last.address.unwrap(), "#password=").await;
+    assert_eq!(bench.send(choose(RESET, &token)).await.expect(200)["customer"]["email_verified"], true);
+    bench.write(invite).await.problem(409, "INVALID_TRANSITION");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_guest_gets_the_links_of_the_own_orders() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let (first, second) = (guest_order(&bench, &tea).await, guest_order(&bench, &tea).await);
+    bench.send(auth("order-link", json!({"email": "eve@example.com", "order_no": first}))).await.expect(202);
+    bench.send(auth("order-link", json!({"email": ADA}))).await.expect(202);
+    let token = inboxes.token(ADA, "#guest=").await;
+    let found = bench.send(confirm("order-link", &token)).await.expect(200);
+    assert_eq!(found["data"].as_array().unwrap().len(), 2);
+    for order in found["data"].as_array().unwrap() {
+        let read = get(&format!("/api/v2/orders/{}", text(&order["order_no"])));
+        bench.send(with(read, &text(&order["order_token"]))).await.expect(200);
+    }
+    bench.send(choose(RESET, &token)).await.expect(410);
+
+    let short = agora_domain::OrderId::parse_number_or_id(&second).unwrap().short_number();
+    let typed = short.replace('·', "-").to_uppercase();
+    bench.send(auth("order-link", json!({"email": ADA, "order_no": typed}))).await.expect(202);
+    loop {
+        let mail = inboxes.server.next_mail().await;
+        if mail.subject.contains("link") || mail.subject.contains("链接") {
+            assert!(
+                mail.recipient == ADA && mail.text.contains(&format!("/o/{second}")) && mail.text.contains("#ot_"),
+                "{}",
+                mail.text
+            );
+            break;
+        }
+    }
+}

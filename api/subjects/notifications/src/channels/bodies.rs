@@ -1,0 +1,234 @@
+//! Request bodies for channels, and their checks. No error quotes a secret.
+
+use std::collections::BTreeMap;
+
+use agora_api_base::{
+    request::{body::pointer_step, check::Check, fields::present},
+    response::problem::ApiResult,
+};
+use agora_connectors::{MessageClient, ProviderKeys, sms_number};
+use agora_domain::{
+    command::NAME_CHARS_MAX,
+    messages::{Audience, ChannelService, ChannelStatus, Medium, NotificationChannel, Scene},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::sending::ChannelClients;
+
+/// Maximum length of a field of the settings.
+pub const SETTING_CHARS_MAX: usize = 2_048;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewNotificationChannel {
+    service: ChannelService,
+    #[serde(default, deserialize_with = "present")]
+    medium: Option<Medium>,
+    name: String,
+    #[serde(default)]
+    status: ChannelStatus,
+    #[serde(default, deserialize_with = "present")]
+    scenes: Option<Vec<Scene>>,
+    #[serde(default)]
+    staff_recipients: Vec<String>,
+    #[serde(default, deserialize_with = "present")]
+    settings: Option<Value>,
+}
+
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct NotificationChannelPatch {
+    #[serde(deserialize_with = "present")]
+    name: Option<String>,
+    #[serde(deserialize_with = "present")]
+    status: Option<ChannelStatus>,
+    #[serde(deserialize_with = "present")]
+    scenes: Option<Vec<Scene>>,
+    #[serde(deserialize_with = "present")]
+    staff_recipients: Option<Vec<String>>,
+    /// The types are checked by hand, because the parser's errors would quote secrets.
+    #[serde(deserialize_with = "present")]
+    settings: Option<Value>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ChannelTestMessage {
+    #[serde(deserialize_with = "present")]
+    pub recipient: Option<String>,
+    #[serde(deserialize_with = "present")]
+    pub template_id: Option<String>,
+    pub parameters: BTreeMap<String, String>,
+}
+
+impl NewNotificationChannel {
+    pub fn medium(&self) -> Medium {
+        self.medium.unwrap_or(self.service.media()[0])
+    }
+
+    pub(super) fn check(self, clients: &ChannelClients, lineage: String) -> ApiResult<NotificationChannel> {
+        let (mut check, medium, service) = (Check::default(), self.medium(), self.service);
+        if !service.media().contains(&medium) {
+            let message = format_args!("is not a medium of this service: omit it");
+            check.wrong(format_args!("/medium"), "INVALID", message);
+        }
+        if service == ChannelService::Preview && !clients.is_preview_allowed {
+            let message = format_args!("PREVIEW needs `preview` in the section [notifications] of the configuration");
+            check.wrong(format_args!("/service"), "INVALID", message);
+        }
+        let reached = Scene::ALL.into_iter().filter(|scene| NotificationChannel::reaches(medium, scene.audience()));
+        let fields = NotificationChannelPatch {
+            name: Some(self.name),
+            status: None,
+            scenes: Some(self.scenes.unwrap_or_else(|| reached.collect())),
+            staff_recipients: Some(self.staff_recipients),
+            settings: Some(self.settings.unwrap_or_else(|| json!({}))),
+        };
+        let empty = NotificationChannel {
+            medium,
+            service,
+            name: String::new(),
+            status: self.status,
+            lineage,
+            scenes: Vec::new(),
+            staff_recipients: Vec::new(),
+            settings: BTreeMap::new(),
+            encrypted_keys: String::new(),
+        };
+        fields.apply(check, clients, empty)
+    }
+}
+
+impl NotificationChannelPatch {
+    pub(super) fn apply(
+        self,
+        mut check: Check,
+        clients: &ChannelClients,
+        mut channel: NotificationChannel,
+    ) -> ApiResult<NotificationChannel> {
+        if self == Self::default() {
+            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+        }
+        if let Some(name) = self.name {
+            channel.name = check.label(format_args!("/name"), &name, NAME_CHARS_MAX).unwrap_or_default();
+        }
+        channel.status = self.status.unwrap_or(channel.status);
+        if let Some(given) = self.scenes {
+            channel.scenes = scenes(&mut check, channel.medium, &given);
+        }
+        if let Some(given) = self.staff_recipients {
+            channel.staff_recipients = staff_recipients(&mut check, channel.medium, &given);
+        }
+        if let Some(changes) = self.settings {
+            change_settings(&mut check, clients, &mut channel, changes);
+        }
+        check.done(Some(channel))
+    }
+}
+
+/// Scenes that cannot be turned off are accepted, and not stored.
+fn scenes(check: &mut Check, medium: Medium, given: &[Scene]) -> Vec<Scene> {
+    for (at, scene) in given.iter().enumerate() {
+        if !NotificationChannel::reaches(medium, scene.audience()) {
+            check.wrong(
+                format_args!("/scenes/{at}"),
+                "INVALID",
+                format_args!("{} cannot be sent through {}", scene.as_str(), medium.as_str()),
+            );
+        }
+    }
+    Scene::ALL.into_iter().filter(|scene| scene.audience() != Audience::Mailbox && given.contains(scene)).collect()
+}
+
+fn staff_recipients(check: &mut Check, medium: Medium, given: &[String]) -> Vec<String> {
+    const MAX: usize = NotificationChannel::STAFF_RECIPIENTS_MAX;
+    let mut recipients = Vec::new();
+    if given.len() > MAX {
+        check.wrong(format_args!("/staff_recipients"), "TOO_MANY", format_args!("must have at most {MAX} items"));
+    } else if !given.is_empty() && !matches!(medium, Medium::Email | Medium::Sms) {
+        check.wrong(format_args!("/staff_recipients"), "INVALID", format_args!("is only for EMAIL and SMS"));
+    } else {
+        for (at, text) in given.iter().enumerate() {
+            let checked = recipient(check, &format!("/staff_recipients/{at}"), medium, text);
+            if let Some(new) = checked.filter(|one| !recipients.contains(one)) {
+                recipients.push(new);
+            }
+        }
+    }
+    recipients
+}
+
+/// Checks an e-mail address or a phone number. Those of other media are passed on.
+pub fn recipient(check: &mut Check, at: &str, medium: Medium, text: &str) -> Option<String> {
+    match medium {
+        Medium::Email => check.email(format_args!("{at}"), text.trim()),
+        Medium::Sms => {
+            let number = sms_number(text);
+            if number.is_none() {
+                check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a phone number"));
+            }
+            number
+        }
+        Medium::Wechat | Medium::Dingtalk | Medium::Wecom | Medium::Slack | Medium::Inbox => Some(text.to_owned()),
+    }
+}
+
+/// Merges changes into the settings and secrets, and checks them as a whole. Stored secrets that
+/// cannot be decrypted count as missing.
+fn change_settings(check: &mut Check, clients: &ChannelClients, channel: &mut NotificationChannel, changes: Value) {
+    let Value::Object(changes) = changes else {
+        return check.wrong(format_args!("/settings"), "WRONG_TYPE", format_args!("must be an object"));
+    };
+    let fields = MessageClient::fields(channel.service);
+    let secrets = clients.vault.decrypt(&channel.encrypted_keys).unwrap_or_default().0;
+    let mut before = channel.settings.clone();
+    before.extend(secrets.clone());
+    let mut keys = ProviderKeys(before.clone());
+    for (field, given) in &changes {
+        let at = format!("/settings{}", pointer_step(field));
+        let value = match given {
+            Value::String(text) => text.trim().to_owned(),
+            Value::Number(number) if field == "port" => number.to_string(),
+            Value::Null => String::new(),
+            _ => {
+                check.wrong(format_args!("{at}"), "WRONG_TYPE", format_args!("must be text in quotes"));
+                continue;
+            }
+        };
+        if value.chars().count() > SETTING_CHARS_MAX {
+            check.wrong(
+                format_args!("{at}"),
+                "TOO_LONG",
+                format_args!("must have at most {SETTING_CHARS_MAX} characters"),
+            );
+        } else if !fields.iter().any(|known| known.name == field) {
+            let names = fields.iter().map(|known| known.name).collect::<Vec<_>>().join(", ");
+            check.wrong(
+                format_args!("{at}"),
+                "UNKNOWN_FIELD",
+                format_args!("is not one of the service's fields: {names}"),
+            );
+        } else if value.contains(char::is_control) {
+            check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a single line"));
+        } else if value.is_empty() {
+            keys.0.remove(field);
+        } else {
+            keys.0.insert(field.clone(), value);
+        }
+    }
+    if MessageClient::DESTINATION_FIELDS.into_iter().any(|field| keys.0.get(field) != before.get(field)) {
+        for kept in secrets.keys().filter(|field| !changes.contains_key(*field)) {
+            let message = format_args!("must be entered again, because the stored one was for another destination");
+            check.wrong(format_args!("/settings/{kept}"), "REQUIRED", message);
+        }
+    }
+    for fault in MessageClient::new(channel.service, &keys, &clients.network).err().unwrap_or_default() {
+        let code = if keys.0.contains_key(&fault.field) { "INVALID" } else { "REQUIRED" };
+        check.wrong(format_args!("/settings/{}", fault.field), code, format_args!("{}", fault.message));
+    }
+    let is_public = |name: &str| fields.iter().any(|field| field.name == name && !field.is_secret);
+    let (settings, secrets) = keys.0.into_iter().partition(|(name, _)| is_public(name));
+    channel.settings = settings;
+    channel.encrypted_keys = clients.vault.encrypt(&ProviderKeys(secrets));
+}

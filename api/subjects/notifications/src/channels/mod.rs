@@ -1,0 +1,9 @@
+//! The channels through which messages leave the shop: `routes` and `bodies` for
+//! `/notification-channels`, and `sending` for their use.
+
+mod bodies;
+mod routes;
+mod sending;
+
+pub use routes::{endpoints, schemas};
+pub use sending::{SEND_TIMEOUT, active, send};

@@ -1,0 +1,320 @@
+//! `/notification-channels`: endpoints, views and schemas.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, Written};
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, json_text, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+        headers::{self, Reading},
+    },
+    response::{
+        descriptions::described,
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, hex, label, list_of, object, one_of, or_null, string, text},
+    },
+    shared::settings::settings_in,
+    state::ApiState,
+};
+use agora_connectors::OutgoingMessage;
+use agora_domain::{
+    Command, Document,
+    command::NAME_CHARS_MAX,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    messages::{ChannelAction, ChannelService, Medium, NotificationChannel, Scene},
+    people::Permission,
+};
+use http::Method;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::{
+    bodies::{ChannelTestMessage, NewNotificationChannel, NotificationChannelPatch, SETTING_CHARS_MAX, recipient},
+    sending::{ChannelClients, is_paused, send},
+};
+
+const ALL: &str = "/api/v2/notification-channels";
+const ONE: &str = "/api/v2/notification-channels/{notification_channel_id}";
+const CHECK: &str = "/api/v2/notification-channels/{notification_channel_id}/check";
+const RESUME: &str = "/api/v2/notification-channels/{notification_channel_id}/resume";
+/// Maximum time for a test message.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, ALL, "createNotificationChannel", create)
+            .needs(Permission::NotificationsWrite)
+            .about("Adds a channel. One for e-mail also needs `staff:write`. Secrets are never returned.")
+            .takes("NewNotificationChannel")
+            .makes("NotificationChannel"),
+        Endpoint::get(ALL, Access::Shop, "listNotificationChannels", list)
+            .needs(Permission::NotificationsRead)
+            .about("Lists the channels, oldest first.")
+            .reads(&["limit", "cursor"])
+            .gives("NotificationChannelPage"),
+        Endpoint::get(ONE, Access::Shop, "getNotificationChannel", read)
+            .needs(Permission::NotificationsRead)
+            .about("Returns a channel.")
+            .gives("NotificationChannel"),
+        Endpoint::write(Method::PATCH, ONE, "changeNotificationChannel", change)
+            .needs(Permission::NotificationsWrite)
+            .about("Changes or disables a channel, if `If-Match` names its version. Omitted settings are kept.")
+            .versioned()
+            .takes("NotificationChannelPatch")
+            .gives("NotificationChannel"),
+        Endpoint::write(Method::DELETE, ONE, "deleteNotificationChannel", delete)
+            .needs(Permission::NotificationsWrite)
+            .about("Deletes a channel, if `If-Match` names its version.")
+            .versioned()
+            .gives("Deleted"),
+        Endpoint::act(Method::POST, CHECK, "checkNotificationChannel", check)
+            .needs(Permission::NotificationsWrite)
+            .requires(Access::Shop)
+            .about("Sends a test message, also through a disabled channel. A failure contains the service's own error.")
+            .may_take("ChannelTestMessage")
+            .may_fail_with(&[Code::ProviderError])
+            .gives("NotificationChannelCheck"),
+        Endpoint::write(Method::POST, RESUME, "resumeNotificationChannel", resume)
+            .needs(Permission::NotificationsWrite)
+            .about("Lets a channel send again after a restore. This also needs `staff:write`.")
+            .may_take("Nothing")
+            .gives("NotificationChannel"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let map = |values: Value| json!({"type": "object", "additionalProperties": values});
+    let array = |items: Value| json!({"type": "array", "items": items});
+    let service = || one_of(&ChannelService::ALL.map(ChannelService::as_str));
+    let media: Vec<_> = Medium::ALL.into_iter().filter(|one| *one != Medium::Inbox).map(Medium::as_str).collect();
+    let status = || one_of(&["ACTIVE", "DISABLED"]);
+    let scenes = || array(one_of(&Scene::ALL.map(Scene::as_str)));
+    let recipients = || list_of(string(), 0, NotificationChannel::STAFF_RECIPIENTS_MAX);
+    let settings = || map(or_null(text(SETTING_CHARS_MAX)));
+    let schemas = json!({
+        "NewNotificationChannel": body([
+            ("service", service()),
+            ("medium?", one_of(&media)),
+            ("name", label(NAME_CHARS_MAX)),
+            ("status?", status()),
+            ("scenes?", scenes()),
+            ("staff_recipients?", recipients()),
+            ("settings?", settings()),
+        ]),
+        "NotificationChannelPatch": body([
+            ("name?", label(NAME_CHARS_MAX)),
+            ("status?", status()),
+            ("scenes?", scenes()),
+            ("staff_recipients?", recipients()),
+            ("settings?", settings()),
+        ]),
+        "NotificationChannel": documents::schema::<NotificationChannel>(object([
+            ("medium", one_of(&media)),
+            ("service", service()),
+            ("name", string()),
+            ("status", status()),
+            ("lineage", hex(32)),
+            ("scenes", scenes()),
+            ("staff_recipients", array(string())),
+            ("settings", map(string())),
+            ("secret_fields", array(string())),
+            ("keys_status", one_of(&["OK", "UNREADABLE"])),
+            ("paused", boolean()),
+        ])),
+        "NotificationChannelPage": page::schema("NotificationChannel"),
+        "ChannelTestMessage": body([
+            ("recipient?", string()),
+            ("template_id?", string()),
+            ("parameters?", map(string())),
+        ]),
+        "NotificationChannelCheck": object([("accepted", boolean()), ("receipt", string())]),
+    });
+    described(schemas, include_str!("descriptions.txt"))
+}
+
+#[derive(Serialize)]
+struct NotificationChannelView {
+    #[serde(flatten)]
+    channel: DocumentView<NotificationChannel>,
+    secret_fields: Vec<String>,
+    keys_status: &'static str,
+    paused: bool,
+}
+
+fn show(api: &ApiState, document: &Document, log_index: u64) -> ApiResult<NotificationChannelView> {
+    let channel: NotificationChannel = document.read()?;
+    let secrets = api.part::<ChannelClients>().vault.decrypt(&channel.encrypted_keys);
+    Ok(NotificationChannelView {
+        keys_status: if secrets.is_some() { "OK" } else { "UNREADABLE" },
+        secret_fields: secrets.unwrap_or_default().0.into_keys().collect(),
+        paused: is_paused(api, &channel),
+        channel: DocumentView::with(channel, document, log_index),
+    })
+}
+
+fn show_written(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
+    let document = written_document(written)?;
+    let reply = Reply::json(success, &show(&call.api, document, written.index)?);
+    Ok(reply.version(document.version).written(written.index, written.replayed))
+}
+
+/// The mail server sees the links that reset passwords, so choosing it gives access to every account.
+fn check_owner(call: &Call, medium: Medium) -> ApiResult<()> {
+    if medium == Medium::Email && !call.may(Permission::StaffWrite) {
+        let detail = "e-mail carries password resets, so its channel needs the permission staff:write: ask an owner";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    Ok(())
+}
+
+fn own_lineage(api: &ApiState) -> ApiResult<String> {
+    let lineage =
+        api.lineage().ok_or_else(|| Problem::new(Code::NoLeader, "this node has not joined its cluster yet"))?;
+    Ok(NotificationChannel::lineage_text(lineage))
+}
+
+fn explain_second_channel(mut problem: Box<Problem>) -> Box<Problem> {
+    if problem.code == Code::DuplicateExternalId {
+        problem.detail = "this medium already has an active channel: change that one, or disable it first".into();
+    }
+    problem
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let new = parse::<NewNotificationChannel>(&call.body().await?)?;
+    check_owner(&call, new.medium())?;
+    let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?)?;
+    {
+        const MAX: usize = NotificationChannel::CHANNELS_MAX;
+        let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+        let count = view.document_ids::<NotificationChannel>(ListKey::ALL, None, false).take(MAX).count();
+        if count == MAX && !call.is_retry(&view)? {
+            return Err(Problem::new(Code::LimitExceeded, format!("a shop has at most {MAX} channels: delete one")));
+        }
+    }
+    let operation = DocumentOperation::Create(json_text(&channel));
+    let request = DocumentRequest { kind: NotificationChannel::KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await.map_err(explain_second_channel)?;
+    let id = DocumentId::<NotificationChannel>::from(written_document(&written)?.id);
+    Ok(show_written(&call, &written, Success::Created)?.at(format!("{ALL}/{id}")))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    documents::page::<NotificationChannel, _>(&call, ListKey::ALL, |_, document| {
+        show(&call.api, document, document.index).map(Some)
+    })
+    .await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<NotificationChannel>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = documents::find(&view, id)?;
+    let reply = Reply::json(Success::Ok, &show(&call.api, &document, document.index)?);
+    Ok(reply.version(document.version).read(view.index(), view.staleness()))
+}
+
+/// Settings are checked as a whole, so the patch is merged here and written for the version it was
+/// merged into.
+async fn change(mut call: Call) -> ApiResult<Reply> {
+    let (id, expected) = (path_id::<NotificationChannel>(&call)?, headers::if_match(&call.headers)?);
+    let patch = parse::<NotificationChannelPatch>(&call.body().await?)?;
+    let document = documents::find(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?, id)?;
+    let channel: NotificationChannel = document.read()?;
+    check_owner(&call, channel.medium)?;
+    let command = |version, operation| {
+        let (kind, id) = (document.kind, Some(document.id));
+        Command::Document(DocumentRequest { kind, id, if_version: Some(version), operation })
+    };
+    // The fingerprint is that of the patch, because a retry may find another content. It is stored, so
+    // it covers only a keyed hash of the secrets.
+    let patch_hash = json_text(&call.secret("notification channel", &json_text(&patch))?);
+    let key = call.key(&command(expected.fingerprint(), DocumentOperation::Patch(patch_hash)))?;
+    let channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
+    let put = command(expected.choose(document.version), DocumentOperation::Put(json_text(&channel)));
+    let written = call.write_under(key, put).await.map_err(explain_second_channel)?;
+    show_written(&call, &written, Success::Ok)
+}
+
+async fn delete(call: Call) -> ApiResult<Reply> {
+    let (id, expected) = (path_id::<NotificationChannel>(&call)?, headers::if_match(&call.headers)?);
+    // A retry finds no channel, and gets its stored answer.
+    let stored = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?.document(id)?;
+    if let Some(document) = stored {
+        let channel: NotificationChannel = document.read()?;
+        check_owner(&call, channel.medium)?;
+    }
+    let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    let deleted = json!({"id": id.to_string(), "deleted": true, "log_index": written.index});
+    Ok(Reply::json(Success::Ok, &deleted).written(written.index, written.replayed))
+}
+
+async fn resume(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<NotificationChannel>(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    if !call.may(Permission::StaffWrite) {
+        return Err(Problem::new(Code::Forbidden, "resuming a channel needs the permission staff:write: ask an owner"));
+    }
+    let action = json_text(&ChannelAction::Resume { lineage: own_lineage(&call.api)? });
+    let written = documents::change(&call, id, None, DocumentOperation::Perform(action)).await?;
+    show_written(&call, &written, Success::Ok)
+}
+
+async fn check(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<NotificationChannel>(&call)?;
+    let given = parse_or_empty::<ChannelTestMessage>(&call.body().await?)?;
+    let (channel, shop_name): (NotificationChannel, String) = {
+        let view = call.view(Reading::One).await?;
+        (
+            documents::find(&view, id)?.read()?,
+            settings_in(&view, &call.api.shop)?.name.unwrap_or_else(|| "Agora".to_owned()),
+        )
+    };
+    let message = test_message(&channel, given, shop_name, call.api.new_trace())?;
+    match timeout(CHECK_TIMEOUT, send(&call.api, &channel, &message)).await {
+        Ok(Ok(receipt)) => Ok(Reply::json(Success::Ok, &json!({"accepted": true, "receipt": receipt}))),
+        Ok(Err(failure)) => Err(Problem::new(Code::ProviderError, failure.to_string())),
+        Err(_) => {
+            let detail = format!("no response within {CHECK_TIMEOUT:?}: check the address, and the node's firewall");
+            Err(Problem::new(Code::ProviderUnavailable, detail))
+        }
+    }
+}
+
+fn test_message(
+    channel: &NotificationChannel,
+    given: ChannelTestMessage,
+    shop_name: String,
+    unique: u128,
+) -> ApiResult<OutgoingMessage> {
+    let mut check = Check::default();
+    let to = given.recipient.or_else(|| channel.staff_recipients.first().cloned());
+    if to.is_none() && matches!(channel.medium, Medium::Email | Medium::Sms | Medium::Wechat) {
+        check.wrong(format_args!("/recipient"), "REQUIRED", format_args!("is required"));
+    }
+    if given.template_id.is_none() && matches!(channel.service, ChannelService::Aliyun | ChannelService::Wechat) {
+        check.wrong(
+            format_args!("/template_id"),
+            "REQUIRED",
+            format_args!("is required: this service sends no free text"),
+        );
+    }
+    let message = OutgoingMessage {
+        recipient: to.and_then(|text| recipient(&mut check, "/recipient", channel.medium, &text)).unwrap_or_default(),
+        id: format!("test_{unique:032x}"),
+        subject: format!("{shop_name}: test message / 测试消息"),
+        text: "This channel works.\n此渠道工作正常。".to_owned(),
+        sender_name: shop_name,
+        html: None,
+        template_id: given.template_id,
+        parameters: given.parameters,
+    };
+    check.done(Some(message))
+}

@@ -1,0 +1,115 @@
+//! Sends messages through the stored channels.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use agora_actors::ReadView;
+use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState, vault::KeyVault};
+use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, SendFailure};
+use agora_domain::{
+    Uid,
+    document::ListKey,
+    messages::{ChannelService, NotificationChannel},
+};
+use parking_lot::Mutex;
+use tokio::time::timeout;
+
+/// Maximum time for [`send`].
+pub const SEND_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(super) struct ChannelClients {
+    pub(super) vault: KeyVault,
+    pub(super) is_preview_allowed: bool,
+    pub(super) network: MessageNetwork,
+    /// Clients keep connections, tokens and the times of their last messages. They are found by
+    /// [`ChannelClients::key`], so that a change of the scenes keeps all that.
+    clients: Mutex<BTreeMap<String, Arc<MessageClient>>>,
+}
+
+impl Part for ChannelClients {
+    fn new(config: &ApiConfig) -> Self {
+        Self {
+            vault: KeyVault::new(&config.node_secret),
+            is_preview_allowed: config.notifications.preview,
+            network: MessageNetwork {
+                aliyun_url: config.services.aliyun_sms.clone(),
+                wechat_url: config.services.wechat_messages.clone(),
+                client: config.services.client.clone(),
+                private_networks: config.notifications.private_networks,
+            },
+            clients: Mutex::default(),
+        }
+    }
+}
+
+impl ChannelClients {
+    fn key(channel: &NotificationChannel) -> String {
+        format!("{} {:?} {}", channel.service.as_str(), channel.settings, channel.encrypted_keys)
+    }
+
+    fn get(&self, channel: &NotificationChannel) -> Result<Arc<MessageClient>, SendFailure> {
+        if channel.service == ChannelService::Preview && !self.is_preview_allowed {
+            return Err(SendFailure::Outage("this channel only previews messages: connect a real service".into()));
+        }
+        let (key, mut clients) = (Self::key(channel), self.clients.lock());
+        if let Some(client) = clients.get(&key) {
+            return Ok(Arc::clone(client));
+        }
+        let unreadable = || {
+            let text = "cannot read the channel's secrets: enter them again, or restore the previous keys.peer";
+            SendFailure::Outage(text.into())
+        };
+        let mut keys = self.vault.decrypt(&channel.encrypted_keys).ok_or_else(unreadable)?;
+        keys.0.extend(channel.settings.clone());
+        let client = Arc::new(MessageClient::new(channel.service, &keys, &self.network).map_err(|faults| {
+            let faults: Vec<_> = faults.iter().map(|fault| format!("{}: {}", fault.field, fault.message)).collect();
+            SendFailure::Outage(faults.join("; "))
+        })?);
+        if clients.len() >= 2 * NotificationChannel::CHANNELS_MAX {
+            clients.pop_first();
+        }
+        clients.insert(key, Arc::clone(&client));
+        Ok(client)
+    }
+}
+
+/// Returns the channels that may send now, oldest first.
+///
+/// # Errors
+/// Storage errors.
+pub fn active(api: &ApiState, view: &ReadView) -> ApiResult<Vec<(Uid, NotificationChannel)>> {
+    let mut channels = Vec::new();
+    let Some(lineage) = api.lineage() else { return Ok(channels) };
+    // Simultaneous requests can exceed the limit by a few.
+    for id in
+        view.document_ids::<NotificationChannel>(ListKey::ALL, None, false).take(2 * NotificationChannel::CHANNELS_MAX)
+    {
+        let Some(document) = view.document(id?)? else { continue };
+        let channel: NotificationChannel = document.read()?;
+        if channel.may_send(lineage) {
+            channels.push((document.id, channel));
+        }
+    }
+    Ok(channels)
+}
+
+/// Sends a message once, within [`SEND_TIMEOUT`], and returns the service's receipt. The channel may
+/// be disabled, so that it can be tested before it is used.
+///
+/// # Errors
+/// The reason, for the merchant. A channel of another lineage has an outage.
+pub async fn send(
+    api: &ApiState,
+    channel: &NotificationChannel,
+    message: &OutgoingMessage,
+) -> Result<String, SendFailure> {
+    if is_paused(api, channel) {
+        return Err(SendFailure::Outage("the shop was restored from a backup: resume this channel first".into()));
+    }
+    let client = api.part::<ChannelClients>().get(channel)?;
+    let late = |_| SendFailure::Outage(format!("the service did not respond within {} s", SEND_TIMEOUT.as_secs()));
+    timeout(SEND_TIMEOUT, client.send(message, api.shop.wall_ms())).await.map_err(late)?
+}
+
+pub(super) fn is_paused(api: &ApiState, channel: &NotificationChannel) -> bool {
+    api.lineage().is_none_or(|lineage| channel.lineage != NotificationChannel::lineage_text(lineage))
+}

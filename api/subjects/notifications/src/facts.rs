@@ -1,0 +1,227 @@
+//! Reads from the rows what a message says.
+
+use agora_actors::ReadView;
+use agora_api_base::{access::mail_links, response::problem::ApiResult, state::ApiState};
+use agora_domain::{
+    Money, Order,
+    aftersales::{Aftersale, CaseStatus},
+    catalogue::Import,
+    document::{DocumentBody, DocumentId},
+    fulfilment::Shipment,
+    id::PrefixedId,
+    messages::{Audience, Notification, OpsProblem, Scene},
+    order::PaymentMethod,
+    payments::{Reconciliation, Refund, Reversal},
+    shop::ShopLanguage,
+    stock::StockAlert,
+    time::Timestamp,
+};
+
+use crate::{
+    recipients::{customer_of, staff_of},
+    templates::{MessageLine, MessageOrder, MessageParcel, Variables},
+};
+
+/// Returns `None` if what the message is about no longer exists.
+pub fn facts(
+    api: &ApiState,
+    view: &ReadView,
+    message: &Notification,
+    language: ShopLanguage,
+) -> ApiResult<Option<Variables>> {
+    let order = message.order_id.map_or(Ok(None), |id| view.order(id))?;
+    let order = order.map(|order| order.at_version(message.order_version.unwrap_or(u64::MAX)));
+    let customer = customer_of(view, message)?;
+    let mut facts = Variables::default();
+    if let Some(account) = message.customer_id.or(order.as_ref().map(|order| order.account)) {
+        facts.name = view.customer_name(account)?.unwrap_or_default();
+    }
+    if let Some(order) = &order {
+        let number = order.id.number();
+        // All guests with an address share an account, which has the name of the first.
+        let has_password = customer.as_ref().is_some_and(|customer| customer.password_hash.is_some());
+        if let Some(address) =
+            order.address().filter(|address| customer.is_some() && !has_password && !address.name.is_empty())
+        {
+            facts.name.clone_from(&address.name);
+        }
+        facts.link = Some(match &customer {
+            None => console(&format!("/orders/{number}")),
+            Some(_) if has_password => format!("/o/{number}?lang={}", language.code()),
+            Some(_) => format!("/o/{number}?lang={}#{}", language.code(), api.tokens.orders.token(order.id.0)),
+        });
+        facts.order = Some(summary(order));
+    }
+    if message.scene.audience() == Audience::Mailbox {
+        facts.email = customer.and_then(|customer| customer.email).unwrap_or_default();
+        if let Some(staff) = staff_of(view, message)? {
+            (facts.name, facts.email) = (staff.name, staff.email);
+        }
+    }
+    Ok(match message.scene {
+        Scene::OrderConfirmed | Scene::OrderBankDetails | Scene::OrderReminder => {
+            order.map(|order| with_payment(api, &order, facts)).transpose()?
+        }
+        Scene::OrderPaid | Scene::OrderNew => order.map(|order| Variables { amount: Some(order.payable()), ..facts }),
+        Scene::OrderCompleted | Scene::OrderCancelled => order.map(|_| facts),
+        Scene::OrderShipped => {
+            let shipment = about::<Shipment>(view, message)?;
+            order.map(|order| Variables { parcel: Some(parcel(&order, shipment, language)), ..facts })
+        }
+        Scene::RefundSucceeded => {
+            about::<Refund>(view, message)?.map(|refund| Variables { amount: Some(refund.amount), ..facts })
+        }
+        Scene::AftersaleUpdated => about::<Aftersale>(view, message)?.and_then(|case| with_case(message, &case, facts)),
+        Scene::StockLow => about::<StockAlert>(view, message)?.map(|alert| Variables {
+            link: Some(console(&format!("/stock/{}", alert.sku_id))),
+            product: alert.name,
+            sku: alert.sku_code,
+            available: i64::try_from(alert.available).ok(),
+            ..facts
+        }),
+        Scene::DisputeOpened => about::<Reversal>(view, message)?.map(|dispute| Variables {
+            link: message.about_id.as_ref().map(|id| console(&format!("/reversals/{id}"))),
+            amount: dispute.amount,
+            deadline_ms: dispute.respond_by.map(Timestamp::ms),
+            note: dispute.reason,
+            ..facts
+        }),
+        Scene::OpsAlert => message.problem.map(|problem| alert(view, message, problem, language)).transpose()?,
+        // No event causes this scene.
+        Scene::StockBack => None,
+        Scene::PasswordReset
+        | Scene::Invitation
+        | Scene::VerifyEmail
+        | Scene::ChangeEmail
+        | Scene::EmailChanged
+        | Scene::OrderLink => {
+            if let (Scene::ChangeEmail, Some(address)) = (message.scene, &message.address) {
+                facts.email.clone_from(address);
+            }
+            mail_links::link(api, view, message)?.map(|link| Variables { link: Some(link), ..facts })
+        }
+    })
+}
+
+fn console(page: &str) -> String {
+    format!("/console/#{page}")
+}
+
+fn about<T: DocumentBody>(view: &ReadView, message: &Notification) -> ApiResult<Option<T>> {
+    let id = message.about_id.as_deref().and_then(|id| DocumentId::<T>::parse_prefixed(id).ok());
+    Ok(id.map_or(Ok(None), |id| view.content(id.uid()))?)
+}
+
+fn summary(order: &Order) -> MessageOrder {
+    let money = |minor| Money::new(minor, order.total.currency);
+    let positive = |minor| (minor > 0).then(|| money(minor));
+    let bill = order.bill();
+    let lines = order.lines.iter().map(|line| MessageLine {
+        name: line.name.clone(),
+        quantity: line.quantity,
+        unit_price: line.unit_price,
+        total: line.total,
+    });
+    let discount = bill.and_then(|bill| positive(bill.discount_minor()));
+    MessageOrder {
+        order_no: order.id.number(),
+        placed_ms: order.created_ms(),
+        lines: lines.collect(),
+        subtotal: bill.map_or(order.total, |bill| money(bill.items_minor())),
+        discounts: discount.map(|amount| (String::new(), amount)).into_iter().collect(),
+        shipping_fee: bill.filter(|bill| bill.shipping.is_some()).map(|bill| money(bill.shipping_minor())),
+        tax: bill.and_then(|bill| positive(bill.tax_minor())),
+        prices_include_tax: bill.is_none_or(|bill| bill.settings.prices_include_tax),
+        total: order.total,
+        reduced: positive(order.total.minor - order.payable().minor),
+        address: order.address().cloned(),
+    }
+}
+
+fn with_payment(api: &ApiState, order: &Order, mut facts: Variables) -> ApiResult<Variables> {
+    (facts.amount, facts.deadline_ms) = (order.amount_due(), order.pay_until_ms());
+    if facts.amount.is_some() && order.payment_method() == Some(PaymentMethod::BankTransfer) {
+        facts.bank_details.clone_from(&api.shop.rules()?.checkout.bank_details);
+    }
+    Ok(facts)
+}
+
+/// An order that was shipped as a whole may have no shipment.
+fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> MessageParcel {
+    let Some(Shipment { lines, tracking, .. }) = shipment else {
+        let details = order.shipping(order.steps.len()).cloned().unwrap_or_default();
+        let contents = order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect();
+        return MessageParcel {
+            carrier: details.carrier,
+            tracking_no: details.tracking_no,
+            tracking_url: None,
+            contents,
+        };
+    };
+    let contents = lines.iter().filter_map(|units| {
+        let line = order.lines.get((units.line_id as usize).checked_sub(1)?)?;
+        Some((line.name.clone(), units.quantity))
+    });
+    MessageParcel {
+        carrier: tracking.carrier.name(language == ShopLanguage::Chinese).to_owned(),
+        tracking_no: tracking.tracking_no.map(|number| number.as_str().to_owned()).unwrap_or_default(),
+        tracking_url: None,
+        contents: contents.collect(),
+    }
+}
+
+/// The detail of the message is the length that the case's history had.
+fn with_case(message: &Notification, case: &Aftersale, facts: Variables) -> Option<Variables> {
+    let history = case.history.get(..message.detail.as_deref()?.parse::<usize>().ok()?)?;
+    let last = history.last()?;
+    // One step can pass several statuses.
+    let mut notes: Vec<&str> =
+        history.iter().filter(|entry| entry.at == last.at).map(|entry| entry.note.as_str()).collect();
+    let awaits_goods = last.status == CaseStatus::AwaitingReturn;
+    notes.extend(awaits_goods.then_some(case.return_address.as_str()));
+    notes.retain(|note| !note.is_empty());
+    Some(Variables {
+        case_no: message.about_id.clone()?,
+        case_status: Some(last.status),
+        note: notes.join("\n"),
+        deadline_ms: case.deadline.filter(|_| awaits_goods && case.status == last.status).map(Timestamp::ms),
+        ..facts
+    })
+}
+
+/// The titles exist in the languages of the console.
+fn alert(view: &ReadView, message: &Notification, problem: OpsProblem, language: ShopLanguage) -> ApiResult<Variables> {
+    let id = message.about_id.clone().unwrap_or_default();
+    let (titles, page, note) = match problem {
+        OpsProblem::DeadLetter => (
+            ["A call to a payment provider or carrier has stopped", "对支付渠道或快递的调用已停止"],
+            "/lanes".to_owned(),
+            None,
+        ),
+        OpsProblem::ImportFailed => (
+            ["An import has failed", "导入失败"],
+            "/import".to_owned(),
+            about::<Import>(view, message)?.and_then(|import| import.error),
+        ),
+        OpsProblem::ReconciliationFailed => (
+            ["A reconciliation has failed", "对账失败"],
+            format!("/reconciliations/{id}"),
+            about::<Reconciliation>(view, message)?.and_then(|run| run.last_error),
+        ),
+        OpsProblem::WebhookFailing => {
+            (["A webhook keeps failing", "Webhook 持续失败"], format!("/webhooks/{id}"), Some(id))
+        }
+        OpsProblem::WebhookDisabled => {
+            (["A webhook was disabled", "Webhook 已停用"], format!("/webhooks/{id}"), Some(id))
+        }
+        OpsProblem::ChannelFailing => {
+            (["Messages cannot be sent", "消息无法发送"], "/notifications".to_owned(), Some(id))
+        }
+    };
+    Ok(Variables {
+        title: titles[usize::from(language == ShopLanguage::Chinese)].to_owned(),
+        link: Some(console(&page)),
+        note: note.unwrap_or_default(),
+        ..Variables::default()
+    })
+}

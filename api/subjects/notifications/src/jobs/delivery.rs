@@ -1,0 +1,69 @@
+//! The notifications of one occasion: one for each channel that carries it, and each recipient there.
+
+use agora_actors::{FeedItem, ReadView};
+use agora_api_base::response::problem::ApiResult;
+use agora_domain::{
+    Uid,
+    buyers::{Customer, Registration},
+    calls::CallAttempts,
+    document::DocumentId,
+    messages::{Medium, MessageRecipient, Notification, NotificationChannel, NotificationStatus, Scene},
+    shop::ShopLanguage,
+};
+
+use super::occasions::Occasion;
+use crate::{
+    recipients::{address_of, is_robot},
+    templates::can_render,
+};
+
+pub(super) fn deliveries(
+    view: &ReadView,
+    active: &[(Uid, NotificationChannel)],
+    item: &FeedItem,
+    Occasion { message, yields_to }: &Occasion,
+) -> ApiResult<Vec<Notification>> {
+    let mut all = Vec::new();
+    let existing = || active.iter().filter(|(id, _)| id.time_ms() <= item.time_ms);
+    if existing().next().is_some() && yields_to.is_none() && has_inbox(view, message)? {
+        all.push(message.clone());
+    }
+    for (id, channel) in existing() {
+        if !channel.carries(message.scene) || yields_to.is_some_and(|scene| channel.carries(scene)) {
+            continue;
+        }
+        let pending = Notification {
+            medium: channel.medium,
+            status: NotificationStatus::Pending,
+            channel_id: Some(DocumentId::<NotificationChannel>::from(*id).to_string()),
+            calls: CallAttempts::at(message.send_at.ms()),
+            ..message.clone()
+        };
+        if is_robot(channel.medium) {
+            all.push(pending);
+        } else if message.customer_id.is_none() {
+            let to = |address: &String| Notification { address: Some(address.clone()), ..pending.clone() };
+            all.extend(channel.staff_recipients.iter().map(to));
+        } else if is_reachable(view, &pending)? {
+            all.push(pending);
+        }
+    }
+    Ok(all)
+}
+
+/// A guest has no inbox. A reminder would be there before its time.
+fn has_inbox(view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    let Some(account) = message.customer_id else { return Ok(true) };
+    let registration = view.content::<Customer>(account.0)?.and_then(|customer| customer.registration);
+    Ok(registration == Some(Registration::Registered) && message.scene != Scene::OrderReminder)
+}
+
+fn is_reachable(view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    if let (Medium::Wechat, Some(account)) = (message.medium, message.customer_id) {
+        let recipient = view.content::<MessageRecipient>(MessageRecipient::id_of(account.0))?;
+        // A template of any language serves all that have none.
+        return Ok(recipient.is_some_and(|recipient| !recipient.consents.is_empty())
+            && can_render(view, message.scene, Medium::Wechat, ShopLanguage::default())?);
+    }
+    Ok(address_of(view, message)?.is_some())
+}

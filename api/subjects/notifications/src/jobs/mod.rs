@@ -1,0 +1,18 @@
+//! The leader's work: `notifier` follows the feed, `occasions` says what an event announces,
+//! `delivery` to whom, and the lanes of `sender` send the result.
+
+mod delivery;
+mod notifier;
+mod occasions;
+mod sender;
+
+use agora_api_base::state::ApiState;
+
+pub fn start(api: &ApiState) {
+    sender::start(api);
+    let state = api.clone();
+    api.shop.start_job("notifier", move |_| {
+        let api = state.clone();
+        async move { notifier::run(&api).await.map_err(|problem| problem.detail.to_string()) }
+    });
+}

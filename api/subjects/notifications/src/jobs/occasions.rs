@@ -1,0 +1,225 @@
+//! What an event announces, whoever is to hear of it.
+
+use agora_actors::{FeedItem, ReadView};
+use agora_api_base::response::problem::ApiResult;
+use agora_api_feed::events::event_id;
+use agora_domain::{
+    Change, DocumentEvent, Order, OrderEvent, OrderStatus, Uid,
+    aftersales::{Aftersale, CaseStatus},
+    calls::DEAD_LETTERS,
+    document::{DocumentBody, DocumentId, DocumentRules, ListKey, state::parse_body},
+    fulfilment::Shipment,
+    messages::{Medium, Notification, NotificationStatus, OpsProblem, Scene},
+    order::{Part, PaymentMethod},
+    payments::{Payment, Reconciliation, ReconciliationStatus, Refund, RefundCause, Reversal},
+    time::Timestamp,
+};
+
+const REFUND_SUCCEEDED: &str = "payment.refund.succeeded";
+const MINUTE_MS: i64 = 60_000;
+/// An order with less time to pay gets no reminder.
+const REMINDED_FROM_MS: i64 = 10 * MINUTE_MS;
+/// A reminder leaves a third of the time to pay, but no more than this.
+const REMINDER_LEAD_MS_MAX: i64 = 24 * 60 * MINUTE_MS;
+/// Time that a carrier has to issue a parcel's number before the buyer hears of the parcel.
+const WAYBILL_WAIT_MS: i64 = MINUTE_MS;
+/// Shortest time between two alerts about the same problem.
+const ALERT_PAUSE_MS: i64 = 60 * MINUTE_MS;
+/// Time after which staff hear that a message cannot be sent.
+pub(super) const OVERDUE_MS: i64 = 15 * MINUTE_MS;
+
+pub(super) struct Occasion {
+    /// The message as an inbox would have it.
+    pub message: Notification,
+    /// A scene of the same event that says all that this one does.
+    pub yields_to: Option<Scene>,
+}
+
+/// `alerts` has the lists of the alerts that `view` does not contain yet.
+pub(super) fn occasions(
+    view: &ReadView,
+    item: &FeedItem,
+    lineage: u128,
+    alerts: &mut Vec<ListKey>,
+) -> ApiResult<Vec<Occasion>> {
+    let draft = |scene| Notification {
+        event_id: Some(event_id(item.index, item.sub)),
+        ..Notification::new(scene, Medium::Inbox, lineage, item.time_ms)
+    };
+    let message = match &item.fact.change {
+        Change::Order(id, event) => {
+            let Some(order) = view.order(*id)? else { return Ok(Vec::new()) };
+            return of_order(view, item, event, order, &draft);
+        }
+        Change::Document(id, event) => of_document(*id, event, item.time_ms, &draft)?,
+        Change::Sku(..) | Change::Account(..) | Change::Claim(..) | Change::Quota(..) => None,
+    };
+    let Some(message) = message else { return Ok(Vec::new()) };
+    if let Some((problem, about)) = message.problem.zip(message.about_id.as_deref()) {
+        let list = Notification::alerts_about(problem, about);
+        let latest = view.latest::<Notification>(list)?;
+        if alerts.contains(&list) || latest.is_some_and(|(_, last)| item.time_ms - last.send_at.ms() < ALERT_PAUSE_MS) {
+            return Ok(Vec::new());
+        }
+        alerts.push(list);
+    }
+    Ok(vec![Occasion { message, yields_to: None }])
+}
+
+/// Returns the number of the step from which an order is more than a checkout that may be abandoned.
+fn confirming_step(order: &Order) -> Option<usize> {
+    let step = order.steps.iter().zip(1..).find(|(step, number)| {
+        order.parts_of(*number).any(is_bank_transfer) || !(step.status.awaits_payment() || step.status.is_cancelled())
+    });
+    step.map(|(_, number)| number)
+}
+
+fn is_bank_transfer(part: &Part) -> bool {
+    matches!(part, Part::PaymentMethod(PaymentMethod::BankTransfer))
+}
+
+fn of_order(
+    view: &ReadView,
+    item: &FeedItem,
+    event: &OrderEvent,
+    order: Order,
+    draft: &dyn Fn(Scene) -> Notification,
+) -> ApiResult<Vec<Occasion>> {
+    let waits_still = order.status().awaits_payment();
+    let order = order.at_version(item.fact.version);
+    let (step, status) = (order.steps.len(), order.status());
+    let before = order.steps.iter().rev().nth(1).map(|step| step.status);
+    let confirmed = confirming_step(&order);
+    let occasion = |scene: Scene| {
+        let customer_id = (scene != Scene::OrderNew).then_some(order.account);
+        let order_version = Some(item.fact.version).filter(|_| scene != Scene::OrderReminder);
+        let message = Notification { customer_id, order_id: Some(order.id), order_version, ..draft(scene) };
+        Occasion { message, yields_to: None }
+    };
+    let later = |scene, ms: i64| {
+        let mut occasion = occasion(scene);
+        occasion.message.send_at = Timestamp::clamped(ms);
+        occasion
+    };
+    let chose_transfer_before = (1..step).any(|earlier| order.parts_of(earlier).any(is_bank_transfer));
+    let payment = if event.completes_payment() && order.payable().minor > 0 && !status.is_cancelled() {
+        Some(Scene::OrderPaid)
+    } else {
+        (event.parts().iter().any(is_bank_transfer) && !chose_transfer_before && order.amount_due().is_some())
+            .then_some(Scene::OrderBankDetails)
+    };
+    let mut all = Vec::new();
+    // The messages of its case announce a replacement.
+    if confirmed == Some(step) && order.replaces().is_none() {
+        all.extend([Occasion { yields_to: payment, ..occasion(Scene::OrderConfirmed) }, occasion(Scene::OrderNew)]);
+    }
+    all.extend(payment.map(occasion));
+    let time_to_pay_ms = order.expire_ms - order.created_ms();
+    if event.is_placement() && waits_still && time_to_pay_ms >= REMINDED_FROM_MS {
+        all.push(later(Scene::OrderReminder, order.expire_ms - (time_to_pay_ms / 3).min(REMINDER_LEAD_MS_MAX)));
+    }
+    let mut has_parcel = false;
+    for parcel in event.parts().iter().filter_map(Part::as_parcel) {
+        let awaits_number = view.content::<Shipment>(parcel.shipment)?.is_some_and(|Shipment { tracking, .. }| {
+            tracking.tracking_no.is_none() && tracking.calls.next_at.is_some()
+        });
+        let mut shipped = later(Scene::OrderShipped, item.time_ms + if awaits_number { WAYBILL_WAIT_MS } else { 0 });
+        shipped.message.about_id = Some(DocumentId::<Shipment>::from(parcel.shipment).to_string());
+        all.push(shipped);
+        has_parcel = true;
+    }
+    let scene = match (before, status) {
+        (Some(OrderStatus::Paid | OrderStatus::Confirmed), OrderStatus::Shipped) if !has_parcel => {
+            Some(Scene::OrderShipped)
+        }
+        (Some(OrderStatus::Shipped | OrderStatus::Delivered), OrderStatus::Completed) => Some(Scene::OrderCompleted),
+        (Some(OrderStatus::DepositPaid), OrderStatus::AwaitingBalance) => Some(Scene::OrderReminder),
+        _ => (event.is_cancellation() && confirmed.is_some()).then_some(Scene::OrderCancelled),
+    };
+    all.extend(scene.map(occasion));
+    Ok(all)
+}
+
+fn of_document(
+    id: Uid,
+    event: &DocumentEvent,
+    time_ms: i64,
+    draft: &dyn Fn(Scene) -> Notification,
+) -> ApiResult<Option<Notification>> {
+    let DocumentEvent::Written { kind, event_type, body, keys, .. } = event else { return Ok(None) };
+    let Some(rules) = DocumentRules::find(*kind) else { return Ok(None) };
+    let about = |scene| Notification { about_id: Some(rules.id_text(id)), ..draft(scene) };
+    let alert = |problem, about_id| Some(draft(Scene::OpsAlert).alerting(problem, about_id));
+    // An outage can make thousands of dead letters, so their alert is about the kind.
+    if [Payment::KIND.number, Refund::KIND.number, Shipment::KIND.number].contains(kind)
+        && keys.contains(&DEAD_LETTERS)
+        && event_type != REFUND_SUCCEEDED
+    {
+        return Ok(alert(OpsProblem::DeadLetter, rules.kind.name.to_owned()));
+    }
+    Ok(match event_type.as_str() {
+        REFUND_SUCCEEDED => {
+            let refund: Refund = parse_body(id, body)?;
+            let (customer_id, order_id) = (Some(refund.customer_id), Some(refund.order_id));
+            (refund.cause != RefundCause::Chargeback).then(|| Notification {
+                customer_id,
+                order_id,
+                ..about(Scene::RefundSucceeded)
+            })
+        }
+        "inventory.stock.low" | "inventory.stock.out" => Some(about(Scene::StockLow)),
+        "payment.reversal.disputed" | "payment.reversal.inquired" => {
+            let order_id = Some(parse_body::<Reversal>(id, body)?.order_id);
+            Some(Notification { order_id, ..about(Scene::DisputeOpened) })
+        }
+        "catalog.import.failed" => alert(OpsProblem::ImportFailed, rules.id_text(id)),
+        "shop.webhook.failing" => alert(OpsProblem::WebhookFailing, rules.id_text(id)),
+        "shop.webhook.disabled" => alert(OpsProblem::WebhookDisabled, rules.id_text(id)),
+        "payment.reconciliation.created" | "payment.reconciliation.changed" => {
+            let run: Reconciliation = parse_body(id, body)?;
+            let has_given_up =
+                run.status == ReconciliationStatus::AwaitingFile && run.next_at.is_none() && run.last_error.is_some();
+            let has_failed = run.status == ReconciliationStatus::Failed || has_given_up;
+            if has_failed { alert(OpsProblem::ReconciliationFailed, rules.id_text(id)) } else { None }
+        }
+        "notifications.notification.delayed" | "notifications.notification.failed" => {
+            let stuck: Notification = parse_body(id, body)?;
+            let is_overdue = stuck.status == NotificationStatus::Pending && time_ms - stuck.send_at.ms() >= OVERDUE_MS;
+            // An alert that fails must not cause another one.
+            if stuck.scene != Scene::OpsAlert && (is_overdue || stuck.status == NotificationStatus::DeadLetter) {
+                let channel = stuck.channel_id.unwrap_or_else(|| stuck.medium.as_str().to_owned());
+                alert(OpsProblem::ChannelFailing, channel)
+            } else {
+                None
+            }
+        }
+        other if *kind == Aftersale::KIND.number && other != "aftersale.case.changed" => {
+            let case: Aftersale = parse_body(id, body)?;
+            let (customer_id, order_id) = (Some(case.customer_id), Some(case.order_id));
+            let detail = Some(case.history.len().to_string());
+            is_news(&case).then(|| Notification { customer_id, order_id, detail, ..about(Scene::AftersaleUpdated) })
+        }
+        _ => None,
+    })
+}
+
+/// Whether the buyer has to hear of the new status of a case. Refunds and parcels have their own messages.
+fn is_news(case: &Aftersale) -> bool {
+    let before = case.history.iter().rev().nth(1).map(|entry| entry.status);
+    match case.status {
+        CaseStatus::Requested
+        | CaseStatus::AwaitingReturn
+        | CaseStatus::Received
+        | CaseStatus::Rejected
+        | CaseStatus::Cancelled => true,
+        CaseStatus::Refunding => before != Some(CaseStatus::RefundFailed),
+        CaseStatus::Closed => before == Some(CaseStatus::AwaitingReturn),
+        CaseStatus::Approved
+        | CaseStatus::ReplacementReserved
+        | CaseStatus::InTransit
+        | CaseStatus::Inspected
+        | CaseStatus::RefundFailed
+        | CaseStatus::Refunded
+        | CaseStatus::ReplacementShipped => false,
+    }
+}

@@ -1,0 +1,207 @@
+//! The lane of each medium: renders a notification that is due, sends it, and records the result.
+
+use std::time::Duration;
+
+use agora_actors::{
+    BoxFuture, ReadView,
+    external::{CallFailure, Connector, LaneConfig},
+};
+use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_connectors::{OutgoingMessage, SendFailure};
+use agora_domain::{
+    Command, Document, Uid,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, to_json},
+    id::PrefixedId,
+    messages::{
+        Medium, MessageRecipient, Notification, NotificationAction, NotificationChannel, RecipientAction, Scene,
+    },
+    shop::ShopLanguage,
+};
+
+use super::occasions::OVERDUE_MS;
+use crate::{
+    channels::{self, SEND_TIMEOUT},
+    facts::facts,
+    recipients::{address_of, channel_of, is_robot, language_of},
+    templates,
+};
+
+const LANES: [(Medium, &str); 6] = [
+    (Medium::Email, "email"),
+    (Medium::Sms, "sms"),
+    (Medium::Wechat, "wechat_messages"),
+    (Medium::Dingtalk, "dingtalk"),
+    (Medium::Wecom, "wecom"),
+    (Medium::Slack, "slack"),
+];
+/// Maximum number of simultaneous calls of a lane. That of robots makes one at a time, because a call
+/// also takes along the other alerts that wait.
+const CALLS_MAX: usize = 8;
+/// Maximum number of alerts in one message of a robot.
+const COMBINED_MAX: usize = 20;
+/// Maximum size of combined alerts, in bytes. It fits into the shortest message of all robots.
+const COMBINED_BYTES_MAX: usize = 1_800;
+
+pub(super) fn start(api: &ApiState) {
+    for (medium, name) in LANES {
+        let Some(number) = medium.lane() else { continue };
+        let calls_max = if is_robot(medium) { 1 } else { CALLS_MAX };
+        let config = LaneConfig { number, name, calls_max, timeout: SEND_TIMEOUT + Duration::from_secs(5) };
+        api.shop.start_lane(config, MessageSender { api: api.clone() });
+    }
+}
+
+struct MessageSender {
+    api: ApiState,
+}
+
+/// A message that is ready, and the requests that record it besides its own result.
+struct ReadyMessage {
+    channel_id: String,
+    channel: NotificationChannel,
+    language: ShopLanguage,
+    outgoing: OutgoingMessage,
+    /// Further alerts that it contains.
+    combined: Vec<Uid>,
+    used_consent: Option<DocumentRequest>,
+}
+
+enum SendPlan {
+    Send(Box<ReadyMessage>),
+    Skip(DocumentRequest),
+}
+
+impl MessageSender {
+    fn plan(&self, view: &ReadView, id: Uid, message: &Notification, now_ms: i64) -> ApiResult<SendPlan> {
+        let dropped = |reason: &str| Ok(SendPlan::Skip(NotificationAction::Dropped { reason: reason.into() }.on(id)));
+        if message.scene == Scene::OrderReminder && !needs_reminder(view, message, now_ms)? {
+            if message.resend_of.is_some() {
+                return dropped("the order no longer waits for a payment");
+            }
+            // Most orders are paid in time, and their reminders would fill the log.
+            let (kind, operation) = (Notification::KIND.number, DocumentOperation::Remove);
+            return Ok(SendPlan::Skip(DocumentRequest { kind, id: Some(id), if_version: None, operation }));
+        }
+        if self.api.lineage().is_none_or(|lineage| !message.is_of_lineage(lineage)) {
+            return dropped("it was created before the shop was restored from a backup");
+        }
+        if message.is_late(now_ms) {
+            return dropped("it could not be sent within 24 hours");
+        }
+        let Some((channel_id, channel)) = channel_of(&self.api, view, message)? else {
+            return dropped("no active channel carries it");
+        };
+        let recipient = address_of(view, message)?.unwrap_or_default();
+        if recipient.is_empty() && !is_robot(message.medium) {
+            return dropped("the recipient has no address");
+        }
+        let language = language_of(&self.api, view, message)?;
+        if !templates::can_render(view, message.scene, message.medium, language)? {
+            return dropped("its scene has no template for this medium");
+        }
+        let Some(variables) = facts(&self.api, view, message, language)? else {
+            return dropped("what it is about no longer applies");
+        };
+        let rendered = templates::render(&self.api, view, message.scene, message.medium, language, &variables)?;
+        let outgoing = rendered.to(recipient, DocumentId::<Notification>::from(id).to_string());
+        let mut used_consent = None;
+        if let (Medium::Wechat, Some(account)) = (message.medium, message.customer_id) {
+            let recipient = MessageRecipient::id_of(account.0);
+            let consents = view.content::<MessageRecipient>(recipient)?.unwrap_or_default().consents;
+            let Some(template_id) = outgoing.template_id.clone().filter(|id| consents.contains_key(id)) else {
+                return dropped("the customer has not agreed to a message of this template");
+            };
+            let action = to_json(&RecipientAction::UseConsent { template_id }).expect("an action has no map");
+            let (kind, operation) = (MessageRecipient::KIND.number, DocumentOperation::Perform(action));
+            used_consent = Some(DocumentRequest { kind, id: Some(recipient), if_version: None, operation });
+        }
+        let ready = ReadyMessage { channel_id, channel, language, outgoing, combined: Vec::new(), used_consent };
+        Ok(SendPlan::Send(Box::new(ready)))
+    }
+
+    /// Plans a message. That of a robot gets the other waiting alerts, because robots accept few messages.
+    fn prepare(&self, id: Uid, message: &Notification, now_ms: i64) -> ApiResult<SendPlan> {
+        let view = self.api.shop.read_local()?;
+        let mut plan = self.plan(&view, id, message, now_ms)?;
+        if let SendPlan::Send(ready) = &mut plan
+            && is_robot(message.medium)
+        {
+            let waiting = view.document_ids::<Notification>(Notification::waiting_in(&ready.channel_id), None, false);
+            for other in waiting.take(COMBINED_MAX) {
+                let other = other?.uid();
+                let Some(alert) = view.content::<Notification>(other)?.filter(|_| other != id) else { continue };
+                // An alert that cannot be sent gets its result when it is due itself.
+                let Ok(SendPlan::Send(next)) = self.plan(&view, other, &alert, now_ms) else { continue };
+                let text = format!("\n\n{}\n{}", next.outgoing.subject, next.outgoing.text);
+                if ready.outgoing.text.len() + text.len() > COMBINED_BYTES_MAX {
+                    break;
+                }
+                ready.outgoing.text.push_str(&text);
+                ready.combined.push(other);
+            }
+        }
+        Ok(plan)
+    }
+
+    async fn send(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
+        let own_failure = |message: String| CallFailure { message, is_outage: false };
+        let message: Notification = document.read().map_err(|error| own_failure(error.to_string()))?;
+        let plan = self.prepare(document.id, &message, now_ms);
+        let ready = match plan.map_err(|problem| own_failure(problem.detail.to_string()))? {
+            SendPlan::Skip(request) => return Ok(Command::Document(request)),
+            SendPlan::Send(ready) => *ready,
+        };
+        match channels::send(&self.api, &ready.channel, &ready.outgoing).await {
+            Ok(receipt) => {
+                let address = Some(ready.outgoing.recipient).filter(|address| !address.is_empty());
+                let sent = NotificationAction::Sent {
+                    channel_id: ready.channel_id,
+                    address,
+                    language: ready.language,
+                    receipt,
+                };
+                let all = [document.id].into_iter().chain(ready.combined).map(|id| sent.on(id));
+                Ok(Command::Documents(all.chain(ready.used_consent).collect()))
+            }
+            Err(SendFailure::Final(reason)) => {
+                Ok(Command::Document(NotificationAction::Refused { reason }.on(document.id)))
+            }
+            Err(SendFailure::Temporary(reason)) => Err(own_failure(reason)),
+            // The robots of a medium share a breaker, but not their outages.
+            Err(SendFailure::Outage(reason)) if is_robot(message.medium) => Err(own_failure(reason)),
+            // A lane records nothing during a known outage. Once is needed, so that staff hear of it.
+            Err(SendFailure::Outage(reason)) if has_become_overdue(&message, now_ms) => {
+                Ok(failure(document.id, reason, now_ms))
+            }
+            Err(SendFailure::Outage(reason)) => Err(CallFailure { message: reason, is_outage: true }),
+        }
+    }
+}
+
+impl Connector for MessageSender {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+        Box::pin(self.send(document, now_ms))
+    }
+
+    fn failed(&self, document: &Document, failed: CallFailure, now_ms: i64) -> Option<Command> {
+        let message: Notification = document.read().ok()?;
+        (!failed.is_outage || message.calls.counts_outage(now_ms)).then(|| failure(document.id, failed.message, now_ms))
+    }
+}
+
+fn failure(id: Uid, error: String, now_ms: i64) -> Command {
+    Command::Document(NotificationAction::Failed { id: id.into(), error, now_ms }.on(id))
+}
+
+fn has_become_overdue(message: &Notification, now_ms: i64) -> bool {
+    let overdue_ms = message.send_at.ms() + OVERDUE_MS;
+    overdue_ms <= now_ms && message.calls.next_at.is_some_and(|at| at.ms() < overdue_ms)
+}
+
+/// Money that is on its way postpones the expiry, and its buyer needs no reminder.
+fn needs_reminder(view: &ReadView, message: &Notification, now_ms: i64) -> ApiResult<bool> {
+    let order = message.order_id.map_or(Ok(None), |id| view.order(id))?;
+    Ok(order.is_some_and(|order| {
+        order.pay_until_ms().is_some_and(|until_ms| until_ms > now_ms) && order.expires_ms() == order.expire_ms
+    }))
+}

@@ -1,0 +1,258 @@
+//! `/notifications`: the log of messages, what each one says, and sending one again.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::{Access, Caller},
+    documents::{find, path_id, sorted_page},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse_or_empty},
+        headers::Reading,
+    },
+    response::{
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{about, count, id, object, one_of, or_null, order_no, string, time},
+        time::Time,
+    },
+};
+use agora_domain::{
+    AccountId, Command, Document, OrderId,
+    calls::CallAttempts,
+    document::{DocumentBody, DocumentId, ListKey},
+    id::PrefixedId,
+    messages::{Audience, ChannelService, Medium, Notification, NotificationChannel, NotificationStatus, Scene},
+    people::Permission,
+    shop::ShopLanguage,
+    time::Timestamp,
+};
+use http::Method;
+use serde_json::{Value, json};
+
+use crate::{
+    facts::facts,
+    recipients::{address_of, channel_of, language_of},
+    templates::{self, RenderedMessage},
+};
+
+const ALL: &str = "/api/v2/notifications";
+const MASK: &str = "***";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(ALL, Access::Shop, "listNotifications", list)
+            .needs(Permission::NotificationsRead)
+            .about("Lists the messages of the last 30 days, newest first.")
+            .reads(&["status", "scene", "medium", "order_no", "customer_id", "limit", "cursor"])
+            .describes(parameter)
+            .gives("NotificationPage"),
+        Endpoint::get("/api/v2/notifications/{notification_id}", Access::Shop, "getNotification", read)
+            .needs(Permission::NotificationsRead)
+            .about("Returns a message with its content, in which secret links are masked.")
+            .gives("Notification"),
+        Endpoint::write(Method::POST, "/api/v2/notifications/{notification_id}/resend", "resendNotification", resend)
+            .needs(Permission::NotificationsWrite)
+            .about("Creates a copy of a message, which goes to the recipient's present address.")
+            .may_take("Nothing")
+            .makes("Notification"),
+    ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    Some(match name {
+        "status" => about(statuses(), "Selects by status."),
+        "scene" => about(scenes(), "Selects by scene."),
+        "medium" => about(media(), "Selects by medium."),
+        "customer_id" => about(id(AccountId::PREFIX), "Selects the messages to a customer or a guest."),
+        _ => return None,
+    })
+}
+
+fn statuses() -> Value {
+    one_of(&NotificationStatus::ALL.map(NotificationStatus::as_str))
+}
+
+pub fn scenes() -> Value {
+    one_of(&Scene::ALL.map(Scene::as_str))
+}
+
+fn media() -> Value {
+    one_of(&Medium::ALL.map(Medium::as_str))
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "Notification": object([
+            ("id", id(Notification::KIND.id_prefix)),
+            ("scene", scenes()),
+            ("medium", media()),
+            ("status", statuses()),
+            ("channel_id", or_null(string())),
+            ("customer_id", or_null(string())),
+            ("staff_id", or_null(string())),
+            ("recipient", or_null(string())),
+            ("language", one_of(ShopLanguage::TAGS)),
+            ("order_no", or_null(order_no())),
+            ("about_id", or_null(string())),
+            ("event_id", or_null(string())),
+            ("resend_of", or_null(string())),
+            ("send_at", time()),
+            ("failures", count()),
+            ("result", or_null(string())),
+            ("created_at", time()),
+            ("updated_at", time()),
+            ("content?", object([("subject", string()), ("text", string()), ("html", or_null(string()))])),
+        ]),
+        "NotificationPage": page::schema("Notification"),
+    })
+}
+
+fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<Value> {
+    let address = address_of(view, message)?;
+    let recipient = address.clone().map(|address| match message.medium {
+        Medium::Email => call.caller.shown_email(address),
+        _ => call.caller.shown_phone(address),
+    });
+    let mut result = message.result.clone().or_else(|| message.calls.last_error.clone());
+    if let (Some(address), Some(masked)) = (&address, &recipient) {
+        result = result.map(|text| text.replace(address, masked));
+    }
+    Ok(json!({
+        "id": DocumentId::<Notification>::from(document.id),
+        "scene": message.scene,
+        "medium": message.medium,
+        "status": message.status,
+        "channel_id": message.channel_id,
+        "customer_id": message.customer_id.map(|id| id.to_string()),
+        "staff_id": message.staff_id,
+        "recipient": recipient,
+        "language": language_of(&call.api, view, message)?,
+        "order_no": message.order_id.map(OrderId::number),
+        "about_id": message.about_id,
+        "event_id": message.event_id,
+        "resend_of": message.resend_of,
+        "send_at": message.send_at,
+        "failures": message.calls.count,
+        "result": result,
+        "created_at": Time(document.created_ms),
+        "updated_at": Time(document.updated_ms),
+    }))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let status = query.read_choice("status", &NotificationStatus::ALL, NotificationStatus::as_str)?;
+    let scene = query.read_choice("scene", &Scene::ALL, Scene::as_str)?;
+    let medium = query.read_choice("medium", &Medium::ALL, Medium::as_str)?;
+    let order = query.read_given("order_no", "an order number", |text| OrderId::parse_number_or_id(text).ok())?;
+    let customer = query.read_given("customer_id", "an account id", |text| AccountId::parse_prefixed(text).ok())?;
+    // The shortest list comes first.
+    let lists = [
+        order.map(Notification::of_order),
+        customer.map(Notification::of_customer),
+        status.filter(|status| *status != NotificationStatus::Sent).map(NotificationStatus::list),
+        scene.map(Notification::of_scene),
+        status.map(NotificationStatus::list),
+    ];
+    let key = lists.into_iter().flatten().next().unwrap_or(ListKey::ALL);
+    sorted_page::<Notification, Value>(&call, key, true, |view, document| {
+        let message: Notification = document.read()?;
+        let is_wanted = lists.iter().flatten().all(|key| document.keys.contains(key))
+            && medium.is_none_or(|medium| medium == message.medium);
+        is_wanted.then(|| shown(&call, view, document, &message)).transpose()
+    })
+    .await
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Notification>(&call)?;
+    let view = call.view(Reading::One).await?;
+    let document = find(&view, id)?;
+    let message: Notification = document.read()?;
+    let mut body = shown(&call, &view, &document, &message)?;
+    if let Some(content) = content(&call, &view, &message)? {
+        body["content"] = content;
+    }
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+/// Whether a client may read what a message is about.
+fn may_see_content(caller: Caller, message: &Notification) -> bool {
+    let of_order = message.order_id.map(|_| Permission::OrdersRead);
+    let of_staff = message.staff_id.map(|_| Permission::StaffRead);
+    let needed = message.staff_permission().or(of_order).or(of_staff);
+    caller.permissions.has(needed.unwrap_or(Permission::CustomersRead))
+}
+
+/// Whether the log is the only place where the message arrives.
+fn is_preview(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    let id = message.channel_id.as_deref().and_then(|id| DocumentId::<NotificationChannel>::parse_prefixed(id).ok());
+    let channel = id.map_or(Ok(None), |id| view.content::<NotificationChannel>(id.uid()))?;
+    Ok(call.api.config.notifications.preview && channel.is_some_and(|one| one.service == ChannelService::Preview))
+}
+
+fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Option<Value>> {
+    let language = language_of(&call.api, view, message)?;
+    if !may_see_content(call.caller, message) {
+        return Ok(None);
+    }
+    let Some(mut variables) = facts(&call.api, view, message, language)? else { return Ok(None) };
+    // The fragment of a link to the console is only a page. Any other one opens an order or an account.
+    if message.scene.audience() != Audience::Staff && !is_preview(call, view, message)? {
+        let masked = |link: String| match link.split_once('#') {
+            Some((path, _)) => format!("{path}#{MASK}"),
+            None => link,
+        };
+        variables.link = variables.link.map(masked);
+    }
+    variables.email = call.caller.shown_email(variables.email);
+    if let Some(order) = &mut variables.order {
+        order.address = order.address.take().map(|address| call.caller.shown_order_address(address));
+    }
+    match templates::render(&call.api, view, message.scene, message.medium, language, &variables) {
+        Ok(RenderedMessage { subject, text, html, .. }) => {
+            Ok(Some(json!({"subject": subject, "text": text, "html": html})))
+        }
+        // The same obstacle is the message's `result`.
+        Err(problem) if problem.code == Code::NotDeliverable => Ok(None),
+        Err(problem) => Err(problem),
+    }
+}
+
+async fn resend(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Notification>(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    let key = call.key_of_content(id.to_string().as_bytes())?;
+    let view = call.view(Reading::One).await?;
+    let original: Notification = find(&view, id)?.read()?;
+    let refused = |detail: &'static str| Problem::new(Code::InvalidTransition, detail);
+    if original.status == NotificationStatus::Pending {
+        return Err(refused("the message has not been sent yet: wait for its result"));
+    }
+    if original.scene.audience() == Audience::Mailbox && original.scene != Scene::OrderLink {
+        return Err(refused("the link of this message opens an account: request a new one"));
+    }
+    let (Some((channel_id, _)), Some(lineage)) = (channel_of(&call.api, &view, &original)?, call.api.lineage()) else {
+        return Err(refused("no active channel carries this message"));
+    };
+    let now_ms = call.api.shop.wall_ms();
+    let copy = Notification {
+        status: NotificationStatus::Pending,
+        channel_id: Some(channel_id),
+        address: original.address.clone().filter(|_| original.customer_id.is_none()),
+        language: None,
+        resend_of: Some(id),
+        lineage: NotificationChannel::lineage_text(lineage),
+        send_at: Timestamp::clamped(now_ms),
+        calls: CallAttempts::at(now_ms),
+        result: None,
+        code: None,
+        ..original
+    };
+    let written = call.write_under(key, Command::Document(copy.create())).await?;
+    let document = written_document(&written)?;
+    let body = shown(&call, &view, document, &document.read()?)?;
+    let location = format!("{ALL}/{}", DocumentId::<Notification>::from(document.id));
+    Ok(Reply::json(Success::Created, &body).at(location).written(written.index, written.replayed))
+}

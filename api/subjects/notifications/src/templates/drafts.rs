@@ -1,0 +1,113 @@
+//! A template in a request: its checks, and its preview with sample values.
+
+use std::collections::BTreeMap;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    response::{
+        problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
+        schema::{body, one_of, or_null, text},
+    },
+    state::ApiState,
+};
+use agora_domain::{
+    messages::{Medium, NotificationTemplate, Scene},
+    pricing::{CheckedRule, RuleCheck},
+    shop::ShopLanguage,
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    rendering::{RenderedMessage, render_template, template_in_use},
+    samples::sample,
+    wechat,
+    wording::{SendingShop, Wording, one_line},
+};
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TemplateDraft {
+    scene: Scene,
+    pub medium: Medium,
+    pub language: ShopLanguage,
+    subject: Option<String>,
+    body: Option<String>,
+    provider_template_id: Option<String>,
+    parameters: Option<BTreeMap<String, String>>,
+}
+
+impl TemplateDraft {
+    pub fn schema() -> Value {
+        let line = || text(NotificationTemplate::LINE_CHARS_MAX);
+        let count_max = NotificationTemplate::PARAMETERS_MAX;
+        body([
+            ("scene", one_of(&Scene::ALL.map(Scene::as_str))),
+            ("medium", one_of(&Medium::ALL.map(Medium::as_str))),
+            ("language", one_of(ShopLanguage::TAGS)),
+            ("subject?", line()),
+            ("body?", text(NotificationTemplate::BODY_CHARS_MAX)),
+            ("provider_template_id?", or_null(line())),
+            ("parameters?", json!({"type": "object", "additionalProperties": line(), "maxProperties": count_max})),
+        ])
+    }
+
+    /// `at` is the pointer to the draft in its request.
+    ///
+    /// # Errors
+    /// 400 with all faults of the draft.
+    pub fn checked(self, at: &str, shop: &SendingShop) -> ApiResult<NotificationTemplate> {
+        let template = NotificationTemplate {
+            subject: self.subject.unwrap_or_default(),
+            body: self.body.unwrap_or_default().replace("\r\n", "\n"),
+            provider_template_id: self.provider_template_id,
+            parameters: self.parameters.unwrap_or_default(),
+            ..NotificationTemplate::empty(self.scene, self.medium, self.language)
+        };
+        let mut check = RuleCheck(template.faults());
+        if check.0.is_empty() && template.medium == Medium::Wechat {
+            let facts = sample(template.scene, template.language, shop);
+            let wording = Wording { shop, medium: template.medium, language: template.language, facts: &facts };
+            for (field, text) in &template.parameters {
+                let value = one_line(&wording.filled(text));
+                if let Some(rule) = wechat::unmet_rule(field, &value) {
+                    let message = format!("must have {rule} for WeChat; with sample values it is \"{value}\"");
+                    check.add(format_args!("/parameters/{field}"), "INVALID", message);
+                }
+            }
+        }
+        if check.0.is_empty() {
+            return Ok(template);
+        }
+        let faults = check.0.into_iter().take(FIELD_ERRORS_MAX);
+        let errors = faults.map(|fault| FieldError::body(format!("{at}{}", fault.pointer), fault.code, fault.message));
+        Err(Problem::invalid_all(errors.collect()))
+    }
+
+    /// Renders the draft with sample values. Without any text, it stands for the template in use.
+    ///
+    /// # Errors
+    /// Those of [`Self::checked`].
+    pub fn preview(self, at: &str, api: &ApiState, view: &ReadView) -> ApiResult<RenderedMessage> {
+        let shop = previewing_shop(api, view)?;
+        let has_text = self.subject.is_some() || self.body.is_some();
+        let is_given = has_text || self.provider_template_id.is_some() || self.parameters.is_some();
+        let in_use = if is_given || !NotificationTemplate::media_of(self.scene).contains(&self.medium) {
+            None
+        } else {
+            template_in_use(view, self.scene, self.medium, self.language)?
+        };
+        let template = match in_use {
+            Some(template) => template,
+            None => self.checked(at, &shop)?,
+        };
+        Ok(render_template(&template, &shop, &sample(template.scene, template.language, &shop)))
+    }
+}
+
+/// Returns the shop with an invented address if it has none, so that previews show their links.
+pub(super) fn previewing_shop(api: &ApiState, view: &ReadView) -> ApiResult<SendingShop> {
+    let mut shop = SendingShop::read(api, view)?;
+    shop.public_url.get_or_insert_with(|| "https://shop.example".to_owned());
+    Ok(shop)
+}

@@ -1,0 +1,231 @@
+//! The blocks of an e-mail. Its text and its HTML are made from the same ones, so they say the same.
+
+use agora_domain::{
+    Money,
+    messages::{Audience, Scene},
+};
+
+use super::{
+    defaults::default_text,
+    variables::{MessageOrder, MessageParcel},
+    wording::{Wording, one_line},
+};
+
+/// Maximum number of listed lines of an order or a parcel. Gmail cuts off long messages.
+const LINES_MAX: usize = 50;
+
+/// All texts are plain.
+pub(super) enum LetterBlock {
+    Heading(String),
+    Paragraph(String),
+    Button {
+        label: &'static str,
+        url: String,
+    },
+    /// A link beside the main one, with its address written out.
+    Link {
+        label: &'static str,
+        url: String,
+    },
+    /// Lines that the reader copies or compares, such as an address.
+    Panel {
+        title: &'static str,
+        lines: Vec<String>,
+    },
+    Bill {
+        title: String,
+        remark: String,
+        items: Vec<LetterRow>,
+        sums: Vec<LetterRow>,
+    },
+    SmallPrint(String),
+}
+
+#[derive(Default)]
+pub(super) struct LetterRow {
+    pub label: String,
+    pub detail: String,
+    pub value: String,
+    pub is_total: bool,
+}
+
+pub(super) struct Letter {
+    pub blocks: Vec<LetterBlock>,
+    /// Why the recipient gets the message.
+    pub footer: String,
+}
+
+impl Letter {
+    /// Only the first blocks come from the template `body`, so it cannot remove the others.
+    pub fn new(scene: Scene, body: &str, wording: &Wording<'_>) -> Self {
+        let (facts, link) = (wording.facts, wording.link());
+        let mut blocks = written_blocks(body, wording);
+        if matches!(scene, Scene::OrderConfirmed | Scene::OrderBankDetails | Scene::OrderReminder) {
+            blocks.extend(bank_panel(wording));
+        }
+        if let Some(url) = link.clone() {
+            blocks.push(LetterBlock::Button { label: default_text(wording.language, scene.as_str(), "button"), url });
+        }
+        if let Some(parcel) = &facts.parcel {
+            blocks.extend(parcel_blocks(parcel, wording));
+        }
+        if let Some(order) = &facts.order {
+            if has_bill(scene) {
+                blocks.push(bill(order, wording));
+            }
+            if has_bill(scene) || scene == Scene::OrderShipped {
+                blocks.extend(address_panel(order, wording).filter(|_| scene != Scene::OrderCancelled));
+            }
+        }
+        if let Some(url) = link.filter(|_| has_private_link(scene)) {
+            blocks.push(LetterBlock::SmallPrint(wording.word("private").to_owned()));
+            blocks.push(LetterBlock::Link { label: wording.word("fallback"), url });
+        }
+        let footer = match scene.audience() {
+            Audience::Buyer => "footer.buyer",
+            Audience::Staff => "footer.staff",
+            Audience::Mailbox => "footer.mailbox",
+        };
+        Self { blocks, footer: wording.filled(wording.word(footer)) }
+    }
+
+    pub fn text(&self, public_url: Option<&str>) -> String {
+        let row_text = |row: &LetterRow| match row.detail.as_str() {
+            "" => format!("{}: {}", row.label, row.value),
+            detail => format!("{} ({detail}): {}", row.label, row.value),
+        };
+        let rows_text = |rows: &[LetterRow]| rows.iter().map(row_text).collect::<Vec<_>>().join("\n");
+        let mut parts: Vec<String> = Vec::new();
+        for block in &self.blocks {
+            parts.push(match block {
+                LetterBlock::Heading(text) | LetterBlock::Paragraph(text) | LetterBlock::SmallPrint(text) => {
+                    text.clone()
+                }
+                // The button has already become this address.
+                LetterBlock::Link { url, .. } if parts.iter().any(|part| part.ends_with(url.as_str())) => continue,
+                LetterBlock::Button { label, url } | LetterBlock::Link { label, url } => format!("{label}\n{url}"),
+                LetterBlock::Panel { title, lines } => format!("{title}\n{}", lines.join("\n")),
+                LetterBlock::Bill { title, remark, items, sums } => {
+                    format!("{title}\n{remark}\n\n{}\n\n{}", rows_text(items), rows_text(sums))
+                }
+            });
+        }
+        let address = public_url.map(|url| format!("{url}\n")).unwrap_or_default();
+        format!("{}\n\n-- \n{}\n{address}", parts.join("\n\n"), self.footer)
+    }
+}
+
+/// Whether the e-mail is useless without its link, which opens an account or an order.
+pub(super) fn has_private_link(scene: Scene) -> bool {
+    scene.audience() == Audience::Mailbox && scene != Scene::EmailChanged
+}
+
+fn has_bill(scene: Scene) -> bool {
+    matches!(
+        scene,
+        Scene::OrderConfirmed
+            | Scene::OrderBankDetails
+            | Scene::OrderReminder
+            | Scene::OrderPaid
+            | Scene::OrderCancelled
+            | Scene::OrderNew
+    )
+}
+
+/// An empty line ends a paragraph, and a line that begins with `# ` is a heading. Both are found
+/// before the variables are replaced, so values have no markup.
+fn written_blocks(body: &str, wording: &Wording<'_>) -> Vec<LetterBlock> {
+    let (mut blocks, mut lines) = (Vec::new(), Vec::new());
+    for line in body.lines().chain([""]) {
+        let heading = line.strip_prefix("# ");
+        if heading.is_none() && !line.trim().is_empty() {
+            lines.push(line);
+            continue;
+        }
+        let filled = |template: &str| Some(wording.filled_lines(template)).filter(|text| !text.is_empty());
+        blocks.extend(filled(&lines.join("\n")).map(LetterBlock::Paragraph));
+        blocks.extend(heading.and_then(filled).map(LetterBlock::Heading));
+        lines.clear();
+    }
+    blocks
+}
+
+/// Returns a line for each pair of a word and a variable that has a value.
+fn labelled(pairs: &[(&'static str, &str)], wording: &Wording<'_>) -> Vec<String> {
+    let values = pairs.iter().map(|(word, variable)| (wording.word(word), wording.value(variable)));
+    values.filter(|(_, value)| !value.is_empty()).map(|(label, value)| format!("{label}: {value}")).collect()
+}
+
+fn bank_panel(wording: &Wording<'_>) -> Option<LetterBlock> {
+    let mut lines: Vec<String> = wording.value("bank_details").lines().map(str::to_owned).collect();
+    if lines.is_empty() {
+        return None;
+    }
+    lines.extend(labelled(&[("amount", "amount"), ("reference", "order_no"), ("deadline", "deadline")], wording));
+    Some(LetterBlock::Panel { title: wording.word("bank"), lines })
+}
+
+fn parcel_blocks(parcel: &MessageParcel, wording: &Wording<'_>) -> Vec<LetterBlock> {
+    let mut lines = labelled(&[("carrier", "carrier"), ("tracking_no", "tracking_no"), ("order", "order_no")], wording);
+    let contents = parcel.contents.iter().take(LINES_MAX);
+    lines.extend(contents.map(|(name, quantity)| format!("{quantity} × {}", one_line(name))));
+    if parcel.contents.len() > LINES_MAX {
+        lines.push(format!("{}: {}", wording.word("more_lines"), parcel.contents.len() - LINES_MAX));
+    }
+    let mut blocks = vec![LetterBlock::Panel { title: wording.word("parcel"), lines }];
+    let url = parcel.tracking_url.as_deref().filter(|url| url.starts_with("https://"));
+    blocks.extend(url.map(|url| LetterBlock::Link { label: wording.word("track"), url: one_line(url) }));
+    blocks
+}
+
+fn address_panel(order: &MessageOrder, wording: &Wording<'_>) -> Option<LetterBlock> {
+    let address = order.address.as_ref()?;
+    let place = address.lines_seen_from(&wording.shop.country);
+    let all = std::iter::once(&address.name).chain(&place).chain([&address.phone]);
+    let lines = all.map(|line| one_line(line)).filter(|line| !line.is_empty()).collect();
+    Some(LetterBlock::Panel { title: wording.word("address"), lines })
+}
+
+/// The sums have the order of the storefront's.
+fn bill(order: &MessageOrder, wording: &Wording<'_>) -> LetterBlock {
+    let row = |label: &str, amount: Money| LetterRow {
+        label: one_line(label),
+        value: wording.money(amount),
+        ..LetterRow::default()
+    };
+    let negative = |amount: Money| Money::new(-amount.minor, amount.currency);
+    let (listed, others) = order.lines.split_at(order.lines.len().min(LINES_MAX));
+    let mut items = Vec::new();
+    for line in listed {
+        let detail = format!("{} × {}", line.quantity, wording.money(line.unit_price));
+        items.push(LetterRow { detail, ..row(&line.name, line.total) });
+    }
+    if !others.is_empty() {
+        let rest = Money::new(others.iter().map(|line| line.total.minor).sum(), order.total.currency);
+        items.push(LetterRow { detail: others.len().to_string(), ..row(wording.word("more_lines"), rest) });
+    }
+    let mut sums = vec![row(wording.word("subtotal"), order.subtotal)];
+    for (name, amount) in order.discounts.iter().filter(|(_, amount)| amount.minor != 0) {
+        let label = if name.is_empty() { wording.word("discount") } else { name.as_str() };
+        sums.push(row(label, negative(*amount)));
+    }
+    if let Some(fee) = order.shipping_fee {
+        let value = if fee.minor == 0 { wording.word("free").to_owned() } else { wording.money(fee) };
+        sums.push(LetterRow { value, ..row(wording.word("shipping"), fee) });
+    }
+    let tax = order.tax.filter(|tax| tax.minor > 0);
+    sums.extend(tax.filter(|_| !order.prices_include_tax).map(|tax| row(wording.word("tax"), tax)));
+    sums.push(LetterRow { is_total: true, ..row(wording.word("total"), order.total) });
+    sums.extend(tax.filter(|_| order.prices_include_tax).map(|tax| row(wording.word("included_tax"), tax)));
+    if let Some(reduced) = order.reduced.filter(|reduced| reduced.minor > 0) {
+        sums.push(row(wording.word("reduced"), negative(reduced)));
+        sums.push(LetterRow { is_total: true, ..row(wording.word("new_total"), order.payable()) });
+    }
+    let title = format!("{} {}", wording.word("order"), wording.value("order_no"));
+    LetterBlock::Bill {
+        title,
+        remark: format!("{} {}", wording.word("placed"), wording.value("order_date")),
+        items,
+        sums,
+    }
+}

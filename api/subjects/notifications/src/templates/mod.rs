@@ -1,0 +1,22 @@
+//! The texts of messages: defaults in each language, the shop's own templates, and their rendering.
+//!
+//! `wording` writes the [`Variables`] of a message in a language and fills templates with them.
+//! `letter` arranges an e-mail in blocks, from which both its text and its `html` are made.
+
+mod defaults;
+mod drafts;
+mod html;
+mod letter;
+mod rendering;
+mod routes;
+mod samples;
+mod test_messages;
+#[cfg(test)]
+mod tests;
+mod variables;
+mod wechat;
+mod wording;
+
+pub use rendering::{RenderedMessage, can_render, render};
+pub use routes::{endpoints, schemas};
+pub use variables::{MessageLine, MessageOrder, MessageParcel, Variables};

@@ -1,0 +1,134 @@
+//! Finds the template of a message, and makes its content.
+
+use std::collections::BTreeMap;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_connectors::OutgoingMessage;
+use agora_domain::{
+    messages::{Medium, NotificationTemplate, Scene},
+    shop::ShopLanguage,
+};
+
+use super::{
+    defaults::default_template,
+    html,
+    letter::{Letter, has_private_link},
+    variables::Variables,
+    wechat,
+    wording::{SendingShop, Wording, one_line, shortened},
+};
+
+/// Maximum length of a subject with its values, in characters.
+const SUBJECT_CHARS_MAX: usize = 250;
+
+/// The content of a message. It can contain a token, so it is never stored.
+#[derive(Clone, Debug, Default)]
+pub struct RenderedMessage {
+    pub sender_name: String,
+    /// One line. Empty for SMS and WeChat.
+    pub subject: String,
+    pub text: String,
+    /// Only e-mails have it.
+    pub html: Option<String>,
+    pub provider_template_id: Option<String>,
+    pub parameters: BTreeMap<String, String>,
+}
+
+impl RenderedMessage {
+    pub fn to(self, recipient: String, id: String) -> OutgoingMessage {
+        let Self { sender_name, subject, text, html, provider_template_id, parameters } = self;
+        OutgoingMessage {
+            recipient,
+            id,
+            sender_name,
+            subject,
+            text,
+            html,
+            template_id: provider_template_id,
+            parameters,
+        }
+    }
+}
+
+/// Returns the shop's template, or else the default. A provider sends only templates that it has
+/// approved, so one of those serves all languages that have none.
+pub(super) fn template_in_use(
+    view: &ReadView,
+    scene: Scene,
+    medium: Medium,
+    language: ShopLanguage,
+) -> ApiResult<Option<NotificationTemplate>> {
+    let has_provider = matches!(medium, Medium::Sms | Medium::Wechat);
+    for tried in std::iter::once(language).chain(ShopLanguage::ALL.into_iter().filter(|_| has_provider)) {
+        let code = NotificationTemplate::code_of(scene, medium, tried);
+        let Some(document) = view.document_by_code::<NotificationTemplate>(&code)? else { continue };
+        let template: NotificationTemplate = document.read()?;
+        if tried == language || template.provider_template_id.is_some() {
+            return Ok(Some(template));
+        }
+    }
+    Ok(default_template(scene, medium, language))
+}
+
+/// Whether there is a template. WeChat has none until the shop enters one.
+///
+/// # Errors
+/// Storage errors.
+pub fn can_render(view: &ReadView, scene: Scene, medium: Medium, language: ShopLanguage) -> ApiResult<bool> {
+    Ok(template_in_use(view, scene, medium, language)?.is_some())
+}
+
+/// Makes the content of a message.
+///
+/// # Errors
+/// Storage errors, and [`Code::NotDeliverable`] with advice for the merchant if there is no template, or
+/// no `public_url` for a message that is useless without its link.
+pub fn render(
+    api: &ApiState,
+    view: &ReadView,
+    scene: Scene,
+    medium: Medium,
+    language: ShopLanguage,
+    variables: &Variables,
+) -> ApiResult<RenderedMessage> {
+    let Some(template) = template_in_use(view, scene, medium, language)? else {
+        let advice = format!("there is no {} template for {}: enter one", medium.as_str(), scene.as_str());
+        return Err(Problem::new(Code::NotDeliverable, advice));
+    };
+    let shop = SendingShop::read(api, view)?;
+    if has_private_link(scene) && shop.public_url.is_none() {
+        return Err(Problem::new(Code::NotDeliverable, "the message needs a link: set public_url in the settings"));
+    }
+    Ok(render_template(&template, &shop, variables))
+}
+
+pub(super) fn render_template(
+    template: &NotificationTemplate,
+    shop: &SendingShop,
+    facts: &Variables,
+) -> RenderedMessage {
+    let wording = Wording { shop, medium: template.medium, language: template.language, facts };
+    let subject = shortened(&one_line(&wording.filled(&template.subject)), SUBJECT_CHARS_MAX);
+    let (text, html) = if template.medium == Medium::Email {
+        let letter = Letter::new(template.scene, &template.body, &wording);
+        (letter.text(shop.public_url.as_deref()), Some(html::page(&letter, &subject, &wording)))
+    } else {
+        (wording.filled_lines(&template.body), None)
+    };
+    let parameters = template.parameters.iter().map(|(field, text)| {
+        let value = one_line(&wording.filled(text));
+        (field.clone(), if template.medium == Medium::Wechat { wechat::fitted(field, &value) } else { value })
+    });
+    RenderedMessage {
+        sender_name: one_line(&shop.name),
+        subject,
+        text,
+        html,
+        provider_template_id: template.provider_template_id.clone(),
+        parameters: parameters.collect(),
+    }
+}

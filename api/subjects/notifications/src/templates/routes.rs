@@ -1,0 +1,219 @@
+//! `/notification-templates`: the defaults, and the shop's own templates that replace them.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView, json_text, path_id, show_written},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::parse,
+        headers::{self, Reading},
+    },
+    response::{
+        descriptions::described,
+        page::{self, PageView},
+        problem::{ApiResult, Code, Success},
+        reply::Reply,
+        schema::{about, body, id, list, object, of, one_of, or_null, string},
+    },
+};
+use agora_domain::{
+    Command,
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    messages::{
+        Audience, LINK_VARIABLE, Medium, NotificationChannel, NotificationTemplate, Scene, has_link_variable,
+        scene_variables,
+    },
+    people::Permission,
+    shop::ShopLanguage,
+};
+use http::Method;
+use serde_json::{Value, json};
+
+use super::{
+    defaults::default_template,
+    drafts::{TemplateDraft, previewing_shop},
+    samples::sample,
+    test_messages::send_test,
+    wording::{SendingShop, Wording},
+};
+
+const ALL: &str = "/api/v2/notification-templates";
+const ONE: &str = "/api/v2/notification-templates/{notification_template_id}";
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(ALL, Access::Shop, "listNotificationTemplates", list_texts)
+            .needs(Permission::NotificationsRead)
+            .about(
+                "Lists each scene and medium in one language, with its variables, its default and the shop's template.",
+            )
+            .reads(&["language", "scene"])
+            .describes(parameter)
+            .gives("SceneTextPage"),
+        Endpoint::write(Method::POST, ALL, "createNotificationTemplate", create)
+            .needs(Permission::NotificationsWrite)
+            .about("Replaces the default text of one scene, medium and language.")
+            .takes("TemplateDraft")
+            .makes("NotificationTemplate"),
+        documents::read::<NotificationTemplate>(ONE, "getNotificationTemplate")
+            .needs(Permission::NotificationsRead)
+            .about("Returns one of the shop's templates.")
+            .gives("NotificationTemplate"),
+        Endpoint::write(Method::PUT, ONE, "replaceNotificationTemplate", replace)
+            .versioned()
+            .needs(Permission::NotificationsWrite)
+            .about("Replaces a template, if `If-Match` names its version.")
+            .takes("TemplateDraft")
+            .gives("NotificationTemplate"),
+        documents::delete::<NotificationTemplate>(ONE, "deleteNotificationTemplate")
+            .needs(Permission::NotificationsWrite)
+            .about("Deletes a template, so that the default applies again."),
+        Endpoint::act(Method::POST, "/api/v2/notification-templates/preview", "previewNotificationTemplate", preview)
+            .requires(Access::Shop)
+            .needs(Permission::NotificationsRead)
+            .about("Renders a draft, or the template in use, with sample values. Stores and sends nothing.")
+            .takes("TemplateDraft")
+            .gives("TemplatePreview"),
+        Endpoint::act(Method::POST, "/api/v2/notification-templates/test-send", "testNotificationTemplate", send_test)
+            .requires(Access::Shop)
+            .needs(Permission::NotificationsWrite)
+            .about("Sends a preview through a channel. Each request sends a message; a node sends 30 in an hour.")
+            .takes("TemplateTest")
+            .may_fail_with(&[Code::ProviderError, Code::ProviderUnavailable])
+            .gives("TemplateTestResult"),
+    ]
+}
+
+fn parameter(name: &str) -> Option<Value> {
+    match name {
+        "language" => Some(about(one_of(ShopLanguage::TAGS), "The language of the texts. Default: that of the shop.")),
+        "scene" => Some(about(one_of(&Scene::ALL.map(Scene::as_str)), "Selects by scene.")),
+        _ => None,
+    }
+}
+
+pub fn schemas() -> Value {
+    let place = || {
+        [
+            ("scene", one_of(&Scene::ALL.map(Scene::as_str))),
+            ("medium", one_of(&Medium::ALL.map(Medium::as_str))),
+            ("language", one_of(ShopLanguage::TAGS)),
+        ]
+    };
+    let provider = || {
+        [
+            ("provider_template_id", or_null(string())),
+            ("parameters", json!({"type": "object", "additionalProperties": string()})),
+        ]
+    };
+    let texts = [("code", string()), ("subject", string()), ("body", string())];
+    let stored = object(place().into_iter().chain(texts).chain(provider()));
+    let listed = [
+        ("audience", one_of(&["BUYER", "STAFF", "MAILBOX"])),
+        ("variables", list("TemplateVariable")),
+        ("default", or_null(of("DefaultTemplate"))),
+        ("template", or_null(of("NotificationTemplate"))),
+    ];
+    let rendered = [("subject", string()), ("text", string()), ("html", or_null(string()))];
+    let schemas = json!({
+        "NotificationTemplate": documents::schema::<NotificationTemplate>(stored),
+        "TemplateDraft": TemplateDraft::schema(),
+        "DefaultTemplate": object([("subject", string()), ("body", string())]),
+        "TemplateVariable": object([("name", string()), ("sample", string())]),
+        "SceneText": object(place().into_iter().chain(listed)),
+        "SceneTextPage": page::schema("SceneText"),
+        "TemplatePreview": object(rendered.into_iter().chain(provider())),
+        "TemplateTest": body([
+            ("channel_id", id(NotificationChannel::KIND.id_prefix)),
+            ("recipient?", string()),
+            ("template", of("TemplateDraft")),
+        ]),
+        "TemplateTestResult": object([("receipt", string())]),
+    });
+    described(schemas, include_str!("descriptions.txt"))
+}
+
+fn scene_text(view: &ReadView, scene: Scene, wording: &Wording<'_>) -> ApiResult<Value> {
+    let (medium, language) = (wording.medium, wording.language);
+    let own = view.document_by_code::<NotificationTemplate>(&NotificationTemplate::code_of(scene, medium, language))?;
+    let own = own.map(|document| DocumentView::<NotificationTemplate>::new(&document, document.index)).transpose()?;
+    let names = scene_variables(scene).into_iter().chain(has_link_variable(medium).then_some(LINK_VARIABLE));
+    let variables: Value = names.map(|name| json!({"name": name, "sample": wording.value(name)})).collect();
+    let default =
+        default_template(scene, medium, language).map(|one| json!({"subject": one.subject, "body": one.body}));
+    let audience = match scene.audience() {
+        Audience::Buyer => "BUYER",
+        Audience::Staff => "STAFF",
+        Audience::Mailbox => "MAILBOX",
+    };
+    Ok(json!({
+        "scene": scene,
+        "medium": medium,
+        "language": language,
+        "audience": audience,
+        "variables": variables,
+        "default": default,
+        "template": own,
+    }))
+}
+
+async fn list_texts(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let language = query.read_given("language", "a language such as en or zh-CN", ShopLanguage::of_tag)?;
+    let selected = query.read_given("scene", "a scene such as order.paid", Scene::find)?;
+    let view = call.view(Reading::Many).await?;
+    let shop = previewing_shop(&call.api, &view)?;
+    let (language, mut data) = (language.unwrap_or(shop.language), Vec::new());
+    for scene in Scene::ALL.into_iter().filter(|scene| selected.is_none_or(|selected| selected == *scene)) {
+        let facts = sample(scene, language, &shop);
+        for &medium in NotificationTemplate::media_of(scene) {
+            data.push(scene_text(&view, scene, &Wording { shop: &shop, medium, language, facts: &facts })?);
+        }
+    }
+    let page = PageView { data, has_more: false, next_cursor: None, as_of_index: view.index() };
+    Ok(Reply::json(Success::Ok, &page).read(view.index(), view.staleness()))
+}
+
+/// Returns the content of the template in a request. `id` names the one that it replaces.
+async fn received(call: &mut Call, id: Option<DocumentId<NotificationTemplate>>) -> ApiResult<String> {
+    let draft: TemplateDraft = parse(&call.body().await?)?;
+    let view = call.view(Reading::One).await?;
+    let template = draft.checked("", &SendingShop::read(&call.api, &view)?)?;
+    if let Some(id) = id
+        && !call.is_retry(&view)?
+    {
+        documents::find(&view, id)?;
+    }
+    Ok(json_text(&template))
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let operation = DocumentOperation::Create(received(&mut call, None).await?);
+    let request = DocumentRequest { kind: NotificationTemplate::KIND.number, id: None, if_version: None, operation };
+    let written = call.write(Command::Document(request)).await?;
+    let document = written_document(&written)?;
+    let location = format!("{ALL}/{}", DocumentId::<NotificationTemplate>::from(document.id));
+    Ok(show_written::<NotificationTemplate>(&written, document, Success::Created)?.at(location))
+}
+
+async fn replace(mut call: Call) -> ApiResult<Reply> {
+    let (id, expected) = (path_id::<NotificationTemplate>(&call)?, headers::if_match(&call.headers)?);
+    let operation = DocumentOperation::Put(received(&mut call, Some(id)).await?);
+    let written = documents::change(&call, id, Some(&expected), operation).await?;
+    show_written::<NotificationTemplate>(&written, written_document(&written)?, Success::Ok)
+}
+
+async fn preview(mut call: Call) -> ApiResult<Reply> {
+    let draft: TemplateDraft = parse(&call.body().await?)?;
+    let view = call.view(Reading::One).await?;
+    let content = draft.preview("", &call.api, &view)?;
+    let shown = json!({
+        "subject": content.subject,
+        "text": content.text,
+        "html": content.html,
+        "provider_template_id": content.provider_template_id,
+        "parameters": content.parameters,
+    });
+    Ok(Reply::json(Success::Ok, &shown).read(view.index(), view.staleness()))
+}

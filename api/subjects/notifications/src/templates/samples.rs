@@ -1,0 +1,76 @@
+//! Invented facts for previews and test messages. They never contain a customer's data or a token.
+
+use agora_domain::{
+    Currency, Money,
+    address::Address,
+    aftersales::CaseStatus,
+    country::Country,
+    messages::{Audience, Scene},
+    shop::ShopLanguage,
+};
+
+use super::{
+    defaults::default_text,
+    variables::{MessageLine, MessageOrder, MessageParcel, Variables},
+    wording::SendingShop,
+};
+
+/// 2026-11-20T09:30:00Z
+const PLACED_MS: i64 = 1_795_167_000_000;
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+
+pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -> Variables {
+    let text = |key: &'static str| default_text(language, "samples", key).to_owned();
+    let money = |minor: i64| Money::new(minor, shop.currency.unwrap_or(Currency::CNY));
+    let line = |key: &'static str, quantity: u32, minor: i64| MessageLine {
+        name: text(key),
+        quantity,
+        unit_price: money(minor),
+        total: money(minor * i64::from(quantity)),
+    };
+    let address = Address {
+        name: text("name"),
+        country: shop.country.clone(),
+        city: text("city"),
+        line1: text("street"),
+        postal_code: Country::of(&shop.country).map(|country| country.postal_example.clone()).unwrap_or_default(),
+        ..Address::default()
+    };
+    let order = MessageOrder {
+        order_no: "01m7vzb9ad0000000100000006".to_owned(),
+        placed_ms: PLACED_MS,
+        lines: vec![line("product", 2, 2_400), line("other_product", 1, 6_800)],
+        subtotal: money(11_600),
+        discounts: vec![(String::new(), money(1_000))],
+        shipping_fee: Some(money(400)),
+        tax: Some(money(1_000)),
+        prices_include_tax: true,
+        total: money(11_000),
+        reduced: None,
+        address: Some(address),
+    };
+    let parcel = (scene == Scene::OrderShipped).then(|| MessageParcel {
+        carrier: "DHL".to_owned(),
+        tracking_no: "1234567890".to_owned(),
+        tracking_url: None,
+        contents: order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect(),
+    });
+    let is_transfer = matches!(scene, Scene::OrderBankDetails | Scene::OrderReminder);
+    Variables {
+        link: Some(if scene.audience() == Audience::Staff { "/console/" } else { "/account" }.to_owned()),
+        name: text("name"),
+        amount: Some(order.total),
+        order: Some(order),
+        deadline_ms: Some(PLACED_MS + 3 * DAY_MS),
+        bank_details: if is_transfer { "Example Bank\n0000 0000 0000 0000".to_owned() } else { String::new() },
+        parcel,
+        case_no: "01m7vzb9ad0000000100000009".to_owned(),
+        case_status: Some(CaseStatus::AwaitingReturn),
+        note: text("note"),
+        product: text("product"),
+        sku: "TEA-001".to_owned(),
+        available: Some(3),
+        title: text("title"),
+        email: "buyer@example.com".to_owned(),
+    }
+}

@@ -1,0 +1,188 @@
+//! Default texts and rendering, without a shop.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use agora_api_base::response::time::ShopZone;
+use agora_domain::{
+    Money,
+    aftersales::CaseStatus,
+    messages::{Audience, Medium, NotificationTemplate, Scene, TemplateText, scene_variables},
+    pricing::CheckedRule,
+    shop::ShopLanguage::{self, Chinese, English, German},
+};
+
+use super::{
+    defaults::{FILES, default_template},
+    rendering::{RenderedMessage, render_template},
+    samples::sample,
+    variables::Variables,
+    wechat::{fitted, unmet_rule},
+    wording::{SendingShop, Wording},
+};
+
+fn shop() -> SendingShop {
+    SendingShop {
+        name: "Tom & Ann's".to_owned(),
+        public_url: Some("https://tea.example".to_owned()),
+        currency: "EUR".parse().ok(),
+        country: "DE".to_owned(),
+        zone: ShopZone::named(Some("Europe/Berlin")),
+        language: German,
+    }
+}
+
+fn default_mail(scene: Scene, language: ShopLanguage, change: impl FnOnce(&mut Variables)) -> RenderedMessage {
+    let mut facts = sample(scene, language, &shop());
+    change(&mut facts);
+    render_template(&default_template(scene, Medium::Email, language).unwrap(), &shop(), &facts)
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part} is not in {text}");
+    }
+}
+
+/// PrestaShop/PrestaShop#27964 and #24499, magento/magento2#9014: parts of messages were in English.
+#[test]
+fn every_language_has_every_text_with_the_same_variables() {
+    let outlines = FILES.iter().map(|file| {
+        let names = |text: &&'static str| -> BTreeSet<&'static str> {
+            TemplateText::parse(text).unwrap().variables.into_iter().map(|(name, _)| name).collect()
+        };
+        file.iter().map(|(key, texts)| (*key, texts.iter().map(names).collect::<Vec<_>>())).collect::<BTreeMap<_, _>>()
+    });
+    assert_eq!(outlines.collect::<BTreeSet<_>>().len(), 1);
+    for scene in Scene::ALL {
+        let subjects = ShopLanguage::ALL.map(|language| default_mail(scene, language, |_| {}).subject);
+        assert_eq!(BTreeSet::from(subjects).len(), ShopLanguage::ALL.len(), "{scene:?}");
+    }
+    for status in CaseStatus::ALL {
+        let mail = default_mail(Scene::AftersaleUpdated, English, |facts| facts.case_status = Some(status));
+        assert!(!mail.subject.ends_with(':'), "{status:?}");
+    }
+}
+
+/// magento/magento2#4917 and PrestaShop/PrestaShop#22023: buyers got e-mails with placeholders.
+#[test]
+fn every_default_is_a_valid_template_and_every_variable_has_a_value() {
+    let shop = shop();
+    for (scene, language) in Scene::ALL.into_iter().flat_map(|scene| ShopLanguage::ALL.map(|one| (scene, one))) {
+        let facts = sample(scene, language, &shop);
+        for &medium in NotificationTemplate::media_of(scene) {
+            let wording = Wording { shop: &shop, medium, language, facts: &facts };
+            assert!(scene_variables(scene).iter().all(|name| !wording.value(name).is_empty()), "{scene:?}");
+            let Some(template) = default_template(scene, medium, language) else { continue };
+            assert_eq!(template.faults(), [], "{}", template.code);
+            let message = render_template(&template, &shop, &facts);
+            assert!(!message.text.is_empty() && !format!("{}{}", message.subject, message.text).contains("{{"));
+            assert_eq!(message.text.contains("https://tea.example/"), medium != Medium::Inbox, "{}", template.code);
+        }
+    }
+}
+
+/// woocommerce/woocommerce#31586, #20567 and #8012: subjects and plain texts had entities of HTML.
+#[test]
+fn values_are_escaped_only_in_html() {
+    let mail = default_mail(Scene::PasswordReset, English, |_| {});
+    assert_eq!(mail.subject, "Reset your password at Tom & Ann's");
+    assert_has(&mail.text, &["entered at Tom & Ann's."]);
+    let mail = default_mail(Scene::OrderPaid, English, |facts| {
+        facts.name = "<b>{{shop_name}}</b>\n\n# Win".to_owned();
+        facts.order.as_mut().unwrap().lines[0].name = "<img src=x>".to_owned();
+    });
+    assert_has(&mail.text, &["Hello <b>{{shop_name}}</b> # Win,"]);
+    let html = mail.html.unwrap();
+    assert_has(&html, &["Hello &lt;b&gt;{{shop_name}}&lt;/b&gt; # Win,", "&lt;img src=x&gt;", "Tom &amp; Ann"]);
+    assert_eq!(html.matches("<h1").count(), 1);
+}
+
+#[test]
+fn a_subject_is_one_short_line() {
+    let subject = |name: &str| default_mail(Scene::StockBack, English, |facts| facts.product = name.to_owned()).subject;
+    assert_eq!(subject("Tea\r\nBcc: a@example.com\u{2028}\u{202e}"), "Tea Bcc: a@example.com is back in stock");
+    assert_eq!(subject(&"茶".repeat(900)).chars().count(), 250);
+}
+
+/// woocommerce/woocommerce#19046 and jigoshop/jigoshop#387: the plain text lacked the currency.
+/// shopware/shopware#13026: times were in UTC.
+#[test]
+fn text_and_html_have_the_whole_bill_in_the_formats_of_the_language() {
+    let mail = default_mail(Scene::OrderBankDetails, German, |_| {});
+    let sums = "Zwischensumme: 116,00\u{a0}€\nRabatt: −10,00\u{a0}€\nVersand: 4,00\u{a0}€\nGesamt: 110,00\u{a0}€\n";
+    assert_has(&mail.text, &[sums, "Grüner Tee (2 × 24,00\u{a0}€): 48,00\u{a0}€"]);
+    let both = [
+        "Bestellt am 20.11.2026, 10:30 CET",
+        "Zahlbar bis: 23.11.2026, 10:30 CET",
+        "Verwendungszweck: 01m7vzb9ad0000000100000006",
+        "Example Bank",
+        "Enthaltene Steuer",
+        "−10,00\u{a0}€",
+        "Beispielweg 1",
+    ];
+    assert_has(&mail.text, &both);
+    assert_has(&mail.html.unwrap(), &both);
+}
+
+#[test]
+fn a_long_order_keeps_its_sums_and_stays_below_the_size_that_gmail_shows() {
+    let mail = default_mail(Scene::OrderConfirmed, English, |facts| {
+        let order = facts.order.as_mut().unwrap();
+        order.lines = vec![order.lines[1].clone(); 200];
+        order.prices_include_tax = false;
+        order.reduced = Some(Money::new(500, order.total.currency));
+    });
+    let sums = "Tax: €10.00\nTotal: €110.00\nNo longer charged: −€5.00\nNew total: €105.00";
+    assert_has(&mail.text, &["Further items (150): €10,200.00", sums]);
+    assert!(mail.html.unwrap().len() < 100_000);
+}
+
+#[test]
+fn a_line_without_its_facts_is_omitted() {
+    let mail = default_mail(Scene::OrderReminder, English, |facts| {
+        facts.name.clear();
+        facts.deadline_ms = None;
+    });
+    assert!(mail.text.starts_with("Your order is waiting\n\nWe haven’t"), "{}", mail.text);
+    assert!(!mail.text.contains("unless it is paid") && !mail.text.contains("Pay by"), "{}", mail.text);
+}
+
+#[test]
+fn no_template_removes_the_link_and_no_link_leaves_the_shop() {
+    let shop = shop();
+    for scene in Scene::ALL.into_iter().filter(|scene| scene.audience() == Audience::Mailbox) {
+        let empty = NotificationTemplate::empty(scene, Medium::Email, English);
+        let template = NotificationTemplate { subject: "Hi".to_owned(), body: "<!--".to_owned(), ..empty };
+        let rendered = |link: &str| {
+            render_template(&template, &shop, &Variables { link: Some(link.to_owned()), ..Variables::default() })
+        };
+        let mail = rendered("/account#password=T");
+        assert_eq!(mail.text.matches("\nhttps://tea.example/account#password=T\n").count(), 1);
+        assert_has(&mail.html.unwrap(), &["&lt;!--", "href=\"https://tea.example/account#password=T\""]);
+        assert!(!rendered("@other.example/").text.contains("other.example"));
+    }
+}
+
+#[test]
+fn values_for_wechat_fit_their_fields() {
+    let fields =
+        [("thing1", "{{items}}"), ("amount2", "{{amount}}"), ("time3", "{{order_date}}"), ("name4", "{{name}}")];
+    let template = NotificationTemplate {
+        parameters: fields.into_iter().map(|(field, text)| (field.to_owned(), text.to_owned())).collect(),
+        ..NotificationTemplate::empty(Scene::OrderPaid, Medium::Wechat, Chinese)
+    };
+    for (currency, expected) in [("EUR", "€1234.50"), ("USD", "1234.50")] {
+        let mut facts = sample(Scene::OrderPaid, Chinese, &shop());
+        facts.amount = Some(Money::new(123_450, currency.parse().unwrap()));
+        facts.name = "13800138000".to_owned();
+        facts.order.as_mut().unwrap().lines[0].name = "茶".repeat(40);
+        let values = render_template(&template, &shop(), &facts).parameters;
+        assert_eq!([values["amount2"].as_str(), values["time3"].as_str()], [expected, "2026-11-20 10:30"]);
+        assert!(values.iter().all(|(field, value)| unmet_rule(field, value).is_none()), "{values:?}");
+    }
+    assert_eq!(fitted("character_string1", "顺丰SF12"), "SF12");
+    for (field, value) in [("phrase1", "paid"), ("number1", "1,5"), ("date1", "soon"), ("thing1", ""), ("a1", "b")] {
+        assert!(unmet_rule(field, value).is_some(), "{field}");
+    }
+}

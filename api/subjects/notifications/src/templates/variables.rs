@@ -1,0 +1,82 @@
+//! The facts of one message. They are typed, so that each language writes them in its own format.
+
+use agora_domain::{Money, address::Address, aftersales::CaseStatus};
+
+/// A fact that a scene does not have keeps its default. Texts are plain, never escaped.
+#[derive(Clone, Debug, Default)]
+pub struct Variables {
+    /// The main link: a path that begins with `/`, with its fragment. It is appended to `public_url`.
+    pub link: Option<String>,
+    /// The recipient's name; in a message to staff about an order, the buyer's.
+    pub name: String,
+    pub order: Option<MessageOrder>,
+    /// The amount that is due, paid, refunded or disputed.
+    pub amount: Option<Money>,
+    /// The time by which to pay, to return goods or to answer a dispute, in Unix milliseconds.
+    pub deadline_ms: Option<i64>,
+    /// The shop's bank details, if the amount is to be transferred.
+    pub bank_details: String,
+    pub parcel: Option<MessageParcel>,
+    /// The number of an after-sales case.
+    pub case_no: String,
+    pub case_status: Option<CaseStatus>,
+    /// Words for the recipient, such as a reason, the address for a return, or the details of an alert.
+    pub note: String,
+    /// The name of a product or SKU.
+    pub product: String,
+    /// The code of a SKU.
+    pub sku: String,
+    /// Units that are available.
+    pub available: Option<i64>,
+    /// The summary of an alert, in one line.
+    pub title: String,
+    /// The account's e-mail address; when that changes, the new one.
+    pub email: String,
+}
+
+#[derive(Clone, Debug)]
+pub struct MessageOrder {
+    pub order_no: String,
+    /// Unix milliseconds.
+    pub placed_ms: i64,
+    pub lines: Vec<MessageLine>,
+    /// The sum of the lines.
+    pub subtotal: Money,
+    /// The name and the positive amount of each discount. An empty name becomes "Discount".
+    pub discounts: Vec<(String, Money)>,
+    /// `None` if nothing is shipped.
+    pub shipping_fee: Option<Money>,
+    pub tax: Option<Money>,
+    pub prices_include_tax: bool,
+    pub total: Money,
+    /// The positive amount that is no longer charged, because units were removed.
+    pub reduced: Option<Money>,
+    pub address: Option<Address>,
+}
+
+#[derive(Clone, Debug)]
+pub struct MessageLine {
+    pub name: String,
+    pub quantity: u32,
+    pub unit_price: Money,
+    /// Before the order's discounts.
+    pub total: Money,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct MessageParcel {
+    /// The carrier's name, as buyers know it.
+    pub carrier: String,
+    pub tracking_no: String,
+    /// The carrier's page for this parcel. Without it, the main link leads to the tracking.
+    pub tracking_url: Option<String>,
+    /// The name and quantity of each line in this parcel.
+    pub contents: Vec<(String, u32)>,
+}
+
+impl MessageOrder {
+    /// Returns the total without what is no longer charged.
+    pub(super) fn payable(&self) -> Money {
+        Money::new(self.total.minor - self.reduced.map_or(0, |reduced| reduced.minor), self.total.currency)
+    }
+}

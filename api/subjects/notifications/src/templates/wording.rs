@@ -1,0 +1,167 @@
+//! Writes the facts of a message in a language, and fills templates with them.
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    response::{formats::LocalFormats, price::price_text, problem::ApiResult, time::ShopZone},
+    shared::settings::settings_in,
+    state::ApiState,
+};
+use agora_domain::{
+    Currency, Money,
+    aftersales::CaseStatus,
+    document::DocumentBody,
+    messages::{Medium, TemplateText},
+    pricing::TradeSettings,
+    shop::ShopLanguage,
+};
+
+use super::{defaults::default_text, variables::Variables};
+
+/// Maximum length of the value of one variable, in characters.
+const VALUE_CHARS_MAX: usize = 2_000;
+/// Maximum length of the variable `items`, in characters.
+const ITEMS_CHARS_MAX: usize = 120;
+
+/// The settings on which messages depend.
+#[derive(Clone, Debug)]
+pub(super) struct SendingShop {
+    pub name: String,
+    pub public_url: Option<String>,
+    pub currency: Option<Currency>,
+    pub country: String,
+    pub zone: ShopZone,
+    pub language: ShopLanguage,
+}
+
+impl SendingShop {
+    pub fn read(api: &ApiState, view: &ReadView) -> ApiResult<Self> {
+        let settings = settings_in(view, &api.shop)?;
+        let country = view.content::<TradeSettings>(TradeSettings::KIND.only_id())?.unwrap_or_default().country;
+        Ok(Self {
+            name: settings.name.unwrap_or_default(),
+            public_url: settings.public_url,
+            currency: settings.currency,
+            zone: ShopZone::named(settings.time_zone.as_deref()),
+            language: settings.language.unwrap_or_else(|| ShopLanguage::of_country(&country)),
+            country,
+        })
+    }
+}
+
+pub(super) struct Wording<'a> {
+    pub shop: &'a SendingShop,
+    pub medium: Medium,
+    pub language: ShopLanguage,
+    pub facts: &'a Variables,
+}
+
+impl Wording<'_> {
+    pub fn word(&self, key: &'static str) -> &'static str {
+        default_text(self.language, "words", key)
+    }
+
+    pub fn money(&self, amount: Money) -> String {
+        if self.medium != Medium::Wechat {
+            return price_text(amount, self.shop.currency, LocalFormats::new(self.language, &self.shop.country));
+        }
+        // WeChat accepts one sign for the currency, and no separators of thousands.
+        let ungrouped = LocalFormats { grouped_digits_min: u8::MAX, ..LocalFormats::new(ShopLanguage::Chinese, "") };
+        let text = price_text(amount, self.shop.currency, ungrouped);
+        let has_one_sign = text.chars().nth(1).is_some_and(|second| second.is_ascii_digit());
+        if has_one_sign { text } else { amount.major().to_string() }
+    }
+
+    /// The time is in the shop's zone, and names it, because the reader may live in another.
+    pub fn time(&self, time_ms: i64) -> String {
+        if self.medium == Medium::Wechat {
+            return self.shop.zone.written(time_ms, "%Y-%m-%d %H:%M");
+        }
+        let pattern = LocalFormats::new(self.language, &self.shop.country).time;
+        self.shop.zone.written(time_ms, &format!("{pattern} %Z"))
+    }
+
+    /// Returns the main link. It never leaves the shop's address.
+    pub fn link(&self) -> Option<String> {
+        let path = self.facts.link.as_ref().filter(|path| path.starts_with('/'))?;
+        Some(format!("{}{}", self.shop.public_url.as_ref()?, one_line(path).replace(' ', "%20")))
+    }
+
+    /// Returns the value of a variable, which is empty if the message has no such fact.
+    pub fn value(&self, name: &str) -> String {
+        let (facts, order, parcel) = (self.facts, self.facts.order.as_ref(), self.facts.parcel.as_ref());
+        let value = match name {
+            "link" => return self.link().unwrap_or_default(),
+            "note" => return shortened(&plain_lines(&facts.note).join("\n"), VALUE_CHARS_MAX),
+            "bank_details" => return shortened(&plain_lines(&facts.bank_details).join("\n"), VALUE_CHARS_MAX),
+            "shop_name" => Some(self.shop.name.clone()),
+            "name" => Some(facts.name.clone()),
+            "email" => Some(facts.email.clone()),
+            "order_no" => order.map(|order| order.order_no.clone()),
+            "order_date" => order.map(|order| self.time(order.placed_ms)),
+            "order_total" => order.map(|order| self.money(order.payable())),
+            "items" => order.map(|order| {
+                let items = order.lines.iter().map(|line| format!("{} × {}", line.quantity, line.name));
+                shortened(&items.collect::<Vec<_>>().join(", "), ITEMS_CHARS_MAX)
+            }),
+            "amount" => facts.amount.map(|amount| self.money(amount)),
+            "deadline" => facts.deadline_ms.map(|time_ms| self.time(time_ms)),
+            "carrier" => parcel.map(|parcel| parcel.carrier.clone()),
+            "tracking_no" => parcel.map(|parcel| parcel.tracking_no.clone()),
+            "case_no" => Some(facts.case_no.clone()),
+            "status" => facts.case_status.map(|status| {
+                let status = if status == CaseStatus::ReplacementReserved { CaseStatus::Approved } else { status };
+                default_text(self.language, "statuses", status.as_str()).to_owned()
+            }),
+            "product" => Some(facts.product.clone()),
+            "sku" => Some(facts.sku.clone()),
+            "available" => facts.available.map(|units| units.to_string()),
+            "title" => Some(facts.title.clone()),
+            _ => None,
+        };
+        shortened(&one_line(&value.unwrap_or_default()), VALUE_CHARS_MAX)
+    }
+
+    /// Replaces the variables of a template once, so braces in the values stay as they are.
+    pub fn filled(&self, template: &str) -> String {
+        let Some(parsed) = TemplateText::parse(template) else { return template.to_owned() };
+        let mut text = parsed.start.to_owned();
+        for (name, after) in parsed.variables {
+            text.push_str(&self.value(name));
+            text.push_str(after);
+        }
+        text
+    }
+
+    /// Fills a template without its lines whose variables are all empty, such as a greeting
+    /// without a name.
+    pub fn filled_lines(&self, template: &str) -> String {
+        let is_kept = |line: &&str| {
+            let variables = TemplateText::parse(line).map(|parsed| parsed.variables).unwrap_or_default();
+            variables.is_empty() || variables.iter().any(|(name, _)| !self.value(name).is_empty())
+        };
+        let lines: Vec<String> = template.lines().filter(is_kept).map(|line| self.filled(line)).collect();
+        lines.join("\n").trim().to_owned()
+    }
+}
+
+/// Replaces line breaks and other control characters with single spaces. So are the signs that
+/// reverse the direction of the following text.
+pub(super) fn one_line(text: &str) -> String {
+    let is_gap = |sign: char| {
+        sign == ' ' || sign.is_control() || matches!(sign, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
+}
+
+/// Returns the lines of a text that are not empty.
+fn plain_lines(text: &str) -> Vec<String> {
+    text.lines().map(one_line).filter(|line| !line.is_empty()).collect()
+}
+
+pub(super) fn shortened(text: &str, chars_max: usize) -> String {
+    if text.chars().count() <= chars_max {
+        text.to_owned()
+    } else {
+        text.chars().take(chars_max - 1).chain(['…']).collect()
+    }
+}

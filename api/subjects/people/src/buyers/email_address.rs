@@ -1,0 +1,179 @@
+//! `/auth/verify-email` and `/auth/customer/email`: customers prove and change their addresses.
+//!
+//! These links work only in a session of their account. A stranger can register with any address, or
+//! ask to change to it. If its owner's click were enough, the stranger would get the orders that the
+//! owner has placed as a guest. The owner takes such an account over with a reset of the password.
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::{
+        auth::Access,
+        identity::read,
+        mail_links::{LinkPurpose, holder_of},
+        person::session_ended,
+    },
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+    },
+    response::{
+        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{body, string},
+    },
+    shared::buyers::cart_access::check_not_disabled,
+};
+use agora_domain::{
+    Command, Document,
+    buyers::{Customer, CustomerAction},
+    document::DocumentRequest,
+    messages::{Addressee, Notification, Scene},
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::profile::{ProfileView, own_customer};
+use crate::{
+    mails::{Mails, accepted_mail, action_on, busy_account},
+    session_steps::{begin, check_current_password},
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let endpoints = [
+        Endpoint::write(Method::POST, "/api/v2/auth/verify-email", "requestEmailVerification", request_verification)
+            .about("Sends the customer another link that verifies the address.")
+            .may_take("Nothing")
+            .may_fail_with(&[Code::MailUnavailable])
+            .accepts("Nothing"),
+        Endpoint::write(Method::POST, "/api/v2/auth/verify-email/confirm", "confirmEmailVerification", verify)
+            .about("Verifies the address of the customer who has signed in, with the link that it was sent.")
+            .takes("MailLink")
+            .may_fail_with(&[Code::LinkExpired])
+            .gives("Profile"),
+        Endpoint::write(Method::POST, "/api/v2/auth/customer/email", "requestEmailChange", request_change)
+            .about("Sends a link to a new address. The old one remains until the link is used.")
+            .takes("EmailChange")
+            .may_fail_with(&[Code::MailUnavailable])
+            .accepts("Nothing"),
+        Endpoint::write(Method::POST, "/api/v2/auth/customer/email/confirm", "confirmEmailChange", change)
+            .about("Changes the address with its link, notifies the old one, ends all sessions and begins a new one.")
+            .takes("MailLink")
+            .may_fail_with(&[Code::LinkExpired])
+            .gives("CustomerSignedIn"),
+    ];
+    endpoints.map(|endpoint| endpoint.requires(Access::Customer)).into()
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "MailLink": body([("token", string())]),
+        "EmailChange": body([("email", string()), ("current_password", string())]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MailLink {
+    pub token: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EmailChange {
+    email: String,
+    current_password: String,
+}
+
+/// Stores an e-mail within the limit of its mailbox, together with a change of the customer.
+async fn send(
+    call: &Call,
+    view: &ReadView,
+    mails: &Mails,
+    mail: Notification,
+    change: Option<DocumentRequest>,
+) -> ApiResult<Reply> {
+    let mail = mails.limited_by_mailbox(view, mail)?.ok_or_else(|| mails.too_many())?;
+    match call.write_once(Command::Documents(change.into_iter().chain([mail.create()]).collect())).await {
+        Ok(written) => Ok(accepted_mail().written(written.index, false)),
+        Err(problem) if problem.code == Code::DuplicateExternalId => Err(mails.too_many()),
+        Err(problem) => {
+            mails.release(&mail);
+            Err(busy_account(problem))
+        }
+    }
+}
+
+/// Returns the customer of the link in the body.
+///
+/// # Errors
+/// 403 unless that is the one who has signed in.
+async fn own_link(call: &mut Call, purpose: LinkPurpose) -> ApiResult<(ReadView, Document, Customer)> {
+    let MailLink { token } = parse(&call.body().await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let (document, customer) = holder_of::<Customer>(&call.api, &view, purpose, &token)?;
+    if document.id != call.caller.person()? {
+        let problem = Problem::new(Code::Forbidden, "the link belongs to another account: sign in to that one");
+        return Err(problem.with(Details::Coded(json!({"reason": "OTHER_ACCOUNT"}))));
+    }
+    Ok((view, document, customer))
+}
+
+async fn request_verification(mut call: Call) -> ApiResult<Reply> {
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let (mails, customer) = (Mails::new(&call.api, &view)?, own_customer(&call, &view)?);
+    if customer.email_verified {
+        return Err(Problem::new(Code::InvalidTransition, "the address is already verified"));
+    }
+    send(&call, &view, &mails, mails.to_customer(Scene::VerifyEmail, &customer), None).await
+}
+
+async fn verify(mut call: Call) -> ApiResult<Reply> {
+    let (view, document, _) = own_link(&mut call, LinkPurpose::Verification).await?;
+    let request = action_on::<Customer>(&document, &CustomerAction::VerifyEmail);
+    let written = call.write_once(Command::Document(request)).await.map_err(busy_account)?;
+    let body = ProfileView::new(&call, &view, written_document(&written)?.read()?)?;
+    Ok(Reply::json(Success::Ok, &body).written(written.index, false))
+}
+
+/// Whether the new address is taken or blocked is told only to somebody who has its link.
+async fn request_change(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<EmailChange>(&call.body().await?)?;
+    let mut check = Check::default();
+    let email = check.buyer_email(&given.email);
+    let (email, id) = (check.done(email)?, call.caller.person()?);
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let mails = Mails::new(&call.api, &view)?;
+    let document = view.document::<Customer>(id.into())?.ok_or_else(session_ended)?;
+    let customer: Customer = document.read()?;
+    if customer.email.as_ref() == Some(&email) {
+        return Err(Problem::invalid(FieldError::body("/email", "INVALID", "is the current address")));
+    }
+    check_current_password(&call, id, &customer, given.current_password).await?;
+    // Like a registration, this sends mail to any address.
+    call.api.limits.count_new_account(call.network)?;
+    let mail = mails.to(Scene::ChangeEmail, Addressee::Customer(customer.account_id), &email);
+    let request = action_on::<Customer>(&document, &CustomerAction::RequestEmail { email });
+    send(&call, &view, &mails, mail, Some(request)).await
+}
+
+async fn change(mut call: Call) -> ApiResult<Reply> {
+    let (view, document, customer) = own_link(&mut call, LinkPurpose::NewAddress).await?;
+    check_not_disabled(&view, customer.new_email.as_deref().unwrap_or_default())?;
+    let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail)];
+    if let Some(mails) = Mails::available(&call.api, &view)? {
+        let notice = mails.to_customer(Scene::EmailChanged, &customer);
+        requests.push(Notification { detail: customer.new_email, ..notice }.create());
+    }
+    drop(view);
+    let written = call.write_once(Command::Documents(requests)).await.map_err(|problem| match problem.code {
+        // The original problem contains the id of the other customer.
+        code @ Code::DuplicateExternalId => {
+            Problem::new(code, "another account has this e-mail address: sign in to it")
+        }
+        _ => busy_account(problem),
+    })?;
+    begin::<Customer>(&mut call, document.id, written_document(&written)?.read()?, Success::Ok).await
+}

@@ -1,0 +1,132 @@
+//! `/auth/order-link`: buyers who have lost the link of an order get it by e-mail.
+
+use agora_actors::{Consistency, OrderFilter, ReadView};
+use agora_api_base::{
+    access::{
+        identity::read,
+        mail_links::{ALL_ORDERS, LinkPurpose, holder_of},
+    },
+    endpoint::{Call, Endpoint},
+    request::{body::parse, check::Check},
+    response::{
+        money::MoneyView,
+        problem::{ApiResult, Code, Success},
+        reply::Reply,
+        schema::{body, object, of, order_no, string, time},
+        time::Time,
+    },
+};
+use agora_domain::{
+    AccountId, Order, OrderId,
+    buyers::{Customer, CustomerStatus, Registration},
+    messages::{Notification, Scene},
+    typed::plain_code,
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::email_address::MailLink;
+use crate::mails::{Mails, accepted_mail};
+
+/// Maximum number of a buyer's newest orders that are listed, or searched for a short number.
+const ORDERS_MAX: usize = 100;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::sign_in("/api/v2/auth/order-link", "requestOrderLink", send_link)
+            .about("Sends the link of an order, or of all orders of a guest, to the address that has placed it.")
+            .takes("OrderLinkRequest")
+            .may_fail_with(&[Code::MailUnavailable])
+            .accepts("Nothing"),
+        Endpoint::sign_in("/api/v2/auth/order-link/confirm", "openOrderLink", list)
+            .about("Lists the orders of the guest who was sent this link, with their tokens.")
+            .takes("MailLink")
+            .may_fail_with(&[Code::LinkExpired])
+            .gives("GuestOrders"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let order = object([
+        ("order_no", order_no()),
+        ("order_token", string()),
+        ("titles", json!({"type": "array", "items": string()})),
+        ("grand_total", of("Money")),
+        ("created_at", time()),
+    ]);
+    json!({
+        "OrderLinkRequest": body([("email", string()), ("order_no?", string())]),
+        "GuestOrders": object([("data", json!({"type": "array", "items": order}))]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OrderLinkRequest {
+    email: String,
+    #[serde(default)]
+    order_no: String,
+}
+
+fn newest_orders(view: &ReadView, account: AccountId, limit: usize) -> ApiResult<Vec<Order>> {
+    Ok(view.orders(OrderFilter { account: Some(account), status: None }, None, true, limit)?.0.items)
+}
+
+/// Returns a number without its separators, which people type in many ways.
+fn letters_of(number: &str) -> String {
+    plain_code(number).to_lowercase().trim_start_matches("ord_").chars().filter(char::is_ascii_alphanumeric).collect()
+}
+
+/// Returns the order with a number or, for an empty one, the newest two.
+fn find(view: &ReadView, account: AccountId, number: &str) -> ApiResult<Vec<OrderId>> {
+    let orders = match OrderId::parse_number_or_id(number) {
+        Ok(id) => view.order(id)?.into_iter().filter(|order| order.account == account).collect(),
+        Err(_) if number.is_empty() => newest_orders(view, account, 2)?,
+        Err(_) => {
+            let mut orders = newest_orders(view, account, ORDERS_MAX)?;
+            orders.retain(|order| letters_of(&order.id.short_number()) == number);
+            orders
+        }
+    };
+    Ok(orders.iter().map(|order| order.id).collect())
+}
+
+async fn send_link(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let given = parse::<OrderLinkRequest>(&call.body().await?)?;
+    let mut check = Check::default();
+    let email = check.buyer_email(&given.email);
+    let (email, number) = (check.done(email)?, letters_of(&given.order_no));
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let mails = Mails::new(&call.api, &view)?;
+    for registration in [Registration::Guest, Registration::Registered] {
+        let Some(document) = view.document_by_code::<Customer>(&registration.code(&email))? else { continue };
+        let customer: Customer = document.read()?;
+        let orders = find(&view, customer.account_id, &number)?;
+        let Some(order) = orders.first().filter(|_| customer.status == CustomerStatus::Active) else { continue };
+        let detail = (customer.is_guest() && orders.len() > 1).then(|| ALL_ORDERS.to_owned());
+        let subject = format!("{order} {detail:?}");
+        let mail = Notification { order_id: Some(*order), detail, ..mails.to_customer(Scene::OrderLink, &customer) };
+        mails.send_later(mails.limited(&view, mail, &subject)?);
+        break;
+    }
+    Ok(accepted_mail())
+}
+
+async fn list(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let MailLink { token } = parse(&call.body().await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let (_, guest) = holder_of::<Customer>(&call.api, &view, LinkPurpose::GuestOrders, &token)?;
+    let show = |order: &Order| {
+        json!({
+            "order_no": order.id.number(),
+            "order_token": call.api.tokens.orders.token(order.id.0),
+            "titles": order.lines.iter().map(|line| &line.name).collect::<Vec<_>>(),
+            "grand_total": MoneyView::from(order.total),
+            "created_at": Time(order.id.0.time_ms()),
+        })
+    };
+    let data: Vec<Value> = newest_orders(&view, guest.account_id, ORDERS_MAX)?.iter().map(show).collect();
+    Ok(Reply::json(Success::Ok, &json!({"data": data})).read(view.index(), view.staleness()))
+}

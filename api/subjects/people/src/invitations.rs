@@ -1,0 +1,102 @@
+//! `/customers/…/invite`: links with which imported customers choose their first password.
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::identity::{read, read_session},
+    endpoint::{Call, Endpoint},
+    request::body::{Nothing, parse_or_empty},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{boolean, object, or_null, time},
+    },
+};
+use agora_domain::{
+    AccountId, Command, Document,
+    buyers::{Customer, CustomerAction, CustomerStatus},
+    document::DocumentRequest,
+    id::PrefixedId,
+    messages::Scene,
+    people::Permission,
+    time::Timestamp,
+};
+use http::Method;
+use serde_json::{Value, json};
+
+use crate::mails::{Mails, accepted_mail, action_on, cannot_invite};
+
+/// Maximum number of customers that one request invites.
+const BATCH_MAX: usize = 100;
+/// Interval between the invitations of all customers. Relays block a sender who bursts, and the
+/// confirmations of orders must not wait behind them.
+const INTERVAL_MS: i64 = 1_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let endpoints = [
+        Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/invite", "inviteCustomer", invite_one)
+            .about("Sends a customer without a password the link with which to choose one.")
+            .accepts("Nothing"),
+        Endpoint::write(Method::POST, "/api/v2/customers/invite", "inviteCustomers", invite_next)
+            .about("Invites the next 100 imported customers who were not invited yet, with one e-mail a second.")
+            .accepts("CustomerInvitations"),
+    ];
+    let errors: &'static [Code] = &[Code::MailUnavailable, Code::VersionMismatch];
+    endpoints.map(|one| one.needs(Permission::CustomersWrite).may_take("Nothing").may_fail_with(errors)).into()
+}
+
+pub fn schemas() -> Value {
+    json!({"CustomerInvitations": object([("has_more", boolean()), ("last_at", or_null(time()))])})
+}
+
+fn invitation(mails: &Mails, document: &Document) -> ApiResult<[DocumentRequest; 2]> {
+    let action = CustomerAction::Invite { at: Timestamp::clamped(mails.now_ms) };
+    Ok([
+        action_on::<Customer>(document, &action),
+        mails.to_customer(Scene::Invitation, &document.read::<Customer>()?).create(),
+    ])
+}
+
+/// Returns the time of the latest invitation that was not accepted yet.
+fn last_invitation(view: &ReadView) -> ApiResult<Option<Timestamp>> {
+    let latest = view.document_ids_between::<Customer>(Customer::invited(i64::MAX), Customer::invited(0)).next();
+    let Some(id) = latest.transpose()? else { return Ok(None) };
+    Ok(view.content::<Customer>(id)?.and_then(|customer| customer.invited_at))
+}
+
+async fn invite_one(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    view.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    let document = view.document::<Customer>(id.0.into())?.ok_or_else(cannot_invite)?;
+    let customer: Customer = document.read()?;
+    if !customer.needs_password() || customer.status != CustomerStatus::Active {
+        return Err(cannot_invite());
+    }
+    let requests = invitation(&Mails::new(&call.api, &view)?, &document)?;
+    let key = call.key_of_content(id.to_string().as_bytes())?;
+    let written = call.write_under(key, Command::Documents(requests.into())).await?;
+    Ok(accepted_mail().written(written.index, written.replayed))
+}
+
+async fn invite_next(mut call: Call) -> ApiResult<Reply> {
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let mut view = read(&call.api, Consistency::Linearizable, None).await?;
+    let (mut mails, mut requests) = (Mails::new(&call.api, &view)?, Vec::new());
+    if let Some(last) = last_invitation(&view)? {
+        mails.now_ms = mails.now_ms.max(last.ms() + INTERVAL_MS);
+    }
+    for document in view.documents::<Customer>(Customer::UNINVITED, None, BATCH_MAX)?.items {
+        requests.extend(invitation(&mails, &document)?);
+        mails.now_ms += INTERVAL_MS;
+    }
+    let (mut index, mut replayed) = (view.index(), false);
+    if !requests.is_empty() {
+        let written = call.write_under(call.key_of_content(b"")?, Command::Documents(requests)).await?;
+        (index, replayed) = (written.index, written.replayed);
+        view = read_session(&call.api, index).await?;
+    }
+    let has_more = !view.documents::<Customer>(Customer::UNINVITED, None, 1)?.items.is_empty();
+    let body = json!({"has_more": has_more, "last_at": last_invitation(&view)?});
+    Ok(Reply::json(Success::Accepted, &body).written(index, replayed))
+}

@@ -1,0 +1,151 @@
+//! One server that behaves like Aliyun's SMS service, a gateway for SMS, WeChat's subscribe messages,
+//! and the robots of DingTalk, WeCom and Slack.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use base64::{Engine, engine::general_purpose::STANDARD};
+use parking_lot::{Mutex, MutexGuard};
+use ring::{digest, hmac};
+use serde_json::{Value, json};
+
+use crate::{
+    protocol::{Form, Request, Response, header, response, text},
+    server::Server,
+};
+
+const SECRET: &str = "FakeSecret0123456789abcd";
+const TOKEN: &str = "FakeToken";
+
+pub struct FakeMessageServices {
+    server: Server,
+    deliveries: Arc<Mutex<Deliveries>>,
+}
+
+#[derive(Default)]
+pub struct Deliveries {
+    /// The bodies of the accepted requests, or for Aliyun their parameters.
+    pub accepted: Vec<Value>,
+    /// Status and body of the next response to a message that is correctly signed.
+    pub next_refusal: Option<(u16, String)>,
+    /// Increase it to let WeChat's token expire.
+    pub token_serial: u32,
+    pub token_requests: u32,
+    nonces: BTreeSet<String>,
+}
+
+impl FakeMessageServices {
+    pub fn start() -> Self {
+        let deliveries = Arc::new(Mutex::new(Deliveries::default()));
+        let shared = Arc::clone(&deliveries);
+        Self { server: Server::start(move |request| Some(shared.lock().respond(&request))), deliveries }
+    }
+
+    pub fn url(&self) -> String {
+        self.server.url.clone()
+    }
+
+    /// Returns the values that a merchant enters for a service, such as `ALIYUN`.
+    pub fn settings(&self, service: &str) -> Value {
+        let url = |path: &str| format!("{}{path}", self.server.url);
+        match service {
+            "ALIYUN" => json!({"access_key_id": "FakeKeyId", "access_key_secret": SECRET, "sign_name": "三山 茶"}),
+            "WEBHOOK" => json!({"url": url("/sms"), "secret": format!("whsec_{}", STANDARD.encode(SECRET))}),
+            "WECHAT" => json!({"app_id": "wxfake", "app_secret": SECRET, "page": "pages/orders/index"}),
+            "DINGTALK" => json!({"url": url(&format!("/robot/send?access_token={TOKEN}")), "secret": SECRET}),
+            "WECOM" => json!({"url": url(&format!("/cgi-bin/webhook/send?key={TOKEN}"))}),
+            _ => json!({"url": url("/services/FakeToken")}),
+        }
+    }
+
+    pub fn deliveries(&self) -> MutexGuard<'_, Deliveries> {
+        self.deliveries.lock()
+    }
+}
+
+impl Deliveries {
+    fn respond(&mut self, request: &Request) -> Response {
+        let query = Form(form_urlencoded::parse(query_of(request).as_bytes()).into_owned().collect());
+        let body: Value = serde_json::from_str(request.body()).unwrap_or_default();
+        let token = format!("token-{}", self.token_serial);
+        match request.uri().path() {
+            "/" if !is_signed_for_aliyun(request) => aliyun(400, "SignatureDoesNotMatch"),
+            "/" if !self.nonces.insert(header(request, "x-acs-signature-nonce").to_owned()) => {
+                aliyun(400, "SignatureNonceUsed")
+            }
+            "/" => self.accept(json!(query.0), aliyun(200, "OK")),
+            "/sms" => {
+                let [id, time] = ["webhook-id", "webhook-timestamp"].map(|name| header(request, name));
+                let signature = STANDARD.encode(sign(&format!("{id}.{time}.{}", request.body())));
+                if header(request, "webhook-signature") == format!("v1,{signature}") {
+                    self.accept(body, plain(202, ""))
+                } else {
+                    plain(401, "")
+                }
+            }
+            "/cgi-bin/stable_token" if text(&body["secret"]) != SECRET => coded(40_125, "invalid appsecret"),
+            "/cgi-bin/stable_token" => {
+                self.token_requests += 1;
+                response(200, "application/json", json!({"access_token": token, "expires_in": 7_200}).to_string())
+            }
+            "/cgi-bin/message/subscribe/send" if query.get("access_token") != token => {
+                coded(42_001, "access_token expired")
+            }
+            "/robot/send"
+                if query.get("sign") != STANDARD.encode(sign(&format!("{}\n{SECRET}", query.get("timestamp")))) =>
+            {
+                coded(310_000, "sign not match")
+            }
+            "/cgi-bin/webhook/send" if query.get("key") != TOKEN => coded(93_000, "invalid webhook url"),
+            "/cgi-bin/message/subscribe/send" | "/robot/send" | "/cgi-bin/webhook/send" => {
+                self.accept(body, coded(0, "ok"))
+            }
+            "/services/FakeToken" => self.accept(body, plain(200, "ok")),
+            _ => plain(404, "no_service"),
+        }
+    }
+
+    fn accept(&mut self, message: Value, success: Response) -> Response {
+        if let Some((status, body)) = self.next_refusal.take() {
+            return plain(status, &body);
+        }
+        self.accepted.push(message);
+        success
+    }
+}
+
+fn query_of(request: &Request) -> &str {
+    request.uri().query().unwrap_or_default()
+}
+
+fn sign(content: &str) -> hmac::Tag {
+    hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, SECRET.as_bytes()), content.as_bytes())
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn is_signed_for_aliyun(request: &Request) -> bool {
+    let hash = |content: &str| hex(digest::digest(&digest::SHA256, content.as_bytes()).as_ref());
+    let names = request.headers().keys().map(http::HeaderName::as_str);
+    let names: BTreeSet<&str> = names.filter(|name| *name == "host" || name.starts_with("x-acs-")).collect();
+    let lines: String = names.iter().map(|name| format!("{name}:{}\n", header(request, name))).collect();
+    let names = Vec::from_iter(names).join(";");
+    let query = Vec::from_iter(query_of(request).split('&').collect::<BTreeSet<_>>()).join("&");
+    let canonical = format!("{}\n/\n{query}\n{lines}\n{names}\n{}", request.method(), hash(request.body()));
+    let signature = hex(sign(&format!("ACS3-HMAC-SHA256\n{}", hash(&canonical))).as_ref());
+    header(request, "authorization")
+        == format!("ACS3-HMAC-SHA256 Credential=FakeKeyId,SignedHeaders={names},Signature={signature}")
+}
+
+fn aliyun(status: u16, code: &str) -> Response {
+    response(status, "application/json", json!({"Code": code, "Message": code, "BizId": "1^0"}).to_string())
+}
+
+fn coded(errcode: i64, errmsg: &str) -> Response {
+    response(200, "application/json", json!({"errcode": errcode, "errmsg": errmsg}).to_string())
+}
+
+fn plain(status: u16, body: &str) -> Response {
+    response(status, "text/plain", body)
+}
