@@ -61,6 +61,19 @@ export async function signIn(email, password) {
   begin(reply.body);
 }
 
+/** Has a link for a new password sent. Returns nothing if it succeeds. @param {string} email */
+export async function requestReset(email) {
+  const reply = await ask('password-reset', { email });
+  if (reply.status !== 202) return reply;
+}
+
+/** Sets the password and signs in. Returns nothing if it succeeds. @param {string} link its token @param {string} password */
+export async function setPasswordByLink(link, password) {
+  const reply = await ask('password-reset/confirm', { token: link, password });
+  if (reply.status !== 200) return reply;
+  begin(reply.body);
+}
+
 /** @type {Promise<boolean> | undefined} */
 let renewing;
 /**

@@ -1,6 +1,6 @@
 import { send } from '../lib/api.js';
 import { readableEmail } from '../lib/email.js';
-import { number } from '../lib/format.js';
+import { number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { go, href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -19,6 +19,7 @@ import { DataTable } from '../components/table.js';
 
 export default function Customers() {
   const [adding, setAdding] = useState(false);
+  const [inviting, setInviting] = useState(false);
   const levels = useLevels();
   const { cursor, from, ...query } = route.value.query;
   return html`
@@ -33,6 +34,9 @@ export default function Customers() {
               <${Icon} name="upload" size="s" />
               ${t('Import')}
             </a>
+            <button type="button" class="btn" onClick=${() => setInviting(true)}>
+              ${t('Invite')}
+            </button>
             <button type="button" class="btn" data-kind="main" onClick=${() => setAdding(true)}>
               <${Icon} name="user-plus" size="s" />
               ${t('New customer')}
@@ -57,6 +61,7 @@ export default function Customers() {
         }
       />
       ${adding && html`<${Add} onClose=${() => setAdding(false)} />`}
+      ${inviting && html`<${Invite} onClose=${() => setInviting(false)} />`}
     <//>
   `;
 }
@@ -143,6 +148,38 @@ const columns = levels => [
     `,
   },
 ];
+
+/** @param {{ onClose: () => void }} props */
+function Invite({ onClose }) {
+  const { busy, problem, run } = useWrite(onClose);
+  const inviteAll = async () => {
+    for (;;) {
+      const { has_more, last_at } = await send('POST', '/customers/invite', {});
+      if (!has_more) return last_at;
+    }
+  };
+  /** @param {string | null} last */
+  const done = last =>
+    last
+      ? t('All imported customers are invited. Last e-mail: {time}', { time: time(last) })
+      : t('No imported customer needs an invitation');
+  return html`
+    <${ActionDialog}
+      title=${t('Invite imported customers')}
+      onClose=${onClose}
+      verb=${t('Invite')}
+      busy=${busy}
+      ready
+      problem=${problem}
+      onRun=${() => run(inviteAll, done)}>
+      <p>
+        ${t(
+          'Each imported customer who has neither a password nor an invitation gets an e-mail with a link to choose one. The shop sends one a second.',
+        )}
+      </p>
+    <//>
+  `;
+}
 
 /** @param {{ onClose: () => void }} props */
 function Add({ onClose }) {

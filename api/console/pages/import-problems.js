@@ -31,7 +31,7 @@ const causes = () => ({
     'Somebody has registered with this address. The account gets the imported data because its password was reset. Unless that was for the real customer, reset it again.',
   ),
   CUSTOMER_UNVERIFIED: t(
-    'Somebody has registered with this address, so the account gets no imported data. Reset its password for the real customer, then import again.',
+    'Somebody has registered with this address, so the account gets no imported data. Import again once the address is verified, or after you have reset the password for the real customer.',
   ),
   CUSTOMER_WITHOUT_EMAIL: t('Without an e-mail address, the customer can never sign in.'),
   DITTO_MARK: t('The cell refers to the row above. Write its value.'),

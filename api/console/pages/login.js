@@ -1,6 +1,7 @@
 import { heard } from '../lib/api.js';
 import { lang, languages, setLang, t } from '../lib/i18n.js';
-import { signIn } from '../lib/session.js';
+import { route } from '../lib/router.js';
+import { requestReset, setPasswordByLink, signIn } from '../lib/session.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Check, Text } from '../components/fields.js';
 import { Mark } from '../components/shell.js';
@@ -9,28 +10,33 @@ import { Banner } from '../components/state.js';
 /** @param {Awaited<ReturnType<typeof signIn>>} reply */
 function reason(reply) {
   if (!reply || reply.status === 401) return t('This e-mail address and password don’t match.');
+  if (reply.body.code === 'MAIL_UNAVAILABLE')
+    return t('This shop can’t send e-mail. Its owner can set a new password for you, under Staff.');
   const seconds = Number(reply.headers.get('retry-after') ?? 60);
   if (reply.status === 429) return t('Too many attempts. Try again in {n} min.', { n: Math.max(1, Math.ceil(seconds / 60)) });
   return reply.body.errors?.[0]?.message ?? reply.body.message ?? t('Couldn’t load this');
 }
 
-export default function Login() {
-  const [email, setEmail] = useState('');
-  const [password, setPassword] = useState('');
-  const [visible, setVisible] = useState(false);
+const PASSWORD_CHARS_MIN = 10;
+
+/**
+ * `task` returns the server's reply if it fails.
+ * @param {{ title: string, note: string, verb: string, task: () => ReturnType<typeof signIn>, footer: any, children: any }} props
+ */
+function Step({ title, note, verb, task, footer, children }) {
   const [problem, setProblem] = useState('');
   const [busy, setBusy] = useState(false);
   useEffect(() => {
-    document.title = `${t('Sign in')} · Agora`;
+    document.title = `${title} · Agora`;
   }, []);
 
   /** @param {Event} event */
-  const enter = async event => {
+  const submit = async event => {
     event.preventDefault();
     setProblem('');
     setBusy(true);
     try {
-      const reply = await signIn(email.trim(), password);
+      const reply = await task();
       if (reply) setProblem(reason(reply));
     } catch {
       setProblem(t('Can’t reach the server'));
@@ -40,6 +46,94 @@ export default function Login() {
   };
 
   return html`
+    <form class="stack" onSubmit=${submit}>
+      <div>
+        <h1>${title}</h1>
+        <p class="dim">${note}</p>
+      </div>
+      ${problem && html`<${Banner} tone="bad" text=${problem} />`}
+      ${children}
+      <button class="btn" data-kind="main" data-size="l" aria-busy=${busy} disabled=${busy}>
+        ${verb}
+      </button>
+      <p class="small">${footer}</p>
+    </form>
+  `;
+}
+
+function Steps() {
+  const { path, query } = route.value;
+  const [email, setEmail] = useState('');
+  const [password, setPassword] = useState('');
+  const [visible, setVisible] = useState(false);
+  const [sentTo, setSentTo] = useState('');
+  const address = html`
+    <${Text} label=${t('E-mail')} type="email" autocomplete="username" required autofocus value=${email} onInput=${setEmail} />
+  `;
+  /** @param {object} props */
+  const secret = props => html`
+    <${Text}
+      label=${t('Password')}
+      type=${visible ? 'text' : 'password'}
+      required
+      value=${password}
+      onInput=${setPassword}
+      ...${props}
+    />
+    <${Check} label=${t('Show password')} value=${visible} onInput=${setVisible} />
+  `;
+  if (path !== '/password')
+    return html`
+      <${Step}
+        key="sign-in"
+        title=${t('Sign in')}
+        note=${t('to manage your shop')}
+        verb=${t('Sign in')}
+        task=${() => signIn(email.trim(), password)}
+        footer=${html`<a href="#/password">${t('Forgot your password?')}</a>`}>
+        ${address}
+        ${secret({ autocomplete: 'current-password' })}
+      <//>
+    `;
+  const choose = async () => {
+    const reply = await setPasswordByLink(query.token, password);
+    if (!reply) location.replace('#/');
+    return reply;
+  };
+  if (query.token)
+    return html`
+      <${Step}
+        key="choose"
+        title=${t('Choose your password')}
+        note=${t('It needs at least {n} characters.', { n: PASSWORD_CHARS_MIN })}
+        verb=${t('Save and sign in')}
+        task=${choose}
+        footer=${html`<a href="#/password">${t('Request a new link')}</a>`}>
+        ${secret({ autocomplete: 'new-password', minlength: PASSWORD_CHARS_MIN, autofocus: true })}
+      <//>
+    `;
+  const request = async () => {
+    const reply = await requestReset(email.trim());
+    setSentTo(reply ? '' : email.trim());
+    return reply;
+  };
+  const sent = t('If {email} belongs to a member of staff, a link is on its way. It works for 30 minutes.', { email: sentTo });
+  return html`
+    <${Step}
+      key="request"
+      title=${t('Forgot your password?')}
+      note=${t('We’ll e-mail you a link to choose a new one.')}
+      verb=${t('Send link')}
+      task=${request}
+      footer=${html`<a href="#/">${t('Back to sign-in')}</a>`}>
+      ${sentTo && html`<${Banner} text=${sent} />`}
+      ${address}
+    <//>
+  `;
+}
+
+export default function Login() {
+  return html`
     <main class="login">
       <div class="login-form">
         <span class="brand">
@@ -48,30 +142,7 @@ export default function Login() {
             <b>Agora</b>
           </span>
         </span>
-        <form class="stack" onSubmit=${enter}>
-          <div>
-            <h1>${t('Sign in')}</h1>
-            <p class="dim">${t('to manage your shop')}</p>
-          </div>
-          ${problem && html`<${Banner} tone="bad" text=${problem} />`}
-          <${Text} label=${t('E-mail')} type="email" autocomplete="username" required autofocus value=${email} onInput=${setEmail} />
-          <${Text}
-            label=${t('Password')}
-            type=${visible ? 'text' : 'password'}
-            autocomplete="current-password"
-            required
-            value=${password}
-            onInput=${setPassword}
-          />
-          <${Check} label=${t('Show password')} value=${visible} onInput=${setVisible} />
-          <button class="btn" data-kind="main" data-size="l" aria-busy=${busy} disabled=${busy}>
-            ${t('Sign in')}
-          </button>
-          <details class="small dim">
-            <summary>${t('Forgot your password?')}</summary>
-            <p>${t('The owner of the shop can set a new one for you, under Staff.')}</p>
-          </details>
-        </form>
+        <${Steps} />
         <footer class="line small faint">
           <span>${heard.value.node && t('Served by node {n}', { n: heard.value.node })}</span>
           <span class="end">

@@ -95,6 +95,7 @@ function People({ onSecret }) {
           </span>
           <span class="end line">
             ${one.status === 'DISABLED' && html`<${Badge} of="DISABLED" />`}
+            ${one.needs_password && html`<${Badge} tone="warn">${t('Invited')}<//>`}
             <${Badge}>${roleName(one.role)}<//>
             ${may('staff:write') && html`
               <${Menu}
@@ -106,6 +107,13 @@ function People({ onSecret }) {
                 <${Item} icon="pencil" onClick=${() => setEditing(one)}>
                   ${t('Edit')}
                 <//>
+                ${one.needs_password && one.status === 'ACTIVE' && html`
+                  <${Item}
+                    icon="user-plus"
+                    onClick=${() => run(() => send('POST', `/staff/${one.id}/invite`, {}), t('Invitation sent'))}>
+                    ${t('Send invitation')}
+                  <//>
+                `}
                 <${Item} icon="key-round" onClick=${() => reset(one)}>
                   ${t('Set a new password')}
                 <//>
@@ -153,18 +161,21 @@ function People({ onSecret }) {
 /** @param {{ old?: Staff, onSecret: OnSecret, onChanged: (staff: ChangedStaff) => void, onClose: () => void }} props */
 function EditPerson({ old, onSecret, onChanged, onClose }) {
   const [values, setValues] = useState({ name: old?.name ?? '', email: old?.email ?? '', role: old?.role ?? 'SUPPORT' });
+  const [invite, setInvite] = useState(!old);
   const { busy, problem, run } = useWrite(onClose);
+  const done = invite ? t('Invitation sent') : t('Saved');
   const save = () =>
     run(async () => {
       const role = values.role === old?.role ? undefined : values.role;
       if (old) return send('PATCH', `/staff/${old.id}`, tidy({ ...values, role }), { version: old.version }).then(onChanged);
-      const { password } = await send('POST', '/staff', tidy(values));
+      const { password } = await send('POST', '/staff', { ...tidy(values), invite });
+      if (invite) return;
       onSecret({
         title: t('Sign-in details for {name}', { name: values.name }),
         note: t('Pass them on safely. The password is shown only once, and can be changed under “Your account”.'),
         text: [location.href.split('#')[0], values.email, password].join('\n'),
       });
-    }, t('Saved'));
+    }, done);
   const set = (/** @type {object} */ some) => setValues({ ...values, ...some });
   return html`
     <${ActionDialog}
@@ -197,6 +208,14 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
         onInput=${(/** @type {string} */ role) => set({ role })}
         options=${Object.entries(roles()).map(([role, [label]]) => [role, label])}
       />
+      ${!old && html`
+        <${Check}
+          label=${t('Invite by e-mail')}
+          help=${t('They choose their own password. Without this, you get one to pass on.')}
+          value=${invite}
+          onInput=${setInvite}
+        />
+      `}
     <//>
   `;
 }

@@ -10,7 +10,9 @@ import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { AddressBook } from './address-book.js';
 import { begin, customer, get, resume, send } from './api.js';
 import { cart, changeCart, loadCart } from './cart.js';
+import { EmailChange, Unverified } from './email-address.js';
 import { useForm } from './form.js';
+import { mailPage } from './mail-links.js';
 import { memory } from './memory.js';
 import { statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
@@ -184,6 +186,7 @@ function Profile() {
         </button>
       </div>
     </form>
+    <${EmailChange} />
   `;
 }
 
@@ -230,6 +233,8 @@ function Account(props) {
   const [shown, show] = useState(location.hash);
   const { problem, on } = useAction();
   useEffect(() => addEventListener('hashchange', () => show(location.hash)), []);
+  const page = mailPage(shown);
+  if (page) return page;
   if (!customer.value) return html`<${SignIn} />`;
   const tabs = [
     { hash: '#orders', label: t('Orders'), Content: Orders },
@@ -252,6 +257,7 @@ function Account(props) {
         </button>
       </header>
       <${Failure} of=${problem} />
+      <${Unverified} />
       <${Standing} />
       <nav class="tabs" aria-label=${t('Your account')}>
         ${tabs.map(tab => html`

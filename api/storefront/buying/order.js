@@ -271,8 +271,11 @@ const Missing = () => html`
   <div class="empty">
     <${Icon} name="search" />
     <h1>${t('Order not found')}</h1>
-    <p>${t('Sign in to the account that placed it. If you ordered as a guest, use the same browser or your bookmark.')}</p>
+    <p>${t('Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.')}</p>
     <div class="btn-row">
+      <a class="btn" data-kind="main" href=${`${link('/account')}#find`}>
+        ${t('Find my order')}
+      </a>
       <a class="btn" href=${link('/account')}>
         ${t('Your account')}
       </a>

@@ -5,7 +5,7 @@ import { clock, deadline, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { isUnpaid } from '../../console/lib/orders.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
-import { send } from './api.js';
+import { customer, send } from './api.js';
 import { hasExpired, isOpen, useAttempt, useExpiry } from './attempt.js';
 import { Choices } from './choices.js';
 import { HuabeiChoice } from './huabei.js';
@@ -113,14 +113,23 @@ function CopyButton({ text, label }) {
   `;
 }
 
-/** Guests have no wallet. @param {Pick<Props, 'methods' | 'token'>} props */
-const offeredBy = ({ methods, token }) => methods.split(' ').filter(id => id && hasWayToPay(id) && !(token && id === 'balance'));
+/** An order of a guest has no wallet, also in its buyer's account. @param {any} order */
+const hasWallet = order => order.user_id === customer.value?.id;
+
+/** @param {Pick<Props, 'methods' | 'order'>} props */
+const offeredBy = ({ methods, order }) =>
+  methods.split(' ').filter(id => id && hasWayToPay(id) && (id !== 'balance' || hasWallet(order)));
 
 /** Any attempt completes an order that has nothing left to pay. @param {Props & { kind?: string }} props */
 function ConfirmFree({ order, token, onChange, kind }) {
   const { isBusy, problem, on } = useAction();
   const { order_no, totals } = order;
-  const request = { order_no, kind, provider: token ? 'bank_transfer' : 'balance', expected_total: totals.grand_total };
+  const request = {
+    order_no,
+    kind,
+    provider: hasWallet(order) ? 'balance' : 'bank_transfer',
+    expected_total: totals.grand_total,
+  };
   return html`
     <button
       class="btn"
@@ -144,7 +153,7 @@ function PayNow({ order, token, methods, onChange, kind, due }) {
   const [chosenMonths, chooseMonths] = useState(/** @type {number | undefined} */ (undefined));
   // A slow provider must not take away a buyer who has chosen another method since.
   useEffect(stay, [chosen]);
-  const offered = offeredBy({ methods, token });
+  const offered = offeredBy({ methods, order });
   const provider =
     [chosen, latest?.provider, order.payment_provider ?? 'balance'].find(id => offered.includes(id ?? '')) ?? offered[0];
   const plans = huabeiPlans(provider, due);

@@ -30,7 +30,11 @@ export function explain({ code, status, details, message, isTemporary }) {
     case 'QUEUE_REQUIRED':
       return t('This flash sale has a queue. Sign in to take your place in it.');
     case 'DUPLICATE_EXTERNAL_ID':
-      return t('There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.');
+      return t('There is already an account with this e-mail address. Please sign in, or reset your password.');
+    case 'MAIL_UNAVAILABLE':
+      return t('This shop can’t send e-mail at the moment. Please contact the shop.');
+    case 'LINK_EXPIRED':
+      return t('This link has expired or was already used.');
     case 'VALIDATION_FAILED':
       return t('Please check what you have entered.');
     case 'REFUND_WINDOW_CLOSED':

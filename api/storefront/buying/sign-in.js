@@ -24,7 +24,8 @@ export const NewPassword = props => html`
   />
 `;
 
-export function SignIn() {
+/** @param {{ note?: string }} props */
+export function SignIn({ note }) {
   const [isNew, setNew] = useState(false);
   const form = useForm({});
   const { email, password, name } = form.values;
@@ -46,19 +47,14 @@ export function SignIn() {
     <div class="sections narrow entrance">
       <form class="stack" ...${form.submits(enter)}>
         <h1 class="big">${title}</h1>
+        ${note && html`<${Notice} text=${note} />`}
         ${isNew && html`<${Text} label=${t('Name')} autocomplete="name" required ...${form.field('name')} />`}
         <${Text} label=${t('E-mail')} type="email" autocomplete="username" required ...${form.field('email')} />
         ${isNew ? html`
           <${NewPassword} label=${t('Password')} ...${form.field('password')} />
         ` : html`
-          <${Text}
-            label=${t('Password')}
-            type="password"
-            autocomplete="current-password"
-            required
-            help=${t('Forgot it, or last signed in to our previous shop? Ask the shop for a new one.')}
-            ...${form.field('password')}
-          />
+          <${Text} label=${t('Password')} type="password" autocomplete="current-password" required ...${form.field('password')} />
+          <a href="#forgot">${t('Forgot your password, or last signed in to our previous shop?')}</a>
         `}
         ${form.problem?.status === 401 ? (
           !isNew && html`<${Notice} tone="bad" text=${t('This e-mail address and password don’t match.')} />`
@@ -71,6 +67,9 @@ export function SignIn() {
         <button type="button" class="btn" data-kind="quiet" onClick=${() => setNew(!isNew)}>
           ${isNew ? t('I already have an account') : t('New here? Create an account')}
         </button>
+        <a class="btn" data-kind="quiet" href="#find">
+          ${t('Find my order')}
+        </a>
       </form>
       <${GuestOrders} />
     </div>

@@ -268,8 +268,8 @@ export default {
   'Bookmark this page to find your order again. Anyone with its address can see, change and cancel the order.':
     'Speichern Sie diese Seite als Lesezeichen, um Ihre Bestellung wiederzufinden. Wer den Link kennt, kann die Bestellung sehen, ändern und stornieren.',
   'Order not found': 'Bestellung nicht gefunden',
-  'Sign in to the account that placed it. If you ordered as a guest, use the same browser or your bookmark.':
-    'Melden Sie sich mit dem Konto an, mit dem Sie bestellt haben. Wenn Sie als Gast bestellt haben, nutzen Sie denselben Browser oder Ihr Lesezeichen.',
+  'Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.':
+    'Melden Sie sich mit dem Konto an, mit dem Sie bestellt haben. Wenn Sie als Gast bestellt haben, senden wir Ihnen den Link per E-Mail.',
   'Loading…': 'Wird geladen…',
   'Your cart is empty': 'Ihr Warenkorb ist leer',
   'See all products': 'Alle Produkte ansehen',
@@ -316,8 +316,8 @@ export default {
     'Für diese Bestellung ist kein weiterer Gutschein möglich. Entfernen Sie zuerst einen anderen, um diesen einzulösen.',
   'This flash sale has a queue. Sign in to take your place in it.':
     'Für dieses Blitzangebot gibt es eine Warteschlange. Melden Sie sich an, um sich einzureihen.',
-  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
-    'Mit dieser E-Mail-Adresse gibt es bereits ein Konto. Bitte melden Sie sich an oder bitten Sie den Shop um ein neues Passwort.',
+  'There is already an account with this e-mail address. Please sign in, or reset your password.':
+    'Zu dieser E-Mail-Adresse gibt es bereits ein Konto. Bitte melden Sie sich an oder setzen Sie Ihr Passwort zurück.',
   'Please check what you have entered.': 'Bitte prüfen Sie Ihre Eingaben.',
   'The shop is being updated. Please try again later.':
     'Der Shop wird gerade aktualisiert. Bitte versuchen Sie es später erneut.',
@@ -368,8 +368,38 @@ export default {
   'This coupon does not apply to this order.': 'Dieser Gutschein gilt nicht für diese Bestellung.',
   'Create account': 'Konto erstellen',
   Password: 'Passwort',
-  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
-    'Vergessen oder zuletzt in unserem früheren Shop angemeldet? Bitten Sie den Shop um ein neues.',
+  'Forgot your password, or last signed in to our previous shop?':
+    'Passwort vergessen oder zuletzt in unserem früheren Shop angemeldet?',
+  'This shop can’t send e-mail at the moment. Please contact the shop.':
+    'Dieser Shop kann zurzeit keine E-Mails senden. Bitte wenden Sie sich an den Shop.',
+  'This link has expired or was already used.': 'Dieser Link ist abgelaufen oder wurde bereits verwendet.',
+  'This link belongs to another account.': 'Dieser Link gehört zu einem anderen Konto.',
+  'Find my order': 'Meine Bestellung finden',
+  'Order number, if you have it': 'Bestellnummer, falls zur Hand',
+  'If we have such an order, its link is on its way. Check your spam folder too.':
+    'Wenn es eine solche Bestellung gibt, ist der Link unterwegs. Sehen Sie auch im Spam-Ordner nach.',
+  'Reset your password': 'Passwort zurücksetzen',
+  'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
+    'Wenn es zu dieser Adresse ein Konto gibt, ist ein Link unterwegs. Er gilt 30 Minuten. Sehen Sie auch im Spam-Ordner nach.',
+  'Send link': 'Link senden',
+  'Request a new link': 'Neuen Link anfordern',
+  'Choose your password': 'Wählen Sie Ihr Passwort',
+  'Save and sign in': 'Speichern und anmelden',
+  'Confirm your e-mail address': 'Bestätigen Sie Ihre E-Mail-Adresse',
+  'Confirm address': 'Adresse bestätigen',
+  'Sign in to confirm your e-mail address.': 'Melden Sie sich an, um Ihre E-Mail-Adresse zu bestätigen.',
+  'Sign in with your previous address to confirm the new one.':
+    'Melden Sie sich mit Ihrer bisherigen Adresse an, um die neue zu bestätigen.',
+  'Your e-mail address is confirmed.': 'Ihre E-Mail-Adresse ist bestätigt.',
+  'Confirm your e-mail address to see the orders that you placed as a guest.':
+    'Bestätigen Sie Ihre E-Mail-Adresse, um Ihre Bestellungen als Gast zu sehen.',
+  'We have sent a link to {email}. Open it within 24 hours.':
+    'Wir haben einen Link an {email} gesendet. Öffnen Sie ihn innerhalb von 24 Stunden.',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.':
+    'Zu viele Versuche. Verwenden Sie einen bereits gesendeten Link oder versuchen Sie es in 30 Minuten erneut.',
+  'New e-mail address': 'Neue E-Mail-Adresse',
+  'Your password': 'Ihr Passwort',
+  'Change e-mail address': 'E-Mail-Adresse ändern',
   'This e-mail address and password don’t match.': 'E-Mail-Adresse oder Passwort ist falsch.',
   'I already have an account': 'Ich habe schon ein Konto',
   'New here? Create an account': 'Neu hier? Konto erstellen',

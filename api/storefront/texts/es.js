@@ -269,8 +269,8 @@ export default {
   'Bookmark this page to find your order again. Anyone with its address can see, change and cancel the order.':
     'Guarda esta página en marcadores para volver a tu pedido. Cualquiera que tenga el enlace puede verlo, cambiarlo y cancelarlo.',
   'Order not found': 'Pedido no encontrado',
-  'Sign in to the account that placed it. If you ordered as a guest, use the same browser or your bookmark.':
-    'Inicia sesión con la cuenta con la que lo hiciste. Si compraste sin cuenta, usa el mismo navegador o tu marcador.',
+  'Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.':
+    'Inicia sesión en la cuenta con la que lo hiciste. Si compraste como invitado, podemos enviarte el enlace por correo.',
   'Loading…': 'Cargando…',
   'Your cart is empty': 'Tu carrito está vacío',
   'See all products': 'Ver todos los productos',
@@ -315,8 +315,8 @@ export default {
     'Este pedido no admite más cupones. Para usar este, quita antes otro.',
   'This flash sale has a queue. Sign in to take your place in it.':
     'Esta oferta flash tiene cola. Inicia sesión para entrar en ella.',
-  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
-    'Ya existe una cuenta con este correo electrónico. Inicia sesión o pide una nueva contraseña a la tienda.',
+  'There is already an account with this e-mail address. Please sign in, or reset your password.':
+    'Ya hay una cuenta con este correo electrónico. Inicia sesión o restablece tu contraseña.',
   'Please check what you have entered.': 'Revisa los datos introducidos.',
   'The shop is being updated. Please try again later.': 'La tienda se está actualizando. Inténtalo más tarde.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -365,8 +365,38 @@ export default {
   'This coupon does not apply to this order.': 'Este cupón no se aplica a este pedido.',
   'Create account': 'Crear cuenta',
   Password: 'Contraseña',
-  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
-    '¿La has olvidado o tu cuenta es de nuestra tienda anterior? Pide una nueva a la tienda.',
+  'Forgot your password, or last signed in to our previous shop?':
+    '¿Has olvidado tu contraseña o tu último acceso fue en nuestra tienda anterior?',
+  'This shop can’t send e-mail at the moment. Please contact the shop.':
+    'Esta tienda no puede enviar correos en este momento. Ponte en contacto con la tienda.',
+  'This link has expired or was already used.': 'Este enlace ha caducado o ya se ha usado.',
+  'This link belongs to another account.': 'Este enlace pertenece a otra cuenta.',
+  'Find my order': 'Buscar mi pedido',
+  'Order number, if you have it': 'Número de pedido, si lo tienes',
+  'If we have such an order, its link is on its way. Check your spam folder too.':
+    'Si tenemos ese pedido, el enlace va de camino. Revisa también la carpeta de spam.',
+  'Reset your password': 'Restablece tu contraseña',
+  'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
+    'Si esta dirección tiene una cuenta, un enlace va de camino. Es válido durante 30 minutos. Revisa también la carpeta de spam.',
+  'Send link': 'Enviar enlace',
+  'Request a new link': 'Pedir un enlace nuevo',
+  'Choose your password': 'Elige tu contraseña',
+  'Save and sign in': 'Guardar e iniciar sesión',
+  'Confirm your e-mail address': 'Confirma tu correo electrónico',
+  'Confirm address': 'Confirmar dirección',
+  'Sign in to confirm your e-mail address.': 'Inicia sesión para confirmar tu correo electrónico.',
+  'Sign in with your previous address to confirm the new one.':
+    'Inicia sesión con tu dirección anterior para confirmar la nueva.',
+  'Your e-mail address is confirmed.': 'Tu correo electrónico está confirmado.',
+  'Confirm your e-mail address to see the orders that you placed as a guest.':
+    'Confirma tu correo electrónico para ver los pedidos que hiciste como invitado.',
+  'We have sent a link to {email}. Open it within 24 hours.':
+    'Hemos enviado un enlace a {email}. Ábrelo en un plazo de 24 horas.',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.':
+    'Demasiados intentos. Usa un enlace que ya te hayamos enviado o vuelve a intentarlo en 30 minutos.',
+  'New e-mail address': 'Nuevo correo electrónico',
+  'Your password': 'Tu contraseña',
+  'Change e-mail address': 'Cambiar correo electrónico',
   'This e-mail address and password don’t match.': 'El correo electrónico o la contraseña no son correctos.',
   'I already have an account': 'Ya tengo una cuenta',
   'New here? Create an account': '¿Es tu primera vez? Crea una cuenta',

@@ -269,8 +269,8 @@ export default {
   'Bookmark this page to find your order again. Anyone with its address can see, change and cancel the order.':
     'Ajoutez cette page à vos favoris pour retrouver votre commande. Toute personne disposant du lien peut la voir, la modifier et l’annuler.',
   'Order not found': 'Commande introuvable',
-  'Sign in to the account that placed it. If you ordered as a guest, use the same browser or your bookmark.':
-    'Connectez-vous au compte utilisé pour la commande. Si vous avez commandé sans compte, utilisez le même navigateur ou votre favori.',
+  'Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.':
+    'Connectez-vous au compte qui l’a passée. Si vous avez commandé sans compte, nous pouvons vous envoyer son lien par e-mail.',
   'Loading…': 'Chargement…',
   'Your cart is empty': 'Votre panier est vide',
   'See all products': 'Voir tous les produits',
@@ -317,8 +317,8 @@ export default {
     'Cette commande n’accepte pas de coupon supplémentaire. Pour utiliser celui-ci, retirez-en d’abord un autre.',
   'This flash sale has a queue. Sign in to take your place in it.':
     'Cette vente flash a une file d’attente. Connectez-vous pour la rejoindre.',
-  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
-    'Un compte existe déjà avec cette adresse e-mail. Veuillez vous connecter ou demander un nouveau mot de passe à la boutique.',
+  'There is already an account with this e-mail address. Please sign in, or reset your password.':
+    'Un compte existe déjà avec cette adresse e-mail. Connectez-vous ou réinitialisez votre mot de passe.',
   'Please check what you have entered.': 'Veuillez vérifier votre saisie.',
   'The shop is being updated. Please try again later.': 'La boutique est en cours de mise à jour. Veuillez réessayer plus tard.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -367,8 +367,37 @@ export default {
   'This coupon does not apply to this order.': 'Ce coupon ne s’applique pas à cette commande.',
   'Create account': 'Créer un compte',
   Password: 'Mot de passe',
-  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
-    'Oublié, ou compte créé dans notre ancienne boutique ? Demandez-en un nouveau à la boutique.',
+  'Forgot your password, or last signed in to our previous shop?':
+    'Mot de passe oublié, ou dernière connexion sur notre ancienne boutique ?',
+  'This shop can’t send e-mail at the moment. Please contact the shop.':
+    'Cette boutique ne peut pas envoyer d’e-mail pour le moment. Veuillez la contacter.',
+  'This link has expired or was already used.': 'Ce lien a expiré ou a déjà été utilisé.',
+  'This link belongs to another account.': 'Ce lien appartient à un autre compte.',
+  'Find my order': 'Retrouver ma commande',
+  'Order number, if you have it': 'Numéro de commande, si vous l’avez',
+  'If we have such an order, its link is on its way. Check your spam folder too.':
+    'Si cette commande existe, son lien est en route. Pensez à vérifier vos courriers indésirables.',
+  'Reset your password': 'Réinitialiser votre mot de passe',
+  'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
+    'Si un compte existe pour cette adresse, un lien est en route. Il est valable 30 minutes. Pensez à vérifier vos courriers indésirables.',
+  'Send link': 'Envoyer le lien',
+  'Request a new link': 'Demander un nouveau lien',
+  'Choose your password': 'Choisissez votre mot de passe',
+  'Save and sign in': 'Enregistrer et se connecter',
+  'Confirm your e-mail address': 'Confirmez votre adresse e-mail',
+  'Confirm address': 'Confirmer l’adresse',
+  'Sign in to confirm your e-mail address.': 'Connectez-vous pour confirmer votre adresse e-mail.',
+  'Sign in with your previous address to confirm the new one.':
+    'Connectez-vous avec votre ancienne adresse pour confirmer la nouvelle.',
+  'Your e-mail address is confirmed.': 'Votre adresse e-mail est confirmée.',
+  'Confirm your e-mail address to see the orders that you placed as a guest.':
+    'Confirmez votre adresse e-mail pour voir les commandes passées sans compte.',
+  'We have sent a link to {email}. Open it within 24 hours.': 'Nous avons envoyé un lien à {email}. Ouvrez-le sous 24 heures.',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.':
+    'Trop de tentatives. Utilisez un lien déjà envoyé ou réessayez dans 30 minutes.',
+  'New e-mail address': 'Nouvelle adresse e-mail',
+  'Your password': 'Votre mot de passe',
+  'Change e-mail address': 'Changer d’adresse e-mail',
   'This e-mail address and password don’t match.': 'L’adresse e-mail ou le mot de passe est incorrect.',
   'I already have an account': 'J’ai déjà un compte',
   'New here? Create an account': 'Première visite ? Créez un compte',

@@ -264,8 +264,8 @@ export default {
   'Bookmark this page to find your order again. Anyone with its address can see, change and cancel the order.':
     'ご注文を後で確認できるよう、このページをブックマークしてください。URLを知っている人は誰でも注文の閲覧・変更・キャンセルができます。',
   'Order not found': 'ご注文が見つかりません',
-  'Sign in to the account that placed it. If you ordered as a guest, use the same browser or your bookmark.':
-    'ご注文時のアカウントでログインしてください。ゲストでご注文の場合は、同じブラウザかブックマークをご利用ください。',
+  'Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.':
+    'ご注文時のアカウントでログインしてください。ゲストとしてご注文の場合は、リンクをメールでお送りできます。',
   'Loading…': '読み込み中…',
   'Your cart is empty': 'カートは空です',
   'See all products': 'すべての商品を見る',
@@ -310,8 +310,8 @@ export default {
     'これ以上クーポンは使えません。このクーポンを使うには、先に他のクーポンを外してください。',
   'This flash sale has a queue. Sign in to take your place in it.':
     'このタイムセールは順番待ち制です。ログインしてご参加ください。',
-  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
-    'このメールアドレスは登録済みです。ログインするか、ショップにパスワードの再発行をご依頼ください。',
+  'There is already an account with this e-mail address. Please sign in, or reset your password.':
+    'このメールアドレスのアカウントはすでにあります。ログインするか、パスワードを再設定してください。',
   'Please check what you have entered.': '入力内容をご確認ください。',
   'The shop is being updated. Please try again later.': 'ただいまメンテナンス中です。時間をおいてお試しください。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -359,8 +359,31 @@ export default {
   'This coupon does not apply to this order.': 'このクーポンはこのご注文には使えません。',
   'Create account': 'アカウントを作成',
   Password: 'パスワード',
-  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
-    'お忘れの場合や旧ショップで登録された場合は、ショップに再発行をご依頼ください。',
+  'Forgot your password, or last signed in to our previous shop?': 'パスワードをお忘れの方、旧ショップをご利用だった方',
+  'This shop can’t send e-mail at the moment. Please contact the shop.': '現在このショップからメールを送信できません。ショップにお問い合わせください。',
+  'This link has expired or was already used.': 'このリンクは有効期限切れか、すでに使用されています。',
+  'This link belongs to another account.': 'このリンクは別のアカウントのものです。',
+  'Find my order': '注文を探す',
+  'Order number, if you have it': '注文番号（任意）',
+  'If we have such an order, its link is on its way. Check your spam folder too.': '該当するご注文があれば、リンクをお送りします。迷惑メールフォルダもご確認ください。',
+  'Reset your password': 'パスワードの再設定',
+  'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
+    'このアドレスのアカウントがあれば、リンクをお送りします。有効期間は30分です。迷惑メールフォルダもご確認ください。',
+  'Send link': 'リンクを送信',
+  'Request a new link': '新しいリンクを受け取る',
+  'Choose your password': 'パスワードの設定',
+  'Save and sign in': '保存してログイン',
+  'Confirm your e-mail address': 'メールアドレスの確認',
+  'Confirm address': 'アドレスを確認する',
+  'Sign in to confirm your e-mail address.': 'メールアドレスを確認するにはログインしてください。',
+  'Sign in with your previous address to confirm the new one.': '新しいアドレスを確認するには、これまでのアドレスでログインしてください。',
+  'Your e-mail address is confirmed.': 'メールアドレスを確認しました。',
+  'Confirm your e-mail address to see the orders that you placed as a guest.': 'メールアドレスを確認すると、ゲストとしてのご注文も表示されます。',
+  'We have sent a link to {email}. Open it within 24 hours.': '{email} にリンクをお送りしました。24時間以内に開いてください。',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.': '試行回数が多すぎます。送信済みのリンクを使うか、30分後にもう一度お試しください。',
+  'New e-mail address': '新しいメールアドレス',
+  'Your password': 'パスワード',
+  'Change e-mail address': 'メールアドレスを変更',
   'This e-mail address and password don’t match.': 'メールアドレスまたはパスワードが違います。',
   'I already have an account': 'アカウントをお持ちの方はこちら',
   'New here? Create an account': '初めての方はこちら',

@@ -196,8 +196,8 @@ export default {
   'Bookmark this page to find your order again. Anyone with its address can see, change and cancel the order.':
     '请收藏本页以便查询订单。任何获得本页链接的人都可以查看、修改和取消此订单。',
   'Order not found': '未找到订单',
-  'Sign in to the account that placed it. If you ordered as a guest, use the same browser or your bookmark.':
-    '请登录下单时的账户。如果是以游客身份下单，请使用同一浏览器或已收藏的链接。',
+  'Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.':
+    '请登录下单时使用的账户。如果您以游客身份下单，我们可以把订单链接发到您的邮箱。',
   'Loading…': '加载中…',
   'Your cart is empty': '购物车是空的',
   'See all products': '查看全部商品',
@@ -236,8 +236,7 @@ export default {
   'This order can’t take another coupon. To use this one, remove another first.':
     '本单优惠券已达上限。如需使用这张，请先移除其他优惠券。',
   'This flash sale has a queue. Sign in to take your place in it.': '本场秒杀需要排队，请登录后参加。',
-  'There is already an account with this e-mail address. Please sign in, or ask the shop for a new password.':
-    '该邮箱已注册，请直接登录，或联系商家获取新密码。',
+  'There is already an account with this e-mail address. Please sign in, or reset your password.': '该邮箱已有账户。请登录，或重置密码。',
   'Please check what you have entered.': '请检查填写的内容。',
   'The shop is being updated. Please try again later.': '商店正在升级，请稍后再试。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -281,8 +280,31 @@ export default {
   'This coupon does not apply to this order.': '此券不适用于本订单。',
   'Create account': '注册',
   Password: '密码',
-  'Forgot it, or last signed in to our previous shop? Ask the shop for a new one.':
-    '忘记密码，或账号来自旧版商店？请联系商家重置。',
+  'Forgot your password, or last signed in to our previous shop?': '忘记密码，或上次登录的是我们的旧店铺？',
+  'This shop can’t send e-mail at the moment. Please contact the shop.': '本店暂时无法发送邮件，请联系店铺。',
+  'This link has expired or was already used.': '此链接已过期或已被使用。',
+  'This link belongs to another account.': '此链接属于另一个账户。',
+  'Find my order': '查找我的订单',
+  'Order number, if you have it': '订单号（选填）',
+  'If we have such an order, its link is on its way. Check your spam folder too.': '如果存在这样的订单，链接已发往您的邮箱。也请查看垃圾邮件。',
+  'Reset your password': '重置密码',
+  'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
+    '如果该邮箱有账户，链接已发出，30 分钟内有效。也请查看垃圾邮件。',
+  'Send link': '发送链接',
+  'Request a new link': '重新获取链接',
+  'Choose your password': '设置您的密码',
+  'Save and sign in': '保存并登录',
+  'Confirm your e-mail address': '验证您的邮箱',
+  'Confirm address': '确认邮箱',
+  'Sign in to confirm your e-mail address.': '请登录以验证您的邮箱。',
+  'Sign in with your previous address to confirm the new one.': '请用原邮箱登录，以确认新邮箱。',
+  'Your e-mail address is confirmed.': '您的邮箱已验证。',
+  'Confirm your e-mail address to see the orders that you placed as a guest.': '验证邮箱后，即可查看您以游客身份下的订单。',
+  'We have sent a link to {email}. Open it within 24 hours.': '链接已发送至 {email}，请在 24 小时内打开。',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.': '尝试次数过多。请使用已发送的链接，或 30 分钟后再试。',
+  'New e-mail address': '新邮箱',
+  'Your password': '您的密码',
+  'Change e-mail address': '更换邮箱',
   'This e-mail address and password don’t match.': '邮箱或密码不正确。',
   'I already have an account': '已有账户，去登录',
   'New here? Create an account': '还没有账户？立即注册',

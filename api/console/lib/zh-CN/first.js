@@ -199,7 +199,17 @@ export default {
   Password: '密码',
   'Show password': '显示密码',
   'Forgot your password?': '忘记密码？',
-  'The owner of the shop can set a new one for you, under Staff.': '店主可以在“员工”中为您重置密码。',
+  'This shop can’t send e-mail. Its owner can set a new password for you, under Staff.':
+    '本店无法发送邮件。店主可以在“员工”中为你设置新密码。',
+  'We’ll e-mail you a link to choose a new one.': '我们会通过邮件发送设置新密码的链接。',
+  'If {email} belongs to a member of staff, a link is on its way. It works for 30 minutes.':
+    '如果 {email} 属于某位员工，链接已发出，30 分钟内有效。',
+  'Send link': '发送链接',
+  'Back to sign-in': '返回登录',
+  'Choose your password': '设置你的密码',
+  'It needs at least {n} characters.': '至少需要 {n} 个字符。',
+  'Save and sign in': '保存并登录',
+  'Request a new link': '重新获取链接',
   'One shop.': '一家店铺，',
   'Three nodes.': '三个节点，',
   'Nothing else to run.': '别无所需。',

@@ -280,8 +280,8 @@ export default {
   Progress: '进度',
   'The customer has withdrawn the consent to marketing.': '该客户已撤回营销许可。',
   'The shop has this customer already, and keeps its own values.': '商店已有该客户，将保留现有资料。',
-  'Somebody has registered with this address, so the account gets no imported data. Reset its password for the real customer, then import again.':
-    '已有人用此邮箱注册，因此该账号不会获得导入的资料。请为客户本人重置密码后再次导入。',
+  'Somebody has registered with this address, so the account gets no imported data. Import again once the address is verified, or after you have reset the password for the real customer.':
+    '已有人用此邮箱注册，因此该账号不会获得导入的资料。请在邮箱通过验证，或为客户本人重置密码后再次导入。',
   'Somebody has registered with this address. The account gets the imported data because its password was reset. Unless that was for the real customer, reset it again.':
     '已有人用此邮箱注册。因其密码曾被重置，该账号会获得导入的资料。若那次重置不是为客户本人所做，请再次重置。',
   'The file replaces the name, the telephone number or the default address, which a stranger may have entered.':
@@ -369,8 +369,22 @@ export default {
   'From the old shop': '来自原商店',
   'without past orders': '不含历史订单',
   'In the old shop since': '在原商店注册于',
-  'Imported without a password. When the customer asks for one, choose “Reset password”.':
-    '导入的客户没有密码。客户索取时，请选择“重置密码”。',
+  'This customer has no password yet. Send an invitation, or choose “Reset password”.':
+    '该客户还没有密码。请发送邀请，或选择“重置密码”。',
+  Verified: '已验证',
+  'New e-mail address': '新邮箱',
+  Invite: '邀请',
+  Invited: '已邀请',
+  'Send invitation': '发送邀请',
+  'Invitation sent': '邀请已发送',
+  'Invite by e-mail': '通过邮件邀请',
+  'They choose their own password. Without this, you get one to pass on.': '由对方自行设置密码。不勾选则生成一个密码供你转交。',
+  'The e-mail has a link to choose a password. It works for seven days.': '邮件中有设置密码的链接，七天内有效。',
+  'Invite imported customers': '邀请已导入的客户',
+  'Each imported customer who has neither a password nor an invitation gets an e-mail with a link to choose one. The shop sends one a second.':
+    '每位既没有密码也未受邀的已导入客户都会收到一封邮件，内含设置密码的链接。店铺每秒发送一封。',
+  'All imported customers are invited. Last e-mail: {time}': '已邀请所有导入的客户。最后一封邮件：{time}',
+  'No imported customer needs an invitation': '没有需要邀请的已导入客户',
   'Import {n} product|Import {n} products': '导入 {n} 件商品',
   'Show products': '查看商品',
   'The shop has {n} draft, which buyers do not see.|The shop has {n} drafts, which buyers do not see.':
@@ -725,6 +739,8 @@ export default {
   'Choose a time zone': '请选择时区',
   'Choose a currency': '请选择货币',
   'Enter an e-mail address such as {example}': '请输入邮箱地址，例如 {example}',
+  'Choose either an invitation or a password': '邀请和密码只能选择一项',
+  'This is the current address': '这就是当前的邮箱',
   'This is not your current password': '当前密码不正确',
   'There is no such customer': '没有这位顾客',
   'Enter an address and a port, such as {example}': '请输入地址和端口，例如 {example}',

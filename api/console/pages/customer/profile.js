@@ -6,7 +6,7 @@ import { t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { AddressLines } from '../../components/address.js';
-import { Icon, Time } from '../../components/basic.js';
+import { Badge, Icon, Time } from '../../components/basic.js';
 import { useLevels } from '../../components/choices.js';
 import { CouponBadge, Issue, Revoke } from '../../components/coupons.js';
 import { FormDialog } from '../../components/dialog-form.js';
@@ -50,6 +50,8 @@ export const Profile = ({
     pending_growth,
     imported,
     needs_password,
+    email_verified,
+    invited_at,
     accepts_marketing,
     accepts_sms_marketing,
     tags,
@@ -63,7 +65,13 @@ export const Profile = ({
         end
         of=${[
           [t('Type'), typeOf(customer)],
-          email && [t('E-mail'), readableEmail(email)],
+          email && [
+            t('E-mail'),
+            html`
+              ${readableEmail(email)} ${email_verified && html`<${Badge} tone="good">${t('Verified')}<//>`}
+            `,
+          ],
+          needs_password && invited_at && [t('Invited'), html`<${Time} at=${invited_at} />`],
           phone && [t('Phone'), phone],
           pending_growth && [t('Points that count after shipment'), pending_growth],
           consent(accepts_marketing, t('Marketing by e-mail')),
@@ -80,9 +88,7 @@ export const Profile = ({
       </p>
     `}
     ${needs_password && html`
-      <p class="card-part small dim">
-        ${t('Imported without a password. When the customer asks for one, choose “Reset password”.')}
-      </p>
+      <p class="card-part small dim">${t('This customer has no password yet. Send an invitation, or choose “Reset password”.')}</p>
     `}
     ${addresses.map(({ id, address, is_default }) => html`
       <div class="card-part line" key=${id}>
@@ -174,6 +180,11 @@ export function Manage({ customer }) {
       <${Item} icon="star" onClick=${() => ask('level')}>
         ${t('Change level')}
       <//>
+      ${customer.needs_password && !isDisabled && html`
+        <${Item} icon="user-plus" onClick=${() => ask('invite')}>
+          ${t('Send invitation')}
+        <//>
+      `}
       ${customer.registration === 'REGISTERED' && html`
         <${Item} icon="key-round" onClick=${() => ask('password')}>
           ${t('Reset password')}
@@ -199,6 +210,16 @@ export function Manage({ customer }) {
           />
         `}
       <//>
+    `}
+    ${asking === 'invite' && html`
+      <${FormDialog}
+        title=${t('Send invitation')}
+        note=${t('The e-mail has a link to choose a password. It works for seven days.')}
+        verb=${t('Send invitation')}
+        done=${t('Invitation sent')}
+        write=${() => send('POST', `${path}/invite`, {})}
+        onClose=${close}
+      />
     `}
     ${asking === 'password' && html`
       <${FormDialog}

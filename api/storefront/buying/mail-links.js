@@ -1,0 +1,176 @@
+// The pages below `/account#…` that request a link by e-mail, and those that such links open. Opening one
+// changes nothing until a button is pressed, because mail scanners open links too.
+
+import { Text } from '../../console/components/fields.js';
+import { money, time } from '../../console/lib/format.js';
+import { t } from '../../console/lib/i18n.js';
+import { shortNumber } from '../../console/lib/orders.js';
+import { html, useState } from '../../console/lib/ui.js';
+import { begin, calculate, customer, ignore, send } from './api.js';
+import { loadCart } from './cart.js';
+import { useForm } from './form.js';
+import { Failure, Loaded, Notice, link, useAction } from './page.js';
+import { NewPassword, SignIn } from './sign-in.js';
+
+/** @param {{ title: string, children: any }} props */
+const Frame = ({ title, children }) => html`
+  <div class="sections narrow entrance">
+    <div class="stack">
+      <h1 class="big">${title}</h1>
+      ${children}
+      <a class="btn" data-kind="quiet" href="#orders">
+        ${customer.value ? t('Your account') : t('Sign in')}
+      </a>
+    </div>
+  </div>
+`;
+
+/** @param {{ title: string, path: string, sent: string, hasNumber?: boolean }} props */
+function LinkRequest({ title, path, sent, hasNumber }) {
+  const form = useForm({});
+  const [isSent, setSent] = useState(false);
+  const request = async () => {
+    setSent(false);
+    await send('POST', path, form.values);
+    setSent(true);
+  };
+  return html`
+    <${Frame} title=${title}>
+      <form class="stack" ...${form.submits(request)}>
+        <${Text} label=${t('E-mail')} type="email" autocomplete="email" required ...${form.field('email')} />
+        ${hasNumber && html`<${Text} label=${t('Order number, if you have it')} autocomplete="off" ...${form.field('order_no')} />`}
+        <${Failure} of=${form.problem} />
+        ${isSent && html`<${Notice} tone="good" text=${sent} />`}
+        <button class="btn" data-kind="main" data-size="l" aria-busy=${form.isBusy}>
+          ${t('Send link')}
+        </button>
+      </form>
+    <//>
+  `;
+}
+
+/** @param {{ again: string }} props the fragment of the page that sends a new link */
+const Expired = ({ again }) => html`
+  <${Notice} tone="bad" text=${t('This link has expired or was already used.')} />
+  <a class="btn" data-kind="main" data-size="l" href=${again}>
+    ${t('Request a new link')}
+  </a>
+`;
+
+/** @param {{ token: string }} props */
+function PasswordChoice({ token }) {
+  const form = useForm({});
+  const choose = async () => {
+    begin(await send('POST', '/auth/customer/password-reset/confirm', { token, password: form.values.password }));
+    location.replace('#orders');
+    await loadCart().catch(ignore(403));
+  };
+  return html`
+    <${Frame} title=${t('Choose your password')}>
+      ${form.problem?.status === 410 ? html`
+        <${Expired} again="#forgot" />
+      ` : html`
+        <form class="stack" ...${form.submits(choose)}>
+          <${NewPassword} label=${t('New password')} ...${form.field('password')} />
+          <${Failure} of=${form.problem} />
+          <button class="btn" data-kind="main" data-size="l" aria-busy=${form.isBusy}>
+            ${t('Save and sign in')}
+          </button>
+        </form>
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ token: string, isChange: boolean }} props */
+function AddressProof({ token, isChange }) {
+  const [isDone, setDone] = useState(false);
+  const { isBusy, problem, run, on } = useAction();
+  const note = isChange
+    ? t('Sign in with your previous address to confirm the new one.')
+    : t('Sign in to confirm your e-mail address.');
+  if (!customer.value) return html`<${SignIn} note=${note} />`;
+  const prove = async () => {
+    if (isChange) begin(await send('POST', '/auth/customer/email/confirm', { token }));
+    else customer.value = await send('POST', '/auth/verify-email/confirm', { token });
+    setDone(true);
+  };
+  const switchAccount = () => run(() => send('POST', '/auth/customer/logout', {}).then(() => begin(null)));
+  return html`
+    <${Frame} title=${t('Confirm your e-mail address')}>
+      ${isDone ? html`
+        <${Notice} tone="good" text=${t('Your e-mail address is confirmed.')} />
+      ` : problem?.status === 410 ? html`
+        <${Expired} again="#profile" />
+      ` : html`
+        ${problem?.details.reason === 'OTHER_ACCOUNT' ? html`
+          <${Notice} tone="bad" text=${t('This link belongs to another account.')}>
+            <button type="button" onClick=${switchAccount}>
+              ${t('Sign out')}
+            </button>
+          <//>
+        ` : html`
+          <${Failure} of=${problem} />
+        `}
+        <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy} onClick=${on(prove)}>
+          ${t('Confirm address')}
+        </button>
+      `}
+    <//>
+  `;
+}
+
+/** @param {any} order */
+const orderRow = ({ order_no, order_token, titles, created_at, grand_total }) => html`
+  <li key=${order_no}>
+    <a class="two-lines" href=${`${link(`/o/${order_no}`)}#${order_token}`}>
+      <b>${titles.join(' · ')}</b>
+      <small class="faint">
+        ${shortNumber(order_no)} · ${time(created_at, { dateStyle: 'medium' })}
+      </small>
+    </a>
+    <b class="push">${money(grand_total)}</b>
+  </li>
+`;
+
+/** @param {{ token: string }} props */
+const FoundOrders = ({ token }) => html`
+  <${Frame} title=${t('Orders')}>
+    <${Loaded} load=${() => calculate('/auth/order-link/confirm', { token }).catch(ignore(410))}>
+      ${(/** @type {any} */ found) => (found ? html`<ul class="records">${found.data.map(orderRow)}</ul>` : html`<${Expired} again="#find" />`)}
+    <//>
+  <//>
+`;
+
+/** Returns the page of a fragment, or nothing if it is none of these. @param {string} fragment */
+export function mailPage(fragment) {
+  const [name, token = ''] = fragment.split('=');
+  switch (name) {
+    case '#forgot':
+      return html`
+        <${LinkRequest}
+          key=${name}
+          title=${t('Reset your password')}
+          path="/auth/customer/password-reset"
+          sent=${t('If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.')}
+        />
+      `;
+    case '#find':
+      return html`
+        <${LinkRequest}
+          key=${name}
+          title=${t('Find my order')}
+          path="/auth/order-link"
+          sent=${t('If we have such an order, its link is on its way. Check your spam folder too.')}
+          hasNumber
+        />
+      `;
+    case '#password':
+      return html`<${PasswordChoice} key=${token} token=${token} />`;
+    case '#verify':
+    case '#change':
+      return html`<${AddressProof} key=${token} token=${token} isChange=${name === '#change'} />`;
+    case '#guest':
+      return html`<${FoundOrders} key=${token} token=${token} />`;
+  }
+}
