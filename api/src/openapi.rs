@@ -105,7 +105,11 @@ fn operation(endpoint: &Endpoint, is_versioned: bool) -> Value {
 }
 
 fn tag(path: &str) -> &str {
-    let outside = if path.starts_with("/api/payment/") { "payments" } else { "node" };
+    let outside = match path {
+        "/ws/state" => "ws",
+        _ if path.starts_with("/api/payment/") => "payments",
+        _ => "node",
+    };
     path.strip_prefix("/api/v2/").and_then(|path| path.split(['/', '.']).next()).unwrap_or(outside)
 }
 
@@ -132,6 +136,7 @@ fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
             let content = json!({"application/pdf": {"schema": {"type": "string", "format": "binary"}}});
             ("200", json!({"description": endpoint.summary, "content": content}))
         }
+        None if tag(endpoint.path) == "ws" => ("101", json!({"description": endpoint.summary})),
         None => ("200", json!({"description": endpoint.summary})),
     };
     response["headers"] = parameters::headers_of_success(endpoint, is_versioned);

@@ -6,6 +6,9 @@
 //! connections beyond the limit are closed at once. When the node stops, no new connections are
 //! accepted, idle ones are closed, and requests in progress may finish until the drain timeout.
 //!
+//! A connection that becomes a WebSocket keeps its place among the connections until it is closed, so
+//! the limit and the drain include it.
+//!
 //! With HTTPS, all of this holds as well. The handshake and the first request share one timeout.
 
 use std::{
@@ -190,14 +193,33 @@ fn timeouts(config: &ApiConfig) -> Timeouts {
     }
 }
 
-/// Handles requests until the client closes the connection or the node stops.
+/// Serves a connection until it is closed, also if a WebSocket takes it over.
 async fn talk(
-    stream: ClientStream<impl NetStream>,
+    mut stream: ClientStream<impl NetStream>,
     progress: Progress,
     peer: PeerAddress,
     body_bytes_max: usize,
     service: TowerToHyperService<axum::Router>,
     mut phase: watch::Receiver<Phase>,
+) -> Result<(), Broken> {
+    let dropped = stream.dropped();
+    // Boxed, so that a WebSocket does not keep the memory that requests need.
+    Box::pin(answer_requests(stream, progress, peer, body_bytes_max, service, &mut phase)).await?;
+    tokio::select! {
+        biased;
+        _ = dropped => Ok(()),
+        _ = phase.wait_for(|phase| *phase == Phase::Over) => Err(Broken),
+    }
+}
+
+/// Handles requests until the client closes or upgrades the connection, or the node stops.
+async fn answer_requests(
+    stream: ClientStream<impl NetStream>,
+    progress: Progress,
+    peer: PeerAddress,
+    body_bytes_max: usize,
+    service: TowerToHyperService<axum::Router>,
+    phase: &mut watch::Receiver<Phase>,
 ) -> Result<(), Broken> {
     let answer = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(peer);
@@ -208,7 +230,8 @@ async fn talk(
         .header_read_timeout(None::<Duration>)
         .max_headers(HEADERS_MAX)
         .max_buf_size(HEAD_BYTES_MAX)
-        .serve_connection(TokioIo::new(stream), answer);
+        .serve_connection(TokioIo::new(stream), answer)
+        .with_upgrades();
     let mut serving = std::pin::pin!(serving);
     tokio::select! {
         done = &mut serving => return done.map_err(|_| Broken),

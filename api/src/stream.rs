@@ -21,6 +21,7 @@ use std::{
 use parking_lot::Mutex;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
+    sync::oneshot,
     time::{Instant, Sleep},
 };
 
@@ -36,7 +37,8 @@ pub enum Stage {
     Idle,
     /// Receives the rest of a request's head.
     Head,
-    /// Receives the rest of a request, or sends its response.
+    /// Receives the rest of a request, or sends its response. A WebSocket stays in this stage, and
+    /// finds silent clients with its pings.
     Request,
 }
 
@@ -92,11 +94,20 @@ pub struct ClientStream<S> {
     write_clock: Option<Pin<Box<Sleep>>>,
     /// The time when the stream stopped writing, and the number of bytes discarded since.
     closing: Option<(Instant, usize)>,
+    /// Never sends: its receiver resolves when the stream is dropped.
+    alive: Option<oneshot::Sender<()>>,
 }
 
 impl<S> ClientStream<S> {
     pub fn new(stream: S, progress: Progress, timeouts: Timeouts) -> Self {
-        Self { stream, progress, timeouts, read_clock: None, write_clock: None, closing: None }
+        Self { stream, progress, timeouts, read_clock: None, write_clock: None, closing: None, alive: None }
+    }
+
+    /// Returns a future that resolves when the stream is dropped, whoever owns it then.
+    pub fn dropped(&mut self) -> oneshot::Receiver<()> {
+        let (alive, dropped) = oneshot::channel();
+        self.alive.replace(alive);
+        dropped
     }
 
     /// Ready when the deadline has passed.

@@ -113,6 +113,9 @@ pub async fn answer(
     let (parts, body) = request.into_parts();
     let body = SharedBody::new(body);
     let mut response = service.call(Request::from_parts(parts, body.clone())).await?;
+    if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+        return Ok(response);
+    }
     // If the handler's timeout for the body has expired, there is no second wait.
     let has_time = response.status() != StatusCode::REQUEST_TIMEOUT;
     if has_time && body.finish(expects_continue, bytes_max).await {

@@ -23,6 +23,7 @@ pub fn layer(origins: &[String]) -> Option<CorsLayer> {
         header::IF_NONE_MATCH,
         HeaderName::from_static("consistency"),
         HeaderName::from_static("idempotency-key"),
+        HeaderName::from_static("last-event-id"),
         HeaderName::from_static("max-staleness"),
         HeaderName::from_static("min-index"),
         HeaderName::from_static("traceparent"),

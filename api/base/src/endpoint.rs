@@ -329,6 +329,8 @@ pub struct Call {
     /// Time by which the outcome of a write must be known.
     pub deadline: Instant,
     pub headers: HeaderMap,
+    /// What the server has added to the request, such as the means to upgrade its connection.
+    pub extensions: http::Extensions,
     /// The URI as the client sent it.
     pub uri: Uri,
     requester: Requester,
@@ -738,6 +740,7 @@ async fn run(
         started,
         deadline: started + Duration::from_millis(api.config.request_timeout_ms),
         headers: parts.headers,
+        extensions: parts.extensions,
         uri: parts.uri,
         requester: Requester { actor: caller.principal.actor(), address: client, credential: caller.credential },
         endpoint: Arc::clone(endpoint),

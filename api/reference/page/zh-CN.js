@@ -149,6 +149,7 @@ export default {
   'Change feed': '变更流',
   Events: '事件',
   'Event schemas': '事件结构',
+  WebSockets: 'WebSocket 推送',
   'Audit trail': '审计日志',
   Webhooks: 'Webhook 推送',
   'Parked deliveries': '暂存的推送',

@@ -15,7 +15,7 @@ const ITEMS_SHOWN = 2;
 const LINES_SHOWN = 4;
 const WAITS_MAX = 100;
 /** Fields whose values would open the demo shop. */
-const SECRET = /^(secret|\w*password|token|\w+_token)$/;
+const SECRET = /^(secret|\w*password|ticket|token|\w+_token)$/;
 
 /** @param {number} amount */
 export const cny = amount => ({ amount, currency: 'CNY' });

@@ -5,6 +5,7 @@ import { channels } from './channels.mjs';
 import { catalogue, rules, settings, stock } from './goods.mjs';
 import { messages, openChannel } from './notifications.mjs';
 import { mailLinks } from './mail-links.mjs';
+import { sockets } from './live.mjs';
 import { cluster, services } from './operating.mjs';
 import { customer, signOut, staff } from './people.mjs';
 import { Recorder } from './recorder.mjs';
@@ -32,6 +33,7 @@ export async function recordTour(home, shop, picture) {
   await events(tour);
   await webhooks(tour);
   await messages(tour, buyer, colleague);
+  await sockets(tour);
   await services(tour);
   await channels(tour);
   await settings(tour);

@@ -27,6 +27,7 @@ mod links;
 mod listed_prices;
 mod lists;
 mod mailbox;
+mod live;
 mod media;
 mod member_addresses;
 mod moving;

@@ -22,7 +22,7 @@ fn deletion(key: &Value) -> Ask {
 }
 
 /// Returns the leader and the follower of a new cluster.
-async fn leader_and_follower(dir: &std::path::Path) -> (Bench, Bench) {
+pub async fn leader_and_follower(dir: &std::path::Path) -> (Bench, Bench) {
     let [first, second] = two_nodes(dir).await;
     let begun = Instant::now();
     let account = post("/api/v2/accounts", json!({"name": "Ada", "kind": "customer"})).key("first");

@@ -14,14 +14,14 @@ use tokio::{
 
 use super::*;
 
-struct Served {
-    address: SocketAddr,
-    stop: oneshot::Sender<()>,
-    done: JoinHandle<()>,
-    bench: Bench,
+pub struct Served {
+    pub address: SocketAddr,
+    pub stop: oneshot::Sender<()>,
+    pub done: JoinHandle<()>,
+    pub bench: Bench,
 }
 
-async fn serve(config: ApiConfig) -> Served {
+pub async fn serve(config: ApiConfig) -> Served {
     let bench = Bench::with(config).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();

@@ -13,6 +13,9 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
     let coupon_guesses_per_minute = reader.number("limits", "coupon_guesses_per_minute");
     let new_accounts_per_hour = reader.number("limits", "new_accounts_per_hour");
     let cart_kib_per_day = reader.number("limits", "cart_kib_per_day");
+    let sockets_max = reader.size("limits", "sockets_max");
+    let sockets_per_client = reader.size("limits", "sockets_per_client");
+    let sockets_per_address = reader.size("limits", "sockets_per_address");
     let clients_max = reader.size("limits", "clients_max");
     let proxies = proxies(reader);
     Some(LimitsConfig {
@@ -24,6 +27,9 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
         coupon_guesses_per_minute: coupon_guesses_per_minute?,
         new_accounts_per_hour: new_accounts_per_hour?,
         cart_kib_per_day: cart_kib_per_day?,
+        sockets_max: sockets_max?,
+        sockets_per_client: sockets_per_client?,
+        sockets_per_address: sockets_per_address?,
         clients_max: clients_max?,
         proxies: proxies?,
     })

@@ -138,7 +138,7 @@ impl Caller {
         }
     }
 
-    fn with_key(principal: Principal) -> Self {
+    pub(super) fn with_key(principal: Principal) -> Self {
         let permissions = match principal {
             Principal::Shop => Role::Owner.permissions(),
             Principal::Admin => Role::ClusterAdmin.permissions(),

@@ -5,7 +5,7 @@
 //! can become available again.
 //!
 //! Every JSON response and every problem passes through [`mask_result`], so handlers need not know
-//! where a code can appear. Only tables, which are streams, mask their own cells.
+//! where a code can appear. Only streams, such as tables and sockets, mask their own contents.
 
 use std::sync::Arc;
 
@@ -65,7 +65,10 @@ pub struct CodeMasks {
 
 impl CodeMasks {
     /// Returns `None` if no code is hidden from the client.
-    pub(crate) fn new(api: &ApiState, caller: Caller, requester: Requester) -> ApiResult<Option<Self>> {
+    ///
+    /// # Errors
+    /// 500 and 503 when the rows cannot be read.
+    pub fn new(api: &ApiState, caller: Caller, requester: Requester) -> ApiResult<Option<Self>> {
         if !caller.may_be_staff {
             return Ok(None);
         }
@@ -156,7 +159,10 @@ impl CodeMasks {
     }
 
     /// Returns whether anything was masked.
-    fn mask_json(&self, body: &mut Value) -> ApiResult<bool> {
+    ///
+    /// # Errors
+    /// 500 for storage errors.
+    pub fn mask_json(&self, body: &mut Value) -> ApiResult<bool> {
         let (mut pending, mut is_masked) = (vec![(body, JsonPlace::Text)], false);
         while let Some((value, place)) = pending.pop() {
             match value {

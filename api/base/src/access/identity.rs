@@ -81,37 +81,11 @@ fn forbidden(needed: &str) -> Box<Problem> {
 }
 
 async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
-    if let Some((session, (id, staff))) = signed_in::<Staff>(api, token).await? {
-        let (permissions, sees_contacts) = (staff.role.permissions(), staff.role != Role::Support);
-        let account = staff.account_id;
-        let credential = Credential::StaffSession { id: session, role: staff.role, account };
-        let principal = Principal::Staff(id);
-        return Ok(Caller {
-            principal,
-            permissions,
-            account,
-            sees_contacts,
-            may_be_staff: true,
-            credential,
-            ..Caller::ANYONE
-        });
+    if let Some((session, staff)) = signed_in::<Staff>(api, token).await? {
+        return Ok(staff_caller(session, &staff));
     }
-    if let Some((session, (id, customer))) = signed_in::<Customer>(api, token).await? {
-        let (credential, may_be_staff) = (Credential::CustomerSession(session), customer.password_reset.is_some());
-        let guest_account = match customer.email.filter(|_| customer.email_verified) {
-            Some(email) => api
-                .shop
-                .read_local()?
-                .document_by_code::<Customer>(&Registration::Guest.code(&email))?
-                .map(|guest| AccountId(guest.id)),
-            None => None,
-        };
-        return Ok(Caller {
-            guest_account,
-            may_be_staff,
-            credential,
-            ..Caller::buyer(Principal::Customer(AccountId(id)))
-        });
+    if let Some((session, customer)) = signed_in::<Customer>(api, token).await? {
+        return customer_caller(&api.shop.read_local()?, session, &customer);
     }
     if let Some(cart) = api.tokens.carts.open(token) {
         return Ok(Caller::buyer(Principal::GuestCart(cart)));
@@ -129,12 +103,33 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     let given = blake3::hash(secret.as_bytes());
     let stored = key.as_ref().and_then(|key| blake3::Hash::from_hex(&key.secret_hash).ok());
     let is_right = stored.unwrap_or(blake3::Hash::from_bytes([0; 32])) == given;
-    let key = key.filter(|_| is_right).ok_or_else(unknown_key)?;
+    program_caller(id.uid(), &key.filter(|_| is_right).ok_or_else(unknown_key)?)
+}
+
+pub(super) fn staff_caller(session: Uid, (id, staff): &(Uid, Staff)) -> Caller {
+    let (permissions, sees_contacts) = (staff.role.permissions(), staff.role != Role::Support);
+    let account = staff.account_id;
+    let credential = Credential::StaffSession { id: session, role: staff.role, account };
+    Caller { principal: Principal::Staff(*id), permissions, account, sees_contacts, may_be_staff: true, credential, ..Caller::ANYONE }
+}
+
+pub(super) fn customer_caller(view: &ReadView, session: Uid, (id, customer): &(Uid, Customer)) -> ApiResult<Caller> {
+    let (credential, may_be_staff) = (Credential::CustomerSession(session), customer.password_reset.is_some());
+    let guest_account = match customer.email.as_ref().filter(|_| customer.email_verified) {
+        Some(email) => view.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id)),
+        None => None,
+    };
+    Ok(Caller { guest_account, may_be_staff, credential, ..Caller::buyer(Principal::Customer(AccountId(*id))) })
+}
+
+/// # Errors
+/// 401 if the key has expired.
+pub(super) fn program_caller(id: Uid, key: &ApiKey) -> ApiResult<Caller> {
     if key.expires_at.is_some_and(|at| at.ms() / 1_000 <= now_s() as i64) {
         return Err(unauthenticated("the key has expired: create a new one"));
     }
     let permissions = Permissions::of(&key.permissions);
-    let (principal, credential) = (Principal::Program(id.uid()), Credential::Key(id.uid()));
+    let (principal, credential) = (Principal::Program(id), Credential::Key(id));
     Ok(Caller { principal, permissions, account: key.account_id, credential, ..Caller::ANYONE })
 }
 

@@ -50,6 +50,12 @@ pub struct LimitsConfig {
     pub new_accounts_per_hour: u64,
     /// KiB of carts that each customer and each address may write. Each change stores the whole cart.
     pub cart_kib_per_day: u64,
+    /// Open WebSockets and event streams.
+    pub sockets_max: usize,
+    /// Open WebSockets and event streams of each person, guest's order and key of a program.
+    pub sockets_per_client: usize,
+    /// Open WebSockets of the buyers at each address.
+    pub sockets_per_address: usize,
     /// Maximum number of clients whose requests are counted.
     pub clients_max: usize,
     /// Proxies whose `X-Forwarded-For` is trusted.
@@ -67,6 +73,9 @@ impl Default for LimitsConfig {
             coupon_guesses_per_minute: 10,
             new_accounts_per_hour: 120,
             cart_kib_per_day: 20_000,
+            sockets_max: 8_000,
+            sockets_per_client: 100,
+            sockets_per_address: 1_000,
             clients_max: 100_000,
             proxies: Vec::new(),
         }

@@ -11,5 +11,6 @@ pub mod permissions;
 pub mod person;
 pub mod readers;
 pub mod revocation;
+pub mod tickets;
 pub mod tokens;
 mod unlisted_proxy;

@@ -40,7 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Returns the events after a log index, in order and without gaps. With `wait`, the response is delayed \
                  until there are events. With `types` or `actor`, a page may be empty before the end of the feed: \
-                 continue from `next_after`.",
+                 continue from `next_after`. With `Accept: text/event-stream`, they are sent as Server-Sent Events.",
             )
             .reads(&["after", "limit", "wait", "types", "actor", "lineage"])
             .describes(parameter)
@@ -108,6 +108,9 @@ pub fn schemas() -> Value {
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
+    if crate::live::wants_stream(&call.headers) {
+        return crate::live::stream(call).await;
+    }
     let mut wanted = wanted(&call)?;
     let lineage = lineage(&call, &wanted)?;
     check_place(&call, wanted.after, lineage).await?;

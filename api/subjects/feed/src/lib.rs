@@ -6,6 +6,7 @@ pub mod event_schemas;
 pub mod events;
 mod lookup;
 mod pages;
+mod live;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -14,7 +15,8 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, write_metrics: live::write_metrics, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Data",
@@ -26,15 +28,16 @@ const CHAPTER: Chapter = Chapter {
         ),
         ("events", "Events", "Finds events by type, object, trace id and time."),
         ("schemas", "Event schemas", "All event types, and the JSON Schema of the `data` of each."),
+        ("ws", "WebSockets", "Changes as they happen, for order pages, lists and programs."),
         ("audit", "Audit trail", "Who changed what, with the values before and after."),
     ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [changes::endpoints(), lookup::endpoints(), audit::endpoints()].concat()
+    [changes::endpoints(), lookup::endpoints(), live::endpoints(), audit::endpoints()].concat()
 }
 
 fn schemas() -> Value {
-    let schemas = union([changes::schemas(), lookup::schemas(), event_schemas::schemas(), audit::schemas()]);
+    let schemas = union([changes::schemas(), lookup::schemas(), event_schemas::schemas(), live::schemas(), audit::schemas()]);
     described(schemas, include_str!("descriptions.txt"))
 }

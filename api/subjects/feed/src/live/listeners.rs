@@ -1,0 +1,112 @@
+//! The queues of the sockets that wait for notices. Delivering never waits for a client.
+
+use std::collections::{BTreeMap, HashMap};
+
+use agora_api_base::access::auth::Caller;
+use agora_domain::{AccountId, OrderId};
+use tokio::sync::mpsc::{self, error::TrySendError};
+
+use super::notices::LiveNotice;
+use crate::events::TypeFilter;
+
+/// Maximum number of log entries whose notices wait for one socket.
+pub const QUEUE_ENTRIES_MAX: usize = 256;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum LiveTopic {
+    Account(AccountId),
+    Order(OrderId),
+    Hints,
+}
+
+/// A log index, and all notices of that entry for one socket.
+pub type EntryNotices = (u64, Vec<LiveNotice>);
+
+pub struct LiveListener {
+    pub caller: Caller,
+    /// Only used for hints.
+    pub types: TypeFilter,
+    queue: mpsc::Sender<EntryNotices>,
+}
+
+#[derive(Default)]
+pub struct LiveListeners {
+    by_topic: HashMap<LiveTopic, BTreeMap<u64, LiveListener>>,
+    /// Number of listeners that were removed because their queue was full.
+    pub overflowed: u64,
+}
+
+impl LiveListeners {
+    /// Returns the listener's queue, which ends when the listener is removed.
+    pub fn add(
+        &mut self,
+        topic: LiveTopic,
+        id: u64,
+        caller: Caller,
+        types: TypeFilter,
+    ) -> mpsc::Receiver<EntryNotices> {
+        let (queue, receiver) = mpsc::channel(QUEUE_ENTRIES_MAX);
+        self.by_topic.entry(topic).or_default().insert(id, LiveListener { caller, types, queue });
+        receiver
+    }
+
+    pub fn remove(&mut self, topic: LiveTopic, id: u64) {
+        let Some(listeners) = self.by_topic.get_mut(&topic) else { return };
+        listeners.remove(&id);
+        if listeners.is_empty() {
+            self.by_topic.remove(&topic);
+        }
+    }
+
+    pub fn clear(&mut self) {
+        self.by_topic.clear();
+    }
+
+    pub fn want_hints(&self) -> bool {
+        self.by_topic.contains_key(&LiveTopic::Hints)
+    }
+
+    pub fn want_orders(&self) -> bool {
+        self.by_topic.len() > usize::from(self.want_hints())
+    }
+
+    /// Removes a listener whose queue is full, so that it never receives what follows a lost notice.
+    pub fn deliver(&mut self, topic: LiveTopic, index: u64, notices: impl Fn(&LiveListener) -> Vec<LiveNotice>) {
+        let mut full = Vec::new();
+        for (id, listener) in self.by_topic.get(&topic).into_iter().flatten() {
+            let notices = notices(listener);
+            if !notices.is_empty() && matches!(listener.queue.try_send((index, notices)), Err(TrySendError::Full(_))) {
+                full.push(*id);
+            }
+        }
+        for id in full {
+            self.overflowed += 1;
+            self.remove(topic, id);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use agora_domain::Uid;
+    use tokio::sync::mpsc::error::TryRecvError;
+
+    use super::*;
+
+    #[test]
+    fn a_queue_that_nobody_reads_ends_without_a_gap_and_delays_no_other() {
+        let (mut listeners, topic) = (LiveListeners::default(), LiveTopic::Order(OrderId(Uid(1))));
+        let mut unread = listeners.add(topic, 1, Caller::ANYONE, TypeFilter::default());
+        let mut read = listeners.add(topic, 2, Caller::ANYONE, TypeFilter::default());
+        for index in 0..1_000 {
+            listeners.deliver(topic, index, |_| vec![LiveNotice::Inbox(Uid(1))]);
+            assert_eq!(read.try_recv().unwrap().0, index);
+        }
+        for index in 0..QUEUE_ENTRIES_MAX as u64 {
+            assert_eq!(unread.try_recv().unwrap().0, index);
+        }
+        assert_eq!((unread.try_recv().unwrap_err(), listeners.overflowed), (TryRecvError::Disconnected, 1));
+        listeners.remove(topic, 2);
+        assert!(!listeners.want_orders());
+    }
+}

@@ -1,0 +1,196 @@
+//! The WebSocket protocol: the handshake, pings, what a client may send, and closing.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    endpoint::Call,
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem},
+        reply::Reply,
+    },
+};
+use axum::{
+    body::Bytes,
+    extract::{
+        FromRequestParts,
+        ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade, close_code},
+    },
+};
+use futures_util::SinkExt;
+use http::{
+    HeaderName, Uri,
+    header::{HOST, ORIGIN},
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
+
+use super::{
+    hub::stopping,
+    session::{LiveSession, ResumePoint},
+};
+use crate::pages::from_hex;
+
+const PING_PAUSE: Duration = Duration::from_secs(20);
+/// Number of pings without an answer after which a client counts as gone.
+const UNANSWERED_PINGS_MAX: u32 = 3;
+/// Maximum number of frames from a client between two pings. The answers to its own pings would
+/// otherwise pile up while it does not read.
+const RECEIVED_FRAMES_MAX: u32 = 20;
+/// Maximum size of a client's message, in bytes.
+const MESSAGE_BYTES_MAX: usize = 1_024;
+/// Size of each buffer of a socket, in bytes. The default is 128 KiB.
+const BUFFER_BYTES: usize = 4 * 1_024;
+/// Maximum time for the closing handshake.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum length of the reason in a close frame, in bytes (RFC 6455, 5.5).
+const REASON_BYTES_MAX: usize = 123;
+/// The close code that corresponds to the status 401.
+const SIGNED_OUT: u16 = 4_401;
+
+/// Checks the handshake of a request.
+///
+/// # Errors
+/// 400 if it is none, 403 if it comes from the page of another site.
+pub async fn handshake(call: &mut Call) -> ApiResult<WebSocketUpgrade> {
+    if !is_own_page(call) {
+        let detail = "the origin of the page is neither the request's host nor in http.cors_origins";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    let (mut parts, ()) = http::Request::new(()).into_parts();
+    parts.headers = call.headers.clone();
+    parts.extensions = std::mem::take(&mut call.extensions);
+    let upgrade = WebSocketUpgrade::from_request_parts(&mut parts, &()).await.map_err(|_| {
+        let message = "open this address with a WebSocket client; a proxy must pass on Upgrade and Connection";
+        Problem::invalid(FieldError::header("Upgrade", "INVALID", message))
+    })?;
+    let upgrade = upgrade.read_buffer_size(BUFFER_BYTES).write_buffer_size(BUFFER_BYTES);
+    Ok(upgrade.max_message_size(MESSAGE_BYTES_MAX).max_frame_size(MESSAGE_BYTES_MAX))
+}
+
+/// Browsers do not apply CORS to sockets. Ports are not compared, because proxies often omit them.
+fn is_own_page(call: &Call) -> bool {
+    let Some(origin) = call.headers.get(ORIGIN) else { return true };
+    let host = |name: HeaderName| -> Option<String> {
+        Some(call.headers.get(name)?.to_str().ok()?.parse::<Uri>().ok()?.host()?.to_ascii_lowercase())
+    };
+    call.api.config.cors_origins.iter().any(|allowed| allowed.as_bytes() == origin.as_bytes())
+        || host(ORIGIN).is_some_and(|page| Some(page) == host(HOST))
+}
+
+pub fn accept(upgrade: WebSocketUpgrade, session: LiveSession, from: Option<ResumePoint>) -> Reply {
+    Reply::file(upgrade.on_upgrade(move |socket| serve(socket, session, from)))
+}
+
+async fn serve(mut socket: WebSocket, mut session: LiveSession, from: Option<ResumePoint>) {
+    let api = session.api.clone();
+    let result = tokio::select! {
+        result = converse(&mut socket, &mut session, from) => result,
+        () = stopping(&api) => Err(Problem::new(Code::Overloaded, "the node stops: resume on another one")),
+    };
+    // The place is free before the client learns that it must connect again.
+    drop(session);
+    let closing = async {
+        if let Err(problem) = result
+            && socket.send(Message::Close(Some(close_frame(&problem)))).await.is_err()
+        {
+            return;
+        }
+        // Reading also sends the answer to a client's close frame.
+        for _ in 0..RECEIVED_FRAMES_MAX {
+            if !matches!(socket.recv().await, Some(Ok(_))) {
+                return;
+            }
+        }
+    };
+    // A client that does not answer is disconnected.
+    let _ = timeout(CLOSE_TIMEOUT, closing).await;
+}
+
+fn close_frame(problem: &Problem) -> CloseFrame {
+    let code = match problem.code.status().as_u16() {
+        400 => close_code::POLICY,
+        401 => SIGNED_OUT,
+        _ => close_code::AGAIN,
+    };
+    let reason: String = problem.detail.chars().filter(char::is_ascii).take(REASON_BYTES_MAX).collect();
+    CloseFrame { code, reason: reason.into() }
+}
+
+/// Runs until the client closes the socket, or returns the reason to close it.
+async fn converse(socket: &mut WebSocket, session: &mut LiveSession, from: Option<ResumePoint>) -> ApiResult<()> {
+    let mut pings = interval_at(Instant::now() + PING_PAUSE, PING_PAUSE);
+    pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let (mut unanswered, mut received, mut has_resumed) = (0, 0, false);
+    let mut frames = session.begin(from).await?;
+    loop {
+        if !frames.is_empty() {
+            session.check()?;
+            session.subscription.count_frames(frames.len());
+            send(socket, frames).await?;
+        }
+        frames = tokio::select! {
+            news = session.subscription.next(session.after) => session.take(news?)?,
+            message = socket.recv() => {
+                (unanswered, received) = (0, received + 1);
+                match message {
+                    None | Some(Ok(Message::Close(_))) => return Ok(()),
+                    _ if received > RECEIVED_FRAMES_MAX => return Err(invalid("the client sends too many frames")),
+                    Some(Ok(Message::Ping(_) | Message::Pong(_))) => Vec::new(),
+                    Some(Ok(Message::Text(text))) if !has_resumed => {
+                        has_resumed = true;
+                        let from = resume_point(text.as_str()).ok_or_else(unexpected)?;
+                        session.resume(from).await?
+                    }
+                    Some(Ok(Message::Text(_) | Message::Binary(_)) | Err(_)) => return Err(unexpected()),
+                }
+            }
+            _ = pings.tick() => {
+                if unanswered == UNANSWERED_PINGS_MAX {
+                    return Err(Problem::new(Code::Overloaded, "the client does not answer pings"));
+                }
+                (unanswered, received) = (unanswered + 1, 0);
+                session.check()?;
+                socket.send(Message::Ping(Bytes::new())).await.map_err(lost)?;
+                // Scripts of pages cannot see pings.
+                let heartbeat = json!({"event": "heartbeat", "resume_after": session.after});
+                if session.is_status_only { Vec::new() } else { vec![heartbeat] }
+            }
+        };
+    }
+}
+
+async fn send(socket: &mut WebSocket, frames: Vec<Value>) -> ApiResult<()> {
+    for frame in frames {
+        socket.feed(Message::Text(frame.to_string().into())).await.map_err(lost)?;
+    }
+    socket.flush().await.map_err(lost)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ResumeMessage {
+    resume_after: u64,
+    lineage: Option<String>,
+}
+
+fn resume_point(text: &str) -> Option<ResumePoint> {
+    let message: ResumeMessage = serde_json::from_str(text).ok()?;
+    let lineage = match message.lineage {
+        Some(text) => Some(from_hex(&text)?),
+        None => None,
+    };
+    Some(ResumePoint { after: message.resume_after, lineage })
+}
+
+fn invalid(detail: &'static str) -> Box<Problem> {
+    Problem::new(Code::ValidationFailed, detail)
+}
+
+fn unexpected() -> Box<Problem> {
+    invalid("a client may only send {\"resume_after\":N}, optionally with lineage, and only once")
+}
+
+fn lost(error: axum::Error) -> Box<Problem> {
+    Problem::new(Code::Overloaded, error.to_string())
+}
