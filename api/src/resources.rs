@@ -5,6 +5,7 @@ use agora_api_base::{
     config::ApiConfig,
     cors,
     endpoint::{self, Endpoint},
+    integrators,
     response::{descriptions, schema, warnings},
     state::ApiState,
     subject::{Chapter, Subject},
@@ -47,12 +48,13 @@ const CHAPTER: Chapter = Chapter {
 pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = SUBJECTS.iter().flat_map(|subject| (subject.endpoints)());
     let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
-    of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(agora_api_reference::endpoints(document)).collect()
+    let all = of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(agora_api_reference::endpoints(document));
+    integrators::extend(all.collect())
 }
 
 fn schemas() -> Value {
     let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
-    descriptions::with_common_fields(warnings::declare(schemas))
+    descriptions::with_common_fields(warnings::declare(integrators::declare(schemas)))
 }
 
 pub fn document() -> Value {

@@ -11,11 +11,12 @@ pub use crate::lengths::{BATCH_ORDERS_MAX, CODE_CHARS_MAX, COUPONS_MAX, NAME_CHA
 use crate::{
     account::AccountKind,
     aftersales::AftersaleRequest,
+    annotation::AnnotationChange,
     buyers::BuyerRequest,
     coupon_request::CouponRequest,
     document::{AUDIT_LEVEL, DocumentRequest, kinds::required_level},
     fulfilment::ShipmentRequest,
-    id::{AccountId, OrderId, SkuId},
+    id::{AccountId, OrderId, SkuId, Uid},
     money::Money,
     order::{OrderAction, PaymentMethod, Provider, ShippingDetails},
     payments::{PaymentCommand, ReconciliationRequest, RefundRequest, ReversalRequest},
@@ -185,6 +186,16 @@ pub enum Command {
     /// Changes different documents, all or none. Only jobs send this, and only for kinds without a flow
     /// of their own.
     Documents(Vec<DocumentRequest>),
+    /// Changes the external id or the metadata of an object.
+    Annotate {
+        object: Uid,
+        change: Box<AnnotationChange>,
+    },
+    /// Decides `command`, and annotates the object with which it answers, all or none.
+    Annotated {
+        command: Box<Self>,
+        change: Box<AnnotationChange>,
+    },
 }
 
 impl Command {
@@ -229,7 +240,8 @@ impl Command {
             Self::Aftersale(request) => request.required_level(),
             Self::Reversal(request) => request.required_level(),
             Self::Documents(requests) => requests.iter().map(required_level).fold(AUDIT_LEVEL, u32::max),
-            Self::ListSku { .. } => AUDIT_LEVEL,
+            Self::ListSku { .. } | Self::Annotate { .. } => AUDIT_LEVEL,
+            Self::Annotated { command, .. } => command.required_level().max(AUDIT_LEVEL),
             // These can be decided at the first level, see [`Self::at_level`].
             Self::CreateSku { .. }
             | Self::ChangeSku { .. }
@@ -285,7 +297,9 @@ impl Command {
             | Self::Aftersale(_)
             | Self::ListSku { .. }
             | Self::Reversal(_)
-            | Self::Documents(_) => Cow::Borrowed(self),
+            | Self::Documents(_)
+            | Self::Annotate { .. }
+            | Self::Annotated { .. } => Cow::Borrowed(self),
         }
     }
 }
@@ -293,7 +307,6 @@ impl Command {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::Uid;
 
     #[test]
     fn a_shipment_is_stored_as_one_text_until_all_nodes_know_its_fields() {

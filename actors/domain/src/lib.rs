@@ -12,6 +12,7 @@
 pub mod account;
 pub mod address;
 pub mod aftersales;
+pub mod annotation;
 pub mod buyers;
 pub mod calls;
 pub mod catalogue;

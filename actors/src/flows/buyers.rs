@@ -2,7 +2,7 @@
 
 use agora_domain::{
     AccountEvent, AccountId, AccountKind, Change, Uid,
-    buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer},
+    buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer, CustomerAction},
     document::DocumentBody,
     purchase::Purchase,
     transaction::Outcome,
@@ -25,6 +25,15 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
         }
         BuyerRequest::MoveIn(moved) => {
             open_account(checkout, moved.account_name(), Customer::moved_in(new_id(), moved)).await
+        }
+        BuyerRequest::Create { customer: given, password_hash, by_staff } => {
+            let mut customer = Customer::moved_in(new_id(), given);
+            customer.imported = None;
+            if let Some(password_hash) = password_hash.clone() {
+                let set = customer.perform(CustomerAction::ResetPassword { password_hash, by_staff: by_staff.clone() });
+                customer = set.map_err(|refusal| Halt::Refuse(refusal.into(), 0))?.0;
+            }
+            open_account(checkout, given.account_name(), customer).await
         }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
         BuyerRequest::CheckOut { cart, version, purchase } => check_out(checkout, *cart, *version, purchase).await,

@@ -7,6 +7,7 @@
 
 mod aftersale_change;
 mod aftersales;
+mod annotations;
 mod approvals;
 mod basket;
 mod buyers;
@@ -74,7 +75,19 @@ impl Checkout<'_> {
     /// # Errors
     /// [`Undecided`]: nothing was decided, and no grants are held.
     pub async fn decide(&self, command: &Command) -> Result<Decided, Undecided> {
-        self.repeat(|round| flow(self, command, round)).await
+        let (command, change) = if let Command::Annotated { command, change } = command {
+            (&**command, Some(&**change))
+        } else {
+            (command, None)
+        };
+        let annotated = |round| async move {
+            let decided = flow(self, command, round).await?;
+            match change {
+                Some(change) => Box::pin(annotations::add(self, change, decided)).await,
+                None => Ok(decided),
+            }
+        };
+        self.repeat(annotated).await
     }
 }
 
@@ -168,5 +181,7 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         }
         Command::Document(request) => documents::request(checkout, request).await,
         Command::Documents(requests) => Box::pin(documents::together(checkout, requests)).await,
+        Command::Annotate { object, change } => Box::pin(annotations::request(checkout, *object, change)).await,
+        Command::Annotated { .. } => Err(document_grants::failed("a command is annotated twice".to_owned())),
     }
 }

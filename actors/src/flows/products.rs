@@ -27,6 +27,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, granted},
     flows::{
+        annotations::index_product,
         basket::sku_changes,
         document_grants::{failed, journal_applied, refused, use_document},
         documents::{release_name, take_name, write},
@@ -90,6 +91,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
         }
         written => {
             written?;
+            index_product(checkout, id, before.as_ref(), &after, &mut decided).await?;
             keep_old_slug(checkout, id, before.as_ref(), &after, &mut decided).await.map(|()| decided)
         }
     }

@@ -6,6 +6,7 @@ mod corrections;
 #[path = "../../apply/tests/releases/files.rs"]
 mod files;
 mod fulfilment;
+mod integrators;
 mod payments;
 #[path = "../../apply/tests/releases/reader.rs"]
 mod reader;
@@ -169,7 +170,8 @@ fn requests() -> impl Iterator<Item = Forwarded> {
         .chain(payments::commands())
         .chain(fulfilment::commands())
         .chain(corrections::commands())
-        .chain(payments::reversals());
+        .chain(payments::reversals())
+        .chain(integrators::commands());
     commands().into_iter().chain(later).map(move |command| Forwarded {
         key,
         trace: 0xfeed,

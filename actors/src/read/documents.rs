@@ -5,6 +5,7 @@
 
 use agora_domain::{
     AccountId, Claim, Document, Kind, SkuId, Uid,
+    annotation::AnnotatedKind,
     buyers::Customer,
     catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
@@ -93,6 +94,15 @@ impl ReadView {
     /// Storage errors.
     pub fn document_by_code<T: DocumentBody>(&self, code: &str) -> Result<Option<Document>> {
         self.document_with_code(&T::KIND, code)
+    }
+
+    /// Returns the object that has an external id.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn by_external_id(&self, kind: AnnotatedKind, external_id: &str) -> Result<Option<Uid>> {
+        let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(&kind.realm(), external_id).0.0)?;
+        Ok(claim.map(|claim| claim.owner))
     }
 
     fn document_with_code(&self, kind: &DocumentKind, code: &str) -> Result<Option<Document>> {

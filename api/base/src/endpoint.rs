@@ -13,6 +13,7 @@ use std::{collections::BTreeMap, future::Future, net::IpAddr, sync::Arc, time::D
 use agora_actors::{Consistency, ReadView, WriteError, WriteRequest, Written, network_of};
 use agora_domain::{
     AUDIT_LEVEL, Answer, Command, Document, KeyRef, Uid,
+    annotation::AnnotationChange,
     id::{BadId, PrefixedId},
     people::{Actor, Credential, Permission, Permissions, Requester},
 };
@@ -42,7 +43,7 @@ use crate::{
     request::{
         body::{self, BodyBudget},
         cursor::{Cursor, now_s},
-        fingerprint::fingerprint,
+        fingerprint::{fingerprint, with_annotation},
         headers::{self, Freshness, Reading},
         language::Language,
         query::Query,
@@ -305,6 +306,20 @@ impl Endpoint {
         self
     }
 
+    pub(crate) fn handler(&self) -> Handler {
+        Arc::clone(&self.handler)
+    }
+
+    /// Replaces the handler with one that receives the previous one.
+    pub(crate) fn wrap<F, R>(&mut self, outer: F)
+    where
+        F: Fn(Call, Handler) -> R + Send + Sync + 'static,
+        R: Future<Output = ApiResult<Reply>> + Send + 'static,
+    {
+        let inner = self.handler();
+        self.handler = Arc::new(move |call| Box::pin(outer(call, Arc::clone(&inner))));
+    }
+
     fn parse_query<'a>(&self, uri: &'a Uri) -> ApiResult<Query<'a>> {
         match self.access {
             Access::Open => Ok(Query::of_probe(uri.query(), self.query)),
@@ -339,6 +354,10 @@ pub struct Call {
     /// Never locked: the mutex only makes `Call` shareable between threads, which a body alone is
     /// not.
     body: Mutex<Body>,
+    /// The body, if it was received before the handler asks for it.
+    received: Option<Bytes>,
+    /// Is written in one transaction with the handler's command.
+    pub(crate) annotation: Option<Box<AnnotationChange>>,
 }
 
 impl Call {
@@ -433,6 +452,9 @@ impl Call {
     /// 415 when the body is compressed, is UTF-16 or is not declared as JSON, and all errors of
     /// [`body::receive`].
     pub async fn body(&mut self) -> ApiResult<Bytes> {
+        if let Some(bytes) = self.received.take() {
+            return Ok(bytes);
+        }
         let body = std::mem::take(self.body.get_mut());
         if body.is_end_stream() {
             return Ok(Bytes::new());
@@ -447,6 +469,21 @@ impl Call {
         let timeout = Duration::from_millis(self.api.config.body_timeout_ms);
         let bytes = body::receive(body, length, self.api.config.body_bytes_max, timeout, &self.api.bodies).await?;
         body::plain(bytes)
+    }
+
+    /// Receives the body like [`Self::body`], and keeps it for the handler.
+    pub(crate) async fn peek_body(&mut self) -> ApiResult<&[u8]> {
+        let bytes = self.body().await?;
+        Ok(&self.received.insert(bytes)[..])
+    }
+
+    pub(crate) fn replace_body(&mut self, json: String) {
+        self.received = Some(json.into());
+    }
+
+    /// Gives a request a path parameter, for the handler of another endpoint.
+    pub(crate) fn set_param(&mut self, name: &str, value: String) {
+        self.params.push((name.to_owned(), value));
     }
 
     /// Returns a request body that is a file, before it has arrived.
@@ -484,7 +521,8 @@ impl Call {
     /// 400 when the idempotency key is missing or invalid.
     pub fn key(&self, command: &Command) -> ApiResult<KeyRef> {
         let key = headers::idempotency_key(&self.headers)?;
-        Ok(key_ref(self.principal(), self.endpoint.method.as_str(), self.endpoint.path, key, command))
+        let key = key_ref(self.principal(), self.endpoint.method.as_str(), self.endpoint.path, key, command);
+        Ok(KeyRef { fingerprint: with_annotation(key.fingerprint, self.annotation.as_deref()), ..key })
     }
 
     /// Returns the idempotency key of a request whose command depends on the time or on settings. The
@@ -493,7 +531,8 @@ impl Call {
     /// # Errors
     /// 400 when the idempotency key is missing or invalid.
     pub fn key_of_content(&self, content: &[u8]) -> ApiResult<KeyRef> {
-        Ok(KeyRef { hash: self.key_hash()?, fingerprint: Uid::hash_of(content).0 })
+        let fingerprint = with_annotation(Uid::hash_of(content).0, self.annotation.as_deref());
+        Ok(KeyRef { hash: self.key_hash()?, fingerprint })
     }
 
     /// Whether an outcome is stored under the request's idempotency key. A retry gets it, even if the
@@ -537,6 +576,10 @@ impl Call {
     /// # Errors
     /// The same as [`Self::write`].
     pub async fn write_under(&self, key: KeyRef, command: Command) -> ApiResult<Written> {
+        let command = match self.annotation.clone() {
+            Some(change) => Command::Annotated { command: Box::new(command), change },
+            None => command,
+        };
         let request = WriteRequest { key, trace: self.trace, command, requester: self.requester };
         // Until the upgrade is finished, the leader does not receive the credential.
         if self.requester.credential != Credential::Permanent && self.require_level(AUDIT_LEVEL).is_err() {
@@ -746,6 +789,8 @@ async fn run(
         endpoint: Arc::clone(endpoint),
         params,
         body: Mutex::new(body),
+        received: None,
+        annotation: None,
     };
     let (deadline, requester) = (call.deadline, call.requester);
     let mut result = if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {

@@ -10,6 +10,7 @@ pub mod documents;
 pub mod endpoint;
 mod http_metrics;
 pub mod https;
+pub mod integrators;
 pub mod parts;
 pub mod prometheus;
 pub mod request;
@@ -46,7 +47,7 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [settings::endpoints(), setup::endpoints()].concat()
+    [settings::endpoints(), setup::endpoints(), integrators::endpoints()].concat()
 }
 
 fn schemas() -> Value {

@@ -6,6 +6,7 @@ import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
+import { Annotation } from '../components/annotation.js';
 import { Badge, Copy, Icon, Money, OrderNo, Time } from '../components/basic.js';
 import { labelOf, useLevels } from '../components/choices.js';
 import { useWrite } from '../components/edit.js';
@@ -116,6 +117,7 @@ export default function CustomerPage({ id }) {
         </div>
         <aside class="stack">
           <${Profile} customer=${customer} />
+          <${Annotation} of=${customer} />
           ${may('promotions:read') && html`<${Coupons} customer=${customer} />`}
         </aside>
       </div>

@@ -13,6 +13,7 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { AddressLines } from '../components/address.js';
+import { Annotation } from '../components/annotation.js';
 import { Copy, Icon, Index, Money, OrderNo, Thumb, Time, Tool } from '../components/basic.js';
 import { Applied, Totals } from '../components/bill.js';
 import { FormDialog } from '../components/dialog-form.js';
@@ -107,6 +108,7 @@ export default function OrderPage({ no }) {
           `}
           <${Deadlines} order=${order} />
           <${Tags} order=${order} />
+          <${Annotation} of=${order} />
           <${Card} title=${t('Record')}>
             <${Pairs}
               end

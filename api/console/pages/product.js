@@ -7,6 +7,7 @@ import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useMemo, useRef, useState } from '../lib/ui.js';
+import { Annotation } from '../components/annotation.js';
 import { Badge, Icon, Time, Tool } from '../components/basic.js';
 import { useSetting, useTaxClasses } from '../components/choices.js';
 import { tidy, useEditor, useWrite } from '../components/edit.js';
@@ -265,6 +266,7 @@ function Edit({ product }) {
               </div>
             </div>
           <//>
+          <${Annotation} of=${product} />
         </aside>
       </fieldset>
       ${editor.view}

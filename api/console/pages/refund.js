@@ -11,6 +11,7 @@ import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
 import { actorName } from '../components/actor.js';
+import { Annotation } from '../components/annotation.js';
 import { ownReceiptAdvice, useNeedsOther } from '../components/approval.js';
 import { statusBadge } from '../components/basic.js';
 import { paymentMethods } from '../components/choices.js';
@@ -250,6 +251,7 @@ export default function RefundPage({ id }) {
               `}
             <//>
           `}
+          <${Annotation} of=${data} />
         </div>
         <${RecordCard}
           of=${refund}

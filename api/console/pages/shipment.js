@@ -10,6 +10,7 @@ import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
 import { AddressLines } from '../components/address.js';
+import { Annotation } from '../components/annotation.js';
 import { Copy, statusBadge, Time } from '../components/basic.js';
 import { Select, Text } from '../components/fields.js';
 import { ItemLine } from '../components/item-line.js';
@@ -84,6 +85,7 @@ export default function ShipmentPage({ id }) {
               ]}
             />
           <//>
+          <${Annotation} of=${data} />
         </aside>
       </div>
     <//>

@@ -7,6 +7,7 @@ import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Button } from '../components/actions.js';
+import { Annotation } from '../components/annotation.js';
 import { Badge } from '../components/basic.js';
 import { Chart, Legend } from '../components/chart.js';
 import { useEditor } from '../components/edit.js';
@@ -89,6 +90,7 @@ export default function SkuPage({ id }) {
           <${Safety} sku=${sku} />
           <${Terms} sku=${sku} />
           ${may('catalog:read') && html`<${Policy} sku=${sku} />`}
+          <${Annotation} of=${sku} />
         </aside>
       </div>
       ${dialog === 'transfer' ? html`

@@ -6,6 +6,7 @@ import { catalogue, rules, settings, stock } from './goods.mjs';
 import { messages, openChannel } from './notifications.mjs';
 import { mailLinks } from './mail-links.mjs';
 import { sockets } from './live.mjs';
+import { integrators } from './integrators.mjs';
 import { cluster, services } from './operating.mjs';
 import { customer, signOut, staff } from './people.mjs';
 import { Recorder } from './recorder.mjs';
@@ -29,6 +30,7 @@ export async function recordTour(home, shop, picture) {
   await orders(tour);
   await payments(tour, colleague);
   await aftersales(tour, picture);
+  await integrators(tour);
   await books(tour);
   await events(tour);
   await webhooks(tour);

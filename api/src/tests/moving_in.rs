@@ -71,7 +71,7 @@ async fn a_customer_is_imported_once_and_gets_in_only_with_a_password_from_the_s
     assert_eq!((&one["name"], &one["needs_password"]), (&json!("Customer One"), &json!(true)));
     assert_eq!(one["addresses"][0]["address"]["postal_code"], "01067");
     assert_eq!((&one["accepts_marketing"], &one["accepts_sms_marketing"]), (&json!(true), &json!(false)));
-    assert_eq!(one["imported"]["external_id"], "7001");
+    assert_eq!(one["imported"]["number"], "7001");
 
     let register = credentials("register", "c1@example.com", "a long password");
     bench.send(register).await.problem(409, "DUPLICATE_EXTERNAL_ID");
@@ -153,7 +153,7 @@ async fn a_level_from_a_file_is_audited_as_a_price_and_names_the_importer() {
     let file = "Email,Tags\nada@example.com,trade\nbo@example.com,other\n";
     let import = bench.write(with(start("?mode=customers&map=1=email,2=tags", file), &token)).await.expect(202);
     assert_eq!(counts(&bench.ended(&import).await), [2, 0, 0, 0]);
-    assert_eq!(customer(&bench, "ada@example.com").await["imported"]["external_id"], Value::Null);
+    assert_eq!(customer(&bench, "ada@example.com").await["imported"]["number"], Value::Null);
 
     let created = async |topic: &str| -> Vec<Value> {
         let page = bench.send(get(&format!("/api/v2/audit?topic_in={topic}&actor={manager}"))).await.expect(200);

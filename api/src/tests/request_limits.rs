@@ -51,6 +51,8 @@ impl Samples {
                 // A line without units is rejected as a whole.
                 let has_units = name == "lines" && schema["properties"]["quantity"].is_object();
                 let names = names.chain(has_units.then(|| "quantity".to_owned()));
+                // An order needs one of the two names of its buyer.
+                let names = names.chain(schema["properties"].get("reservation_id").map(|_| "user_id".to_owned()));
                 names.map(|name| (name.clone(), self.value(&schema["properties"][&name], &name))).collect()
             }
             "array" => self.sized(schema, name, schema["minItems"].as_i64().unwrap_or(0)),

@@ -263,7 +263,7 @@ impl Customer {
         let (is_first, given) = (self.imported.is_none(), &moved.details);
         let origin = self.imported.take().unwrap_or_default();
         self.imported = Some(CustomerOrigin {
-            external_id: origin.external_id.or_else(|| given.origin.external_id.clone()),
+            number: origin.number.or_else(|| given.origin.number.clone()),
             customer_since: origin.customer_since.or(given.origin.customer_since),
         });
         let consent = |own: Option<bool>, given: Option<bool>| if given == Some(false) { given } else { own.or(given) };

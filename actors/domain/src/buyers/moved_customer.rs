@@ -20,7 +20,7 @@ pub struct ImportedDetails {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerOrigin {
-    pub external_id: Option<String>,
+    pub number: Option<String>,
     /// When the other shop created the customer.
     pub customer_since: Option<Timestamp>,
 }

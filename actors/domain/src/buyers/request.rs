@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::moved_customer::MovedCustomer;
+use super::{customer::PasswordReset, moved_customer::MovedCustomer};
 use crate::{
     document::{AUDIT_LEVEL, SELLING_LEVEL},
     id::Uid,
@@ -26,6 +26,13 @@ pub enum BuyerRequest {
     },
     /// Creates an account with a customer of another shop.
     MoveIn(Box<MovedCustomer>),
+    /// Creates an account with a customer whom staff or a program have entered.
+    Create {
+        customer: Box<MovedCustomer>,
+        password_hash: Option<String>,
+        /// The member of staff who knows the password, if there is one.
+        by_staff: Option<PasswordReset>,
+    },
 }
 
 impl BuyerRequest {
@@ -33,7 +40,7 @@ impl BuyerRequest {
         match self {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
-            Self::MoveIn(_) => AUDIT_LEVEL,
+            Self::MoveIn(_) | Self::Create { .. } => AUDIT_LEVEL,
         }
     }
 }

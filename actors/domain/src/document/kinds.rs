@@ -12,15 +12,14 @@ use super::{
 };
 use crate::{
     aftersales::{Aftersale, AftersaleSettings},
+    annotation::Annotation,
     buyers::{Cart, Customer, CustomerLevels, CustomerSession, PastOrder},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment},
     id::Uid,
     media::MediaFile,
-    messages::NotificationChannel,
-    messages::NotificationTemplate,
-    messages::{MessageRecipient, Notification},
+    messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
     people::{ApiKey, Session, Staff},
     pricing::{
@@ -86,9 +85,10 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<FeedCursor>(),
     DocumentRules::of::<Webhook>(),
     DocumentRules::of::<ParkedDelivery>(),
+    DocumentRules::of::<Notification>(),
     DocumentRules::of::<NotificationChannel>(),
     DocumentRules::of::<NotificationTemplate>(),
-    DocumentRules::of::<Notification>(),
+    DocumentRules::of::<Annotation>(),
     DocumentRules::of::<MessageRecipient>(),
 ];
 

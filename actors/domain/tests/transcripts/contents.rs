@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 
 use agora_domain::{
     aftersales::{Aftersale, AftersaleSettings},
+    annotation::Annotation,
     buyers::{Cart, Customer, CustomerLevels, CustomerSession, PastOrder},
     catalogue::{Category, Import, ImportPart, PriceList, Product},
     document::{DocumentBody, KINDS},
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment},
     media::MediaFile,
-    messages::NotificationChannel,
-    messages::NotificationTemplate,
-    messages::{MessageRecipient, Notification},
+    messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
     people::{ApiKey, Session, Staff},
     pricing::{
@@ -104,7 +103,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"GUEST","email":"ada@example.com","name":null,"phone":"","language":"de","status":"ACTIVE","level":null,"addresses":[],"addresses_added":0,"password_hash":null,"sign_in_epoch":0,"code":"guest:ada@example.com"}"#,
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","password_reset":{"by":"stf_01m7vzb9ad0000000100000006","at":"2026-11-10T16:00:00.000Z"}}"#,
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":null,"phone":"","status":"ACTIVE","level":null,"addresses":[],"addresses_added":0,"password_hash":"","sign_in_epoch":1,"code":"registered:ada@example.com","email_verified":true,"new_email":"ada@example.org","invited_at":"2026-11-10T16:00:00.000Z"}"#,
-            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","reset_by_program":true,"imported":{"external_id":"7001","customer_since":"2021-03-01T10:00:00.000Z"},"accepts_marketing":true,"accepts_sms_marketing":false,"tags":["VIP"],"note":"Calls first"}"#,
+            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","reset_by_program":true,"imported":{"number":"7001","customer_since":"2021-03-01T10:00:00.000Z"},"accepts_marketing":true,"accepts_sms_marketing":false,"tags":["VIP"],"note":"Calls first"}"#,
         ]),
         check::<Cart>(&[
             r#"{"user_id":"acc_01m7vzb9ad0000000100000007","status":"OPEN","lines":[{"sku_id":"sku_01m7vzb9ad0000000100000006","quantity":2,"seen_price":{"amount_minor":900,"currency":"CNY"}}],"coupon_codes":["NEW50"],"destination":{"country":"CN","region":"CN-33"},"shipping_method_id":null,"email":null,"order_no":null,"expires_at":"2026-12-10T16:00:00.000Z"}"#,
@@ -244,6 +243,9 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"file_name":"茶.csv","bytes":48213,"kind":"PRODUCTS","format_name":"Shopify products","answers":{"encoding":"utf-8","decimal":"point","currency":"EUR","unit":"major"},"update_prices":true,"pictures":true,"created_by":"stf_01m7vzb9ad0000000100000005","parts":"01m7vzb9ad0000000100000009","status":"RUNNING","done":4,"total":9,"counts":{"created":1,"changed":1,"unchanged":1,"failed":1},"results":{"products":{"created":1,"changed":0,"unchanged":0,"failed":0},"stock":{"created":0,"changed":1,"unchanged":1,"failed":1},"prices":{"created":0,"changed":0,"unchanged":0,"failed":0},"pictures":{"created":0,"changed":0,"unchanged":0,"failed":0}},"errors":2,"warnings":3,"took_ms":1500,"error":null}"#,
             r#"{"file_name":"茶.csv","bytes":48213,"kind":"PRODUCTS","format_name":"Spreadsheet","answers":{"encoding":"utf-8","decimal":"point","currency":"EUR","unit":"major"},"table":{"header":"9f3a","file":"07c1","map":"1=title,2=price","mode":"products"},"update_prices":true,"pictures":true,"created_by":"stf_01m7vzb9ad0000000100000005","parts":"01m7vzb9ad0000000100000009","status":"RUNNING","done":4,"total":9,"counts":{"created":1,"changed":1,"unchanged":1,"failed":1},"results":{"products":{"created":1,"changed":0,"unchanged":0,"failed":0},"stock":{"created":0,"changed":1,"unchanged":1,"failed":1},"prices":{"created":0,"changed":0,"unchanged":0,"failed":0},"pictures":{"created":0,"changed":0,"unchanged":0,"failed":0}},"errors":2,"warnings":3,"took_ms":1500,"error":null}"#,
             r#"{"file_name":"茶.csv","bytes":48213,"kind":"ORDERS","format_name":"Spreadsheet","answers":{"encoding":"utf-8","decimal":"point","currency":"EUR","unit":"major","dates":"dmy","time_zone":"Europe/Berlin"},"table":{"header":"9f3a","file":"07c1","map":"1=title,2=price","mode":"orders"},"update_prices":true,"pictures":true,"created_by":"stf_01m7vzb9ad0000000100000005","parts":"01m7vzb9ad0000000100000009","status":"RUNNING","done":4,"total":9,"counts":{"created":1,"changed":1,"unchanged":1,"failed":1},"results":{"products":{"created":1,"changed":0,"unchanged":0,"failed":0},"stock":{"created":0,"changed":1,"unchanged":1,"failed":1},"prices":{"created":0,"changed":0,"unchanged":0,"failed":0},"pictures":{"created":0,"changed":0,"unchanged":0,"failed":0},"records":{"created":1,"changed":0,"unchanged":0,"failed":0}},"errors":2,"warnings":3,"took_ms":1500,"error":null}"#,
+        ]),
+        check::<Annotation>(&[
+            r#"{"object":"order","object_id":"ord_01m7vzb9ad0000000100000005","external_id":"SO-17","metadata":{"channel":"ebay"}}"#,
         ]),
         check::<Export>(&[r#"{"file_name":"orders.csv","filters":"status_in=PAID"}"#]),
         check::<ImportPart>(&[

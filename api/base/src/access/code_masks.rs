@@ -31,7 +31,7 @@ use crate::{
 /// Names of the fields with codes as buyers have typed them.
 const TYPED_FIELDS: [&str; 3] = ["coupon_code", "coupon_codes", "invalid_coupons"];
 /// Names of the maps whose keys users choose.
-const USER_MAPS: [&str; 3] = ["attributes", "options", "promotion_names"];
+const USER_MAPS: [&str; 4] = ["attributes", "metadata", "options", "promotion_names"];
 
 /// The meaning of a JSON value, by the names of the fields that lead to it.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -110,13 +110,23 @@ pub(super) fn staff_caller(session: Uid, (id, staff): &(Uid, Staff)) -> Caller {
     let (permissions, sees_contacts) = (staff.role.permissions(), staff.role != Role::Support);
     let account = staff.account_id;
     let credential = Credential::StaffSession { id: session, role: staff.role, account };
-    Caller { principal: Principal::Staff(*id), permissions, account, sees_contacts, may_be_staff: true, credential, ..Caller::ANYONE }
+    Caller {
+        principal: Principal::Staff(*id),
+        permissions,
+        account,
+        sees_contacts,
+        may_be_staff: true,
+        credential,
+        ..Caller::ANYONE
+    }
 }
 
 pub(super) fn customer_caller(view: &ReadView, session: Uid, (id, customer): &(Uid, Customer)) -> ApiResult<Caller> {
     let (credential, may_be_staff) = (Credential::CustomerSession(session), customer.password_reset.is_some());
     let guest_account = match customer.email.as_ref().filter(|_| customer.email_verified) {
-        Some(email) => view.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id)),
+        Some(email) => {
+            view.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id))
+        }
         None => None,
     };
     Ok(Caller { guest_account, may_be_staff, credential, ..Caller::buyer(Principal::Customer(AccountId(*id))) })

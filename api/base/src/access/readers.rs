@@ -4,7 +4,9 @@
 
 use agora_actors::read::AuditSubject;
 use agora_domain::{
-    Change, ClaimEvent, DocumentEvent, SkuEvent, claim,
+    Change, ClaimEvent, DocumentEvent, SkuEvent,
+    annotation::Annotation,
+    claim,
     document::{DocumentBody, DocumentRules, KINDS},
     media::MediaFile,
     people::{AuditTopic, Permission},
@@ -57,6 +59,11 @@ pub fn may_read(caller: Caller, change: &Change) -> bool {
         Change::Document(_, event) if is_photo(event) => has(OrdersRead),
         Change::Document(_, event) if is_wider_webhook(event, caller) => false,
         Change::Document(_, event) => {
+            if let DocumentEvent::Written { kind, body, .. } = event.as_ref()
+                && *kind == Annotation::KIND.number
+            {
+                return Annotation::parse(body).is_ok_and(|annotation| has(annotation.object.read_permission()));
+            }
             DocumentRules::find(event.kind()).is_some_and(|rules| has(rules.kind.read_permission))
         }
     }

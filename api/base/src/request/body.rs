@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::{Deserialize, de::IgnoredAny};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use serde_path_to_error::{Path, Segment};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -126,6 +126,13 @@ pub fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
 /// The same as [`parse`].
 pub fn parse_or_empty<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
     parse(if bytes.is_empty() { b"{}" } else { bytes })
+}
+
+/// Returns the fields of a body that is a JSON object and contains one of these texts. Other bodies
+/// are not parsed.
+pub fn fields_if_any(bytes: &[u8], quoted_names: &[&str]) -> Option<Map<String, Value>> {
+    let text = std::str::from_utf8(bytes).ok().filter(|text| quoted_names.iter().any(|name| text.contains(*name)))?;
+    serde_json::from_str(text).ok()
 }
 
 #[derive(Debug, Deserialize)]

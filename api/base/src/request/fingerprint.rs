@@ -14,6 +14,7 @@ use std::borrow::Cow;
 use agora_domain::{
     AccountId, AccountKind, Command, Money, OrderId, PlaceOrder, SkuId, Uid,
     aftersales::AftersaleRequest,
+    annotation::AnnotationChange,
     buyers::BuyerRequest,
     coupon_request::CouponRequest,
     document::{DocumentOperation, DocumentRequest},
@@ -41,6 +42,15 @@ pub fn fingerprint_of_all(commands: &[Command]) -> u128 {
     for command in commands {
         hasher.update(&fingerprint(command).to_le_bytes());
     }
+    truncated(&hasher)
+}
+
+/// Returns the fingerprint of a request that also has an external id or metadata. Without them, it is `plain`.
+pub fn with_annotation(plain: u128, change: Option<&AnnotationChange>) -> u128 {
+    let Some(change) = change.filter(|change| change.is_stored()) else { return plain };
+    let mut hasher = blake3::Hasher::new_derive_key("agora-api 2026 annotated fingerprint");
+    hasher.update(&plain.to_le_bytes());
+    hasher.update(&serde_json::to_vec(change).expect("the keys of metadata are text"));
     truncated(&hasher)
 }
 
@@ -77,6 +87,8 @@ enum Request<'a> {
     ListSku { sku: SkuId, expected_version: u64, terms: (Option<Money>, Option<&'a str>, Option<bool>), listed: bool },
     Reversal(&'a ReversalRequest),
     Documents(&'a [DocumentRequest]),
+    Annotate { object: Uid, change: &'a AnnotationChange },
+    Annotated { command: Box<Self>, change: &'a AnnotationChange },
 }
 
 /// Contents are JSON text, as the API has written it.
@@ -169,6 +181,10 @@ impl<'a> From<&'a Command> for Request<'a> {
             Command::Stock(request) => Self::Stock(request),
             Command::Reversal(request) => Self::Reversal(request),
             Command::Documents(requests) => Self::Documents(requests),
+            Command::Annotate { object, change } => Self::Annotate { object: *object, change },
+            Command::Annotated { command, change } => {
+                Self::Annotated { command: Box::new(Self::from(&**command)), change }
+            }
             Command::Refund(request) => Self::Refund(request),
             Command::Reconciliation(request) => Self::Reconciliation(request),
             // A retry may arrive at a node that only supports the text, or after the details were

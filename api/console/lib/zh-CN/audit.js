@@ -160,6 +160,7 @@ export default {
   'Never free': '不参与包邮',
   'Gifts kept': '保留的赠品',
   'External ID': '外部 ID',
+  'Data of other systems': '其他系统的数据',
   'Paused variants': '已暂停的规格',
   'Paid by hand': '人工支付',
   'Coupons issued': '发放的优惠券',

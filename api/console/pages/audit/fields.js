@@ -158,6 +158,7 @@ export const otherFields = () => ({
   expire_time: t('Expires'),
   expires_at: t('Expires'),
   external_id: t('External ID'),
+  metadata: t('Data of other systems'),
   failed: t('Failed'),
   failure: t('Failed'),
   failure_reason: t('Reason'),

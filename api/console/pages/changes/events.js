@@ -183,6 +183,7 @@ export const names = () =>
     ...edits('shop.tax_settings', t('Tax')),
     ...edits('shop.shipping_template', t('Fee template')),
     ...edits('shop.shipping_method', t('Shipping method')),
+    ...edits('shop.annotation', t('Data of other systems')),
     ...edits('shop.redirect', t('Redirect')),
     ...edits('shop.webhook', t('Webhook')),
     'shop.webhook.secret_rotated': t('Webhook secret replaced'),

@@ -36,8 +36,8 @@ function EditButton({ customer }) {
 }
 
 /** @param {import('../../types').Customer} customer */
-function typeOf({ registration, needs_password }) {
-  if (needs_password) return t('From the old shop');
+function typeOf({ registration, needs_password, imported }) {
+  if (needs_password) return imported ? t('From the old shop') : t('Added by the shop');
   return registration ? { REGISTERED: t('Registered'), GUEST: t('Guest') }[registration] : t('Added by the shop');
 }
 
@@ -77,7 +77,7 @@ export const Profile = ({
           consent(accepts_marketing, t('Marketing by e-mail')),
           consent(accepts_sms_marketing, t('Marketing by SMS')),
           tags && [t('Tags'), tags.join(', ')],
-          imported?.external_id && [t('Number in the old shop'), imported.external_id],
+          imported?.number && [t('Number in the old shop'), imported.number],
           imported?.customer_since && [t('In the old shop since'), html`<${Time} at=${imported.customer_since} />`],
         ]}
       />
@@ -87,7 +87,7 @@ export const Profile = ({
         ${note}
       </p>
     `}
-    ${needs_password && html`
+    ${needs_password && imported && html`
       <p class="card-part small dim">${t('This customer has no password yet. Send an invitation, or choose “Reset password”.')}</p>
     `}
     ${addresses.map(({ id, address, is_default }) => html`

@@ -47,7 +47,19 @@ pub fn endpoints() -> Vec<Endpoint> {
         .needs(Permission::CatalogRead)
         .for_one_account()
         .about("Lists products with the lowest price and the stock of their SKUs, oldest first.")
-        .reads(&["status", "status_in", "category_id", "sku_id", "q", "low", "sort", "count", "limit", "cursor"])
+        .reads(&[
+            "status",
+            "status_in",
+            "category_id",
+            "sku_id",
+            "external_id",
+            "q",
+            "low",
+            "sort",
+            "count",
+            "limit",
+            "cursor",
+        ])
         .describes(parameter)
         .gives("ProductPage");
     vec![endpoint]

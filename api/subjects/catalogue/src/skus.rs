@@ -42,7 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .makes("Sku"),
         Endpoint::get("/api/v2/skus", Access::Shop, "listSkus", list).needs(Permission::CatalogRead).for_one_account()
             .about("Lists SKUs, oldest first.")
-            .reads(&["limit", "cursor"])
+            .reads(&["external_id", "limit", "cursor"])
             .gives("SkuPage"),
         Endpoint::get("/api/v2/skus/{sku_id}", Access::Shop, "getSku", read).needs(Permission::CatalogRead).for_one_account().about("Returns a SKU.").gives("Sku"),
         Endpoint::write(Method::PATCH, "/api/v2/skus/{sku_id}", "changeSku", change).needs(Permission::CatalogWrite)

@@ -4,9 +4,9 @@ mod audit;
 mod changes;
 pub mod event_schemas;
 pub mod events;
+mod live;
 mod lookup;
 mod pages;
-mod live;
 
 use agora_api_base::{
     endpoint::Endpoint,
@@ -38,6 +38,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    let schemas = union([changes::schemas(), lookup::schemas(), event_schemas::schemas(), live::schemas(), audit::schemas()]);
+    let schemas =
+        union([changes::schemas(), lookup::schemas(), event_schemas::schemas(), live::schemas(), audit::schemas()]);
     described(schemas, include_str!("descriptions.txt"))
 }

@@ -58,14 +58,14 @@ use crate::{
 };
 
 /// Maximum number of tags that a request can give a customer.
-const TAGS_MAX: usize = 50;
+pub const TAGS_MAX: usize = 50;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/customers", Access::Shop, "listCustomers", list)
             .needs(Permission::CustomersRead)
             .about("Lists accounts with the number and the value of their orders, by default the newest first.")
-            .reads(&["q", "kind", "sort", "count", "limit", "cursor"])
+            .reads(&["q", "external_id", "kind", "sort", "count", "limit", "cursor"])
             .describes(parameter)
             .gives("CustomerPage"),
         Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
@@ -136,7 +136,7 @@ pub fn schemas() -> Value {
             ("needs_password?", boolean()),
             ("email_verified?", boolean()),
             ("invited_at?", time()),
-            ("imported?", object([("external_id", or_null(string())), ("customer_since", or_null(time()))])),
+            ("imported?", object([("number", or_null(string())), ("customer_since", or_null(time()))])),
             ("accepts_marketing?", boolean()),
             ("accepts_sms_marketing?", boolean()),
             ("tags?", json!({"type": "array", "items": string()})),
@@ -164,7 +164,7 @@ struct CustomerPatch {
 }
 
 #[derive(Serialize)]
-struct CustomerView {
+pub struct CustomerView {
     id: Text<AccountId>,
     name: String,
     kind: &'static str,
@@ -331,7 +331,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 /// Returns a customer, and the log index of the figures.
-async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<(CustomerView, u64)> {
+pub async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<(CustomerView, u64)> {
     let account = rows.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let currency = settings_in(rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
@@ -364,7 +364,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 
-fn check_tags(check: &mut Check, tags: &[String]) -> Vec<String> {
+pub fn check_tags(check: &mut Check, tags: &[String]) -> Vec<String> {
     if tags.len() > TAGS_MAX {
         check.wrong(format_args!("/tags"), "TOO_MANY", format_args!("must have at most {TAGS_MAX} items"));
     }

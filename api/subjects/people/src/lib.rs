@@ -7,6 +7,7 @@ mod buyers;
 mod customers;
 mod invitations;
 mod mails;
+mod new_customers;
 mod password_links;
 pub mod passwords;
 mod session_steps;
@@ -52,6 +53,7 @@ fn endpoints() -> Vec<Endpoint> {
     [
         accounts::endpoints(),
         customers::endpoints(),
+        new_customers::endpoints(),
         buyers::endpoints(),
         wallets::endpoints(),
         wallet_credits::endpoints(),
@@ -69,6 +71,7 @@ fn schemas() -> Value {
     let schemas = union([
         accounts::schemas(),
         customers::schemas(),
+        new_customers::schemas(),
         buyers::schemas(),
         wallets::schemas(),
         wallet_credits::schemas(),

@@ -12,7 +12,10 @@ use agora_api_base::{
     },
     shared::past_orders::PastOrderFilter,
 };
-use agora_domain::{AccountId, Document, OrderId, SkuId, buyers::PastOrder, document::DocumentId, people::Permission};
+use agora_domain::{
+    AccountId, Document, OrderId, SkuId, annotation::AnnotatedKind, buyers::PastOrder, catalogue::Product,
+    document::DocumentId, fulfilment::Shipment, payments::Refund, people::Permission,
+};
 use agora_views::{
     OrderQuery, ShopTables, customers::CustomerEntry, products::ProductEntry, skus::SkuEntry, text::folded,
 };
@@ -33,7 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 fn parameter(name: &str) -> Option<Value> {
-    (name == "q").then(|| parameters::search("A part of a number, a code or a name."))
+    (name == "q").then(|| parameters::search("A part of a number, a code or a name, or a whole external id."))
 }
 
 pub fn schemas() -> Value {
@@ -140,6 +143,32 @@ fn customers(tables: &ShopTables, text: &str, limit: usize, sees_contacts: bool)
     found.take(limit).map(view).collect()
 }
 
+/// Finds what has exactly this external id. A shipment or a refund is shown as its order.
+fn by_external_id(rows: &ReadView, call: &Call, text: &str) -> ApiResult<Vec<SearchResultView>> {
+    let order = |id: OrderId| call.may(Permission::OrdersRead).then(|| ("order", id.to_string(), id.number()));
+    let mut results: Vec<SearchResultView> = Vec::new();
+    for kind in AnnotatedKind::ALL.into_iter().filter(|kind| call.may(kind.read_permission())) {
+        let Some(id) = rows.by_external_id(kind, text)? else { continue };
+        let titled = |title: String| (kind.as_str(), kind.id_text(id), title);
+        let found = match kind {
+            AnnotatedKind::Order => order(OrderId(id)),
+            AnnotatedKind::Customer => rows.customer_name(AccountId(id))?.map(titled),
+            AnnotatedKind::Product => rows.content::<Product>(id)?.map(|product| titled(product.title)),
+            AnnotatedKind::Sku => rows.sku(SkuId(id))?.map(|sku| titled(sku.terms.name.clone())),
+            AnnotatedKind::Shipment => rows.content::<Shipment>(id)?.and_then(|parcel| order(parcel.order_id)),
+            AnnotatedKind::Refund => rows.content::<Refund>(id)?.and_then(|refund| order(refund.order_id)),
+        };
+        let found = found.filter(|(_, id, _)| results.iter().all(|known| known.id != *id));
+        results.extend(found.map(|(kind, id, title)| SearchResultView {
+            kind,
+            id,
+            title,
+            note: Some(text.to_owned()),
+        }));
+    }
+    Ok(results)
+}
+
 /// Takes results from all groups in turn, so that no kind hides the others.
 fn share(groups: [Vec<SearchResultView>; 5], limit: usize) -> Vec<SearchResultView> {
     let mut left = limit;
@@ -168,6 +197,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
         Some(text) if permissions.has(Permission::CustomersRead) => past_orders(&rows, call.caller, text, limit)?,
         _ => Vec::new(),
     };
+    let mut data = text.as_ref().map_or(Ok(Vec::new()), |text| by_external_id(&rows, &call, text.trim()))?;
     let read = move |tables: &ShopTables| {
         let Some(text) = text else { return Vec::new() };
         let folded = folded(&text);
@@ -188,6 +218,9 @@ async fn search(call: Call) -> ApiResult<Reply> {
         ];
         share(groups, limit)
     };
-    let (data, as_of_index) = call.tables(0, read).await?;
+    let (others, as_of_index) = call.tables(0, read).await?;
+    data.retain(|exact| others.iter().all(|other| other.id != exact.id));
+    data.extend(others);
+    data.truncate(limit);
     Ok(Reply::json(Success::Ok, &SearchResultsView { data, as_of_index }).read(as_of_index, rows.staleness()))
 }

@@ -7,6 +7,7 @@ use agora_api_orders::orders::describe_order;
 use agora_api_stock::stock::describe_movement;
 use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
+    annotation::AnnotatedKind,
     claim::{self, ORDER_RECEIPTS},
     document::{DocumentBody, DocumentRules, KINDS, hide_secrets},
     pricing::Coupon,
@@ -72,10 +73,11 @@ fn describe_claim(event: &ClaimEvent) -> Value {
     // A realm is named after the kind of its owners, such as `location_code` or `product_sku`.
     let owners = realm.rsplit_once('_').map(|(owners, _)| owners);
     let rules = KINDS.iter().find(|rules| owners == Some(rules.kind.name));
-    let owner = match rules {
-        Some(rules) => rules.id_text(*owner),
-        None if realm == ORDER_RECEIPTS => OrderId(*owner).number(),
-        None => SkuId(*owner).to_string(),
+    let owner = match (AnnotatedKind::ALL.into_iter().find(|kind| kind.realm() == realm), rules) {
+        (Some(annotated), _) => annotated.id_text(*owner),
+        (None, Some(rules)) => rules.id_text(*owner),
+        (None, None) if realm == ORDER_RECEIPTS => OrderId(*owner).number(),
+        (None, None) => SkuId(*owner).to_string(),
     };
     json!({"name": name, "owner": owner})
 }

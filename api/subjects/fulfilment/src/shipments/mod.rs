@@ -42,7 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Lists shipments, newest first. Buyers must name one of their orders.")
-            .reads(&["order_no", "status_in", "tracking_no", "carrier", "limit", "cursor"])
+            .reads(&["order_no", "status_in", "tracking_no", "carrier", "external_id", "limit", "cursor"])
             .describes(parameter)
             .gives("ParcelPage"),
         Endpoint::get("/api/v2/shipments/{shipment_id}", Access::Shop, "getShipment", reads::one)

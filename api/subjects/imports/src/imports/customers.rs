@@ -46,7 +46,7 @@ fn moved(given: &ImportedCustomer, rules: &ShopRules) -> MovedCustomer {
             tags: given.tags.clone(),
             note: given.note.clone(),
             origin: CustomerOrigin {
-                external_id: external_id.filter(|_| !is_contact),
+                number: external_id.filter(|_| !is_contact),
                 customer_since: given.created_at.map(|moment| moment.0),
             },
         },

@@ -38,6 +38,7 @@ use super::views::{OrderView, sees_remarks};
 
 /// Query parameters that [`Selection`] reads.
 const SELECTION_PARAMETERS: &[&str] = &[
+    "customer_id",
     "user_id",
     "status",
     "status_in",
@@ -52,7 +53,7 @@ const SELECTION_PARAMETERS: &[&str] = &[
     "total_lte",
     "sort",
 ];
-pub const LIST_PARAMETERS: &[&str] = &with_selection::<17>(&["limit", "cursor", "count", "expand"]);
+pub const LIST_PARAMETERS: &[&str] = &with_selection::<19>(&["external_id", "limit", "cursor", "count", "expand"]);
 
 /// Returns [`SELECTION_PARAMETERS`] followed by `others`. A constant with a wrong `N` does not compile.
 pub const fn with_selection<const N: usize>(others: &[&'static str]) -> [&'static str; N] {
@@ -88,8 +89,14 @@ impl Selection {
     /// # Errors
     /// 400 for an invalid parameter, 403 for the orders of another customer than the caller's own.
     pub fn read(query: &Query<'_>, settings: &GeneralSettings, caller: Caller) -> ApiResult<Self> {
-        let account =
-            query.read("user_id", "an account id such as acc_01…", |text| AccountId::parse_prefixed(text).ok())?;
+        let buyer =
+            |name| query.read(name, "an account id such as acc_01…", |text| AccountId::parse_prefixed(text).ok());
+        let (customer, user) = (buyer("customer_id")?, buyer("user_id")?);
+        if customer.zip(user).is_some_and(|(customer, user)| customer != user) {
+            let message = "customer_id differs from user_id, which means the same: send only one of them";
+            return Err(Problem::invalid(FieldError::parameter("customer_id", "INVALID", message)));
+        }
+        let account = customer.or(user);
         if account.is_some_and(|account| !caller.may_use(account)) {
             return Err(Problem::new(Code::RowScope, "you may only list the orders of one customer"));
         }
@@ -300,9 +307,10 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         .iter()
         .map(|order| OrderView::for_buyer(order, call.language).seen_by(order, call.caller))
         .collect();
-    if expands_customer {
-        let rows = call.api.shop.read_local()?;
-        for (view, order) in data.iter_mut().zip(&found.orders) {
+    let rows = call.api.shop.read_local()?;
+    for (view, order) in data.iter_mut().zip(&found.orders) {
+        view.add_email(order, &rows, call.caller)?;
+        if expands_customer {
             view.add_customer(order, &rows)?;
         }
     }

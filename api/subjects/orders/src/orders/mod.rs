@@ -94,7 +94,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn order_parameter(name: &str) -> Option<Value> {
     Some(match name {
-        "user_id" => about(id(AccountId::PREFIX), "Selects the orders of one account."),
+        "customer_id" | "user_id" => about(id(AccountId::PREFIX), "Selects the orders of one account."),
         "status" => about(of("OrderStatus"), "Selects by status."),
         "status_in" => parameters::statuses(&OrderStatus::ALL.map(OrderStatus::as_str)),
         "q" => parameters::search(
@@ -139,6 +139,7 @@ fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> Api
         return Ok(Reply::not_modified(order.version()));
     }
     let mut body = OrderView::for_buyer(order, call.language).seen_by(order, call.caller);
+    body.add_email(order, rows, call.caller)?;
     if extras.has_customer {
         body.add_customer(order, rows)?;
     }

@@ -63,7 +63,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     let mut order = purchase_fields();
-    order["required"] = json!(["user_id", "items"]);
     order["properties"]["reservation_id"] = id(Reservation::KIND.id_prefix);
     let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
     let editable = ["items", "coupon_codes?", "address?", "address_id?", "shipping_method_id?", "expected_total?"];

@@ -17,7 +17,8 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Order, OrderId, SkuId, Uid, media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
+    AccountId, Order, OrderId, SkuId, Uid, buyers::Customer, media::PictureHash, order::PaymentMethod,
+    people::Permission, pricing::Bill,
 };
 use serde::{Serialize, Serializer};
 
@@ -31,6 +32,9 @@ pub struct OrderView<'a> {
     id: Text<OrderId>,
     order_no: Text<Uid>,
     user_id: Text<AccountId>,
+    customer_id: Text<AccountId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    email: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     customer: Option<OrderCustomerView>,
     status: &'static str,
@@ -160,6 +164,8 @@ impl<'a> OrderView<'a> {
             id: Text(order.id),
             order_no: Text(order.id.0),
             user_id: Text(order.account),
+            customer_id: Text(order.account),
+            email: None,
             customer: None,
             status: status.as_str(),
             status_text: status_text(status, language),
@@ -205,6 +211,18 @@ impl<'a> OrderView<'a> {
         let mut names = ActorNames::new(rows, caller);
         let actors = rows.actors_of(self.history.0)?;
         self.history.1 = actors.into_iter().map(|actor| names.view(actor)).collect::<ApiResult<_>>()?;
+        Ok(())
+    }
+
+    /// Adds the buyer's present e-mail address, as far as staff or a program may see it.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn add_email(&mut self, order: &Order, rows: &ReadView, caller: Caller) -> ApiResult<()> {
+        if !caller.is_buyer() {
+            let email = rows.content::<Customer>(order.account.0)?.and_then(|customer| customer.email);
+            self.email = email.and_then(|email| caller.shown_cart_email(email));
+        }
         Ok(())
     }
 
@@ -287,7 +305,8 @@ mod tests {
             json,
             concat!(
                 r#"{"id":"ord_00000000000000000000000002","order_no":"00000000000000000000000002","#,
-                r#""user_id":"acc_00000000000000000000000003","status":"PAID","status_text":"待发货","#,
+                r#""user_id":"acc_00000000000000000000000003","customer_id":"acc_00000000000000000000000003","#,
+                r#""status":"PAID","status_text":"待发货","#,
                 r#""payment_status":"PAID","fulfilment_status":"UNFULFILLED","refund_status":"NONE","#,
                 r#""allowed_transitions":["SHIPPED","CANCELLED"],"payment_provider":"balance","#,
                 r#""expire_time":"1970-01-01T00:15:00.001Z","#,

@@ -40,7 +40,7 @@ use self::{
 
 const PATH: &str = "/api/v2/refunds";
 const FILTERS: &[&str] = &["order_no", "status_in", "provider", "to_pay", "created_gte", "created_lt", "created_lte"];
-const LIST_PARAMETERS: &[&str] = &parameters::joined::<9>(FILTERS, &["limit", "cursor"]);
+const LIST_PARAMETERS: &[&str] = &parameters::joined::<10>(FILTERS, &["external_id", "limit", "cursor"]);
 const EXPORT_PARAMETERS: &[&str] = &parameters::joined::<9>(FILTERS, &["format", "bom"]);
 
 pub fn endpoints() -> Vec<Endpoint> {

@@ -5,7 +5,7 @@ pub mod address_book;
 mod email_address;
 mod levels;
 mod order_links;
-mod profile;
+pub mod profile;
 mod registration;
 
 use agora_api_base::{endpoint::Endpoint, response::schema};

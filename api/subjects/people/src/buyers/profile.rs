@@ -144,7 +144,7 @@ impl ProfileView {
 }
 
 /// Checks the field `phone`, which may be empty.
-pub(super) fn check_phone(check: &mut Check, rules: &ShopRules, typed: &str) -> String {
+pub fn check_phone(check: &mut Check, rules: &ShopRules, typed: &str) -> String {
     let text = plain_code(typed);
     if rules.is_set_up {
         check.possible_phone("/phone", &text, &rules.pricing.set().trade.country);

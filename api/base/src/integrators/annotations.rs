@@ -1,0 +1,116 @@
+//! `…/annotation`: reads and changes the external id and the metadata of an object.
+
+use agora_actors::{Consistency, ReadView};
+use agora_domain::{
+    AccountId, Command, OrderId, SkuId, Uid,
+    annotation::{AnnotatedKind, Annotation, AnnotationChange},
+    catalogue::Product,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    fulfilment::Shipment,
+    payments::Refund,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    fields,
+    resources::{AnnotatedResource, RESOURCES},
+};
+use crate::{
+    access::{auth::Access, identity},
+    endpoint::{Call, Endpoint},
+    request::{body::parse, check::Check, fields::present, headers::Reading},
+    response::{
+        problem::{ApiResult, Problem, Success, WasApplied},
+        reply::Reply,
+    },
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let of_resource = |resource: &'static AnnotatedResource| {
+        let (path, reading, changing) = resource.annotation;
+        [
+            Endpoint::get(path, Access::Shop, reading, move |call: Call| read(call, resource))
+                .needs(resource.kind.read_permission())
+                .about("Returns its external id and its metadata.")
+                .gives("Annotation"),
+            Endpoint::write(Method::PATCH, path, changing, move |call: Call| change(call, resource))
+                .needs(resource.write_permission)
+                .about("Changes its external id, or some keys of its metadata.")
+                .takes("AnnotationPatch")
+                .gives("Annotation"),
+        ]
+    };
+    RESOURCES.iter().flat_map(of_resource).collect()
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct AnnotationPatch {
+    #[serde(default, deserialize_with = "present")]
+    external_id: Option<Value>,
+    #[serde(default, deserialize_with = "present")]
+    metadata: Option<Value>,
+}
+
+async fn read(call: Call, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
+    let object = object_of(&call, resource)?;
+    let rows = call.view(Reading::One).await?;
+    Ok(Reply::json(Success::Ok, &find(&rows, resource.kind, object)?).read(rows.index(), rows.staleness()))
+}
+
+async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
+    let (kind, object) = (resource.kind, object_of(&call, resource)?);
+    let AnnotationPatch { external_id, metadata } = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    if external_id.is_none() && metadata.is_none() {
+        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+    }
+    let change = fields::read(&mut check, kind, external_id, metadata);
+    let change = check.done(Some(change))?;
+    find(&identity::read(&call.api, Consistency::Linearizable, None).await?, kind, object)?;
+    let written = call.write(command(object, change)).await?;
+    let rows = identity::read(&call.api, Consistency::Local, Some(written.index)).await;
+    // The change was applied, so an error must not claim otherwise.
+    let annotation = rows
+        .and_then(|rows| find(&rows, kind, object))
+        .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    Ok(Reply::json(Success::Ok, &annotation).written(written.index, written.replayed))
+}
+
+fn command(object: Uid, change: AnnotationChange) -> Command {
+    let change = Box::new(change);
+    if change.kind != AnnotatedKind::Product || change.external_id.is_none() {
+        return Command::Annotate { object, change };
+    }
+    let operation = DocumentOperation::Patch(json!({"external_id": change.external_id}).to_string());
+    let request = DocumentRequest { kind: Product::KIND.number, id: Some(object), if_version: None, operation };
+    Command::Annotated { command: Box::new(Command::Document(request)), change }
+}
+
+fn object_of(call: &Call, resource: &AnnotatedResource) -> ApiResult<Uid> {
+    let (kind, text) = (resource.kind, call.param(resource.read.1));
+    let bare = text.strip_prefix(kind.id_prefix()).or((kind == AnnotatedKind::Order).then_some(text));
+    let object = bare.and_then(|bare| bare.parse::<Uid>().ok());
+    object.ok_or_else(|| Problem::not_found(kind.as_str(), text.chars().take(80).collect::<String>()))
+}
+
+/// Returns the annotation of an object that exists.
+fn find(rows: &ReadView, kind: AnnotatedKind, object: Uid) -> ApiResult<Annotation> {
+    let stored = rows.content::<Annotation>(kind.annotation_id(object))?;
+    let mut annotation = stored.unwrap_or_else(|| Annotation::empty(kind, object));
+    let exists = match kind {
+        AnnotatedKind::Order => rows.order(OrderId(object))?.is_some(),
+        AnnotatedKind::Customer => rows.account(AccountId(object))?.is_some(),
+        AnnotatedKind::Product => {
+            let product = rows.content::<Product>(object)?;
+            annotation.external_id = product.as_ref().and_then(|product| product.external_id.clone());
+            product.is_some()
+        }
+        AnnotatedKind::Sku => rows.sku(SkuId(object))?.is_some(),
+        AnnotatedKind::Shipment => rows.document::<Shipment>(object.into())?.is_some(),
+        AnnotatedKind::Refund => rows.document::<Refund>(object.into())?.is_some(),
+    };
+    if exists { Ok(annotation) } else { Err(Problem::not_found(kind.as_str(), annotation.object_id)) }
+}

@@ -1,0 +1,181 @@
+//! External ids, metadata, customers that programs create, and `customer_id`.
+
+use super::{sign_in::with, *};
+
+const ORDERS: &str = "/api/v2/orders";
+const CUSTOMERS: &str = "/api/v2/customers";
+const PRODUCTS: &str = "/api/v2/products";
+
+fn annotate(path: &str, body: Value) -> Ask {
+    ask(Method::PATCH, &format!("{path}/annotation")).json(&body)
+}
+
+fn order_with(account: &str, sku: &str, mut fields: Value) -> Ask {
+    fields["customer_id"] = json!(account);
+    fields["items"] = items(&[(sku, 2)]);
+    post(ORDERS, fields)
+}
+
+fn product(code: &str, external_id: &str) -> Ask {
+    let variants = json!([{"code": code, "price": money(100)}]);
+    post(PRODUCTS, json!({"title": code, "variants": variants, "external_id": external_id}))
+}
+
+async fn found(bench: &Bench, list: &str, external_id: &str) -> Vec<Value> {
+    let page = bench.send(get(&format!("{list}?external_id={external_id}"))).await.expect(200);
+    page["data"].as_array().unwrap().clone()
+}
+
+/// Returns the path of a new SKU.
+async fn sku_path(bench: &Bench, code: &str) -> String {
+    format!("/api/v2/skus/{}", bench.sku(code, 100, 1).await)
+}
+
+/// saleor/saleor#11410: records cannot be addressed by the ids of another system.
+#[tokio::test(flavor = "multi_thread")]
+async fn all_six_resources_are_created_with_an_external_id_and_found_by_it() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("TEA", 100, 10).await, bench.account(1_000).await);
+    let create = async |list: &str, mut body: Value| {
+        body["external_id"] = json!("X-1");
+        body["metadata"] = json!({"list": list});
+        let created = bench.write(post(list, body)).await.expect(201);
+        let listed = found(&bench, list, "X-1").await;
+        assert_eq!((listed.len(), &listed[0]["id"]), (1, &created["id"]), "{list}");
+        for shown in [&created, &listed[0]] {
+            assert_eq!((&shown["external_id"], &shown["metadata"]), (&json!("X-1"), &json!({"list": list})));
+        }
+        assert!(found(&bench, list, "X").await.is_empty() && found(&bench, list, "").await.is_empty());
+        created
+    };
+    create(CUSTOMERS, json!({"email": "ada@example.com", "name": "Ada"})).await;
+    create("/api/v2/skus", json!({"sku_code": "TIN", "name": "Tin", "price": money(100)})).await;
+    create(PRODUCTS, json!({"title": "Cup", "variants": [{"code": "CUP", "price": money(100)}]})).await;
+    let number = text(&create(ORDERS, order(&account, &[(&sku, 2)])).await["order_no"]);
+    bench.write(post(&format!("{ORDERS}/{number}/pay"), json!({"provider": "balance"}))).await.expect(200);
+    create("/api/v2/shipments", json!({"order_no": number, "carrier": "manual"})).await;
+    create("/api/v2/refunds", json!({"order_no": number, "amount": money(10)})).await;
+
+    let results = bench.send(get("/api/v2/search?q=X-1")).await.expect(200);
+    let kinds: Vec<String> = results["data"].as_array().unwrap().iter().map(|one| text(&one["kind"])).collect();
+    assert_eq!(kinds, ["order", "customer", "product", "sku"]);
+    // medusajs/medusa#5831: filters by own data return something else than was asked for.
+    bench.send(get("/api/v2/orders?external_id=X-1&status=PAID")).await.problem(400, "VALIDATION_FAILED");
+}
+
+/// epam/cloud-pipeline#1613: a duplicate external id shows an error of the database.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_duplicate_names_the_owner_and_reserves_nothing_but_a_retry_is_replayed() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("TEA", 100, 10).await, bench.account(0).await);
+    let new = |id: &str| order_with(&account, &sku, json!({"external_id": id}));
+    let first = bench.write(new("SO-1").key("one")).await.expect(201);
+    assert_eq!(bench.write(new("SO-1").key("one")).await.expect(201), first);
+    assert!(bench.write(new("SO-2").key("one")).await.status >= 400);
+    let stock = bench.stock(&sku).await;
+    let refused = bench.write(new("SO-1")).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    assert_eq!(refused["details"]["existing_id"], first["id"]);
+    assert_eq!(bench.stock(&sku).await, stock);
+
+    // bigcommerce/api-specs#610: an order's external id cannot be corrected.
+    let path = format!("{ORDERS}/{}", text(&first["order_no"]));
+    bench.write(annotate(&path, json!({"external_id": "SO-9"}))).await.expect(200);
+    bench.write(new("SO-1")).await.expect(201);
+    bench.write(annotate(&path, json!({"external_id": "SO-1"}))).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+}
+
+/// brave-intl/bat-go#2179, saleor/saleor-dashboard#3558: a change erases other keys.
+/// medusajs/medusa#16163: one of several keys cannot be removed.
+#[tokio::test(flavor = "multi_thread")]
+async fn metadata_is_merged_by_key_and_bounded() {
+    let bench = Bench::start().await;
+    let path = sku_path(&bench, "TEA").await;
+    let change = async |metadata: Value| bench.write(annotate(&path, json!({"metadata": metadata}))).await;
+    change(json!({"a": "1", "b": "2", "c": "3"})).await.expect(200);
+    assert_eq!(
+        change(json!({"a": null, "b": "", "d": "4"})).await.expect(200)["metadata"],
+        json!({"c": "3", "d": "4"})
+    );
+    let cached = bench.send(get(&path).header("if-none-match", "*")).await.expect(200);
+    assert_eq!(cached["metadata"], json!({"c": "3", "d": "4"}));
+    for bad in [json!([]), json!({"a": 1}), json!({"": "1"}), json!({"$a": "1"}), json!({"a": "x".repeat(501)})] {
+        change(bad).await.problem(400, "VALIDATION_FAILED");
+    }
+    let many: Value = (0..49).map(|key| (format!("k{key}"), "1")).collect();
+    assert!((400..500).contains(&change(many).await.status));
+    assert_eq!(change(Value::Null).await.expect(200)["metadata"], json!({}));
+    // saleor/saleor#13364: a malformed id is an internal error.
+    for unknown in ["/api/v2/skus/x", "/api/v2/skus/sku_00000000000000000000000001"] {
+        bench.write(annotate(unknown, json!({"external_id": "A"}))).await.problem(404, "NOT_FOUND");
+    }
+}
+
+/// saleor/saleor#14986, woocommerce/woocommerce#34174: concurrent changes lose or repeat keys.
+#[tokio::test(flavor = "multi_thread")]
+async fn concurrent_changes_keep_all_keys_and_one_owner() {
+    let bench = Bench::start().await;
+    let paths = [sku_path(&bench, "A").await, sku_path(&bench, "B").await];
+    let writes = (0..10).map(|key| bench.write(annotate(&paths[0], json!({"metadata": {(format!("k{key}")): "1"}}))));
+    for got in futures_util::future::join_all(writes).await {
+        got.expect(200);
+    }
+    assert_eq!(bench.send(get(&paths[0])).await.expect(200)["metadata"].as_object().unwrap().len(), 10);
+    let claims = paths.iter().map(|path| bench.write(annotate(path, json!({"external_id": "M-1"}))));
+    let claims = futures_util::future::join_all(claims).await;
+    assert_eq!(claims.iter().filter(|got| got.status == 200).count(), 1);
+}
+
+/// saleor/saleor#9179: whoever knows the id of an order can change its metadata.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_created_customer_signs_in_and_neither_sees_nor_sets_annotations() {
+    let bench = Bench::start().await;
+    let (sku, password) = (bench.sku("TEA", 100, 10).await, "a long password");
+    let new = json!({"email": "Ada@example.com", "name": "Ada", "password": password, "tags": ["trade"]});
+    let customer = bench.write(post(CUSTOMERS, new.clone())).await.expect(201);
+    assert_eq!((&customer["tags"], &customer["imported"]), (&json!(["trade"]), &Value::Null));
+    bench.write(post(CUSTOMERS, new)).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    let (account, own) = (text(&customer["id"]), json!({"external_id": "SO-1", "metadata": {"risk": "high"}}));
+    let placed = bench.write(order_with(&account, &sku, own.clone())).await.expect(201);
+    let path = format!("{ORDERS}/{}", text(&placed["order_no"]));
+    assert_eq!(bench.send(get(&path)).await.expect(200)["email"], "ada@example.com");
+    let support = bench.signed_in_as("SUPPORT").await;
+    assert_eq!(bench.send(with(get(&path), &support)).await.expect(200)["email"], "a***@example.com");
+
+    let login = post("/api/v2/auth/customer/login", json!({"email": "ada@example.com", "password": password}));
+    let token = text(&bench.send(login.without("authorization")).await.expect(200)["access_token"]);
+    let seen = bench.send(with(get(&path), &token)).await.expect(200);
+    assert!(seen["external_id"].is_null() && seen["metadata"].is_null(), "{seen}");
+    for request in
+        [order_with(&account, &sku, own.clone()), annotate(&path, own), get("/api/v2/orders?external_id=SO-1")]
+    {
+        bench.write(with(request, &token)).await.problem(403, "FORBIDDEN");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn products_share_an_external_id_only_until_the_shop_is_set_up() {
+    let bench = Bench::start().await;
+    let first = bench.write(product("A", "17")).await.expect(201);
+    let second = bench.write(product("B", "17")).await.expect(201);
+    bench.set_up().await;
+    let refused = bench.write(product("C", "17")).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    assert_eq!(refused["details"]["existing_id"], first["id"]);
+    let path = format!("{PRODUCTS}/{}", text(&second["id"]));
+    assert_eq!(bench.write(annotate(&path, json!({"external_id": "18"}))).await.expect(200)["external_id"], "18");
+    assert_eq!(found(&bench, PRODUCTS, "17").await[0]["id"], first["id"]);
+    assert_eq!(found(&bench, PRODUCTS, "18").await[0]["id"], second["id"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn customer_id_is_another_name_for_the_buyer() {
+    let bench = Bench::start().await;
+    let (sku, account, other) = (bench.sku("TEA", 100, 10).await, bench.account(0).await, bench.account(0).await);
+    let placed = bench.write(order_with(&account, &sku, json!({})).key("one")).await.expect(201);
+    assert_eq!((&placed["customer_id"], &placed["user_id"]), (&json!(account), &json!(account)));
+    assert_eq!(bench.write(post(ORDERS, order(&account, &[(&sku, 2)])).key("one")).await.expect(201), placed);
+    let both = bench.write(order_with(&account, &sku, json!({"user_id": other}))).await;
+    assert_eq!(both.problem(400, "VALIDATION_FAILED")["errors"][0]["pointer"], "/customer_id");
+    let listed = bench.send(get(&format!("{ORDERS}?customer_id={other}"))).await.expect(200);
+    assert_eq!(listed["data"], json!([]));
+    bench.send(get(&format!("{ORDERS}?customer_id={other}&user_id={account}"))).await.problem(400, "VALIDATION_FAILED");
+}

@@ -1,0 +1,111 @@
+//! `POST /customers`: staff and programs create a customer with an e-mail address.
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::{auth::Principal, identity},
+    endpoint::{Call, Endpoint, written_document},
+    request::{body::parse, check::Check, fields::Object},
+    response::{
+        problem::{ApiResult, Problem, Success, WasApplied},
+        reply::Reply,
+        schema::{about, body, label, list_of, of, string, text},
+    },
+    shared::postal_address::AddressBody,
+};
+use agora_domain::{
+    AccountId, Command,
+    buyers::{ADDRESSES_MAX, BuyerRequest, ImportedDetails, MovedCustomer, PasswordReset},
+    command::NAME_CHARS_MAX,
+    people::Permission,
+    time::Timestamp,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    buyers::profile::{PHONE_CHARS_MAX, check_phone},
+    customers::{TAGS_MAX, check_tags, describe},
+    session_steps::salted_hash,
+    sign_in::password,
+};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, "/api/v2/customers", "createCustomer", create)
+            .needs(Permission::CustomersWrite)
+            .about("Creates a customer with an e-mail address that no other registered customer has.")
+            .takes("CustomerToCreate")
+            .makes("Customer"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "CustomerToCreate": body([
+            ("email", string()),
+            ("name", label(NAME_CHARS_MAX)),
+            ("phone?", text(PHONE_CHARS_MAX)),
+            ("addresses?", about(list_of(of("NewAddress"), 0, ADDRESSES_MAX), "The first one is the default.")),
+            ("tags?", about(list_of(label(NAME_CHARS_MAX), 0, TAGS_MAX), "Only staff see them.")),
+            ("password?", about(password(), "Without one, the customer cannot sign in yet.")),
+        ]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CustomerToCreate {
+    email: String,
+    name: String,
+    phone: Option<String>,
+    addresses: Option<Vec<Object<AddressBody>>>,
+    tags: Option<Vec<String>>,
+    password: Option<String>,
+}
+
+/// Returns the customer and the password.
+fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Option<String>)> {
+    let (mut check, rules) = (Check::default(), call.api.shop.rules()?);
+    let addresses = given.addresses.unwrap_or_default();
+    if addresses.len() > ADDRESSES_MAX {
+        check.wrong(format_args!("/addresses"), "TOO_MANY", format_args!("must have at most {ADDRESSES_MAX} items"));
+    }
+    let addresses = addresses.into_iter().take(ADDRESSES_MAX).enumerate();
+    let addresses = addresses.filter_map(|(row, one)| check.address(&format!("/addresses/{row}"), one.0)).collect();
+    let tags = check_tags(&mut check, &given.tags.unwrap_or_default());
+    let customer = MovedCustomer {
+        email: check.buyer_email(&given.email),
+        name: check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX).unwrap_or_default(),
+        phone: check_phone(&mut check, &rules, &given.phone.unwrap_or_default()),
+        level: None,
+        addresses,
+        details: ImportedDetails { tags, ..ImportedDetails::default() },
+    };
+    let password = given.password.and_then(|password| check.password(format_args!("/password"), &password));
+    check.done(Some((customer, password)))
+}
+
+async fn create(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<CustomerToCreate>(&call.body().await?)?;
+    let (customer, password) = read(&call, given)?;
+    let password_hash = match password {
+        Some(password) => Some(salted_hash(&call, password).await?),
+        None => None,
+    };
+    let command = |by_staff: Option<PasswordReset>| {
+        let (customer, password_hash) = (Box::new(customer.clone()), password_hash.clone());
+        Command::Buyer(BuyerRequest::Create { customer, password_hash, by_staff })
+    };
+    let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
+    let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
+    // The fingerprint lacks the time, which a retry would change.
+    let written = call.write_under(call.key(&command(None))?, command(by_staff)).await?;
+    let id = AccountId(written_document(&written)?.id);
+    let shown =
+        async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };
+    // The customer was created, so an error must not claim otherwise.
+    let (body, _) = shown.await.map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let reply = Reply::json(Success::Created, &body).at(format!("/api/v2/customers/{id}"));
+    Ok(reply.written(written.index, written.replayed))
+}
