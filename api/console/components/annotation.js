@@ -11,7 +11,9 @@ export function Annotation({ of }) {
   if (pairs.length === 0) return null;
   return html`
     <${Card} title=${t('Data of other systems')}>
-      <div style=${{ overflowWrap: 'anywhere' }}><${Pairs} end of=${pairs} /></div>
+      <div style=${{ overflowWrap: 'anywhere' }}>
+        <${Pairs} end of=${pairs} />
+      </div>
     <//>
   `;
 }

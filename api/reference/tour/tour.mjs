@@ -14,8 +14,11 @@ import { aftersales, books, carts, orders, payments } from './selling.mjs';
 import { webhooks } from './webhooks.mjs';
 import { templates } from './templates.mjs';
 
-/** @param {string} home @param {any} shop What `agora dev --json` prints. @param {Blob} picture */
-export async function recordTour(home, shop, picture) {
+/**
+ * @param {string} home @param {any} shop What `agora dev --json` prints. @param {Blob} picture
+ * @param {string} receiverUrl A server for webhooks.
+ */
+export async function recordTour(home, shop, picture, receiverUrl) {
   const reply = await fetch(`${home}/api/v2/openapi.json`, { headers: { Authorization: `Bearer ${shop.shop_key}` } });
   const document = await reply.json();
   const tour = new Recorder(home, document, shop);
@@ -33,7 +36,7 @@ export async function recordTour(home, shop, picture) {
   await integrators(tour);
   await books(tour);
   await events(tour);
-  await webhooks(tour);
+  await webhooks(tour, receiverUrl);
   await messages(tour, buyer, colleague);
   await sockets(tour);
   await services(tour);

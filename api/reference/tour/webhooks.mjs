@@ -1,16 +1,15 @@
-// The steps about webhooks. Their receiver is a server of the tour, on this computer.
-
-import { once } from 'node:events';
-import { createServer } from 'node:http';
+// The steps about webhooks.
 
 import { inDays } from './recorder.mjs';
 
-/** @param {import('./recorder.mjs').Recorder} tour */
-export async function webhooks(tour) {
-  const receiver = createServer((_, response) => response.end('ok')).listen(0, '127.0.0.1');
-  await once(receiver, 'listening');
-  const url = `http://127.0.0.1:${/** @type {any} */ (receiver.address()).port}/agora`;
-  const made = await tour.create('createWebhook', 'webhook_id', { name: 'ERP', url, types: ['order.*'], permissions: ['orders:read'] });
+/** @param {import('./recorder.mjs').Recorder} tour @param {string} url A server that accepts every request. */
+export async function webhooks(tour, url) {
+  const made = await tour.create('createWebhook', 'webhook_id', {
+    name: 'ERP',
+    url,
+    types: ['order.*'],
+    permissions: ['orders:read'],
+  });
   await tour.call('pingWebhook');
   const attempt = await tour.call('testWebhook', { type: 'order.order.paid' });
   await tour.call('listWebhookAttempts', undefined, { query: { limit: 1 } });
@@ -41,10 +40,12 @@ export async function webhooks(tour) {
     updated_at,
   };
   tour.ids.parked_delivery_id = parked.id;
-  tour.describe('listParkedDeliveries', { response: { data: [parked], has_more: false, next_cursor: null, as_of_index: log_index } });
+  tour.describe('listParkedDeliveries', {
+    response: { data: [parked], has_more: false, next_cursor: null, as_of_index: log_index },
+  });
   tour.describe('getParkedDelivery', { response: parked });
-  tour.describe('redeliverParkedDelivery', { response: JSON.parse(JSON.stringify(attempt).replaceAll(attempt.event_id, event.id)) });
+  tour.describe('redeliverParkedDelivery', {
+    response: JSON.parse(JSON.stringify(attempt).replaceAll(attempt.event_id, event.id)),
+  });
   await tour.call('deleteWebhook');
-  receiver.close();
-  receiver.closeAllConnections();
 }

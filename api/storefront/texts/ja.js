@@ -360,12 +360,14 @@ export default {
   'Create account': 'アカウントを作成',
   Password: 'パスワード',
   'Forgot your password, or last signed in to our previous shop?': 'パスワードをお忘れの方、旧ショップをご利用だった方',
-  'This shop can’t send e-mail at the moment. Please contact the shop.': '現在このショップからメールを送信できません。ショップにお問い合わせください。',
+  'This shop can’t send e-mail at the moment. Please contact the shop.':
+    '現在このショップからメールを送信できません。ショップにお問い合わせください。',
   'This link has expired or was already used.': 'このリンクは有効期限切れか、すでに使用されています。',
   'This link belongs to another account.': 'このリンクは別のアカウントのものです。',
   'Find my order': '注文を探す',
   'Order number, if you have it': '注文番号（任意）',
-  'If we have such an order, its link is on its way. Check your spam folder too.': '該当するご注文があれば、リンクをお送りします。迷惑メールフォルダもご確認ください。',
+  'If we have such an order, its link is on its way. Check your spam folder too.':
+    '該当するご注文があれば、リンクをお送りします。迷惑メールフォルダもご確認ください。',
   'Reset your password': 'パスワードの再設定',
   'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
     'このアドレスのアカウントがあれば、リンクをお送りします。有効期間は30分です。迷惑メールフォルダもご確認ください。',
@@ -376,11 +378,14 @@ export default {
   'Confirm your e-mail address': 'メールアドレスの確認',
   'Confirm address': 'アドレスを確認する',
   'Sign in to confirm your e-mail address.': 'メールアドレスを確認するにはログインしてください。',
-  'Sign in with your previous address to confirm the new one.': '新しいアドレスを確認するには、これまでのアドレスでログインしてください。',
+  'Sign in with your previous address to confirm the new one.':
+    '新しいアドレスを確認するには、これまでのアドレスでログインしてください。',
   'Your e-mail address is confirmed.': 'メールアドレスを確認しました。',
-  'Confirm your e-mail address to see the orders that you placed as a guest.': 'メールアドレスを確認すると、ゲストとしてのご注文も表示されます。',
+  'Confirm your e-mail address to see the orders that you placed as a guest.':
+    'メールアドレスを確認すると、ゲストとしてのご注文も表示されます。',
   'We have sent a link to {email}. Open it within 24 hours.': '{email} にリンクをお送りしました。24時間以内に開いてください。',
-  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.': '試行回数が多すぎます。送信済みのリンクを使うか、30分後にもう一度お試しください。',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.':
+    '試行回数が多すぎます。送信済みのリンクを使うか、30分後にもう一度お試しください。',
   'New e-mail address': '新しいメールアドレス',
   'Your password': 'パスワード',
   'Change e-mail address': 'メールアドレスを変更',

@@ -236,7 +236,8 @@ export default {
   'This order can’t take another coupon. To use this one, remove another first.':
     '本单优惠券已达上限。如需使用这张，请先移除其他优惠券。',
   'This flash sale has a queue. Sign in to take your place in it.': '本场秒杀需要排队，请登录后参加。',
-  'There is already an account with this e-mail address. Please sign in, or reset your password.': '该邮箱已有账户。请登录，或重置密码。',
+  'There is already an account with this e-mail address. Please sign in, or reset your password.':
+    '该邮箱已有账户。请登录，或重置密码。',
   'Please check what you have entered.': '请检查填写的内容。',
   'The shop is being updated. Please try again later.': '商店正在升级，请稍后再试。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
@@ -286,7 +287,8 @@ export default {
   'This link belongs to another account.': '此链接属于另一个账户。',
   'Find my order': '查找我的订单',
   'Order number, if you have it': '订单号（选填）',
-  'If we have such an order, its link is on its way. Check your spam folder too.': '如果存在这样的订单，链接已发往您的邮箱。也请查看垃圾邮件。',
+  'If we have such an order, its link is on its way. Check your spam folder too.':
+    '如果存在这样的订单，链接已发往您的邮箱。也请查看垃圾邮件。',
   'Reset your password': '重置密码',
   'If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.':
     '如果该邮箱有账户，链接已发出，30 分钟内有效。也请查看垃圾邮件。',
@@ -301,7 +303,8 @@ export default {
   'Your e-mail address is confirmed.': '您的邮箱已验证。',
   'Confirm your e-mail address to see the orders that you placed as a guest.': '验证邮箱后，即可查看您以游客身份下的订单。',
   'We have sent a link to {email}. Open it within 24 hours.': '链接已发送至 {email}，请在 24 小时内打开。',
-  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.': '尝试次数过多。请使用已发送的链接，或 30 分钟后再试。',
+  'Too many attempts. Use a link that we have sent, or try again in 30 minutes.':
+    '尝试次数过多。请使用已发送的链接，或 30 分钟后再试。',
   'New e-mail address': '新邮箱',
   'Your password': '您的密码',
   'Change e-mail address': '更换邮箱',

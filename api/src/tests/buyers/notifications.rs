@@ -222,7 +222,7 @@ async fn nothing_is_announced_from_a_time_without_a_channel() {
     let switch = |status: &str| change(&channel, json!({"status": status})).header("if-match", "*");
     shop.bench.write(switch("DISABLED")).await.expect(200);
     let rests = |page: &Value| page["data"].as_array().unwrap().iter().any(|event| event["data"]["after"] == 0);
-    shop.bench.until("/api/v2/changes?types=shop.feed_cursor.changed", rests).await;
+    shop.bench.until("/api/v2/changes?limit=1000", rests).await;
     let between = shop.buy_as_guest("cash_on_delivery", "en").await;
     shop.bench.write(switch("ACTIVE")).await.expect(200);
     shop.catch_up().await;
@@ -243,7 +243,8 @@ async fn only_an_order_that_still_waits_is_reminded_and_an_idle_shop_writes_no_p
     shop.step(&orders[1], "pay", json!({"provider": "mock"})).await;
     shop.mail(&orders[1], "order.paid").await;
     let positions = async || {
-        shop.bench.send(get("/api/v2/changes?types=shop.feed_cursor.changed")).await.expect(200)["data"].take()
+        let page = shop.bench.send(get("/api/v2/changes?limit=1000")).await.expect(200);
+        page["data"].as_array().unwrap().iter().filter(|event| event["aggregate"] == "feed_cursor").count()
     };
     let before = positions().await;
     pass_minutes(11).await;

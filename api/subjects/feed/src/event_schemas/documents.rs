@@ -66,6 +66,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             nullable("name"),
             nullable("level"),
             ("invited_at?", time()),
+            ("language?", string()),
             ("addresses", array(object([("id", string()), ("address", of("Address"))]))),
         ],
         "cart" => {
