@@ -20,7 +20,7 @@ const causes = () => ({
   CELL_ERROR: t('The formula has no result. Correct it in a spreadsheet.'),
   CODE_CHANGED: t('The code is too long or has several lines.'),
   CODE_DAMAGED: t('A spreadsheet may have rounded this code.'),
-  COLUMN_MATTERS: t('The column is not imported, but may change what prices, stock or consent mean. Check them.'),
+  COLUMN_MATTERS: t('The column is not imported, but may change what prices, stock, status or consent mean. Check them.'),
   CONSENT_WITHDRAWN: t('The customer has withdrawn the consent to marketing.'),
   CURRENCY_MISMATCH: t('The price is in another currency than the existing one.'),
   CUSTOMER_DIFFERS: t('The shop has this customer already, and keeps its own values.'),

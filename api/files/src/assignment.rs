@@ -7,7 +7,7 @@ use serde::Serialize;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::{
-    amount::{Evidence, without_pieces},
+    amount::{Evidence, PIECES, without_pieces},
     caveats::Caveat,
     column_additions::{is_scaled, is_weight_unit, split_addition},
     contacts::FieldColumns,
@@ -58,6 +58,9 @@ pub struct PlainTable {
     is_mode_open: bool,
     #[serde(skip)]
     caveats: Vec<(ColumnIndex, Caveat)>,
+    /// A column of weights whose unit is not in its name, but in each cell.
+    #[serde(skip)]
+    bare_weight: Option<ColumnIndex>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -71,9 +74,11 @@ pub struct AssignedColumn {
 }
 
 impl PlainTable {
-    /// Returns the answer that assigns every column as it is now.
+    /// Returns the answer that assigns every column as it is now. It omits weights with units of
+    /// their own, because the bare numbers of a later table would otherwise count as grams.
     pub fn map(&self) -> ColumnMap {
-        ColumnMap(self.columns.iter().zip(1_usize..).map(|(column, at)| (at.to_string(), column.field)).collect())
+        let columns = self.columns.iter().enumerate().filter(|(at, _)| Some(*at) != self.bare_weight);
+        ColumnMap(columns.map(|(at, column)| ((at + 1).to_string(), column.field)).collect())
     }
 
     pub fn allows(&self, mode: TableMode) -> bool {
@@ -174,7 +179,11 @@ pub fn assign(
         survey.stock = Evidence::default();
     }
 
-    if let Some((at, true)) = survey.bare_weight {
+    if let Some(unit) = plan.bare_unit.filter(|_| survey.has_sales_unit) {
+        (plan.fields[unit - 1], plan.fields[unit]) = (None, None);
+    }
+    let bare_weight = survey.bare_weight.and_then(|(at, has_any)| has_any.then_some(at));
+    if let Some(at) = bare_weight {
         plan.fields[at] = Some(ColumnField::WeightG);
     }
     let caveats: Vec<_> = survey.caveats.iter().filter(|(_, applies)| *applies).map(|(found, _)| *found).collect();
@@ -217,6 +226,7 @@ pub fn assign(
         is_doubtful: plan.is_doubtful,
         is_mode_open: plan.is_mode_open,
         caveats,
+        bare_weight,
     }))
 }
 
@@ -229,6 +239,8 @@ struct Assignment {
     rivals: Vec<(ColumnIndex, ColumnIndex)>,
     /// A column that is the key of products only if its rows have the same name.
     model: Option<ColumnIndex>,
+    /// A column that has the unit of the weight before it, unless it has that in which goods are sold.
+    bare_unit: Option<ColumnIndex>,
     is_doubtful: bool,
     is_mode_open: bool,
 }
@@ -241,6 +253,7 @@ impl Assignment {
             is_open: vec![false; count],
             rivals: Vec::new(),
             model: None,
+            bare_unit: None,
             is_doubtful: false,
             is_mode_open: false,
         };
@@ -432,6 +445,7 @@ impl Assignment {
         let next = Some(weight + 1).filter(|at| UNITS.contains(&columns.key(*at)) && self.fields[*at].is_none());
         let named =
             self.find(ColumnField::WeightUnit).or_else(|| self.free(columns, |key| WEIGHT_UNITS.contains(&key)));
+        self.bare_unit = next.filter(|_| named.is_none());
         if let Some(unit) = named.or(next) {
             (self.fields[weight], self.fields[unit]) = (Some(ColumnField::WeightG), Some(ColumnField::WeightUnit));
         }
@@ -504,6 +518,8 @@ struct Survey {
     /// A column of weights without a unit in its name, and whether it has any. `None` once a cell
     /// has no unit either.
     bare_weight: Option<(ColumnIndex, bool)>,
+    /// Whether a cell of [`Assignment::bare_unit`] counts pieces, or is a quantity.
+    has_sales_unit: bool,
     /// Columns that can be a caveat, each with whether a cell makes it one.
     caveats: Vec<((ColumnIndex, Caveat), bool)>,
 }
@@ -511,10 +527,15 @@ struct Survey {
 impl Survey {
     fn new(columns: &Columns, plan: &Assignment, mode: TableMode) -> Self {
         let mut survey = Self { samples: vec![Vec::new(); columns.len()], ..Self::default() };
-        if mode == TableMode::Products && !plan.has(ColumnField::WeightG) {
-            survey.bare_weight = plan.free(columns, |key| WEIGHTS.contains(&key)).map(|at| (at, false));
+        if mode == TableMode::Products {
+            let is_bare = |key: &str| WEIGHTS.contains(&key);
+            let weight = plan.find(ColumnField::WeightG).or_else(|| plan.free(columns, is_bare));
+            let is_in_grams = |at: ColumnIndex| matches!(plan.fields[at], None | Some(ColumnField::WeightG));
+            survey.bare_weight =
+                weight.filter(|at| is_bare(columns.key(*at)) && is_in_grams(*at)).map(|at| (at, false));
         }
-        let ignored = (0..columns.len()).filter(|at| plan.fields[*at].is_none_or(|field| !mode.imports(field)));
+        let ignored = (0..columns.len())
+            .filter(|at| plan.fields[*at].is_none_or(|field| !mode.imports(field)) || plan.bare_unit == Some(*at));
         let caveat = |at| Some(((at, Caveat::of(columns.key(at), mode, |field| plan.has(field))?), false));
         survey.caveats = ignored.filter_map(caveat).collect();
         survey
@@ -540,6 +561,8 @@ impl Survey {
             let unit = cells.text(Some(at)).trim_matches(|letter: char| !letter.is_alphabetic());
             self.bare_weight = is_weight_unit(&unit.to_lowercase()).then_some((at, true));
         }
+        let unit = cells.text(plan.bare_unit).trim_end_matches('.').to_lowercase();
+        self.has_sales_unit |= PIECES.contains(&unit.as_str()) || unit.starts_with(|sign: char| sign.is_ascii_digit());
         for ((at, caveat), applies) in &mut self.caveats {
             *applies |= caveat.applies(cells.text(Some(*at)));
         }

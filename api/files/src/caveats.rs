@@ -27,6 +27,8 @@ pub enum Caveat {
     Refusal,
     /// A quantity is a movement, not the stock.
     Direction,
+    /// A second status keeps a product from sale.
+    Status,
 }
 
 impl Caveat {
@@ -35,12 +37,14 @@ impl Caveat {
         let has_prices = mode.is_about_goods() && has(ColumnField::Price);
         let lacks_discount =
             has_prices && !has(ColumnField::SalePrice) || mode == TableMode::Orders && !has(ColumnField::Total);
+        let has_status = mode == TableMode::Products && has(ColumnField::Status);
         let found = [
             (Self::Condition, has_prices && PRICE_CONDITIONS.contains(&key)),
             (Self::Pieces, has_prices && (is_among(PRICE_UNITS, key) || UNITS.contains(&key))),
             (Self::Discount, lacks_discount && is_among(DISCOUNTS, key.trim_end_matches([' ', '(', '%', ')']))),
             (Self::Refusal, mode == TableMode::Customers && has(ColumnField::Marketing) && is_among(REFUSALS, key)),
             (Self::Direction, mode.is_about_goods() && has(ColumnField::Stock) && is_among(DIRECTIONS, key)),
+            (Self::Status, has_status && ColumnField::Status.names().1.contains(&key)),
         ];
         found.into_iter().find(|(_, is_found)| *is_found).map(|(caveat, _)| caveat)
     }
@@ -55,6 +59,7 @@ impl Caveat {
             Self::Discount => cell.contains(|sign: char| ('1'..='9').contains(&sign)),
             Self::Refusal => !cell.is_empty() && yes_or_no(cell) != Some(false),
             Self::Direction => is_among(OUTGOING, &cell.to_lowercase()),
+            Self::Status => yes_or_no(cell) == Some(false),
         }
     }
 
@@ -67,6 +72,7 @@ impl Caveat {
             Self::Discount => (ProblemCode::ColumnMatters, "the prices are not reduced"),
             Self::Refusal => (ProblemCode::ColumnMatters, "only the column for marketing decides the consent"),
             Self::Direction => (ProblemCode::ColumnMatters, "each quantity is the whole stock, not a movement"),
+            Self::Status => (ProblemCode::ColumnMatters, "only the column for the status decides what is on sale"),
         };
         (code, format!("the column is not imported: {effect}"))
     }

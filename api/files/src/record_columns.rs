@@ -114,7 +114,7 @@ const ADDRESS: &[(Part, &str)] = &[
     (Part::Company, "company|firma|société|entreprise|empresa|公司|azienda|ragione sociale|会社名"),
     (Part::Phone, "phone|telefon|téléphone|teléfono|telefono|電話番号"),
     (Part::Line1, "address1|address 1|address line 1|line1|address 1&2|street|street 1|address|straße|strasse|straße und hausnummer|anschrift|adresse|rue|\
-        dirección|direccion|calle|详细地址|地址|indirizzo|via|住所|住所1|番地"),
+        dirección|direccion|calle|详细地址|地址|indirizzo|住所|住所1|番地"),
     (Part::HouseNumber, "house number|house no|house nr|housenumber|street number|street no|building number|hausnummer|hausnr|haus nr|\
         numéro de rue|n° de rue|numéro de voie|número de casa|número exterior|门牌号|门牌号码|门牌|numero civico|civico|n civico"),
     (Part::Line2, "address2|address 2|address line 2|line2|street 2|adresszusatz|complément d'adresse|住所2|建物名"),
@@ -128,6 +128,8 @@ const ADDRESS: &[(Part, &str)] = &[
 /// Names that mean the house number only after the column of a street. French ones can also be before it.
 const NUMBERS: &str = "no|nr|nummer|número|numero|núm|num|nº|n°|numéro|hausnummer|house number";
 const FRENCH_NUMBERS: &str = "nº|n°|numéro";
+/// In English it names a carrier or a channel, so it counts only as a whole name, and beside other parts of an address.
+const ITALIAN_STREET: &str = "via";
 /// Words before or after the part of an address.
 const SHIPPING: &str = "shipping|default address|delivery|ship to|ship|lieferung|livraison|envío|spedizione|di spedizione|お届け先|配送先|送付先";
 const BILLING: &str = "billing|bill to|rechnung|facturation|facturación|fatturazione|di fatturazione|請求先|注文者";
@@ -168,6 +170,7 @@ fn vocabulary(lists: &[&[(Field, &str)]], goods: &[Field]) -> Vocabulary {
         }
         names.split('|').for_each(|name| add(name, Field::Shipping(*part)));
     }
+    add(ITALIAN_STREET, Field::Shipping(Part::Line1));
     for field in goods {
         field.names().1.iter().for_each(|name| add(name, *field));
     }
@@ -272,6 +275,9 @@ pub fn named(columns: &Columns, mode: TableMode) -> Vec<(ColumnIndex, Field)> {
         (field != Field::Ignore && mode.imports(field)).then_some((rank, at, field))
     };
     let mut found: Vec<_> = (0..columns.len()).filter_map(find).collect();
+    if found.iter().filter(|(.., field)| matches!(field, Field::Shipping(_))).count() == 1 {
+        found.retain(|(_, at, _)| columns.key(*at) != ITALIAN_STREET);
+    }
     found.sort_by_key(|&(rank, at, _)| (rank, at));
     found.into_iter().map(|(_, at, field)| (at, field)).collect()
 }

@@ -13,9 +13,9 @@ const USUAL_PRICES: &str = "regular price|list price|normal price|original price
     prix normal|tarif régulier|precio normal|precio regular|prezzo di listino|prezzo pieno|原价|通常価格|定価";
 const SALES: &str = "sale|special|offer|promo|promotion|discount|aktion|angebot|aktionspreis|angebotspreis|sonderpreis|\
     aktionsbeginn|aktionsende|aktionszeitraum|soldes|oferta|offerta|促销|活动|特价|セール|特価";
-const STARTS: &str = "from|start|starts|ab|von|beginn|aktionsbeginn|début|desde|inicio|dal|inizio|开始|開始";
-const ENDS: &str = "until|to|end|ends|expires|bis|ende|aktionsende|fin|hasta|fino|fine|结束|截止|終了";
-const VALIDITY: &str = "valid|date|gültig|válido|valido|日期|適用";
+const STARTS: &str = "from|start|starts|ab|von|beginn|aktionsbeginn|startdatum|début|desde|inicio|dal|inizio|开始|開始";
+const ENDS: &str = "until|to|end|ends|expires|bis|ende|aktionsende|enddatum|fin|hasta|fino|fine|结束|截止|終了";
+const VALIDITY: &str = "valid|date|gültig|válido|valido|日期|时间|適用";
 
 /// Chinese and Japanese have no blanks between their words.
 fn has_any(key: &str, words: &str) -> bool {
@@ -49,5 +49,6 @@ pub fn sale_day(key: &str) -> Option<ColumnField> {
         (false, true) => ColumnField::SaleUntil,
         (true, true) | (false, false) => return None,
     };
-    (is_about_sale(key) || has_any(key, VALIDITY)).then_some(field)
+    let is_bare = STARTS.split('|').chain(ENDS.split('|')).any(|word| word == key);
+    (is_bare || is_about_sale(key) || has_any(key, VALIDITY)).then_some(field)
 }

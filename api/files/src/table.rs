@@ -175,8 +175,10 @@ impl<'a> Cells<'a> {
 const TOTALS: &[&str] = &[
     "total",
     "totals",
+    "subtotal",
     "sum",
     "summe",
+    "zwischensumme",
     "gesamt",
     "gesamtsumme",
     "somme",
@@ -186,6 +188,7 @@ const TOTALS: &[&str] = &[
     "总计",
     "小计",
     "totale",
+    "subtotale",
     "合計",
     "総計",
     "小計",

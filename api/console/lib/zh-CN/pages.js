@@ -827,8 +827,8 @@ export default {
   'Price during a sale': '促销价',
   'First day of the sale': '促销开始日期',
   'Last day of the sale': '促销结束日期',
-  'The column is not imported, but may change what prices, stock or consent mean. Check them.':
-    '此列不导入，但它可能改变价格、库存或营销许可的含义，请核对。',
+  'The column is not imported, but may change what prices, stock, status or consent mean. Check them.':
+    '此列不导入，但它可能改变价格、库存、状态或营销许可的含义，请核对。',
   'The cell refers to the row above. Write its value.': '此单元格表示“同上”，请填写实际内容。',
   'This word is not known.': '无法识别此词。',
   'The product of this variant is not in the file.': '文件中找不到此规格所属的商品。',

@@ -29,6 +29,7 @@ use crate::{
     table::{Cells, ColumnIndex, Columns, is_total},
 };
 
+const BUYER: [Field; 3] = [Field::Email, Field::Name, Field::LastName];
 /// Maximum number of rows of one order.
 const ORDER_ROWS_MAX: usize = 500;
 
@@ -60,6 +61,8 @@ pub struct Orders {
     by_number: HashMap<String, usize>,
     /// The last row that was kept, and the position of its draft.
     previous: Option<(u64, usize)>,
+    /// The [`BUYER`] cells of the last row with a number.
+    buyer: [String; BUYER.len()],
     /// Messages that are reported for the first order only, because they would be true of most.
     told: Vec<&'static str>,
 }
@@ -79,6 +82,7 @@ impl Orders {
             drafts: Vec::new(),
             by_number: HashMap::new(),
             previous: None,
+            buyer: BUYER.map(|_| String::new()),
             told: Vec::new(),
         }
     }
@@ -91,16 +95,23 @@ impl Orders {
         if at == self.drafts.len() {
             self.drafts.push(Draft::default());
         }
+        self.buyer = BUYER.map(|field| cells.text(self.fields.find(field)).to_owned());
         at
     }
 
-    /// Returns the draft of the row directly above an item that has neither a number nor a date.
+    /// Returns the draft of the row directly above an item that has no number, no date and no other buyer.
     fn draft_above(&self, cells: &Cells<'_>) -> Option<usize> {
         let (row, at) = self.previous?;
-        let names = [Field::Title, Field::Sku].map(|field| cells.text(self.fields.find(field)));
-        let is_item = names != ["", ""] && !names.into_iter().any(is_total);
+        let text = |field: Field| cells.text(self.fields.find(field));
+        let is_name = |name: &str| !name.is_empty() && !name.split([' ', '-']).any(is_total);
+        let is_item = match [Field::Sku, Field::Title].map(text) {
+            ["", name] | [name, ""] => is_name(name),
+            both => !both.into_iter().any(is_total),
+        };
+        let is_same_buyer =
+            BUYER.map(text).into_iter().zip(&self.buyer).all(|(cell, above)| cell.is_empty() || cell == above.as_str());
         let is_bare = cells.are_empty(&[Field::OrderNo, Field::Date].map(|field| self.fields.find(field)));
-        (is_item && is_bare && row + 1 == cells.record.row).then_some(at)
+        (is_item && is_bare && is_same_buyer && row + 1 == cells.record.row).then_some(at)
     }
 
     fn keep(&mut self, cells: &Cells<'_>, at: usize) {

@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader, grouped::complete_options};
 use crate::{
-    amount::without_pieces,
+    amount::{sign_fits, without_pieces},
     catalogue::{ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, SalePrice},
     copies::ENTRY_BYTES,
     fields::{ColumnField, TableMode, currency_in, title_stem},
@@ -130,7 +130,8 @@ impl Spreadsheet {
         let currency = currency_in(cells.columns.key(self.sale_price?)).unwrap_or(usual.0.currency);
         let price = shelf.optional_price_in(cells, self.sale_price, currency).filter(|price| *price != usual)?;
         let place = cells.place(self.sale_price);
-        if price.0.currency != usual.0.currency || price.0.minor > usual.0.minor {
+        let is_same_currency = price.0.currency == usual.0.currency && sign_fits(place.value, usual.0.currency);
+        if !is_same_currency || price.0.minor > usual.0.minor {
             let message = "the sale price is above the price, or in another currency: it is left out";
             shelf.problems.change(&place, ProblemCode::InvalidSalePrice, message);
             return None;

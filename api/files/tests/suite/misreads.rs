@@ -1,6 +1,6 @@
 //! Promise: a cell that could mean something else is read rightly, asked about or reported.
 
-use agora_files::{ColumnField, ImportAnswers, ProblemCode as Code, QuestionId, ReadFile, read_bytes};
+use agora_files::{ColumnField, ColumnMap, ImportAnswers, ProblemCode as Code, QuestionId, ReadFile, read_bytes};
 
 use crate::containers::{archive, rows, workbook_parts};
 
@@ -326,6 +326,7 @@ fn an_ignored_column_that_changes_the_meaning_of_others_is_reported() {
         ("sku,price,Preiseinheit\nA,4,", "1", "100"),
         ("sku,name,price,unit\nA,Screw,4,", "kg", "100 pcs"),
         ("sku,name,price,Discount %\nA,Cup,10,", "0", "20"),
+        ("sku,name,price,Active,Visible\nA,Cup,10,yes,", "yes", "no"),
         ("sku,qty,type\nA,5,", "simple", "OUT"),
         ("Order number,Date,Item,Price,Discount (%)\n1,2026-03-04,Mug,50,", "0", "10"),
         ("Email,Newsletter,Unsubscribed\na@example.com,yes,", "no", "yes"),
@@ -342,4 +343,39 @@ fn a_word_in_place_of_a_value_is_not_imported() {
     assert_eq!((barcodes, codes(&file)), (vec![None, None, Some("4006381333931")], vec![(5, Code::DittoMark)]));
     let file = read("Order number,Carrier,Tracking number\n1001,DHL,Pending\n");
     assert_eq!((file.catalogue.parcels.len(), codes(&file)), (0, vec![(2, Code::MissingValue)]));
+}
+
+#[test]
+fn a_unit_of_sale_is_not_that_of_the_weight() {
+    let weights = |file: &ReadFile| file.catalogue.variants().map(|variant| variant.weight_g).collect::<Vec<_>>();
+    let file = read("sku,name,price,Weight,Unit\nA,Cheese,5,250,kg\nB,Pot,5,300,pcs\n");
+    assert_eq!((weights(&file), codes(&file)), (vec![None, None], vec![]));
+    let file = read("sku,name,price,Weight,Unit\nA,Screw,5,2 g,100 pcs\n");
+    assert_eq!((weights(&file), codes(&file)), (vec![Some(2)], vec![(1, Code::ColumnMatters)]));
+}
+
+#[test]
+fn an_assignment_for_weights_with_units_makes_no_grams_of_later_numbers() {
+    let with = |weight: &str, map: ColumnMap| {
+        let answers = ImportAnswers { map: Some(map), currency: "EUR".parse().ok(), ..ImportAnswers::default() };
+        let file = read_bytes(format!("sku,name,price,Weight\nA,Cup,5,{weight}\n").as_bytes(), &answers).unwrap();
+        (file.catalogue.products[0].variants[0].weight_g, file.table.unwrap().map())
+    };
+    for given in ["1=sku", "4=weight_g"] {
+        let (weight, remembered) = with("2 kg", given.parse().unwrap());
+        assert_eq!((weight, with("2", remembered).0), (Some(2_000), None));
+    }
+    let (weight, remembered) = with("2", "4=weight_g".parse().unwrap());
+    assert_eq!((weight, with("3", remembered).0), (Some(2), Some(3)));
+}
+
+#[test]
+fn a_sale_price_keeps_days_with_short_names_and_needs_the_sign_of_its_currency() {
+    for names in ["From,To", "Start,End", "Startdatum,Enddatum", "开始时间,结束时间"] {
+        let file = read(format!("sku,name,price,Sale price,{names}\nA,Cup,5,4,2030-01-01,2030-02-01\n"));
+        let sale = file.catalogue.products[0].variants[0].sale.as_ref().unwrap();
+        assert_eq!((sale.from.as_deref(), sale.until.as_deref()), (Some("2030-01-01"), Some("2030-02-01")));
+    }
+    let file = read("sku,name,price,Sale price\nA,Cup,5,$4\n");
+    assert_eq!((sales(&file), codes(&file)), (vec![None], vec![(2, Code::InvalidSalePrice)]));
 }

@@ -427,3 +427,21 @@ fn contacts_of_wix_keep_their_address_and_consent() {
         Some(false)
     );
 }
+
+#[test]
+fn a_sum_or_the_item_of_another_buyer_does_not_join_the_order_above() {
+    let start = "Order number,Date,Email,Item,Quantity,Price\n1,2026-03-04,a@example.com,Mug,1,5\n";
+    let total = |file: &ReadFile| file.catalogue.orders[0].total.0.minor;
+    for row in [",,,Grand total,1,5", ",,,Subtotal,,5", ",,,Sous-total,1,5", ",,b@example.com,Cup,1,7"] {
+        let file = read(format!("{start}{row}\n"));
+        assert_eq!((total(&file), problems(&file)), (500, vec![(3, "Order number", Code::MissingValue)]), "{row}");
+    }
+    assert_eq!(total(&read(format!("{start},,a@example.com,Cup,1,7\n"))), 1_200);
+}
+
+#[test]
+fn the_english_via_is_no_street() {
+    let file = read("Order number,Date,Total,Address,City,Ship Via\n1,2026-03-04,5,1 Main St,Austin,UPS\n");
+    assert_eq!(file.catalogue.orders[0].shipping_address.as_ref().unwrap().line1, "1 Main St");
+    assert_eq!(read("Email,Name,Via\na@example.com,Al,Instagram\n").ignored_columns, ["Via"]);
+}

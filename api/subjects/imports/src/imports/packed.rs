@@ -139,7 +139,7 @@ impl PackedFile {
     /// 400 for a file that cannot be imported.
     pub async fn into_contents(self, shop: &Shop, answers: ImportAnswers) -> ApiResult<ReadFile> {
         run_reader(shop, move || {
-            let reader = thread::spawn(move || agora_files::read(&|| Ok(self.open()), &answers));
+            let reader = thread::Builder::new().spawn(move || agora_files::read(&|| Ok(self.open()), &answers))?;
             reader.join().unwrap_or_else(|panic| resume_unwind(panic))
         })
         .await
