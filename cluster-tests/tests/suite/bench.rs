@@ -117,3 +117,13 @@ async fn the_benchmark_turns_on_the_mock_provider_in_its_own_cluster() {
     assert_eq!(figures["operations"][2]["name"], "capture");
     positive(&figures, "/orders_per_second");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_benchmark_of_sockets_measures_frames_and_alerts() {
+    let _turn = Turn::busy();
+    let figures = bench("live --seconds 1 --warmup 0 --skus 20 --rate 50 --sockets 10", &[]).await;
+    let remarks = figures["remarks"].to_string();
+    for expected in [r#""10, of which 0 "#, r#"["commit to client","p50 "#, r#"["alert to channel","p50 "#] {
+        assert!(remarks.contains(expected), "{remarks}");
+    }
+}

@@ -14,6 +14,8 @@ pub enum Scenario {
     Pay(PayArgs),
     /// Places orders and pays them through the mock provider.
     Payments(PayArgs),
+    /// Places and pays orders while their buyers listen on WebSockets.
+    Live(LiveArgs),
     /// Reads orders or SKUs.
     Reads(ReadsArgs),
     /// Reads and orders at a steady rate.
@@ -32,6 +34,7 @@ impl Scenario {
         match self {
             Scenario::Orders(args) => &args.load,
             Scenario::Pay(args) | Scenario::Payments(args) => &args.load,
+            Scenario::Live(args) => &args.load,
             Scenario::Reads(args) => &args.load,
             Scenario::Mixed(args) => &args.load,
             Scenario::Flash(args) => &args.load,
@@ -45,6 +48,7 @@ impl Scenario {
         match self {
             // Connections of one phase may still be closing while those of the next one are opened.
             Scenario::Overload(args) => 2 * args.crowd as u64,
+            Scenario::Live(args) => (args.load.connections as u64).saturating_add(args.sockets as u64),
             _ => self.load().connections as u64,
         }
     }
@@ -198,6 +202,22 @@ pub struct PayArgs {
     #[command(flatten)]
     pub goods: Goods,
     /// The load; `--rate` counts orders, each with its payment.
+    #[command(flatten)]
+    pub load: Load,
+}
+
+/// `agora bench live`.
+#[derive(Clone, Debug, Args)]
+#[command(mut_arg("connections", |connections| connections.default_value("256")))]
+pub struct LiveArgs {
+    /// Number of WebSockets, each for the orders of one customer. Without --accounts, there are as
+    /// many customers
+    #[arg(long, value_name = "N", default_value_t = 5_000)]
+    pub sockets: usize,
+    /// What there is to order.
+    #[command(flatten)]
+    pub goods: Goods,
+    /// The load; `--rate` counts paid orders and is 1,000 if not given.
     #[command(flatten)]
     pub load: Load,
 }

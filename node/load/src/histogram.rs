@@ -59,6 +59,15 @@ impl Histogram {
         self.total
     }
 
+    /// Returns the median, the 99th percentile and the maximum, for a line of a report.
+    pub fn summary(&self) -> String {
+        let (Some(p50), Some(p99)) = (self.quantile_us(0.5), self.quantile_us(0.99)) else {
+            return "nothing was measured".to_owned();
+        };
+        let [p50, p99, max] = [p50, p99, self.max_us].map(|us| us as f64 / 1_000.0);
+        format!("p50 {p50:.1} ms, p99 {p99:.1} ms, max {max:.1} ms, of {}", self.total)
+    }
+
     pub fn mean_us(&self) -> Option<f64> {
         (self.total > 0).then(|| self.sum_us as f64 / self.total as f64)
     }

@@ -21,6 +21,7 @@ use crate::{
     scenario::{
         Prepared,
         flash::{self, Sale},
+        live::{self, OpenSockets},
         marketplace, mixed, orders, overload, pay, payments, reads,
     },
     table,
@@ -56,10 +57,16 @@ pub fn check(load: &Load) -> anyhow::Result<()> {
 /// Prepares a scenario, runs it and shows the report.
 async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
     let mut sale: Option<Sale> = None;
+    let mut sockets: Option<OpenSockets> = None;
     let prepared = match command {
         Scenario::Orders(args) => orders::prepare(args, ground).await?,
         Scenario::Pay(args) => pay::prepare(args, ground).await?,
         Scenario::Payments(args) => payments::prepare(args, ground).await?,
+        Scenario::Live(args) => {
+            let (prepared, open) = live::prepare(args, ground).await?;
+            sockets = Some(open);
+            prepared
+        }
         Scenario::Reads(args) => reads::prepare(args, ground).await?,
         Scenario::Mixed(args) => mixed::prepare(args, ground).await?,
         Scenario::Flash(args) => {
@@ -79,9 +86,10 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
         remarks: Vec::new(),
     };
     let (shared, seconds, used) = load_up(prepared, ground).await?;
-    let remarks = match sale {
-        Some(sale) => sale.verify(ground, &shared).await?,
-        None => Vec::new(),
+    let remarks = match (sale, sockets) {
+        (Some(sale), _) => sale.verify(ground, &shared).await?,
+        (None, Some(sockets)) => sockets.remarks(ground).await?,
+        (None, None) => Vec::new(),
     };
     let report = shared.look(|recorder| Report::new(recorder, Subject { seconds, remarks, ..subject }, &used));
     show(&report, &ground.load, ground.console)

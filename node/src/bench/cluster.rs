@@ -120,9 +120,9 @@ fn copy(from: &Path, to: &Path, settings: &[Setting]) -> anyhow::Result<()> {
         let text = fs::read_to_string(&old).with_context(|| format!("cannot read {}", old.display()))?;
         let mut table: toml::Table = text.parse().with_context(|| format!("cannot parse {}", old.display()))?;
         for (section, key, value) in settings {
-            let section = table.get_mut(*section).and_then(toml::Value::as_table_mut);
+            let section = table.entry(*section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
             section
-                .with_context(|| format!("{}: a section is missing", old.display()))?
+                .with_context(|| format!("{}: a section is no table", old.display()))?
                 .insert((*key).to_owned(), value.clone());
         }
         // Copying keeps the file mode, which protects the secrets in the file.

@@ -6,7 +6,7 @@
 mod cluster;
 pub mod fill;
 
-use agora_load::{Cluster, Console, book::Book};
+use agora_load::{Cluster, Console, args::Scenario, book::Book};
 use anyhow::{bail, ensure};
 
 use self::cluster::OwnCluster;
@@ -19,7 +19,7 @@ use crate::{
 
 /// Runs a benchmark. Must be called within a `LocalSet`.
 pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
-    let (scenario, nodes) = command.into_parts();
+    let (scenario, mut nodes) = command.into_parts();
     agora_load::check(scenario.load())?;
     limits::raise_open_files(scenario.connections_max());
     let mut signals = Signals::receive()?;
@@ -44,6 +44,10 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
         };
     }
     console.progress("starting three nodes …");
+    if matches!(scenario, Scenario::Live(_)) {
+        // The benchmark receives the stock alerts itself.
+        nodes.set.push(("notifications", "private_networks", "allow".into()));
+    }
     let book = nodes.data.as_deref().map(Book::read).transpose()?;
     let mut own = OwnCluster::start(&nodes.set, nodes.data.as_deref()).await?;
     let (shop_key, admin_key) = (own.shop_key.clone(), Some(own.admin_key.clone()));
@@ -81,6 +85,7 @@ mod tests {
         for line in [
             "agora bench orders --batch 50 --rate 1000 --distribution zipf --skus 100000 --lines 2 --orders 9",
             "agora bench pay --rate 1000 --connections 256 --on leader",
+            "agora bench live --sockets 100 --rate 50",
             "agora bench reads --what skus --consistency linearizable --placed 10 --on follower",
             "agora bench mixed --reads 80 --consistency local --closed",
             "agora bench flash --units 100 --accounts 5 --connections 1000",

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use agora_load::args::{
-    FillArgs, FlashArgs, MarketplaceArgs, MixedArgs, OrdersArgs, OverloadArgs, PayArgs, ReadsArgs, Scenario,
+    FillArgs, FlashArgs, LiveArgs, MarketplaceArgs, MixedArgs, OrdersArgs, OverloadArgs, PayArgs, ReadsArgs, Scenario,
 };
 use clap::{Args, Subcommand};
 
@@ -29,6 +29,9 @@ pub enum MeasureCommand {
     Pay(Measure<PayArgs>),
     /// Place orders, pay each through the mock provider, and wait until its callback has arrived
     Payments(Measure<PayArgs>),
+    /// Place and pay orders while their buyers listen on WebSockets: measures the time from a commit
+    /// to its client, the memory of the sockets, and the time from a stock alert to its channel
+    Live(Measure<LiveArgs>),
     /// Read orders or SKUs by id, or lists of them
     Reads(Measure<ReadsArgs>),
     /// Read and place orders at a steady rate, by default 10,000 requests per second with 90 %
@@ -52,6 +55,7 @@ impl MeasureCommand {
             MeasureCommand::Orders(measure) => (Scenario::Orders(measure.scenario), measure.nodes),
             MeasureCommand::Pay(measure) => (Scenario::Pay(measure.scenario), measure.nodes),
             MeasureCommand::Payments(measure) => (Scenario::Payments(measure.scenario), measure.nodes),
+            MeasureCommand::Live(measure) => (Scenario::Live(measure.scenario), measure.nodes),
             MeasureCommand::Reads(measure) => (Scenario::Reads(measure.scenario), measure.nodes),
             MeasureCommand::Mixed(measure) => (Scenario::Mixed(measure.scenario), measure.nodes),
             MeasureCommand::Flash(measure) => (Scenario::Flash(measure.scenario), measure.nodes),

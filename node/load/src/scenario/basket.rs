@@ -62,6 +62,11 @@ impl Basket {
         self.goods.skus.get(sku)
     }
 
+    /// Returns the id of a customer. Positions beyond the last one begin again.
+    pub fn account(&self, at: usize) -> Cow<'_, str> {
+        self.goods.accounts.get(at % self.goods.accounts.len())
+    }
+
     /// Writes an order with 1 to `lines_max` lines of one unit. Neighbouring lines have different
     /// SKUs.
     pub fn order(&mut self, out: &mut Vec<u8>) {

@@ -1,7 +1,9 @@
 //! The scenarios. Each creates the data that it needs, and the scripts of its connections.
 
+mod alerts;
 pub mod basket;
 pub mod flash;
+pub mod live;
 pub mod marketplace;
 pub mod mixed;
 pub mod orders;
@@ -40,6 +42,12 @@ pub fn number_after(body: &[u8], name: &[u8]) -> Option<u64> {
     let start = body.windows(name.len()).position(|window| window == name)? + name.len();
     let digits = body[start..].iter().take_while(|byte| byte.is_ascii_digit()).count();
     std::str::from_utf8(&body[start..start + digits]).ok()?.parse().ok()
+}
+
+/// Returns the microseconds from a time in RFC 3339 to `until`, or 0 if that is earlier.
+pub fn micros_since(time: &str, until: jiff::Timestamp) -> Option<u64> {
+    let time: jiff::Timestamp = time.parse().ok()?;
+    Some(u64::try_from(until.as_microsecond() - time.as_microsecond()).unwrap_or(0))
 }
 
 #[cfg(test)]

@@ -12,15 +12,20 @@ use crate::{
 /// Creates goods, customers with full wallets, and scripts.
 pub async fn prepare(args: &PayArgs, ground: &Ground) -> anyhow::Result<Prepared> {
     let baskets = ground.with_wallets(true).baskets(&args.goods, &args.load, 0).await?;
+    Ok(paying(baskets, args.load.rate))
+}
+
+/// Returns the scripts for customers with full wallets.
+pub fn paying(baskets: Vec<Basket>, rate: Option<f64>) -> Prepared {
     let script = |basket| Box::new(Pay { basket, order: None }) as Box<dyn Script>;
-    Ok(Prepared {
+    Prepared {
         unit: "order",
         ops: &["order", "payment"],
         writes: &[0, 1],
         scripts: baskets.into_iter().map(script).collect(),
-        rate: args.load.rate,
+        rate,
         ends: false,
-    })
+    }
 }
 
 /// Places an order, then pays it. An order counts once it is paid.

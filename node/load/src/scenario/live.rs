@@ -1,0 +1,120 @@
+//! `agora bench live`: places and pays orders while their buyers listen on the followers.
+//!
+//! A frame's delay counts from the log time of its entry, which the leader sets before the commit. So
+//! this program and the nodes need the same clock.
+
+use std::{cell::RefCell, rc::Rc, time::Duration};
+
+use agora_raft::NetStream;
+use anyhow::{Context, ensure};
+use futures_util::StreamExt;
+use jiff::Timestamp;
+use serde_json::json;
+use tokio::{
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+use tokio_tungstenite::{WebSocketStream, client_async_with_config, tungstenite::protocol::WebSocketConfig};
+
+use super::{Prepared, alerts, micros_since, pay, text_after};
+use crate::{
+    args::{Goods, LiveArgs},
+    client::Client,
+    ground::Ground,
+    histogram::Histogram,
+    http_port::HttpPort,
+    telemetry,
+};
+
+const SOCKETS_MAX: usize = 100_000;
+/// Paid orders per second.
+const RATE_DEFAULT: f64 = 1_000.0;
+const OPEN_TIMEOUT: Duration = Duration::from_secs(10);
+/// The library's default is 128 KiB for each socket.
+const READ_BUFFER_BYTES: usize = 2_048;
+/// Time after the last order in which late frames are still counted.
+const LATE_FRAMES: Duration = Duration::from_secs(1);
+
+type BuyerSocket = WebSocketStream<Box<dyn NetStream>>;
+
+pub struct OpenSockets {
+    /// One task for each socket, which ends with it.
+    readers: JoinSet<()>,
+    delays: Rc<RefCell<Histogram>>,
+    /// Memory of all nodes before and after the sockets were opened, in bytes.
+    memory: [Option<u64>; 2],
+}
+
+/// Creates goods, customers with full wallets and scripts, and opens the sockets.
+pub async fn prepare(args: &LiveArgs, ground: &Ground) -> anyhow::Result<(Prepared, OpenSockets)> {
+    ensure!((1..=SOCKETS_MAX).contains(&args.sockets), "--sockets {}: give 1 to {SOCKETS_MAX}", args.sockets);
+    let goods = Goods { accounts: args.goods.accounts.or(Some(args.sockets)), ..args.goods.clone() };
+    let baskets = ground.with_wallets(true).baskets(&goods, &args.load, 0).await?;
+    let leader = ground.read().await.leader().context("no node reports that it is the leader: give the admin key")?;
+    let mut followers = ground.cluster.endpoints.clone();
+    followers.remove(leader);
+    ensure!(!followers.is_empty(), "no follower to connect to");
+    ground.console.progress(&format!("opening {} sockets …", args.sockets));
+    let (shop, before) = (ground.shop()?, memory(ground));
+    let (mut readers, delays) = (JoinSet::new(), Rc::new(RefCell::new(Histogram::default())));
+    for (number, node) in followers.iter().cycle().take(args.sockets).enumerate() {
+        let (key, account) = (format!("{}-ticket-{number}", ground.run), baskets[0].account(number));
+        let opened = timeout(OPEN_TIMEOUT, open(&shop, &key, node, &account)).await;
+        let socket = opened.context("no response in time").and_then(|socket| socket);
+        let socket = socket.with_context(|| format!("cannot open socket {} on {node}", number + 1))?;
+        readers.spawn_local(listen(socket, Rc::clone(&delays)));
+    }
+    let sockets = OpenSockets { readers, delays, memory: [before, memory(ground)] };
+    Ok((pay::paying(baskets, args.load.rate.or(Some(RATE_DEFAULT))), sockets))
+}
+
+/// Opens the socket that a customer would have. It uses the shop's key, because signing in thousands of
+/// customers would take minutes.
+async fn open(shop: &Client, key: &str, node: &HttpPort, account: &str) -> anyhow::Result<BuyerSocket> {
+    let answer = shop.post("/api/v2/ws/ticket", key, &json!({})).await?;
+    let ticket = answer.body["ticket"].as_str().context("a response without a ticket")?;
+    let url = format!("ws://{node}/api/v2/ws?ticket={ticket}&mode=orders&user_id={account}");
+    let config = WebSocketConfig::default().read_buffer_size(READ_BUFFER_BYTES);
+    let (mut socket, _) = client_async_with_config(url, node.connect().await?, Some(config)).await?;
+    let first = socket.next().await.context("the node has closed it")??;
+    ensure!(first.is_text(), "its first frame is {first:?}");
+    Ok(socket)
+}
+
+async fn listen(mut socket: BuyerSocket, delays: Rc<RefCell<Histogram>>) {
+    while let Some(Ok(frame)) = socket.next().await {
+        let frame = frame.into_data();
+        let time = text_after(&frame, b"\"updated_at\":\"");
+        if let Some(delay_us) = time.and_then(|time| micros_since(time, Timestamp::now())) {
+            delays.borrow_mut().record(delay_us);
+        }
+    }
+}
+
+/// Returns the resident memory of all nodes in bytes, if this program has started them.
+fn memory(ground: &Ground) -> Option<u64> {
+    let pids = &ground.cluster.pids;
+    pids.iter().map(|pid| telemetry::memory_bytes(*pid)).sum::<Option<u64>>().filter(|_| !pids.is_empty())
+}
+
+impl OpenSockets {
+    /// Returns the lines for the report, after the load. It also measures stock alerts, in the benchmark's own cluster.
+    pub async fn remarks(mut self, ground: &Ground) -> anyhow::Result<Vec<(String, String)>> {
+        sleep(LATE_FRAMES).await;
+        let opened = self.readers.len();
+        let closed = std::iter::from_fn(|| self.readers.try_join_next()).count();
+        let mut remarks = vec![
+            ("sockets".to_owned(), format!("{opened}, of which {closed} were closed")),
+            ("commit to client".to_owned(), self.delays.borrow().summary()),
+        ];
+        if let [Some(without), Some(with)] = self.memory.map(|bytes| bytes.map(|bytes| bytes as f64 / 1e6)) {
+            let line =
+                format!("{:.0} MB: all nodes had {without:.0} MB without them, {with:.0} MB with", with - without);
+            remarks.push(("memory of sockets".to_owned(), line));
+        }
+        if !ground.cluster.pids.is_empty() {
+            remarks.push(("alert to channel".to_owned(), alerts::measure(ground).await?.summary()));
+        }
+        Ok(remarks)
+    }
+}
