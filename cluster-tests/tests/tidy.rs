@@ -73,7 +73,11 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-api",
         ],
     ),
-    ("cluster-tests/process", "agora-process", &["agora-history", "agora-checkers", "agora-scenario"]),
+    (
+        "cluster-tests/process",
+        "agora-process",
+        &["agora-history", "agora-checkers", "agora-scenario", "agora-fake-providers"],
+    ),
     (
         "cluster-tests",
         "agora-cluster-tests",

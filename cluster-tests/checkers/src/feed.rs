@@ -15,6 +15,12 @@ pub(crate) fn longest_feed(data: &RunData) -> &[FeedEvent] {
     longest.map(Vec::as_slice).unwrap_or_default()
 }
 
+/// Returns whether an event only records webhooks or notifications, which C14 and C15 judge.
+pub(crate) fn is_about_messages(event: &FeedEvent) -> bool {
+    ["webhook", "parked_delivery", "notification_channel", "notification", "feed_cursor"]
+        .contains(&event.aggregate.as_str())
+}
+
 /// Returns the id of the order that an event is about, if it is about one.
 pub(crate) fn order_of(event: &FeedEvent) -> Option<&str> {
     if event.aggregate == "order" {

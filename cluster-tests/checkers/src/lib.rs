@@ -1,7 +1,8 @@
 //! Decides whether the responses that clients received under attack keep the promises.
 //!
 //! Each checker reads a [`RunData`] and nothing else, shares no code with the product, and is itself tested with
-//! histories that are known to be wrong.
+//! histories that are known to be wrong. C14 and C15 read the feed and what real servers have received instead, so
+//! they are not in [`all`].
 //!
 //! Only C1 knows what a shop is: its `model` has the rules of prices, stock, money and orders. The others see ids, versions,
 //! indexes, keys and digests, so a new rule of the shop changes none of them.
@@ -24,6 +25,8 @@ pub mod c10_recovery;
 pub mod c11_coverage;
 mod c12_no_fault;
 mod c13_api_keys;
+pub mod c14_webhooks;
+pub mod c15_notifications;
 mod cycles;
 mod feed;
 mod model;

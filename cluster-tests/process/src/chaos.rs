@@ -27,7 +27,7 @@ use agora_scenario::{
     workloads::{Catalogue, Kind, Load},
 };
 
-use crate::{Inside, NodeProgram, Overrides, Processes, Settings, exits};
+use crate::{Inside, NodeProgram, Overrides, Processes, Settings, exits, net::RECEIVERS_ADDRESS, receivers::Receivers};
 
 /// Minimum duration of a batch.
 const BATCH_MIN: Duration = Duration::from_secs(20);
@@ -363,9 +363,19 @@ impl Batch<'_> {
         let loads = Loads::named(&self.scenario)?;
         let cluster = Arc::new(Processes::prepare(inside, self.settings(&loads))?);
         create(&cluster, self.other().is_some()).await?;
+        let receivers = self.has_receivers(&loads).then(|| Receivers::start(RECEIVERS_ADDRESS));
+        if let Some(receivers) = &receivers {
+            receivers.subscribe(&*cluster).await?;
+        }
         let (nemesis, attacks) = self.nemesis(&loads, &cluster, report)?;
         let plan = self.plan(loads, nemesis);
         let ended = runner::run(cluster.clone(), &plan).await;
+        let mut of_messages = Vec::new();
+        if let Some(mut receivers) = receivers
+            && let Some(feed) = ended.as_ref().ok().and_then(|data| data.feeds.values().next())
+        {
+            of_messages.extend(receivers.judge(feed).await);
+        }
         let carried = cluster.carried();
         for (sum, more) in report.packets.iter_mut().zip([carried.packets, carried.lost, carried.late, carried.doubled])
         {
@@ -388,6 +398,7 @@ impl Batch<'_> {
         });
         let (mut verdicts, data) = judged.await.map_err(|error| format!("a checker panicked: {error}"))?;
         verdicts.retain(|verdict| verdict.checker != OVER_ALL);
+        verdicts.extend(of_messages);
         let mut summary = Summary::default();
         // An aborted run has not collected the final data, so the checkers would report missing
         // data.
@@ -439,12 +450,20 @@ impl Batch<'_> {
         self.args.other.as_ref().filter(|_| (is_requested || self.seed.is_multiple_of(2)) && is_able())
     }
 
+    /// Returns whether the cluster sends webhooks and mail. One that the last release creates cannot.
+    fn has_receivers(&self, loads: &Loads) -> bool {
+        self.other().is_none() && matches!(loads, Loads::Promise(promise) if promise.checkers.contains(&"C14"))
+    }
+
     fn settings(&self, loads: &Loads) -> Settings {
         let mut settings = Settings::new(&self.dir, self.args.program.clone());
         settings.nodes = self.nodes;
         settings.seed = self.seed;
         settings.other = self.other().cloned();
         settings.overrides = loads.overrides().and(&self.args.overrides);
+        if self.has_receivers(loads) {
+            settings.overrides = Receivers::overrides().and(&settings.overrides);
+        }
         settings
     }
 
@@ -554,7 +573,7 @@ mod tests {
 
     /// A new scenario changes the scenario of every seed.
     #[test]
-    fn the_first_batches_in_ci_have_payments_rules_and_two_releases() {
+    fn the_first_batches_in_ci_have_payments_messages_rules_and_two_releases() {
         let seeds: Vec<&str> = include_str!("../../../.ci/run").split(" chaos --seed ").skip(1).collect();
         assert!(!seeds.is_empty());
         for rest in seeds {
@@ -569,6 +588,7 @@ mod tests {
                 batches.each_ref().map(|batch| (batch.scenario.as_str(), batch.other().is_some())),
                 [("refunds_match_payments", false), ("replicas_are_equal", true), ("rules_are_in_force", true)]
             );
+            assert!(batches[0].has_receivers(&Loads::named(&batches[0].scenario).unwrap()));
         }
     }
 

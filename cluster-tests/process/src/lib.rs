@@ -17,6 +17,7 @@
 //! - [`processes`]: the [`Cluster`](agora_scenario::cluster::Cluster) of real processes that
 //!   scenarios attack.
 //! - [`released`]: the binary of the last release.
+//! - [`receivers`]: the servers to which a cluster sends webhooks and mail.
 //! - [`chaos`]: attacks for a given time.
 //!
 //! Everything except the lab needs root. Addresses, interfaces and mounts exist only in its own
@@ -37,6 +38,7 @@ pub mod net;
 pub mod ports;
 pub mod probe;
 pub mod processes;
+pub mod receivers;
 pub mod released;
 pub mod shell;
 pub mod volume;

@@ -1,6 +1,6 @@
 //! Servers that behave like WeChat Pay, Alipay and Stripe, including their failures. `carriers` has
-//! one for Kuaidi100 and SF Express, `bucket` an object store, `mail` a mail server, and `messages` one
-//! for SMS, WeChat's messages and chat robots.
+//! one for Kuaidi100 and SF Express, `bucket` an object store, `mail` a mail server, `messages` one
+//! for SMS, WeChat's messages and chat robots, and `receiver` one for webhooks.
 //!
 //! Each verifies requests, keeps trades and refunds, and writes daily files. None opens a
 //! connection: callbacks are returned to the test, which delivers them late, repeatedly, in another
@@ -16,6 +16,7 @@ mod mail;
 mod messages;
 mod protocol;
 mod provider;
+mod receiver;
 mod records;
 mod server;
 mod stripe;
@@ -29,4 +30,5 @@ pub use mail::{FakeMailServer, Mail, MailSecurity};
 pub use messages::FakeMessageServices;
 pub use protocol::Callback;
 pub use provider::{Brand, FakeProvider};
+pub use receiver::{FakeReceiver, ReceiverMode};
 pub use records::{Trade, TradeStatus};

@@ -20,6 +20,7 @@ use rustls::{
     crypto::ring,
     pki_types::{CertificateDer, PrivateKeyDer},
 };
+use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +50,7 @@ pub struct FakeMailServer {
     pub certificate: CertificateDer<'static>,
     /// A mail is here before its sender gets the response.
     pub mails: UnboundedReceiver<Mail>,
+    host: Ipv4Addr,
     state: Arc<MailState>,
 }
 
@@ -63,8 +65,13 @@ struct MailState {
 impl FakeMailServer {
     pub const PASSWORD: &str = "pa\"ss: w\u{f6}rd";
 
-    #[allow(deprecated, reason = "ring has no post-quantum key exchange")]
     pub fn start(security: MailSecurity) -> Self {
+        Self::start_on(Ipv4Addr::LOCALHOST, security)
+    }
+
+    /// The same on another address of this machine.
+    #[allow(deprecated, reason = "ring has no post-quantum key exchange")]
+    pub fn start_on(host: Ipv4Addr, security: MailSecurity) -> Self {
         let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a valid name");
         let (certificate, key) = (own.cert.der().clone(), PrivateKeyDer::Pkcs8(own.signing_key.serialize_der().into()));
         let builder = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
@@ -73,7 +80,7 @@ impl FakeMailServer {
         let (sender, mails) = unbounded_channel();
         let (sign_ins, is_stopped) = (AtomicU32::new(0), AtomicBool::new(false));
         let state = Arc::new(MailState { security, tls, mails: sender, sign_ins, is_stopped });
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a free port");
+        let listener = TcpListener::bind((host, 0)).expect("a free port");
         let (port, shared) = (listener.local_addr().expect("an open socket").port(), Arc::clone(&state));
         thread::spawn(move || {
             for socket in listener.incoming().map_while(Result::ok) {
@@ -84,7 +91,15 @@ impl FakeMailServer {
                 thread::spawn(move || shared.serve(socket));
             }
         });
-        Self { port, certificate, mails, state }
+        Self { port, certificate, mails, host, state }
+    }
+
+    /// Returns the settings of a channel that reaches it without TLS.
+    pub fn plain_settings(&self) -> Value {
+        json!({
+            "host": self.host.to_string(), "port": self.port.to_string(), "security": "NONE",
+            "username": "shop", "password": Self::PASSWORD, "from_address": "shop@example.com",
+        })
     }
 
     /// Returns the number of passwords that it has received, right or wrong.
@@ -96,7 +111,7 @@ impl FakeMailServer {
 impl Drop for FakeMailServer {
     fn drop(&mut self) {
         self.state.is_stopped.store(true, Ordering::SeqCst);
-        let _ = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port));
+        let _ = TcpStream::connect((self.host, self.port));
     }
 }
 

@@ -21,7 +21,15 @@ pub struct Server {
 impl Server {
     /// Starts a server. A request for which `respond` returns `None` never gets a response.
     pub fn start(respond: impl Fn(Request) -> Option<Response> + Clone + Send + Sync + 'static) -> Server {
-        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a free port");
+        Server::start_on(Ipv4Addr::LOCALHOST, respond)
+    }
+
+    /// The same on another address of this machine.
+    pub fn start_on(
+        host: Ipv4Addr,
+        respond: impl Fn(Request) -> Option<Response> + Clone + Send + Sync + 'static,
+    ) -> Server {
+        let listener = std::net::TcpListener::bind((host, 0)).expect("a free port");
         listener.set_nonblocking(true).expect("an open socket");
         let url = format!("http://{}", listener.local_addr().expect("an open socket"));
         let service = service_fn(move |request: http::Request<Incoming>| {

@@ -1,9 +1,10 @@
 //! Promise: a shop with a backup survives the loss of all its nodes, and without one the loss of a
 //! majority. No old node is admitted to the new cluster, whether it is still running or returns
-//! later.
+//! later. A restored copy contacts nobody until it is told to.
 
 use std::{
     fs,
+    net::Ipv4Addr,
     path::{Path, PathBuf},
     time::{Duration, Instant},
 };
@@ -17,6 +18,7 @@ use agora_cluster_tests::{
     shop::{act, create_account, fund, order_body, place, read, stock, stocked_sku, text},
     turn::Turn,
 };
+use agora_process::receivers::Receivers;
 use serde_json::{Value, json};
 
 use crate::BINARY;
@@ -62,15 +64,15 @@ async fn check_equal(cluster: &Cluster, client: &Client) {
     wait_equal_digests(cluster, client, status["applied_index"].as_u64().expect("an index")).await;
 }
 
-/// Waits until an order has this status.
-async fn wait_status(client: &Client, node: u64, order: &str, status: &str) {
+/// Waits until an object has this status.
+async fn wait_status(client: &Client, node: u64, path: &str, status: &str) {
     let deadline = Instant::now() + Duration::from_secs(30);
     loop {
-        let now = read(client, node, &Call::get(&format!("/orders/{order}"))).await;
+        let now = read(client, node, &Call::get(path)).await;
         if now["status"] == status {
             return;
         }
-        assert!(Instant::now() < deadline, "{order} has not become {status}: {now}");
+        assert!(Instant::now() < deadline, "{path} has not become {status}: {now}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -120,7 +122,7 @@ async fn a_shop_is_restored_after_all_nodes_were_lost() {
     let again = client.must(0, &Call::post_with_key("/orders", "the-first-order", body), 201).await;
     assert_eq!(again, first, "a key used before the backup has another result");
     assert_eq!(read(&client, 2, &Call::get(&format!("/orders/{paid}"))).await["status"], "PAID");
-    wait_status(&client, 3, &unpaid, "CANCELLED").await;
+    wait_status(&client, 3, &format!("/orders/{unpaid}"), "CANCELLED").await;
     let missing = client.ask(1, &Call::get(&format!("/orders/{lost}"))).await;
     assert_eq!(missing.status, 404, "{}", missing.text());
     check_equal(&cluster, &client).await;
@@ -129,6 +131,53 @@ async fn a_shop_is_restored_after_all_nodes_were_lost() {
         let (verified, printed) = agora(&cluster, node, &["verify"]);
         assert!(verified, "{printed}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_copy_contacts_nobody_until_it_is_resumed() {
+    let _turn = Turn::idle();
+    let cluster = Cluster::start(BINARY, 1, Receivers::overrides()).await;
+    let client = cluster.client();
+    let mut receivers = Receivers::start(Ipv4Addr::LOCALHOST);
+    let mut paths = Vec::new();
+    for (path, body) in receivers.subscriptions() {
+        paths.push(format!("{path}/{}", text(&client.must(0, &Call::post(path, body), 201).await, "id")));
+    }
+    let sku = stocked_sku(&client, "COPY", 100, UNITS).await.id;
+    let account = create_account(&client, "buyer").await;
+    fund(&client, &account, 1_000).await;
+    let backup = back_up(&cluster);
+    cluster.kill(1);
+    fs::remove_dir_all(cluster.data_dir(1)).expect("a lost disk");
+    agora_json(&cluster, 1, &["backup", "restore", path_text(&backup)]);
+    cluster.start_node(1);
+    cluster.wait_ready().await;
+    let buy = async || {
+        let order_no = text(&place(&client, 0, &account, &[(&sku, 1)]).await, "order_no");
+        client.must(0, &act(&order_no, "pay", json!({"provider": "balance"})), 200).await;
+        order_no
+    };
+
+    buy().await;
+    wait_status(&client, 1, &paths[0], "DISABLED").await;
+    assert_eq!(read(&client, 1, &Call::get(&paths[0])).await["disabled_reason"], "RESTORED");
+    assert_eq!(read(&client, 1, &Call::get(&paths[1])).await["paused"], true);
+    assert!(!receivers.collect() && receivers.mail.sign_ins() == 0, "the copy has contacted somebody");
+
+    for path in &paths {
+        client.must(0, &Call::post(&format!("{path}/resume"), json!({})), 200).await;
+    }
+    let second = buy().await;
+    let mail = tokio::time::timeout(SETTLE_TIMEOUT, receivers.mail.mails.recv()).await;
+    let subject = mail.expect("a mail in time").expect("a running server").subject;
+    assert!(subject.contains(&second), "an order from before the resumption was announced: {subject}");
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    while receivers.bodies.is_empty() {
+        assert!(Instant::now() < deadline, "the resumed webhook sends nothing");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        receivers.collect();
+    }
+    assert!(receivers.bodies[0].contains("cluster.history.changed"), "{}", receivers.bodies[0]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -22,5 +22,6 @@ mod released_data;
 mod restart;
 mod snapshot_memory;
 mod upgrade;
+mod webhooks;
 
 const BINARY: &str = env!("CARGO_BIN_EXE_agora-test-node");

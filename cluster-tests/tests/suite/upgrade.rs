@@ -135,6 +135,11 @@ async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<Call> {
     let (unit, line) = (json!([{"sku_id": sku, "quantity": 1}]), json!([{"line_id": 1, "quantity": 1}]));
     let case = json!({"order_no": to_ship, "type": "RETURN_REFUND", "lines": line, "reason": "too small"});
     let promotion = json!({"code": "NEW", "type": "FIXED", "off_minor": 1, "needs_coupon": true});
+    // Neither makes a call: the test has no such event, and the channel is disabled.
+    let webhook = json!({"url": "https://erp.invalid/agora", "types": ["payment.reversal.disputed"]});
+    let server = json!({"host": "smtp.invalid", "from_address": "shop@example.com"});
+    let channel = json!({"service": "SMTP", "name": "Mail", "status": "DISABLED", "settings": server});
+    let template = json!({"scene": "order.shipped", "medium": "EMAIL", "language": "en", "subject": "Sent", "body": "It is on its way."});
     let by_level = [
         (5, Call::post("/promotions", promotion)),
         (5, Call::post("/carts", json!({"user_id": account}))),
@@ -148,6 +153,17 @@ async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<Call> {
         (7, Call::post("/locations", json!({"code": "NEW", "name": "New", "priority": 1}))),
         (7, Call::post("/api-keys", json!({"name": "Returns", "permissions": ["aftersales:write"]}))),
         (8, Call::post("/api-keys", json!({"name": "Auditor", "permissions": ["audit:read"]}))),
+        (8, Call::post("/api-keys", json!({"name": "Hooks", "permissions": ["webhooks:read", "webhooks:write"]}))),
+        (
+            8,
+            Call::post(
+                "/api-keys",
+                json!({"name": "Mail", "permissions": ["notifications:read", "notifications:write"]}),
+            ),
+        ),
+        (8, Call::post("/webhooks", webhook)),
+        (8, Call::post("/notification-channels", channel)),
+        (8, Call::post("/notification-templates", template)),
     ];
     by_level.into_iter().filter(|(required, _)| *required > level).map(|(_, call)| call).collect()
 }

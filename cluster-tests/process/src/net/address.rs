@@ -13,6 +13,9 @@ pub const NODE_ID_MAX: NodeId = 65_000;
 pub const PREFIX: u8 = 16;
 
 const CLIENTS_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 18, 255, 254);
+/// A second address of the clients' machine, for servers that nodes call. It is private, because nodes
+/// never call the range for benchmarks.
+pub const RECEIVERS_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 18, 255, 254);
 
 /// Returns the address of a machine.
 ///
@@ -28,7 +31,7 @@ pub fn of(machine: NodeId) -> Ipv4Addr {
 
 /// Returns the machine with an address.
 pub fn machine(address: Ipv4Addr) -> Option<NodeId> {
-    if address == CLIENTS_ADDRESS {
+    if address == CLIENTS_ADDRESS || address == RECEIVERS_ADDRESS {
         return Some(CLIENTS);
     }
     match address.octets() {

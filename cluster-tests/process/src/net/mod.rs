@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use agora_history::NodeId;
 use agora_scenario::cluster::Link;
 
-pub use address::{NODE_ID_MAX, of as address_of};
+pub use address::{NODE_ID_MAX, RECEIVERS_ADDRESS, of as address_of};
 pub use fabric::Carried;
 use fabric::Fabric;
 
@@ -29,6 +29,7 @@ impl Network {
         let network = Network { fabric: Fabric::new(seed) };
         let wire = kernel::tun("wire0").map_err(|error| error.to_string())?;
         shell::words(&format!("ip addr add {}/{} dev wire0", address_of(CLIENTS), address::PREFIX))?;
+        shell::words(&format!("ip addr add {RECEIVERS_ADDRESS}/32 dev wire0"))?;
         shell::words("ip link set wire0 up")?;
         network.fabric.plug(CLIENTS, wire);
         Ok(network)
@@ -50,6 +51,7 @@ impl Network {
         shell::words(&format!("ip -n {space} addr add {}/{} dev {wire}", address_of(node), address::PREFIX))?;
         shell::words(&format!("ip -n {space} link set lo up"))?;
         shell::words(&format!("ip -n {space} link set {wire} up"))?;
+        shell::words(&format!("ip -n {space} route add {RECEIVERS_ADDRESS}/32 dev {wire}"))?;
         self.fabric.plug(node, file);
         Ok(())
     }

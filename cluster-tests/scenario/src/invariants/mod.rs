@@ -118,7 +118,8 @@ pub struct Scenario {
     pub promise: &'static str,
     /// `N1` … `N18`, or empty for a run without faults.
     pub attacks: &'static [&'static str],
-    /// The checkers that it was made for, such as `C1`.
+    /// The checkers that it was made for, such as `C1`. With `C14`, real processes get a webhook and a
+    /// mail channel.
     pub checkers: &'static [&'static str],
     pub settings: NodeSettings,
     pub catalogue: fn(Size) -> Catalogue,

@@ -12,7 +12,7 @@ pub const SCENARIO: Scenario = Scenario {
     name: "money_is_conserved",
     promise: "money is neither created nor lost",
     attacks: &["N1", "N4", "N5", "N6"],
-    checkers: &["C1"],
+    checkers: &["C1", "C14", "C15"],
     settings: NodeSettings::expiring(3_000),
     catalogue: |_| Catalogue { accounts: 6, poor: 4, ..Catalogue::default() },
     loads: |size| vec![size.load(Kind::Payments, (8, 24), (40, 10)), size.load(Kind::Rush, (3, 8), (60, 20))],

@@ -12,7 +12,7 @@ pub const SCENARIO: Scenario = Scenario {
     name: "refunds_match_payments",
     promise: "a payment counts once or is refunded, and refunds are exact",
     attacks: &["N1", "N4", "N5", "N6", "N9"],
-    checkers: &["C1", "C6"],
+    checkers: &["C1", "C6", "C14", "C15"],
     // Orders expire while their payments are delayed by a fault.
     settings: NodeSettings::expiring(2_500).short_log(),
     catalogue: |_| Catalogue { hot: 1, wide: 4, accounts: 4, poor: 0, ..Catalogue::default() },

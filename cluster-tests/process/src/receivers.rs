@@ -1,0 +1,113 @@
+//! A webhook's receiver and a mail server for one cluster, and the verdicts of C14 and C15 on what
+//! they have received.
+
+use std::{
+    net::Ipv4Addr,
+    time::{Duration, Instant},
+};
+
+use agora_checkers::{Checked, c14_webhooks, c15_notifications};
+use agora_fake_providers::{FakeMailServer, FakeReceiver, MailSecurity, ReceiverMode};
+use agora_history::FeedEvent;
+use agora_scenario::cluster::{Cluster, HttpRequest};
+use serde_json::{Value, json};
+
+use crate::config::Overrides;
+
+const TYPES: [&str; 4] = ["order.order.*", "payment.attempt.*", "payment.refund.*", "inventory.stock.reserved"];
+const STAFF: [&str; 2] = ["ada@example.com", "bo@example.com"];
+/// Maximum time until a new cluster accepts a write.
+const SUBSCRIBE_MAX: Duration = Duration::from_secs(60);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time without any arrival after which a missing message counts as lost. It outlasts a call's timeout
+/// and the first pauses after failures.
+const SILENCE_MAX: Duration = Duration::from_secs(45);
+/// Maximum time to wait for messages, even if others keep arriving.
+const WAIT_MAX: Duration = Duration::from_secs(600);
+const POLL: Duration = Duration::from_millis(500);
+
+pub struct Receivers {
+    pub webhook: FakeReceiver,
+    pub mail: FakeMailServer,
+    /// The bodies that the webhook's receiver has accepted.
+    pub bodies: Vec<String>,
+    /// The id of each mail's notification, and its recipient.
+    pub mails: Vec<(String, String)>,
+}
+
+impl Receivers {
+    /// Returns the configuration with which nodes may call them. Releases below feature level 8 reject it.
+    pub fn overrides() -> Overrides {
+        Overrides::none().set("webhooks", "private_networks", "allow").set("notifications", "private_networks", "allow")
+    }
+
+    /// Listens on an address of this machine.
+    pub fn start(host: Ipv4Addr) -> Receivers {
+        let webhook = FakeReceiver::start(host, ReceiverMode::Accepting);
+        let mail = FakeMailServer::start_on(host, MailSecurity::None);
+        Receivers { webhook, mail, bodies: Vec::new(), mails: Vec::new() }
+    }
+
+    /// Returns the path below `/api/v2` and the body of the requests that create the webhook and the channel.
+    pub fn subscriptions(&self) -> [(&'static str, Value); 2] {
+        let channel = json!({
+            "service": "SMTP", "name": "Mail", "scenes": [c15_notifications::SCENE],
+            "staff_recipients": STAFF, "settings": self.mail.plain_settings(),
+        });
+        [("/webhooks", json!({"url": self.webhook.url(), "types": TYPES})), ("/notification-channels", channel)]
+    }
+
+    /// Creates the webhook and the channel in a cluster that is starting.
+    ///
+    /// # Errors
+    /// The last response, if one of them is not created in time.
+    pub async fn subscribe(&self, cluster: &dyn Cluster) -> Result<(), String> {
+        let until = Instant::now() + SUBSCRIBE_MAX;
+        for (path, body) in self.subscriptions() {
+            let headers = vec![
+                ("authorization".to_owned(), format!("Bearer {}", cluster.keys().0)),
+                ("content-type".to_owned(), "application/json".to_owned()),
+                ("idempotency-key".to_owned(), format!("first-of-{}", &path[1..])),
+            ];
+            let (method, path) = (http::Method::POST, format!("/api/v2{path}"));
+            let request = HttpRequest { method, path, headers, body: body.to_string().into() };
+            loop {
+                match cluster.send(1, request.clone(), REQUEST_TIMEOUT).await {
+                    Ok(response) if response.status == 201 => break,
+                    other if Instant::now() > until => return Err(format!("{}: {other:?}", request.path)),
+                    _ => tokio::time::sleep(POLL).await,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes what the servers have received, and returns whether there was something.
+    pub fn collect(&mut self) -> bool {
+        let before = self.bodies.len() + self.mails.len();
+        self.bodies.extend(self.webhook.take_accepted());
+        while let Ok(mail) = self.mail.mails.try_recv() {
+            let id = mail.headers.get("message-id").and_then(|header| header.split(['<', '@']).nth(1));
+            self.mails.push((id.unwrap_or_default().to_owned(), mail.recipient));
+        }
+        self.bodies.len() + self.mails.len() > before
+    }
+
+    /// Waits until the messages of a feed have arrived or no more come, and judges them.
+    pub async fn judge(&mut self, feed: &[FeedEvent]) -> [Checked; 2] {
+        let (began, mut last_arrival) = (Instant::now(), Instant::now());
+        loop {
+            tokio::time::sleep(POLL).await;
+            let is_late = began.elapsed() > WAIT_MAX;
+            if self.collect() && !is_late {
+                last_arrival = Instant::now();
+                continue;
+            }
+            let verdicts =
+                [c14_webhooks::check(feed, &TYPES, &self.bodies), c15_notifications::check(feed, &STAFF, &self.mails)];
+            if verdicts.iter().all(|one| one.findings.is_empty()) || is_late || last_arrival.elapsed() > SILENCE_MAX {
+                return verdicts;
+            }
+        }
+    }
+}
