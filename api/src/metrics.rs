@@ -30,6 +30,7 @@ async fn show(call: Call, subjects: &[Subject]) -> ApiResult<Reply> {
     for subject in subjects {
         (subject.write_metrics)(&call.api, &mut page);
     }
+    write_feed_lag(&call, subjects, &mut page);
     write_raft(&call, &mut page);
     write_certificates(&call, &mut page);
     Ok(Reply::text(page.0, "text/plain; version=0.0.4; charset=utf-8"))
@@ -62,6 +63,18 @@ fn write_shop(call: &Call, page: &mut MetricsPage) {
     }
     page.gauge("agora_writes_deciding", "Pending writes that this node decides.", shop.deciding);
     page.gauge("agora_entities_live", "Entities in memory.", shop.entities_live);
+}
+
+fn write_feed_lag(call: &Call, subjects: &[Subject], page: &mut MetricsPage) {
+    const NAME: &str = "agora_feed_lag_entries";
+    let positions: Vec<_> = subjects.iter().flat_map(|subject| (subject.feed_positions)(&call.api)).collect();
+    if !positions.is_empty() {
+        page.head(NAME, "gauge", "Log entries that a webhook or the notifier has yet to handle.");
+    }
+    let applied = call.api.status().applied;
+    for (consumer, index) in positions {
+        page.sample(NAME, &format!("consumer=\"{consumer}\""), applied.saturating_sub(index));
+    }
 }
 
 fn write_raft(call: &Call, page: &mut MetricsPage) {

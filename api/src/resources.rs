@@ -48,6 +48,7 @@ const CHAPTER: Chapter = Chapter {
 pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = SUBJECTS.iter().flat_map(|subject| (subject.endpoints)());
     let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
+    let of_subjects = of_subjects.chain([agora_api_webhooks::test_endpoint(schemas)]);
     let all = of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(agora_api_reference::endpoints(document));
     integrators::extend(all.collect())
 }

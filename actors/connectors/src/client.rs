@@ -43,6 +43,7 @@ pub fn http_client() -> ClientBuilder {
 #[derive(Clone, Default)]
 pub struct OutboundClient {
     client: Option<Client>,
+    has_proxy: bool,
     authorities: Vec<CertificateDer<'static>>,
 }
 
@@ -57,12 +58,24 @@ impl OutboundClient {
             let url = Url::parse(proxy).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
             builder = builder.proxy(Proxy::all(url).ok()?);
         }
-        Some(Self { client: Some(builder.build().ok()?), authorities })
+        Some(Self { client: Some(builder.build().ok()?), has_proxy: !proxy.is_empty(), authorities })
     }
 
     /// Returns those that are trusted besides the public ones.
     pub(crate) fn authorities(&self) -> &[CertificateDer<'static>] {
         &self.authorities
+    }
+
+    /// Begins a client that trusts the same authorities, and takes no proxy.
+    pub(crate) fn direct(&self) -> ClientBuilder {
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(self.authorities.iter().cloned());
+        http_client().tls_backend_preconfigured(tls(roots))
+    }
+
+    /// Returns the client if it takes a proxy.
+    pub(crate) fn proxied(&self) -> Option<Client> {
+        self.client.clone().filter(|_| self.has_proxy)
     }
 
     pub(crate) fn get(&self) -> Client {

@@ -3,6 +3,9 @@
 //! A node reaches more than its users may: itself, the other nodes, and the network around them. So
 //! the host name is resolved here for every connection, each of its addresses is checked, and the
 //! connection goes to one of the checked addresses. Redirects are not followed.
+//!
+//! A proxy resolves the name again, and may get another address. So it carries only HTTPS, after the
+//! same check: a server without a certificate for the name receives no request.
 
 use std::{
     error::Error,
@@ -11,12 +14,15 @@ use std::{
 };
 
 use reqwest::{
-    Client, Method, RequestBuilder, Url,
+    Client, ClientBuilder, Method, RequestBuilder, Url,
     dns::{Addrs, Name, Resolve, Resolving},
 };
 use tokio::net::lookup_host;
 
-use crate::{address_scope::AddressScope, client::http_client};
+use crate::{
+    address_scope::AddressScope,
+    client::{OutboundClient, http_client},
+};
 
 /// The servers to which requests may go. All errors are messages for the person who gave the address.
 #[derive(Clone, Copy, Debug)]
@@ -102,15 +108,41 @@ impl Resolve for TargetRules {
 pub struct TargetClient {
     rules: TargetRules,
     client: Client,
+    proxied: Option<Client>,
 }
 
 impl TargetClient {
     pub fn new(rules: TargetRules) -> Self {
-        let client = http_client().dns_resolver(rules).referer(false).build();
-        Self { rules, client: client.expect("the configuration of the client is constant") }
+        Self::build(rules, http_client(), None)
     }
 
-    /// Begins a request.
+    /// Returns a client with the authorities of `outbound`, whose [`Self::post`] can take its proxy.
+    pub fn outbound(rules: TargetRules, outbound: &OutboundClient) -> Self {
+        Self::build(rules, outbound.direct(), outbound.proxied())
+    }
+
+    fn build(rules: TargetRules, direct: ClientBuilder, proxied: Option<Client>) -> Self {
+        let client = direct.dns_resolver(rules).referer(false).build();
+        Self { rules, client: client.expect("the configuration of the client is constant"), proxied }
+    }
+
+    /// Begins a `POST`. One to a public server with HTTPS takes the proxy, if there is one.
+    ///
+    /// # Errors
+    /// The address is not allowed.
+    pub async fn post(&self, address: &str) -> Result<RequestBuilder, String> {
+        let url = self.rules.check_url(address)?;
+        Ok(self.proxy_for(&url).await?.unwrap_or(&self.client).post(url))
+    }
+
+    async fn proxy_for(&self, url: &Url) -> Result<Option<&Client>, String> {
+        let Some(proxied) = self.proxied.as_ref().filter(|_| url.scheme() == "https") else { return Ok(None) };
+        let addresses = self.rules.addresses_of(url.host_str().unwrap_or_default(), 0).await?;
+        let is_public = addresses.iter().all(|address| matches!(AddressScope::of(address.ip()), AddressScope::Public));
+        Ok(is_public.then_some(proxied))
+    }
+
+    /// Begins a request that takes no proxy.
     ///
     /// # Errors
     /// Those of [`TargetRules::check_url`]. The client does not pass IP addresses to its resolver.
@@ -144,6 +176,21 @@ mod tests {
             assert!(open.check_url(never).is_err(), "{never}");
         }
         assert!(STRICT.check_url("https://a.example:8443/hook?key=1").is_ok());
+    }
+
+    /// Nothing connects here.
+    #[tokio::test]
+    async fn only_https_to_a_checked_public_address_takes_the_proxy() {
+        let outbound = OutboundClient::new("http://127.0.0.1:3128", Vec::new()).unwrap();
+        let open = TargetClient::outbound(TargetRules { private_networks: true, ..STRICT }, &outbound);
+        for (address, is_proxied) in
+            [("https://1.2.3.4/", true), ("http://1.2.3.4/", false), ("https://localhost/", false)]
+        {
+            let url = Url::parse(address).unwrap();
+            assert_eq!(open.proxy_for(&url).await.unwrap().is_some(), is_proxied, "{address}");
+        }
+        let refusal = TargetClient::outbound(STRICT, &outbound).post("https://localhost/").await.unwrap_err();
+        assert!(refusal.starts_with("localhost is in a private network"));
     }
 
     #[tokio::test]

@@ -11,6 +11,8 @@ pub struct Subject {
     /// Starts its lanes and jobs.
     pub start: fn(&ApiState),
     pub write_metrics: fn(&ApiState, &mut MetricsPage),
+    /// Names its consumers of the feed on this node, each with the log index that it has reached.
+    pub feed_positions: fn(&ApiState) -> Vec<(String, u64)>,
     pub chapter: Chapter,
 }
 
@@ -26,6 +28,13 @@ pub struct Chapter {
 impl Subject {
     /// Returns a subject without jobs, metrics and tags.
     pub const fn new(endpoints: fn() -> Vec<Endpoint>, schemas: fn() -> Value) -> Self {
-        Self { endpoints, schemas, start: |_| {}, write_metrics: |_, _| {}, chapter: Chapter { title: "", tags: &[] } }
+        Self {
+            endpoints,
+            schemas,
+            start: |_| {},
+            write_metrics: |_, _| {},
+            feed_positions: |_| Vec::new(),
+            chapter: Chapter { title: "", tags: &[] },
+        }
     }
 }

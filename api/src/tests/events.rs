@@ -7,7 +7,7 @@ use agora_api_base::{
     parts::Part,
 };
 use agora_api_feed::{
-    event_schemas::data_schemas,
+    event_schemas::{data_schemas, samples::sample_event},
     events::{TypeFilter, event_at, pushed_event},
 };
 use agora_domain::people::{Permission, Permissions};
@@ -127,6 +127,15 @@ async fn every_type_has_a_public_schema_that_needs_no_other_document() {
     assert_eq!(aliased["title"], "order.order.created");
     for path in ["order.order.eaten/1", "order.order.paid/2", "order.order.paid/v1", "order.*/1"] {
         bench.send(open(&format!("/api/v2/schemas/events/{path}"))).await.problem(404, "NOT_FOUND");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sample_of_every_type_fits_its_schema() {
+    let bench = Bench::with(ApiConfig::default()).await;
+    for (name, schema) in &*SCHEMAS {
+        let event = sample_event(name, &OPENAPI["components"]["schemas"], 0).unwrap();
+        bench.conforms(schema, &event["data"], name);
     }
 }
 

@@ -207,6 +207,31 @@ async fn a_redirect_is_not_followed_and_an_endless_response_is_cut() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_empty_shop_sends_an_invented_event_also_for_an_alias() {
+    let (bench, mut inbox) = start().await;
+    let (path, _) = subscribe(&bench, &inbox, SKUS).await;
+    let test = |name: &str| post(&format!("{path}/test"), json!({"type": name}));
+    let (got, message) = tokio::join!(bench.send(test("order.created")), inbox.accept());
+    assert_eq!(got.expect(200)["type"], "order.order.created");
+    assert_eq!((&message["test"], &message["data"]["order_id"]), (&json!(true), &message["aggregate_id"]));
+    assert_eq!(message["data"]["lines"][0]["total"], json!({"amount": 4_900, "currency": "CNY"}));
+    bench.send(test("order.*")).await.problem(400, "VALIDATION_FAILED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_event_that_is_not_accepted_yet_counts_as_lag() {
+    let (bench, mut inbox) = start().await;
+    let (_, made) = subscribe(&bench, &inbox, SKUS).await;
+    bench.sku("A", 300, 0).await;
+    let _unanswered = inbox.next().await;
+    bench.sku("B", 300, 0).await;
+    let metrics = String::from_utf8(bench.send(get("/metrics")).await.body.to_vec()).unwrap();
+    let name = format!("agora_feed_lag_entries{{consumer={}}} ", made["id"]);
+    let lag = metrics.lines().find_map(|line| line.strip_prefix(name.as_str())).unwrap();
+    assert_ne!(lag, "0");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_receiver_that_hangs_delays_no_other() {
     let ((bench, mut slow), mut quick) = (start().await, Inbox::start().await);
     subscribe(&bench, &slow, SKUS).await;

@@ -95,7 +95,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("payments", "Addresses of the payment providers, the same in all files. Their keys are entered in the console."),
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
     ("notifications", "E-mail, SMS and chat messages, the same in all files. The channels are entered in the console."),
-    ("outbound", "How this node reaches payment providers, tracking services, Aliyun and WeChat."),
+    ("outbound", "How this node reaches payment providers, tracking services, message services and webhooks."),
     ("log", "What the process writes to standard error."),
 ];
 

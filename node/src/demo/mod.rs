@@ -97,6 +97,8 @@ async fn set_public_url(client: &Client, endpoints: &[Address]) -> anyhow::Resul
 async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyhow::Result<Demo> {
     let settings = json!({ "name": NAME, "further_languages": ["en", "de", "fr", "es", "ja"] });
     client.patch("/api/v2/settings", "demo-name", "*", &settings).await?.success()?;
+    // Before the first order, so that it has nothing to send until it is paused.
+    create_webhook(client).await?;
     rules::configure(client).await?;
     let categories = goods::create_categories(client).await?;
     let skus = goods::create(client, &categories).await?;
@@ -118,6 +120,16 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     let account = customers.into_iter().next().context("there are no customers")?;
     payments::request_credit(client, &account).await?;
     Ok(Demo { account, skus, owner: None })
+}
+
+/// Creates a paused webhook. No server can have a name that ends in `.invalid`.
+async fn create_webhook(client: &Client) -> anyhow::Result<()> {
+    let body = json!({"name": "Example: ERP", "url": "https://erp.invalid/agora", "types": ["order.*"]});
+    let made = client.send(Method::POST, "/api/v2/webhooks", Some("demo-webhook"), Some(&body)).await?.success()?;
+    let id = made.body["id"].as_str().context("the response contains no id")?;
+    let path = format!("/api/v2/webhooks/{id}");
+    client.patch(&path, "demo-webhook-pause", "*", &json!({"status": "PAUSED"})).await?.success()?;
+    Ok(())
 }
 
 /// Lets the console show the e-mails that the shop would send.

@@ -1,6 +1,6 @@
 //! The ways from a node to the services, and the form of the responses that several of them share.
 
-use http::{Method, header::CONTENT_TYPE};
+use http::header::CONTENT_TYPE;
 use reqwest::{RequestBuilder, Url};
 use serde::Deserialize;
 
@@ -27,6 +27,10 @@ impl MessageNetwork {
         TargetRules { private_networks: self.private_networks, section: "notifications" }
     }
 
+    pub(super) fn target_client(&self) -> TargetClient {
+        TargetClient::outbound(self.rules(), &self.client)
+    }
+
     /// Reads the field `url`. Without TLS, the token in it would travel as clear text.
     pub(super) fn read_url(&self, reader: &mut KeyReader<'_>) -> Option<Url> {
         match self.rules().check_url(reader.text("url")?) {
@@ -45,8 +49,8 @@ pub fn service_url(origin: &str, path: &str) -> Result<Url, SendFailure> {
 }
 
 /// Begins a request to an address that a merchant has entered.
-pub fn post_to(client: &TargetClient, url: &Url) -> Result<RequestBuilder, SendFailure> {
-    client.request(Method::POST, url.as_str()).map_err(SendFailure::Outage)
+pub async fn post_to(client: &TargetClient, url: &Url) -> Result<RequestBuilder, SendFailure> {
+    client.post(url.as_str()).await.map_err(SendFailure::Outage)
 }
 
 pub async fn send_json(request: RequestBuilder, body: String) -> Result<ProviderResponse, SendFailure> {

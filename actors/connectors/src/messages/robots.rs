@@ -47,7 +47,7 @@ pub struct ChatRobot {
 impl ChatRobot {
     pub fn read(brand: RobotBrand, reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
         let (url, secret) = (network.read_url(reader), reader.word("secret"));
-        Some(Self { brand, url: url?, secret, client: TargetClient::new(network.rules()), sent_ms: Mutex::default() })
+        Some(Self { brand, url: url?, secret, client: network.target_client(), sent_ms: Mutex::default() })
     }
 
     pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
@@ -68,7 +68,7 @@ impl ChatRobot {
         if self.brand != RobotBrand::Slack {
             self.count(now_ms)?;
         }
-        let request = post_to(&self.client, &self.signed_url(now_ms))?;
+        let request = post_to(&self.client, &self.signed_url(now_ms)).await?;
         let response = send_json(request, body.to_string()).await?;
         if self.brand == RobotBrand::Slack {
             slack_receipt(&response)

@@ -25,7 +25,7 @@ impl SmsGateway {
     pub fn read(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
         let url = network.read_url(reader);
         let secret = reader.parse("secret", "whsec_ and the base64 of 24 to 64 random bytes", WebhookSecret::parse);
-        Some(Self { url: url?, secret: secret?, client: TargetClient::new(network.rules()) })
+        Some(Self { url: url?, secret: secret?, client: network.target_client() })
     }
 
     /// The result omits the body of the response, which may quote the message.
@@ -37,7 +37,7 @@ impl SmsGateway {
         .to_string();
         let headers =
             WebhookSecret::headers(std::slice::from_ref(&self.secret), &message.id, now_ms / 1_000, body.as_bytes());
-        let request = post_to(&self.client, &self.url)?;
+        let request = post_to(&self.client, &self.url).await?;
         let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
         let status = send_json(request, body).await?.status;
         let text = format!("the gateway responded with HTTP {status}");

@@ -7,7 +7,7 @@ use std::{
     thread,
 };
 
-use agora_connectors::{OutboundClient, ProviderError, ProviderUrls, connect};
+use agora_connectors::{OutboundClient, ProviderError, ProviderUrls, TargetClient, TargetRules, connect};
 use agora_domain::order::PaymentMethod;
 use agora_fake_providers::{Brand, FakeProvider};
 use rustls::{ServerConfig, ServerConnection, StreamOwned, crypto::ring, pki_types::PrivateKeyDer};
@@ -39,7 +39,7 @@ async fn further_authority_is_trusted_only_if_it_is_configured() {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let url = format!("https://{}", listener.local_addr().unwrap());
     thread::spawn(move || {
-        for socket in listener.incoming().take(2) {
+        for socket in listener.incoming().take(3) {
             let mut stream = StreamOwned::new(ServerConnection::new(config.clone()).unwrap(), socket.unwrap());
             if BufReader::new(&mut stream).lines().map_while(Result::ok).any(|line| line.is_empty()) {
                 let body = r#"{"data":[],"has_more":false}"#;
@@ -50,5 +50,8 @@ async fn further_authority_is_trusted_only_if_it_is_configured() {
     let fake = FakeProvider::start(Brand::Stripe);
     let refused = check_keys(&fake, url.clone(), OutboundClient::default()).await;
     assert!(matches!(&refused, Err(ProviderError::Unavailable(text)) if text.contains("certificate")), "{refused:?}");
-    assert_eq!(check_keys(&fake, url, OutboundClient::new("", vec![certificate]).unwrap()).await, Ok(()));
+    let trusting = OutboundClient::new("", vec![certificate]).unwrap();
+    let receivers = TargetClient::outbound(TargetRules { private_networks: true, section: "webhooks" }, &trusting);
+    assert_eq!(receivers.post(&url).await.unwrap().send().await.unwrap().status(), 200);
+    assert_eq!(check_keys(&fake, url, trusting).await, Ok(()));
 }

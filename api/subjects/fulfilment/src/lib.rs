@@ -14,7 +14,7 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, endpoints, schemas, start, write_metrics };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Fulfilment",

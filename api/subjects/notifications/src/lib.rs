@@ -18,7 +18,12 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { start: jobs::start, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject {
+    start: jobs::start,
+    feed_positions: jobs::feed_positions,
+    chapter: CHAPTER,
+    ..Subject::new(endpoints, schemas)
+};
 
 const CHAPTER: Chapter = Chapter {
     title: "Notifications",

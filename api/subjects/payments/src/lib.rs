@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use crate::reconciliations::backlog::Backlog;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, endpoints, schemas, start, write_metrics };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Payments",

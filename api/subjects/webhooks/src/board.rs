@@ -69,7 +69,8 @@ pub struct WebhookBoard {
 impl Part for WebhookBoard {
     fn new(config: &ApiConfig) -> Self {
         let rules = TargetRules { private_networks: config.webhooks_reach_private_networks, section: "webhooks" };
-        let (client, vault) = (TargetClient::new(rules), KeyVault::new(&config.node_secret));
+        let (client, vault) =
+            (TargetClient::outbound(rules, &config.services.client), KeyVault::new(&config.node_secret));
         Self { rules, client, vault, running: Arc::default(), created: Notify::new() }
     }
 }
@@ -158,6 +159,15 @@ pub async fn ask_leader(api: &ApiState, webhook: DocumentId<Webhook>, query: Boa
     let request = serde_json::to_vec(&(webhook, query)).map_err(Problem::storage)?;
     let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
     serde_json::from_slice(&api.shop.ask_leader(SERVICE, &request, deadline).await?).map_err(Problem::storage)
+}
+
+pub fn feed_positions(api: &ApiState) -> Vec<(String, u64)> {
+    let (schedules, now) = (api.part::<WebhookBoard>().running.schedules.lock().clone(), log_time_ms(api));
+    let positions = schedules.into_iter().map(|(id, shared)| {
+        let progress = shared.schedule.lock().progress(now);
+        (DocumentId::<Webhook>::from(id).to_string(), progress.delivered_index)
+    });
+    positions.collect()
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -18,11 +18,14 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, body, count, id, list, object, of, one_of, open_object, or_null, string, time},
+        schema::{about, body, count, id, list, merge, object, of, one_of, open_object, or_null, string, time},
         text::Trace,
     },
 };
-use agora_api_feed::events::{TypeFilter, event_type};
+use agora_api_feed::{
+    event_schemas::samples::sample_event,
+    events::{TypeFilter, event_type, without_alias},
+};
 use agora_domain::{
     Document,
     document::{DocumentBody, DocumentId, DocumentOperation},
@@ -53,9 +56,6 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/ping", "pingWebhook", ping)
             .about("Sends `webhook.ping`, and returns the attempt.")
             .may_take("Nothing"),
-        Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", send_test)
-            .about("Sends a copy of a recent event of a type, marked as a test, and returns the attempt.")
-            .takes("WebhookTest"),
         Endpoint::act(
             Method::POST,
             "/api/v2/webhook-deliveries/{parked_delivery_id}/redeliver",
@@ -82,8 +82,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns a parked or dead delivery.")
             .gives("ParkedDelivery"),
     ];
-    let calls = calls.map(|call| call.requires(Access::Shop).needs(Permission::WebhooksWrite).gives("WebhookAttempt"));
-    calls.into_iter().chain(reads.map(|read| read.needs(Permission::WebhooksRead))).collect()
+    calls.map(calling).into_iter().chain(reads.map(|read| read.needs(Permission::WebhooksRead))).collect()
+}
+
+/// `components` builds the schemas of all subjects, from which an event can be invented.
+pub fn test_endpoint(components: fn() -> Value) -> Endpoint {
+    let handler = move |call| send_test(call, components);
+    calling(Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", handler))
+        .about("Sends a copy of a recent event of a type, or else an invented one, as a test. Returns the attempt.")
+        .takes("WebhookTest")
+}
+
+fn calling(endpoint: Endpoint) -> Endpoint {
+    endpoint.requires(Access::Shop).needs(Permission::WebhooksWrite).gives("WebhookAttempt")
 }
 
 fn results() -> Value {
@@ -232,11 +243,11 @@ async fn ping(mut call: Call) -> ApiResult<Reply> {
     Ok(send_as_test(&call, id, &sender, message).await)
 }
 
-async fn send_test(mut call: Call) -> ApiResult<Reply> {
+async fn send_test(mut call: Call, components: fn() -> Value) -> ApiResult<Reply> {
     let id = path_id::<Webhook>(&call)?;
     let given = parse::<WebhookTest>(&call.body().await?)?.event_type;
     let invalid = |message: String| Problem::invalid(FieldError::body("/type", "INVALID", message));
-    let wanted = given.as_str();
+    let wanted = without_alias(&given);
     if !TypeFilter::parse([wanted]).map_err(invalid)?.matches(wanted) {
         return Err(invalid("must be the full name of one type, such as order.order.paid".to_owned()));
     }
@@ -247,7 +258,10 @@ async fn send_test(mut call: Call) -> ApiResult<Reply> {
         recent.iter().rfind(|item| event_type(&item.fact.change) == wanted && sender.subscription.may_read(item));
     let message = match model {
         Some(item) => sender.subscription.message(&view, WaitingEvent { id: id_of(item), previous_id: None })?,
-        None => sender.subscription.own_message("", wanted),
+        None => merge([
+            sender.subscription.own_message("", wanted),
+            sample_event(wanted, &components(), call.api.shop.wall_ms()).unwrap_or_default(),
+        ]),
     };
     drop((view, recent));
     Ok(send_as_test(&call, id, &sender, message).await)

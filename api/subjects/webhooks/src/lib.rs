@@ -20,8 +20,16 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject =
-    Subject { endpoints, schemas, start: jobs::start, write_metrics: board::write_metrics, chapter: CHAPTER };
+pub use crate::deliveries::test_endpoint;
+
+pub const SUBJECT: Subject = Subject {
+    endpoints,
+    schemas,
+    start: jobs::start,
+    write_metrics: board::write_metrics,
+    feed_positions: board::feed_positions,
+    chapter: CHAPTER,
+};
 
 const CHAPTER: Chapter = Chapter {
     title: "Data",

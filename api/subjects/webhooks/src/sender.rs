@@ -15,10 +15,9 @@ use agora_domain::{
     time::Timestamp,
     webhooks::{Webhook, WebhookFault},
 };
-use http::Method;
 use jiff::fmt::rfc2822::DateTimeParser;
 use serde_json::Value;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
     attempt::{WebhookAttempt, WebhookAttemptResult, WebhookRequest, WebhookResponse},
@@ -108,15 +107,17 @@ impl WebhookSender {
     }
 
     async fn exchange(&self, headers: &BTreeMap<String, String>, body: String) -> Result<WebhookResponse, String> {
-        let request = self.api.part::<WebhookBoard>().client.request(Method::POST, &self.url)?;
+        let deadline = Instant::now() + CALL_TIMEOUT;
+        let late = |_| format!("no response within {} s", CALL_TIMEOUT.as_secs());
+        let client = &self.api.part::<WebhookBoard>().client;
+        let request = timeout_at(deadline, client.post(&self.url)).await.map_err(late)??;
         let request = headers.iter().fold(request, |request, (name, value)| request.header(name, value));
-        let sent = timeout(CALL_TIMEOUT, request.body(body).send()).await;
-        let mut response =
-            sent.map_err(|_| format!("no response within {} s", CALL_TIMEOUT.as_secs()))?.map_err(|error| {
-                // The outer errors contain the address, which may have a token.
-                let cause = successors(error.source(), |&cause| cause.source()).last().map(ToString::to_string);
-                TargetClient::refusal(&error).or(cause).unwrap_or_else(|| "the request has failed".to_owned())
-            })?;
+        let sent = timeout_at(deadline, request.body(body).send()).await;
+        let mut response = sent.map_err(late)?.map_err(|error| {
+            // The outer errors contain the address, which may have a token.
+            let cause = successors(error.source(), |&cause| cause.source()).last().map(ToString::to_string);
+            TargetClient::refusal(&error).or(cause).unwrap_or_else(|| "the request has failed".to_owned())
+        })?;
         let is_needed = |name: &str| name == "retry-after" || name == "location";
         let headers = response.headers().iter().enumerate();
         let headers = headers.filter(|(place, (name, _))| *place < HEADERS_MAX || is_needed(name.as_str()));

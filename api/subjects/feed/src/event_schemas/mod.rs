@@ -5,6 +5,7 @@
 
 mod documents;
 mod entities;
+pub mod samples;
 
 use std::{collections::BTreeMap, sync::OnceLock};
 
@@ -69,14 +70,14 @@ pub(crate) fn schemas() -> Value {
 /// Returns the schema of the data of each event type. References lead into the OpenAPI document,
 /// whose schemas are `components`.
 pub fn data_schemas(components: &Value) -> BTreeMap<String, Value> {
-    let schemas = all_types().map(|one| {
-        let schema = match KINDS.iter().find(|rules| rules.kind.name == one.aggregate) {
-            Some(rules) => documents::schema(rules, &one.name, components),
-            None => entities::schema(one.aggregate, &one.name, components),
-        };
-        (one.name.into_owned(), schema)
-    });
-    schemas.collect()
+    all_types().map(|one| (one.name.to_string(), data_schema(one.aggregate, &one.name, components))).collect()
+}
+
+fn data_schema(aggregate: &str, event_type: &str, components: &Value) -> Value {
+    match KINDS.iter().find(|rules| rules.kind.name == aggregate) {
+        Some(rules) => documents::schema(rules, event_type, components),
+        None => entities::schema(aggregate, event_type, components),
+    }
 }
 
 async fn list_types(_: Call) -> ApiResult<Reply> {

@@ -7,7 +7,7 @@ mod view;
 
 pub(crate) use data::{describe, terms};
 pub use filter::TypeFilter;
-pub use types::event_type;
-pub(crate) use types::{ALIASES, DATA_VERSION, all_types, without_alias};
+pub(crate) use types::{ALIASES, DATA_VERSION, all_types};
+pub use types::{event_type, without_alias};
 pub(crate) use view::{EventView, event};
 pub use view::{event_at, event_id, parse_event_id, pushed_event};

@@ -8,6 +8,8 @@ mod sender;
 
 use agora_api_base::state::ApiState;
 
+pub use self::notifier::feed_positions;
+
 pub fn start(api: &ApiState) {
     sender::start(api);
     let state = api.clone();

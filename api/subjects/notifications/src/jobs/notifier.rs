@@ -3,11 +3,16 @@
 //! Invariant: notifications are stored in one transaction with the position after their events, and
 //! that needs the version of the previous position. So each exists once, whichever node leads.
 
-use std::time::Duration;
+use std::{
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
 
 use agora_actors::{FeedItem, FeedReader, ReadView};
 use agora_api_base::{
+    config::ApiConfig,
     documents::own_writes::{accepted, write_once},
+    parts::Part,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
@@ -75,6 +80,29 @@ impl NotifierPosition {
     }
 }
 
+/// The log index up to which this node's notifier has handled the events, or [`RESTING`].
+struct NotifierProgress(AtomicU64);
+
+impl Part for NotifierProgress {
+    fn new(_: &ApiConfig) -> Self {
+        Self(AtomicU64::new(RESTING))
+    }
+}
+
+/// Clears the progress when the notifier stops, also if the node loses the leadership.
+struct ProgressLease<'a>(&'a AtomicU64);
+
+impl Drop for ProgressLease<'_> {
+    fn drop(&mut self) {
+        self.0.store(RESTING, Ordering::Relaxed);
+    }
+}
+
+pub fn feed_positions(api: &ApiState) -> Vec<(String, u64)> {
+    let index = api.part::<NotifierProgress>().0.load(Ordering::Relaxed);
+    if index == RESTING { Vec::new() } else { vec![("notifier".to_owned(), index)] }
+}
+
 pub(super) async fn run(api: &ApiState) -> ApiResult<()> {
     let mut applied = api.shop.feed_wake();
     loop {
@@ -105,7 +133,9 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
         position.store(api, first, 0, &[]).await?;
     }
     let (mut reader, mut skipped) = (FeedReader::new(&api.shop, position.after), 0);
+    let progress = ProgressLease(&api.part::<NotifierProgress>().0);
     while !active.is_empty() {
+        progress.0.store(reader.after(), Ordering::Relaxed);
         let (view, items) = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?;
         let has_other_channels = items.iter().any(is_about::<NotificationChannel>);
         if has_other_channels {
