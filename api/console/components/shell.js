@@ -73,6 +73,7 @@ const map = [
       { path: '/lanes', label: 'Provider calls', icon: 'globe', needs: 'payments:read' },
       { path: '/audit', label: 'Audit trail', icon: 'history', needs: 'audit:read' },
       { path: '/changes', label: 'Change feed', icon: 'list-filter', needs: 'changes:read', keys: 'g f' },
+      { path: '/webhooks', label: 'Webhooks', icon: 'webhook', needs: 'webhooks:read', count: 'webhooks_failing' },
       { path: '/staff', label: 'Staff', icon: 'key-round', needs: 'staff:read' },
       { path: '/settings', label: 'Settings', icon: 'settings', needs: 'settings:read' },
     ],

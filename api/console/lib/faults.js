@@ -18,7 +18,7 @@ const messages = [
     ([, min, max, n]) =>
       Number(n) < Number(min) ? t('Use at least {n} characters', { n: min }) : t('Use at most {n} characters', { n: max }),
   ],
-  [/^must have at most (\d+) characters, has \d+$/, ([, n]) => t('Use at most {n} characters', { n })],
+  [/^must have at most (\d+) characters(?:, has \d+)?$/, ([, n]) => t('Use at most {n} characters', { n })],
   [/^must have 1 to (\d+) characters of A-Z/, ([, n]) => t('Use up to {n} capital letters, digits, - and _', { n })],
   [
     /^must have 1 to \d+ letters and digits in lower case/,
@@ -38,6 +38,15 @@ const messages = [
   [/^must be (?:a whole number )?from (-?\d+) to (\d+)/, ([, min, max], pointer) => range(pointer, Number(min), Number(max))],
   [/^would be empty, which covers all|^requires that sku_ids and/, () => t('Choose products, or apply it to all products')],
   [/^must be a path such as/, () => t('Begin the address with / or https://')],
+  [
+    /^give a complete address|^the address must begin with/,
+    () => t('Enter a complete address, such as {example}', { example: 'https://example.com/agora' }),
+  ],
+  [/^the address must not contain a user/, () => t('Remove the user name and the password from the address')],
+  [/ is in a private network: /, () => t('This address is in a private network. The operator of the shop can allow that.')],
+  [/ is not that of a server on the internet$/, () => t('This is not the address of a server on the internet')],
+  [/^must have 1 to (\d+) types$/, ([, n]) => t('Choose 1 to {n} event types or patterns', { n })],
+  [/^is after the end of the range/, () => t('There are no events in this range')],
   [/^must not lead back/, () => t('This would lead in a circle, or through too many redirects')],
   [/^must not be an address that the shop/, () => t('The shop itself uses this address')],
   [/^must be another location/, () => t('Choose two different locations')],

@@ -60,6 +60,7 @@ const elsewhere = {
   'sku_policies.rs': [/^is the bundle itself/],
   'staff_bodies.rs': [/^must be cash_on_delivery or/],
   'step_bodies.rs': [/^must have exactly one of/],
+  'webhooks.rs': [/^must be ACTIVE or PAUSED/],
 };
 
 const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');

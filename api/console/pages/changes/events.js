@@ -296,6 +296,7 @@ export const pageOf = ({ aggregate, aggregate_id: id }) =>
     coupon_batch: href(`/coupons/batches/${id}`),
     flash_sale: href(`/flash-sales/${id}`),
     price_list: href(`/price-lists/${id}`),
+    webhook: href(`/webhooks/${id}`),
     category: href('/categories'),
     wallet_credit: href('/refunds/credits'),
   })[aggregate];

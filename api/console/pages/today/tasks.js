@@ -215,6 +215,12 @@ export function Tasks({ of }) {
     },
     useOrdersToRefund(of, failed),
     ...tasks,
+    {
+      count: of.webhooks_failing || undefined,
+      label: t('failing webhook|failing webhooks', { n: of.webhooks_failing }),
+      to: href('/webhooks'),
+      icon: 'webhook',
+    },
     useLosses(),
     {
       count: names,

@@ -1,0 +1,103 @@
+// Simplified Chinese for webhooks.
+
+export default {
+  'Enter a complete address, such as {example}': '请输入完整地址，例如 {example}',
+  'Remove the user name and the password from the address': '请从地址中去掉用户名和密码',
+  'This address is in a private network. The operator of the shop can allow that.':
+    '该地址位于内网。店铺的运维人员可以允许此类地址。',
+  'This is not the address of a server on the internet': '这不是互联网上服务器的地址',
+  'Choose 1 to {n} event types or patterns': '请选择 1 到 {n} 个事件类型或通配模式',
+  'There are no events in this range': '该范围内没有事件',
+  'Resume only if this is the real shop, and not a copy. The receiver is first told that the history has changed.':
+    '请确认这是正式店铺而非副本后再恢复。接收方会先收到历史已变更的通知。',
+  'It continues where it stopped, so the events since then are sent too.': '将从停止处继续，此后的事件也会发送。',
+  'Send test event': '发送测试事件',
+  'Send ping': '发送 Ping',
+  'Sends webhook.ping without data, to check the connection and the signature.':
+    '发送不含数据的 webhook.ping，用于检查连接和签名。',
+  'Replay events': '重放事件',
+  'Replace secret': '更换密钥',
+  'For 24 hours, messages are signed with the old secret too. To end that at once, replace it twice.':
+    '24 小时内，消息仍会同时用旧密钥签名。如需旧密钥立即失效，请连续更换两次。',
+  'Nothing is sent until you resume it. No event is lost.': '恢复之前不再发送，事件不会丢失。',
+  'Delete webhook': '删除 Webhook',
+  'Events that wait are never sent. This cannot be undone.': '等待中的事件将不再发送。此操作无法撤销。',
+  'Nothing has been delivered since {time}. The shop keeps trying for three days, and loses no event.':
+    '自 {time} 起未能送达任何事件。店铺会持续重试三天，事件不会丢失。',
+  'Replaying the log entries {from} to {to}.': '正在重放日志条目 {from} 至 {to}。',
+  Deliveries: '推送记录',
+  Attempts: '推送尝试',
+  Undelivered: '未送达',
+  URL: 'URL',
+  Events: '事件',
+  'Handled up to': '已处理至',
+  Oldest: '最早一条',
+  Parked: '已搁置',
+  'Old secret ends': '旧密钥失效',
+  'Managed by': '管理者',
+  Created: '创建时间',
+  '{n} parked': '{n} 个已搁置',
+  'Last attempt': '最近一次推送',
+  'Tell other systems what happens in the shop, with signed messages.': '通过带签名的消息，把店铺里发生的事通知给其他系统。',
+  'New webhook': '新建 Webhook',
+  'All webhooks': '全部 Webhook',
+  'No webhooks yet': '还没有 Webhook',
+  'Add the address of your ERP or warehouse system, and choose its events.': '添加 ERP 或仓储系统的地址，并选择它要接收的事件。',
+  Test: '测试',
+  Duration: '耗时',
+  Time: '时间',
+  'No attempts': '暂无推送记录',
+  'Send a test event to see its request and response here.': '发送一条测试事件，即可在此查看请求和响应。',
+  'The last 1,000 attempts are kept in memory. A restart or a change of leader clears this list, but loses no event.':
+    '内存中保留最近 1,000 次推送。重启或主节点切换会清空此列表，但事件不会丢失。',
+  'Given up': '已放弃',
+  '{n} more waiting': '另有 {n} 个在等待',
+  'Next attempt': '下次重试',
+  'Kept until': '保留至',
+  Redeliver: '重新推送',
+  'No event is parked or given up': '没有已搁置或已放弃的事件',
+  'An event that fails while others succeed is parked with the later ones of its object, and retried for three days. Then it is given up, and can be redelivered for 30 days.':
+    '其他事件正常而某个事件失败时，它会连同同一对象的后续事件一起被搁置，并重试三天。之后不再自动重试，30 天内可手动重新推送。',
+  'Copy the exact body': '复制原始正文',
+  'The message was not delivered': '消息未送达',
+  Response: '响应',
+  Request: '请求',
+  'It is a copy of a recent event, or an invented one, marked with "test": true. A failure has no consequences.':
+    '内容是近期事件的副本或示例数据，带有 "test": true 标记。失败不会产生任何影响。',
+  Send: '发送',
+  'Enter where the replay begins': '请填写重放的起点',
+  'The selected events of this range are sent again with their original ids, beside the new ones. This replaces a replay in progress.':
+    '该范围内已订阅的事件会以原 ID 再次发送，与新事件并行。正在进行的重放将被取代。',
+  'Start replay': '开始重放',
+  Range: '范围',
+  'If empty: until now': '留空表示到现在为止',
+  Accounts: '账户',
+  Shop: '店铺',
+  'Search, or enter a pattern such as payment.refund.*': '搜索，或输入通配模式，如 payment.refund.*',
+  'Event types': '事件类型',
+  'All of these, also future types': '此类全部事件，含今后新增的类型',
+  'There is no such event type': '没有这种事件类型',
+  'All events, except internal ones': '全部事件（内部事件除外）',
+  'Edit webhook': '编辑 Webhook',
+  'Events that wait go to the new address.': '等待中的事件会发往新地址。',
+  'It receives the events from now on that you may read.': '它将接收从现在起你有权查看的事件。',
+  'Create webhook': '创建 Webhook',
+  Optional: '选填',
+  'Signing secret': '签名密钥',
+  'It is shown only now. Your server needs it to verify that a message comes from this shop.':
+    '密钥只显示这一次。你的服务器要用它验证消息确实来自本店。',
+  'For developers': '开发者须知',
+  'Verify each message with a library of Standard Webhooks, ignore a webhook-id that you have handled, and answer with 2xx within 15 seconds.':
+    '请用 Standard Webhooks 库验证每条消息，忽略已处理过的 webhook-id，并在 15 秒内返回 2xx。',
+  'To receive events on your own computer, set AGORA_SHOP_KEY to an API key and run:':
+    '如需在本机接收事件，请把 AGORA_SHOP_KEY 设为 API 密钥，然后运行：',
+  'No response': '无响应',
+  'Nothing could be delivered for three days. Repair the server, then resume.': '已连续三天无法送达。请修复服务器后再恢复。',
+  'The server answered 410, so it wants no more events. Change the address, then resume.':
+    '服务器返回了 410，表示不再接收事件。请更改地址后再恢复。',
+  'The shop was restored from a backup, and a copy contacts nobody. If this is the real shop, an owner can resume.':
+    '店铺已从备份还原，副本不会联系任何外部系统。如果这是正式店铺，店主可以恢复推送。',
+  'The person or key that manages it has lost its permissions. Whoever resumes it takes over.':
+    '管理它的员工或密钥已失去相应权限。执行恢复的人将接手管理。',
+  'The nodes can no longer read its secret. Replace the secret, then resume.': '节点已无法读取它的密钥。请更换密钥后再恢复。',
+};

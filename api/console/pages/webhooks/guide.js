@@ -1,0 +1,31 @@
+// What the developer of a receiver needs to know.
+
+import { t } from '../../lib/i18n.js';
+import { html } from '../../lib/ui.js';
+import { Copy } from '../../components/basic.js';
+import { Card } from '../../components/page.js';
+
+const VERIFY = "import { Webhook } from 'standardwebhooks';\nnew Webhook(secret).verify(rawBody, headers);";
+
+/** @param {string} text */
+const code = text => html`
+  <div class="line">
+    <code class="code guide-code">${text}</code>
+    <${Copy} text=${text} />
+  </div>
+`;
+
+export const Guide = () => html`
+  <${Card} title=${t('For developers')}>
+    <div class="stack small">
+      <p class="dim">
+        ${t(
+          'Verify each message with a library of Standard Webhooks, ignore a webhook-id that you have handled, and answer with 2xx within 15 seconds.',
+        )}
+      </p>
+      ${code(VERIFY)}
+      <p class="dim">${t('To receive events on your own computer, set AGORA_SHOP_KEY to an API key and run:')}</p>
+      ${code(`agora webhooks listen --endpoints ${location.origin} --forward localhost:3000/webhooks`)}
+    </div>
+  <//>
+`;
