@@ -14,7 +14,7 @@ import { useWrite } from '../components/edit.js';
 import { Card, Page, Pairs, Tabs, UnloadedPage } from '../components/page.js';
 import { Banner, Reason } from '../components/state.js';
 import { attempt, AttemptDialog, Attempts, ParkedDeliveries, ReplayDialog, TestDialog } from './webhooks/deliveries.js';
-import { WebhookDialog, WebhookSecret } from './webhooks/form.js';
+import { WebhookDialog, WebhookSecret, writeOver } from './webhooks/form.js';
 import { Guide } from './webhooks/guide.js';
 import { faultOf, titleOf, WEBHOOK_EVENTS, webhookBadge } from './webhooks/status.js';
 
@@ -31,7 +31,7 @@ const SILENCING = ['RESTORED', 'ACCESS_LOST', 'SECRET_UNREADABLE'];
  * @returns {import('../components/actions.js').Action[]}
  */
 function actionsOf(webhook, showAttempt, showSecret) {
-  const { version, status } = webhook;
+  const { status } = webhook;
   const [path, mayCall] = [`/webhooks/${webhook.id}`, !SILENCING.includes(webhook.disabled_reason ?? '')];
   /** @param {string} label @param {string} note @param {() => Promise<unknown>} write */
   const confirmed = (label, note, write, more = {}) => ({
@@ -98,7 +98,7 @@ function actionsOf(webhook, showAttempt, showSecret) {
       when: status === 'ACTIVE',
       icon: 'pause',
       ...confirmed(t('Pause'), t('Nothing is sent until you resume it. No event is lost.'), () =>
-        send('PATCH', path, { status: 'PAUSED' }, { version }),
+        writeOver(webhook, 'PATCH', { status: 'PAUSED' }),
       ),
     },
     {
@@ -109,7 +109,7 @@ function actionsOf(webhook, showAttempt, showSecret) {
       ...confirmed(
         t('Delete webhook'),
         t('Events that wait are never sent. This cannot be undone.'),
-        () => send('DELETE', path, undefined, { version }).then(() => go('/webhooks')),
+        () => writeOver(webhook, 'DELETE').then(() => go('/webhooks')),
         { danger: true, done: t('Deleted') },
       ),
     },
@@ -190,13 +190,19 @@ export default function WebhookPage({ id }) {
             <${Pairs}
               of=${[
                 [t('URL'), webhook.url],
-                [t('Events'), types.map(type => html`<div class="mono tiny">${type}</div>`)],
+                [t('Events'), types.map((/** @type {string} */ type) => html`<div class="mono tiny">${type}</div>`)],
                 progress && [t('Handled up to'), html`<${Index} of=${progress.delivered_index} />`],
                 sending && [t('Waiting'), number(progress.waiting)],
                 sending && progress.lag_ms > 0 && [t('Oldest'), ago(now.value - progress.lag_ms)],
                 progress?.parked > 0 && [t('Parked'), number(progress.parked)],
                 expiry && Date.parse(expiry) > now.value && [t('Old secret ends'), html`<${Time} at=${expiry} exact />`],
-                [t('Permissions'), html`<span title=${permissions.join('\n')}>${number(permissions.length)}</span>`],
+                [
+                  t('Permissions'),
+                  html`<details>
+                    <summary>${number(permissions.length)}</summary>
+                    <span class="mono tiny">${permissions.join(' ')}</span>
+                  </details>`,
+                ],
                 [t('Managed by'), html`<span title=${webhook.managed_by}>${actorKind(webhook.managed_by)[0]}</span>`],
                 [t('Created'), html`<${Time} at=${webhook.created_at} exact />`],
               ]}

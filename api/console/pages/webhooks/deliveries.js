@@ -126,7 +126,7 @@ export const ParkedDeliveries = ({ path, busy, onCall }) => html`
         phone: 'title',
         cell: (/** @type {Parked} */ { event, events }) =>
           eventCell(
-            String(event?.type),
+            /** @type {any} */ (event).type,
             html`
               <a href=${href('/changes', { q: events[0].id })}>${events[0].id}</a>
               ${events.length > 1 && ` · ${t('{n} more waiting', { n: events.length - 1 })}`}
@@ -144,7 +144,7 @@ export const ParkedDeliveries = ({ path, busy, onCall }) => html`
             <span title=${one.last_error}>${one.last_error}</span>
             <span class="tiny faint">
               ${one.next_attempt_at ? t('Next attempt') : t('Kept until')}${' '}
-              <${Time} at=${one.next_attempt_at ?? one.expires_at} exact=${!one.next_attempt_at} />
+              <${Time} at=${one.next_attempt_at ?? one.expires_at} exact />
             </span>
           </span>
         `,
@@ -310,7 +310,7 @@ export function ReplayDialog({ path, onClose }) {
             />
           </div>
         `}
-        <div class="inputs" key=${by}>
+        <div class="stack" key=${by}>
           <${Text}
             ...${field(by === 'time' ? 'from' : 'from_index', t('From'))}
             type=${by === 'time' ? 'datetime-local' : 'number'}

@@ -1,6 +1,6 @@
 // The dialog that creates or changes a webhook, with the choice of event types, and the one that shows its secret.
 
-import { send, useResource } from '../../lib/api.js';
+import { get, send, useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { html, useState } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
@@ -139,14 +139,25 @@ function TypePicker({ label, value, onInput, fault }) {
   `;
 }
 
+/**
+ * The shop raises the version too, as when a replay ends. Only a change of the settings is a conflict.
+ * @param {import('../../types').Webhook} seen @param {string} method @param {object} [body]
+ */
+export async function writeOver(seen, method, body) {
+  const path = `/webhooks/${seen.id}`;
+  const { body: latest } = await get(path);
+  const [before, after] = [seen, latest].map(({ name, url, types }) => JSON.stringify([name, url, types]));
+  return send(method, path, body, { version: before === after ? latest.version : seen.version });
+}
+
 /** @param {{ webhook?: import('../../types').Webhook, onCreated?: (made: any) => void, onClose: () => void }} props */
 export function WebhookDialog({ webhook, onCreated, onClose }) {
-  const { name, url = '', types = [], version } = webhook ?? {};
+  const { name, url = '', types = [] } = webhook ?? {};
   /** @param {any} values */
   const write = async values => {
     // The API cannot remove a name, and says so if it gets an empty one.
     const body = { name: values.name || (name ? '' : undefined), url: values.url, types: values.types };
-    if (webhook) await send('PATCH', `/webhooks/${webhook.id}`, body, { version: values.version });
+    if (webhook) await writeOver(webhook, 'PATCH', body);
     else onCreated?.(await send('POST', '/webhooks', body));
   };
   return html`
@@ -156,11 +167,11 @@ export function WebhookDialog({ webhook, onCreated, onClose }) {
       note=${webhook ? t('Events that wait go to the new address.') : t('It receives the events from now on that you may read.')}
       verb=${webhook ? t('Save') : t('Create webhook')}
       done=${webhook ? t('Saved') : ''}
-      initial=${{ name, url, types, version }}
+      initial=${{ name, url, types }}
       required=${['url']}
       ...${{ write, onClose }}>
       ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
-        <div class="inputs">
+        <div class="stack">
           <${Text} ...${field('url', t('URL'))} type="url" placeholder="https://erp.example.com/agora" autofocus />
           <${Text} ...${field('name', t('Name'))} placeholder=${t('Optional')} />
         </div>

@@ -10,7 +10,9 @@ const VERIFY = "import { Webhook } from 'standardwebhooks';\nnew Webhook(secret)
 /** @param {string} text */
 const code = text => html`
   <div class="line">
-    <code class="code guide-code">${text}</code>
+    <code class="code guide-code" tabindex="0">
+      ${text}
+    </code>
     <${Copy} text=${text} />
   </div>
 `;
@@ -25,7 +27,7 @@ export const Guide = () => html`
       </p>
       ${code(VERIFY)}
       <p class="dim">${t('To receive events on your own computer, set AGORA_SHOP_KEY to an API key and run:')}</p>
-      ${code(`agora webhooks listen --endpoints ${location.origin} --forward localhost:3000/webhooks`)}
+      ${code(['agora webhooks listen', `--endpoints ${location.origin}`, '--forward localhost:3000/webhooks'].join(' \\\n  '))}
     </div>
   <//>
 `;
