@@ -44,6 +44,7 @@ const map = [
       { path: '/categories', label: 'Categories', icon: 'layers', needs: 'catalog:read', keys: 'g a' },
       { path: '/stock', label: 'Stock', icon: 'boxes', needs: 'stock:read', keys: 'g s', phone: true },
       { path: '/customers', label: 'Customers', icon: 'users', needs: 'customers:read', keys: 'g u' },
+      { path: '/notifications', label: 'Messages', icon: 'bell', needs: 'notifications:read' },
     ],
   ],
   [

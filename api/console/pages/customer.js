@@ -17,6 +17,7 @@ import { OnlyPastOrders, pastDate, PastOrdersCard } from '../components/past-ord
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { Coupons, Manage, Profile } from './customer/profile.js';
+import { MessagesCard } from './notifications/card.js';
 import { ListedBadge } from './order/status.js';
 
 /** @typedef {import('../types').Order} Order */
@@ -119,6 +120,7 @@ export default function CustomerPage({ id }) {
           <${Profile} customer=${customer} />
           <${Annotation} of=${customer} />
           ${may('promotions:read') && html`<${Coupons} customer=${customer} />`}
+          <${MessagesCard} id=${id} query=${{ customer_id: id }} />
         </aside>
       </div>
       ${changing && html`<${Change} customer=${customer} onClose=${() => setChanging(false)} />`}

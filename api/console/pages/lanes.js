@@ -29,15 +29,18 @@ const states = () => ({
 /** @returns {Record<string, string>} */
 const messageLanes = () => ({
   email: t('E-mail'),
-  sms: 'SMS',
+  sms: t('SMS'),
   wechat_messages: t('WeChat messages'),
-  dingtalk: 'DingTalk',
-  wecom: 'WeCom',
+  dingtalk: t('DingTalk'),
+  wecom: t('WeCom'),
   slack: 'Slack',
 });
 
 /** @param {string} name */
 const laneName = name => trackingServices()[name]?.name ?? messageLanes()[name] ?? methodName(name);
+
+/** Most shops use few of the media for messages. @param {import('../types').Lane} lane */
+const isShown = lane => !(lane.name in messageLanes()) || lane.succeeded + lane.failed + lane.in_flight + lane.waiting > 0;
 
 /** @param {import('../types').Lane} lane */
 function laneCard({ name, breaker, succeeded, failed, in_flight, waiting, delay_ms, last_error }) {
@@ -106,7 +109,7 @@ export default function Lanes() {
         'While a provider is unreachable, its calls wait, and continue by themselves afterwards. Counts restart with each leader.',
       )}
       call=${{ path: '/lanes' }}>
-      ${data ? html`<div class="grid-2">${data.data.map(laneCard)}</div>` : html`<${UnloadedCard} error=${error} />`}
+      ${data ? html`<div class="grid-2">${data.data.filter(isShown).map(laneCard)}</div>` : html`<${UnloadedCard} error=${error} />`}
       ${failure}
       <${DataTable}
         id="dead-letters"

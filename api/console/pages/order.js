@@ -22,6 +22,7 @@ import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
 import { SHIPMENT_EVENTS } from '../components/shipping.js';
 import { Loading } from '../components/state.js';
+import { MessagesCard } from './notifications/card.js';
 import { Actions } from './order/actions.js';
 import { EditOrder } from './order/edit.js';
 import { Cases, Parcels, ReplacementNotice } from './order/fulfilment.js';
@@ -109,6 +110,7 @@ export default function OrderPage({ no }) {
           <${Deadlines} order=${order} />
           <${Tags} order=${order} />
           <${Annotation} of=${order} />
+          <${MessagesCard} id=${order.id} query=${{ order_no: no }} />
           <${Card} title=${t('Record')}>
             <${Pairs}
               end

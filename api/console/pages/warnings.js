@@ -41,6 +41,8 @@ function row(warning) {
 
 export default function Warnings() {
   const { data: page, error } = useResource('/warnings');
+  // Today has a task of its own for the public address.
+  const names = page?.data.filter((/** @type {Warning} */ one) => one.code !== 'NO_PUBLIC_URL');
   return html`
     <${Page}
       width="narrow"
@@ -50,7 +52,7 @@ export default function Warnings() {
       call=${{ path: '/warnings' }}>
       ${page ? html`
         <${Card} flush label=${t('Names to check')}>
-          ${page.data.length ? html`<ul>${page.data.map(row)}</ul>` : html`<${Empty} icon="circle-check" title=${t('No unknown names')} />`}
+          ${names.length ? html`<ul>${names.map(row)}</ul>` : html`<${Empty} icon="circle-check" title=${t('No unknown names')} />`}
           ${page.has_more && html`<p class="card-part small dim">${t('and more')}</p>`}
         <//>
       ` : html`

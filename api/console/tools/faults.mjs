@@ -34,6 +34,7 @@ const elsewhere = {
   'accounts.rs': [/^must be customer or house$/],
   'bodies.rs': [
     /^must be one of/,
+    /^is not (a medium|one of the service's)|^PREVIEW needs|cannot be sent through|^is only for EMAIL/,
     /^must not be (bank_transfer|wechat)/,
     /^needs (no account|lines)/,
     /^may only have the fields/,

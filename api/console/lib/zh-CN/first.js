@@ -78,6 +78,8 @@ export default {
   Products: '商品',
   Stock: '库存',
   Customers: '顾客',
+  Messages: '消息',
+  'E-mails have no links: enter the shop’s public address': '邮件中没有链接：请填写店铺的公开地址',
   System: '系统',
   Cluster: '集群',
   'Change feed': '变更流',

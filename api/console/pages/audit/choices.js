@@ -5,6 +5,8 @@ import { shopLanguages, t } from '../../lib/i18n.js';
 import { alertTypes, figureNames } from '../../lib/stock-control.js';
 import { paymentMethods } from '../../components/choices.js';
 import { trackingServices } from '../../components/tracking-services.js';
+import { messageServices } from '../notifications/services.js';
+import { allScenes, mediumNames } from '../notifications/words.js';
 import { types } from '../promotion/types.js';
 
 /** @param {Record<string, any>} table @param {string | number} part @returns {Record<string, string>} */
@@ -15,6 +17,7 @@ const caseTypes = () => column(caseKinds(), 'title');
 const instalments = () => ({ DEPOSIT: t('Deposit'), BALANCE: t('Rest after the deposit') });
 
 const scenes = () => ({
+  ...column(allScenes(), 0),
   NATIVE: t('QR code'),
   PAGE: t('Computer browsers'),
   H5: t('Phone browsers'),
@@ -80,6 +83,7 @@ const CHOICES = {
     STOCK: t('Stock'),
   }),
   language: () => shopLanguages,
+  medium: mediumNames,
   missed: () => ({
     FORFEIT: t('Keep the deposit'),
     FORFEIT_ALWAYS: t('Always keep the deposit'),
@@ -99,7 +103,7 @@ const CHOICES = {
   }),
   scene: scenes,
   scenes,
-  service: providers,
+  service: () => ({ ...providers(), ...column(messageServices(), 'name') }),
   source: () => ({
     DOWNLOAD: t('Downloaded statement'),
     UPLOAD: t('Uploaded statement'),

@@ -9,6 +9,7 @@ import { checkStatuses } from '../../lib/stock-control.js';
 import { states } from '../../components/basic.js';
 import { couponStates } from '../../components/coupons.js';
 import { caseStatuses } from '../aftersales/words.js';
+import { messageStatuses } from '../notifications/words.js';
 import { roleName } from '../staff.js';
 import { reservationStatuses, transferStatuses } from '../stock/statuses.js';
 import { choiceName } from './choices.js';
@@ -19,9 +20,9 @@ import { otherFields, tellingFields } from './fields.js';
 
 /** Fields that are nobody's decision and tell people nothing, such as log indexes and the schedule of calls to a provider. */
 const INTERNAL = new Set(
-  `action addresses_added as_of_index calls generation is_subscribed keep keeps_number lacks_callbacks next_at next_call_at
-  no_change payer pinned refreshed_at return_url routing_code sign_in_epoch stock_index suggested_action took_ms unsettled
-  void_successes`.split(/\s+/),
+  `action addresses_added as_of_index calls generation is_subscribed keep keeps_number lacks_callbacks lineage next_at next_call_at
+  no_change order_version payer pinned read_index refreshed_at return_url routing_code sign_in_epoch stock_index
+  suggested_action took_ms unsettled void_successes`.split(/\s+/),
 );
 
 /** Switches that are only stored while they are off. */
@@ -64,6 +65,7 @@ function statusName(status, aggregate) {
     reservation: reservationStatuses,
     stock_check: checkStatuses,
     coupon: couponStates,
+    notification: messageStatuses,
     payment: paymentStatuses,
     reversal: reversalStatuses,
     reconciliation: () => reconciliationStatuses({ provisional: true }),
@@ -82,7 +84,8 @@ function inWords(value, path, aggregate) {
 }
 
 /** Whether the user has chosen the last name of a path. @param {string[]} path */
-const isNamedByUser = path => path.at(-2) === 'attributes' || (path.at(-2) === 'options' && path[0] === 'variants');
+const isNamedByUser = path =>
+  ['attributes', 'parameters', 'consents'].includes(path.at(-2) ?? '') || (path.at(-2) === 'options' && path[0] === 'variants');
 
 /** Returns the fields that differ, the most telling first. @param {Change} change @returns {Difference[]} */
 export function differences({ aggregate, before, after }) {
@@ -115,7 +118,14 @@ export function differences({ aggregate, before, after }) {
       // A changed discount or limit comes directly after the telling fields.
       const isFigure = before && /(^|_)(off|limit|above|max)_(minor|bps)$/.test(path.at(-1) ?? '');
       const rank = at >= 0 ? at : isFigure ? telling.length - 0.5 : lastRank(path[0]);
-      return { path, before: typed(row.before, path, before), after: typed(row.after, path, after), rank };
+      // The scene of a payment is something else.
+      const isScene = aggregate.startsWith('notification') && /^scenes?$/.test(path[0]);
+      return {
+        path: isScene ? ['message_scene'] : path,
+        before: typed(row.before, path, before),
+        after: typed(row.after, path, after),
+        rank,
+      };
     });
   return rows.sort((a, b) => a.rank - b.rank);
 }

@@ -298,5 +298,8 @@ export const pageOf = ({ aggregate, aggregate_id: id }) =>
     price_list: href(`/price-lists/${id}`),
     webhook: href(`/webhooks/${id}`),
     category: href('/categories'),
+    notification: href(`/notifications/${id}`),
+    notification_channel: href('/notifications/channels'),
+    notification_template: href('/notifications/templates'),
     wallet_credit: href('/refunds/credits'),
   })[aggregate];

@@ -126,7 +126,7 @@ export function EditAccount({ service, old, onSaved, onClose }) {
 }
 
 /** @param {{ of: Key, isStored?: boolean, bound: import('../../components/form.js').Bound }} props */
-function KeyField({ of: { help, pem, secret, removable }, isStored, bound }) {
+export function KeyField({ of: { help, pem, secret, removable }, isStored, bound }) {
   const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
   /** @param {any} event */
   const read = async ({ target }) => {

@@ -14,7 +14,11 @@ import { Select, Text } from '../../components/fields.js';
 
 /** @param {import('../../types').NewSetup} values */
 async function setUp(values) {
-  const shop = await send('POST', '/setup', { ...values, language: values.language || undefined });
+  const shop = await send('POST', '/setup', {
+    ...values,
+    language: values.language || undefined,
+    public_url: values.public_url || undefined,
+  });
   zone.value = shop.time_zone;
   home.value = shop.currency;
   if (session.value) session.value = { ...session.value, shop };
@@ -60,19 +64,27 @@ function Place({ field }) {
 }
 
 /** @param {{ of: import('../../types').Setup, onClose: () => void }} props */
-export function SetupDialog({ of: { name, country, currency, time_zone, language, set_up_at }, onClose }) {
+export function SetupDialog({ of: { name, country, currency, time_zone, language, public_url, set_up_at }, onClose }) {
+  // Buyers cannot open an address of this computer, and the API accepts no other one without HTTPS.
+  const proposed = location.protocol === 'https:' ? location.origin : '';
   return html`
     <${FormDialog}
       title=${t('Set up shop')}
       note=${t('This turns all protections on and test payments off. You can change each of them in the settings.')}
       verb=${t('Set up shop')}
       done=${t('Your shop is set up')}
-      initial=${{ name, country, currency, time_zone, language: set_up_at ? language : '' }}
+      initial=${{ name, country, currency, time_zone, language: set_up_at ? language : '', public_url: public_url ?? proposed }}
       required=${['name']}
       write=${setUp}
       onClose=${onClose}>
       ${(/** @type {Binder} */ field) => html`
         <${Text} autofocus ...${field('name', t('Name of the shop'))} />
+        <${Text}
+          type="url"
+          placeholder="https://shop.example"
+          ...${field('public_url', t('Public address of the shop'))}
+          help=${t('Links in e-mails and other messages begin with it.')}
+        />
         <${Place} field=${field} />
         <${Select}
           ...${field('language', t('Language of the shop'))}

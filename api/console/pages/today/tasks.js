@@ -172,7 +172,8 @@ export function Tasks({ of }) {
   const { tasks, failed, matchedDay } = useMoneyTasks(of);
   const { data: warnings } = useResource('/warnings');
   const noFees = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES');
-  const names = warnings?.data.length - Number(!!noFees) || undefined;
+  const noAddress = warnings?.data.some((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_PUBLIC_URL');
+  const names = warnings?.data.length - Number(!!noFees) - Number(noAddress) || undefined;
   /** @type {{ count?: number, label: string, more?: any, to?: string, icon: string }[]} */
   const rows = [
     {
@@ -237,6 +238,15 @@ export function Tasks({ of }) {
           <a href=${href('/settings/shipping')}>
             <${Icon} name="circle-alert" />
             <span class="strong bad">${t('Buyers can’t order: no shipping fees in {currency}', { currency: noFees.value })}</span>
+            <${Icon} name="chevron-right" size="s" />
+          </a>
+        </li>
+      `}
+      ${noAddress && html`
+        <li>
+          <a href=${href('/settings')}>
+            <${Icon} name="circle-alert" />
+            <span class="strong warn">${t('E-mails have no links: enter the shop’s public address')}</span>
             <${Icon} name="chevron-right" size="s" />
           </a>
         </li>

@@ -1,0 +1,53 @@
+// The latest messages about an order, or to a customer.
+
+import { refresh, useResource } from '../../lib/api.js';
+import { useFeed } from '../../lib/feed.js';
+import { t } from '../../lib/i18n.js';
+import { href } from '../../lib/router.js';
+import { may } from '../../lib/session.js';
+import { html } from '../../lib/ui.js';
+import { statusBadge, Time } from '../../components/basic.js';
+import { Card } from '../../components/page.js';
+import { mediumNames, MESSAGE_EVENTS, messageStatuses, obstacle, sceneName } from './words.js';
+
+const MESSAGES_SHOWN = 5;
+
+/** @param {{ id: string, query: Record<string, string> }} props `id` is that of the order or the customer. */
+export function MessagesCard({ id, query }) {
+  const mayRead = may('notifications:read');
+  /** @type {import('../../types').Notification[]} */
+  const all = useResource(mayRead && '/notifications', query).data?.data ?? [];
+  useFeed(
+    mayRead ? MESSAGE_EVENTS : [],
+    changes => changes.some(({ data }) => [data?.order_id, data?.customer_id].includes(id)) && refresh(),
+  );
+  const shown = all.filter(one => one.customer_id && one.medium !== 'INBOX').slice(0, MESSAGES_SHOWN);
+  if (!shown.length) return null;
+  return html`
+    <${Card}
+      flush
+      title=${t('Messages')}
+      end=${
+        html`<a class="small" href=${href('/notifications', query)}>
+          ${t('All')}
+        </a>`
+      }>
+      <ul>
+        ${shown.map(one => html`
+          <li class="card-part small" key=${one.id}>
+            <div class="line" data-wrap>
+              <a class="strong" href=${href(`/notifications/${one.id}`)}>
+                ${sceneName(one.scene)}
+              </a>
+              <span class="push">${statusBadge(messageStatuses(), one.status)}</span>
+            </div>
+            <p class="dim">
+              ${mediumNames()[one.medium]} · <${Time} at=${one.send_at} />
+            </p>
+            ${obstacle(one) && html`<p class="dim">${obstacle(one)}</p>`}
+          </li>
+        `)}
+      </ul>
+    <//>
+  `;
+}

@@ -1,0 +1,63 @@
+// All scenes in one language, each with a link to its text for every medium.
+
+import { useResource } from '../../lib/api.js';
+import { shopLanguages, t } from '../../lib/i18n.js';
+import { href, route, setQuery } from '../../lib/router.js';
+import { html } from '../../lib/ui.js';
+import { Icon } from '../../components/basic.js';
+import { Select } from '../../components/fields.js';
+import { Card, UnloadedCard } from '../../components/page.js';
+import { MessagesPage } from './frame.js';
+import { audienceNames, mediumNames, scenesByAudience } from './words.js';
+
+/** @param {import('../../types').SceneText} text */
+const link = ({ scene, medium, language, template }) => html`
+  <a
+    class="chip"
+    key=${medium}
+    data-on=${!!template || undefined}
+    href=${href(`/notifications/templates/${scene}/${medium}/${language}`)}>
+    ${template && html`<${Icon} name="pencil" size="s" label=${t('Your own text')} />`}
+    ${mediumNames()[medium]}
+  </a>
+`;
+
+export default function Templates() {
+  const { data, error } = useResource('/notification-templates', { language: route.value.query.language });
+  /** @type {import('../../types').SceneText[] | undefined} */
+  const texts = data?.data;
+  return html`
+    <${MessagesPage} path="/notification-templates">
+      ${texts ? html`
+        <div class="grid-2" data-wide>
+          <${Select}
+            label=${t('Language')}
+            value=${route.value.query.language ?? texts[0].language}
+            options=${Object.entries(shopLanguages)}
+            help=${t('Buyers get messages in their language. A pencil marks the texts that you have changed.')}
+            onInput=${(/** @type {string} */ language) => setQuery({ language })}
+          />
+        </div>
+        ${Object.entries(scenesByAudience()).map(([audience, scenes]) => html`
+          <${Card} flush key=${audience} title=${audienceNames()[audience]}>
+            <ul>
+              ${Object.entries(scenes).map(([scene, [name, when]]) => html`
+                <li class="card-part scene-row" key=${scene} aria-label=${name}>
+                  <div>
+                    <b class="strong">${name}</b>
+                    <p class="small dim">${when}</p>
+                  </div>
+                  <div class="line" data-wrap>
+                    ${texts.filter(one => one.scene === scene).map(link)}
+                  </div>
+                </li>
+              `)}
+            </ul>
+          <//>
+        `)}
+      ` : html`
+        <${UnloadedCard} error=${error} />
+      `}
+    <//>
+  `;
+}

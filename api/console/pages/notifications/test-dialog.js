@@ -1,0 +1,42 @@
+// The dialog that sends a test message, and says why the service refused it.
+
+import { t } from '../../lib/i18n.js';
+import { session } from '../../lib/session.js';
+import { html } from '../../lib/ui.js';
+import { tidy, useWrite } from '../../components/edit.js';
+import { Text } from '../../components/fields.js';
+import { useDraft } from '../../components/form.js';
+import { ActionDialog } from '../../components/overlay.js';
+import { Banner } from '../../components/state.js';
+import { hasRecipients, recipientLabel } from './services.js';
+import { failureText } from './words.js';
+
+/**
+ * @param {{ channel: import('./frame.js').Channel, write: (values: any) => Promise<unknown>, onClose: () => void,
+ *   children?: (field: import('../../components/form.js').Binder) => any }} props
+ */
+export function TestDialog({ channel: { name, medium, service, staff_recipients }, write, onClose, children }) {
+  const { busy, problem, run } = useWrite(onClose);
+  const own = medium === 'EMAIL' ? session.value?.staff.email : staff_recipients[0];
+  const { values, field } = useDraft({ recipient: own, parameters: [] }, problem);
+  const refusal = problem?.code?.startsWith('PROVIDER_') && problem.body.detail;
+  const done = service === 'PREVIEW' ? t('A preview channel sends nothing') : t('The service has accepted the test message');
+  return html`
+    <${ActionDialog}
+      title=${t('Send a test')}
+      note=${name}
+      verb=${t('Send a test')}
+      ready=${!hasRecipients(medium) || !!values.recipient}
+      problem=${!refusal && problem}
+      onRun=${() => run(() => write(tidy(values)), done)}
+      ...${{ busy, onClose }}>
+      ${hasRecipients(medium) ? html`
+        <${Text} autofocus ...${field('recipient', recipientLabel(medium))} />
+      ` : html`
+        <p>${t('The message goes to the group chat.')}</p>
+      `}
+      ${children?.(field)}
+      ${refusal && html`<${Banner} tone="bad" text=${failureText(refusal)} detail=${refusal} />`}
+    <//>
+  `;
+}

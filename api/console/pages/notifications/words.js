@@ -1,0 +1,108 @@
+// Scenes, media, statuses and failures of messages, in words.
+
+import { t } from '../../lib/i18n.js';
+
+/** @typedef {import('../../types').Notification} Message */
+
+export const MESSAGE_EVENTS = ['created', 'sent', 'delayed', 'failed', 'dropped'].map(
+  verb => `notifications.notification.${verb}`,
+);
+
+/** The name of each scene and when it occurs, by audience. @returns {Record<string, Record<string, string[]>>} */
+export const scenesByAudience = () => ({
+  BUYER: {
+    'order.confirmed': [t('Order confirmation'), t('An order is paid, or will be paid by transfer or on delivery.')],
+    'order.bank_details': [t('Transfer instructions'), t('The buyer chooses bank transfer.')],
+    'order.reminder': [t('Payment reminder'), t('The time to pay is running out.')],
+    'order.paid': [t('Payment confirmation'), t('The whole amount has arrived.')],
+    'order.shipped': [t('Shipping confirmation'), t('A parcel is shipped.')],
+    'order.completed': [t('Completion notice'), t('The buyer has received the order.')],
+    'order.cancelled': [t('Cancellation notice'), t('A confirmed order is cancelled or expires.')],
+    'refund.succeeded': [t('Refund confirmation'), t('Money is paid back.')],
+    'aftersale.updated': [t('After-sales update'), t('A request is made, decided or closed.')],
+    'stock.back': [t('Back-in-stock notice'), t('A product that the buyer waits for is available again.')],
+  },
+  STAFF: {
+    'order.new': [t('New order alert'), t('An order is confirmed.')],
+    'stock.low': [t('Low stock alert'), t('A product is running out, or sold out.')],
+    'dispute.opened': [t('Dispute alert'), t('A buyer disputes a payment.')],
+    'ops.alert': [t('Failure alert'), t('A payment, import, webhook or message keeps failing.')],
+  },
+  MAILBOX: {
+    'auth.password_reset': [t('Link to reset a password'), t('Somebody has forgotten their password.')],
+    'auth.invitation': [t('Invitation to an account'), t('You create an account for somebody.')],
+    'auth.verify_email': [t('Confirmation of an address'), t('A buyer registers.')],
+    'auth.change_email': [t('Confirmation of a new address'), t('Somebody changes their e-mail address.')],
+    'auth.email_changed': [t('Notice to the old address'), t('The new address is confirmed.')],
+    'order.link': [t('Link to an order'), t('A guest asks for the link to their order.')],
+  },
+});
+
+/** @returns {Record<string, string>} */
+export const audienceNames = () => ({ BUYER: t('To buyers'), STAFF: t('To staff'), MAILBOX: t('About accounts') });
+
+/** @param {Record<string, unknown[]>} table each row begins with its name */
+export const optionsOf = table => Object.entries(table).map(([value, [name]]) => [value, name]);
+
+/** @returns {Record<string, string[]>} */
+export const allScenes = () => Object.assign({}, ...Object.values(scenesByAudience()));
+
+/** @param {string} scene */
+export const sceneName = scene => allScenes()[scene]?.[0] ?? scene;
+
+/** @returns {Record<string, string>} */
+export const mediumNames = () => ({
+  EMAIL: t('E-mail'),
+  SMS: t('SMS'),
+  WECHAT: t('WeChat messages'),
+  DINGTALK: t('DingTalk'),
+  WECOM: t('WeCom'),
+  SLACK: 'Slack',
+  INBOX: t('Inbox on the site'),
+});
+
+/** @returns {import('../../lib/payments.js').Statuses} */
+export const messageStatuses = () => ({
+  PENDING: [t('Not sent yet'), '', 'wait'],
+  SENT: [t('Message sent'), 'good', 'full'],
+  FAILED: [t('Refused by the service'), 'bad', 'alert'],
+  DEAD_LETTER: [t('Given up'), 'bad', 'alert'],
+  DROPPED: [t('Skipped'), '', 'stop'],
+});
+
+/** The API gives reasons in English, often with the service's own words. @type {[RegExp, () => string][]} */
+const REASONS = [
+  [/^the order no longer waits|^what it is about/, () => t('It no longer applied when its turn came.')],
+  [/^it was created before/, () => t('It was created before the shop was restored from a backup.')],
+  [/^it could not be sent within/, () => t('It couldn’t be sent within 24 hours.')],
+  [/^no active channel/, () => t('No channel in use sends this message.')],
+  [/^the recipient (has|is) no/, () => t('The recipient has no valid address or number.')],
+  [
+    /^its scene has no template|only its own templates/,
+    () => t('The service needs an approved template. Enter it under Templates.'),
+  ],
+  [/has not (agreed|consented)/, () => t('The buyer hasn’t agreed to another message in WeChat.')],
+  [/^a value does not fit/, () => t('A value doesn’t fit its field of the template at WeChat.')],
+  [/public_url/, () => t('The shop has no public address for the link. Enter it in the settings.')],
+  [/username and password/, () => t('The mail server didn’t accept the username and password.')],
+  [/did not accept the sender/, () => t('The mail server doesn’t let this account send from this address.')],
+  [/did not accept the recipient|only addresses in ASCII/, () => t('The mail server didn’t accept the recipient’s address.')],
+  [/^cannot encrypt/, () => t('The connection couldn’t be encrypted. Check the port and the encryption.')],
+  [/^cannot connect|is unavailable|not respond|^no response/, () => t('The service can’t be reached. Check its address.')],
+  [
+    /^cannot read the channel's secrets/,
+    () => t('This cluster can’t decrypt the keys, as happens after a restore. Enter them again.'),
+  ],
+  [/^the shop was restored/, () => t('The channel is paused, because the shop was restored from a backup.')],
+];
+
+/** @param {string} reason */
+export const failureText = reason =>
+  REASONS.find(([pattern]) => pattern.test(reason))?.[1]() ?? t('The service didn’t accept the message.');
+
+/** Returns why a message has not been sent, if there is a reason. @param {Message} message */
+export const obstacle = ({ status, result }) => (status !== 'SENT' && result ? failureText(result) : '');
+
+/** @param {Message} message */
+export const recipientText = ({ recipient, customer_id, medium }) =>
+  (medium !== 'WECHAT' && recipient) || (customer_id ? t('Customer') : t('Staff'));

@@ -1,0 +1,45 @@
+// A merchant changes a template, and finds the e-mail of an order in the log. The console's policy stays in force.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { context, open, page, said, signIn, trouble, visit } from './browser.mjs';
+import { fill, press, see } from './buyer.mjs';
+import { api, cny, run, signInApi } from './shop.mjs';
+
+test('an edited template is previewed, sent and restored', async () => {
+  await signInApi();
+  const { language } = (await api('GET', '/notification-templates')).data[0];
+  await visit();
+  await signIn();
+  await open(`/notifications/templates/order.paid/EMAIL/${language}`);
+  const mail = page.frameLocator('iframe');
+  await fill('Text of the message', '{{nmae}}');
+  await see('There is no variable “nmae” here');
+  assert.match(trouble.pop(), /400/);
+  await fill('Text of the message', '# <b style="color:red">Thanks</b> ');
+  await page.getByRole('button', { name: 'Name', exact: true }).click();
+  const heading = mail.getByRole('heading', { name: /^<b style="color:red">Thanks<\/b> \S/ });
+  assert.equal(await heading.evaluate(one => getComputedStyle(one).fontSize), '24px');
+  await page.getByRole('button', { name: 'Save', exact: true }).click();
+  await said('Saved');
+
+  const customer = await api('POST', '/customers', { name: 'Mia', email: `mia-${run}@example.com` });
+  await api('POST', `/wallets/${customer.id}/adjust`, { amount: cny(900), reason: 'opening balance' });
+  const variants = [{ code: `CUP-${run}`, price: cny(900), on_hand: 50 }];
+  const product = await api('POST', '/products', { title: `Cup ${run}`, status: 'ACTIVE', variants });
+  const items = [{ sku_id: product.variants[0].sku_id, quantity: 1 }];
+  const { order_no } = await api('POST', '/orders', { user_id: customer.id, items });
+  await open(`/orders/${order_no}`);
+  await api('POST', `/orders/${order_no}/pay`, { provider: 'balance' });
+  await page.getByRole('link', { name: 'Payment confirmation' }).click();
+  await see('Message sent');
+  await heading.waitFor();
+  const [tab] = await Promise.all([context.waitForEvent('page'), mail.getByRole('link').first().click()]);
+  await tab.waitForURL(/^http/);
+  await tab.close();
+
+  await page.getByRole('link', { name: 'Payment confirmation' }).click();
+  await press('Back to the default');
+  await press('Delete my text');
+  await see('Default text');
+});
