@@ -24,7 +24,10 @@ import {
 /** @param {Message} message */
 const recipient = message => html`
   <span class="two-lines">
-    <span>${recipientText(message)}</span>
+    <span>
+      ${recipientText(message)}
+      ${!message.recipient && html`<span class="only-phone">${` · ${mediumNames()[message.medium]}`}</span>`}
+    </span>
     ${obstacle(message) && html`<span class="sub">${obstacle(message)}</span>`}
   </span>
 `;

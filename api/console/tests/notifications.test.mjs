@@ -34,7 +34,7 @@ test('an edited template is previewed, sent and restored', async () => {
   await page.getByRole('link', { name: 'Payment confirmation' }).click();
   await see('Message sent');
   await heading.waitFor();
-  const [tab] = await Promise.all([context.waitForEvent('page'), mail.getByRole('link').first().click()]);
+  const [tab] = await Promise.all([context.waitForEvent('page'), mail.getByRole('link').last().click()]);
   await tab.waitForURL(/^http/);
   await tab.close();
 

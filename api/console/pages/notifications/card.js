@@ -8,7 +8,7 @@ import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { statusBadge, Time } from '../../components/basic.js';
 import { Card } from '../../components/page.js';
-import { mediumNames, MESSAGE_EVENTS, messageStatuses, obstacle, sceneName } from './words.js';
+import { isPlanned, mediumNames, MESSAGE_EVENTS, messageStatuses, obstacle, sceneName } from './words.js';
 
 const MESSAGES_SHOWN = 5;
 
@@ -21,7 +21,7 @@ export function MessagesCard({ id, query }) {
     mayRead ? MESSAGE_EVENTS : [],
     changes => changes.some(({ data }) => [data?.order_id, data?.customer_id].includes(id)) && refresh(),
   );
-  const shown = all.filter(one => one.customer_id && one.medium !== 'INBOX').slice(0, MESSAGES_SHOWN);
+  const shown = all.filter(one => one.customer_id && one.medium !== 'INBOX' && !isPlanned(one)).slice(0, MESSAGES_SHOWN);
   if (!shown.length) return null;
   return html`
     <${Card}

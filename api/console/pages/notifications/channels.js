@@ -129,11 +129,15 @@ function actionsOf(channel, rival) {
   const asking = (label, note, write, danger = false) => ({
     label,
     danger,
-    dialog: (/** @type {() => void} */ onClose) => html`<${FormDialog} title=${name} verb=${label} ...${{ note, write, danger, onClose }} />`,
+    dialog: (/** @type {() => void} */ onClose) => html`
+      <${FormDialog} title=${name} verb=${label} ...${{ write, danger, onClose }}>
+        ${() => html`<p>${note}</p>`}
+      <//>
+    `,
   });
   const resuming = t('Resume only if this shop replaces the original. A copy for tests would write to real buyers.');
   const enabling = rival
-    ? t('It replaces “{name}”, which is turned off.', { name: rival.name })
+    ? t('It replaces “{name}”, which will be turned off.', { name: rival.name })
     : t('It sends messages about all events from now on.');
   return [
     {
@@ -197,13 +201,13 @@ function ChannelCard({ channel, rival }) {
     <${Badge} of="DISABLED" />
   `;
   return html`
-    <${Card} title=${name} end=${badge}>
+    <${Card} title=${name} note=${name !== service.name && service.name} end=${badge}>
       <div class="stack">
         ${paused && html`<${Banner} tone="warn" text=${t('The channel is paused, because the shop was restored from a backup.')} />`}
         ${channel.keys_status === 'UNREADABLE' && html`
           <${Banner} tone="bad" text=${t('This cluster can’t decrypt the keys, as happens after a restore. Enter them again.')} />
         `}
-        <p class="small dim">${name === service.name ? service.help : `${service.name} · ${service.help}`}</p>
+        ${channel.service !== 'SMTP' && html`<p class="small dim">${service.help}</p>`}
         <${Pairs}
           of=${[
             ...service.settings.map(one => settings[one.name] && [one.label, settings[one.name]]),

@@ -34,6 +34,7 @@ export default function MessagePage({ id }) {
       one.medium === medium && one.status === 'ACTIVE' && !one.paused && (scene === 'order.link' || one.scenes.includes(scene)),
   );
   const mayResend = may('notifications:write') && status !== 'PENDING' && isCarried;
+  const isRetried = status === 'PENDING' && !!result;
   const to = recipientText(message);
   return html`
     <${Page}
@@ -51,8 +52,8 @@ export default function MessagePage({ id }) {
       }>
       ${obstacle(message) && html`
         <${Banner}
-          tone=${{ PENDING: 'warn', FAILED: 'bad', DEAD_LETTER: 'bad' }[/** @type {string} */ (status)]}
-          text=${`${obstacle(message)} ${status === 'PENDING' ? t('The shop tries again by itself.') : ''}`}
+          tone=${{ PENDING: isRetried ? 'warn' : undefined, FAILED: 'bad', DEAD_LETTER: 'bad' }[/** @type {string} */ (status)]}
+          text=${`${obstacle(message)} ${isRetried ? t('The shop tries again by itself.') : ''}`}
           detail=${status !== 'DROPPED' && result}
         />
       `}

@@ -136,7 +136,11 @@ function Editor({ text, media }) {
       back=${back()}
       title=${name}
       note=${when}
-      badge=${!isBlank && html`<${Badge} tone=${template ? 'info' : ''}>${template ? t('Your own text') : t('Default text')}<//>`}
+      badge=${
+        (template ?? text.default) && html`
+          <${Badge} tone=${template ? 'info' : ''}>${template ? t('Your own text') : t('Default text')}<//>
+        `
+      }
       call=${{ path: TEMPLATES, query: { scene, language } }}
       object=${template?.id}
       actions=${html`<${ActionButtons} of=${actions} path=${path} needs="notifications:write" />`}>

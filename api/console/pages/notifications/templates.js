@@ -12,11 +12,7 @@ import { audienceNames, mediumNames, scenesByAudience } from './words.js';
 
 /** @param {import('../../types').SceneText} text */
 const link = ({ scene, medium, language, template }) => html`
-  <a
-    class="chip"
-    key=${medium}
-    data-on=${!!template || undefined}
-    href=${href(`/notifications/templates/${scene}/${medium}/${language}`)}>
+  <a class="btn" data-size="s" key=${medium} href=${href(`/notifications/templates/${scene}/${medium}/${language}`)}>
     ${template && html`<${Icon} name="pencil" size="s" label=${t('Your own text')} />`}
     ${mediumNames()[medium]}
   </a>
@@ -29,7 +25,7 @@ export default function Templates() {
   return html`
     <${MessagesPage} path="/notification-templates">
       ${texts ? html`
-        <div class="grid-2" data-wide>
+        <div class="template-language">
           <${Select}
             label=${t('Language')}
             value=${route.value.query.language ?? texts[0].language}

@@ -65,8 +65,8 @@ export const mediumNames = () => ({
 export const messageStatuses = () => ({
   PENDING: [t('Not sent yet'), '', 'wait'],
   SENT: [t('Message sent'), 'good', 'full'],
-  FAILED: [t('Refused by the service'), 'bad', 'alert'],
-  DEAD_LETTER: [t('Given up'), 'bad', 'alert'],
+  FAILED: [t('Not accepted'), 'bad', 'alert'],
+  DEAD_LETTER: [t('Failed for good'), 'bad', 'alert'],
   DROPPED: [t('Skipped'), '', 'stop'],
 });
 
@@ -100,8 +100,14 @@ const REASONS = [
 export const failureText = reason =>
   REASONS.find(([pattern]) => pattern.test(reason))?.[1]() ?? t('The service didn’t accept the message.');
 
+/** A reminder is planned with its order, and removed when it is due if the order is paid. @param {Message} message */
+export const isPlanned = ({ scene, status, result }) => scene === 'order.reminder' && status === 'PENDING' && !result;
+
 /** Returns why a message has not been sent, if there is a reason. @param {Message} message */
-export const obstacle = ({ status, result }) => (status !== 'SENT' && result ? failureText(result) : '');
+export function obstacle(message) {
+  if (isPlanned(message)) return t('It is sent only if the order is still unpaid by then.');
+  return message.status !== 'SENT' && message.result ? failureText(message.result) : '';
+}
 
 /** @param {Message} message */
 export const recipientText = ({ recipient, customer_id, medium }) =>
