@@ -14,8 +14,8 @@ use super::{
 /// Maximum length of the text that a list of messages shows after the subject, in characters.
 const PREHEADER_CHARS_MAX: usize = 140;
 
-const FONT: &str = "font-family:Figtree,'Segoe UI',Helvetica,Arial,'PingFang SC','Hiragino Sans','Microsoft YaHei',\
-                    sans-serif;";
+/// It names no font for Chinese or Japanese: `lang` chooses one, because they draw the same characters differently.
+const FONT: &str = "font-family:Figtree,'Segoe UI',Helvetica,Arial,sans-serif;";
 const BREAKS: &str = "word-break:break-word;overflow-wrap:anywhere;";
 const INK: &str = "color:#1c1b18;font-size:16px;line-height:24px;";
 const DIM: &str = "color:#56534b;font-size:14px;line-height:21px;";
@@ -62,7 +62,10 @@ pub(super) fn page(letter: &Letter, subject: &str, wording: &Wording<'_>) -> Str
     let column = html! {
         tr { td class="page store" align="center" bgcolor="#faf8f4" style="padding:32px 16px;" {
             (PreEscaped(OUTLOOK_START))
-            div style="max-width:600px;margin:0 auto;text-align:left;" { (table(&html! { (head) (card) (foot) })) }
+            // Clients in a browser remove the element `html` with its language.
+            div lang=(wording.language.tag()) style="max-width:600px;margin:0 auto;text-align:left;" {
+                (table(&html! { (head) (card) (foot) }))
+            }
             (PreEscaped(OUTLOOK_END))
         } }
     };

@@ -153,7 +153,8 @@ fn written_blocks(body: &str, wording: &Wording<'_>) -> Vec<LetterBlock> {
 /// Returns a line for each pair of a word and a variable that has a value.
 fn labelled(pairs: &[(&'static str, &str)], wording: &Wording<'_>) -> Vec<String> {
     let values = pairs.iter().map(|(word, variable)| (wording.word(word), wording.value(variable)));
-    values.filter(|(_, value)| !value.is_empty()).map(|(label, value)| format!("{label}: {value}")).collect()
+    let colon = if matches!(wording.language.tag(), "zh-CN" | "ja") { "：" } else { ": " };
+    values.filter(|(_, value)| !value.is_empty()).map(|(label, value)| format!("{label}{colon}{value}")).collect()
 }
 
 fn bank_panel(wording: &Wording<'_>) -> Option<LetterBlock> {
