@@ -39,6 +39,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-raft",
             "agora-storage",
             "agora-actors",
+            "agora-connectors",
             "agora-api",
             "agora-files",
             "agora-load",

@@ -9,6 +9,7 @@ mod demo;
 mod export;
 mod import;
 mod upgrade;
+mod webhooks;
 
 use std::path::PathBuf;
 
@@ -21,6 +22,7 @@ pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
 pub use self::upgrade::UpgradeArgs;
+pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
 
 /// A replicated shop back end in one binary.
 #[derive(Debug, Parser)]
@@ -49,6 +51,9 @@ pub enum CliCommand {
     Import(Box<ImportArgs>),
     /// Write products, stock, prices, orders or customers to a file for spreadsheets and other shops
     Export(ExportArgs),
+    /// Receive the events of a shop on this machine, to develop a receiver of webhooks
+    #[command(subcommand)]
+    Webhooks(WebhooksCommand),
     /// Add invented customers and orders to a running demo shop
     DemoData(DemoDataArgs),
     /// Back up the shop, and make a new cluster from a backup
@@ -237,6 +242,9 @@ mod tests {
             "agora import products.csv --encoding gb18030 --decimal , --currency EUR --unit major --yes --config n1.toml",
             "agora export products --format shopify --output products.csv --config n1.toml",
             "agora export orders --from 2026-11-01 --until 2026-11-30 --format xlsx --output november.xlsx",
+            "agora webhooks listen --forward localhost:3000/webhooks --types order.*,inventory.stock.low",
+            "agora webhooks test order.order.paid --forward localhost:3000/webhooks --config n1.toml",
+            "agora webhooks test order.order.paid --webhook whk_01 --json",
             "agora demo-data --orders 100000 --config agora-data/n1.toml",
             "agora backup create --keep 14 --config n1.toml",
             "agora backup list --dir /mnt/backups",

@@ -33,6 +33,7 @@ mod start;
 mod tls;
 mod upgrade;
 mod verify;
+mod webhooks;
 
 use std::{ffi::OsString, future::Future, process::ExitCode};
 
@@ -62,6 +63,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Cluster(command) => on_one_thread(admin::cluster(&command)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),
+        CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),
         CliCommand::DemoData(args) => on_one_thread(demo::more::run(&args)),
         CliCommand::Backup(BackupCommand::Restore(args)) => restore::run(&args),
         CliCommand::Backup(BackupCommand::Online(command)) => on_one_thread(backup::backup(&command)),

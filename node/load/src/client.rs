@@ -23,6 +23,7 @@ use tokio::{
     time::{Instant, sleep, timeout_at},
 };
 
+pub use self::download::ResponseChunks;
 use crate::http_port::HttpPort;
 
 /// Maximum size of a response, in bytes.

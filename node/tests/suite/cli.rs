@@ -32,6 +32,7 @@ fn every_command_explains_itself() {
         &["dev", "--help"],
         &["cluster", "add", "--help"],
         &["import", "--help"],
+        &["webhooks", "listen", "--help"],
         &["snapshot", "create", "--help"],
         &["bench", "--help"],
         &["bench", "orders", "--help"],

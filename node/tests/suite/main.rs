@@ -4,3 +4,4 @@ mod cli;
 mod machine;
 mod process;
 mod tls;
+mod webhooks;

@@ -1,4 +1,4 @@
-//! Downloads of any size, which are written while they are received.
+//! Responses of any size, which are used while they are received.
 
 use std::{io::Write, time::Duration};
 
@@ -6,12 +6,29 @@ use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use http::{Method, Request, header};
 use http_body_util::{BodyExt, Full, Limited};
+use hyper::{body::Incoming, client::conn::http1::SendRequest};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{ANSWER_BYTES_MAX, Answer, CONNECT_TIMEOUT_MAX, Client, Failure, connect, is_temporary, none_answered};
 
 /// Maximum time without any new data.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
+
+/// The body of a response that is still being received.
+pub struct ResponseChunks {
+    node: String,
+    body: Incoming,
+    _connection: SendRequest<Full<Bytes>>,
+}
+
+impl ResponseChunks {
+    /// Returns the next part of the body, or `None` at its end.
+    pub async fn receive(&mut self) -> anyhow::Result<Option<Bytes>> {
+        let frame = timeout(SILENCE_MAX, self.body.frame()).await.context("the node sends no more data")?;
+        let frame = frame.transpose().with_context(|| format!("{}: the response is incomplete", self.node))?;
+        Ok(frame.map(|frame| frame.into_data().unwrap_or_default()))
+    }
+}
 
 impl Client {
     /// Sends a `GET` request and writes the response to `output`. Calls `progress` with the number of
@@ -26,6 +43,22 @@ impl Client {
         output: &mut impl Write,
         mut progress: impl FnMut(u64),
     ) -> anyhow::Result<u64> {
+        let mut chunks = self.stream(path, "*/*").await?.map_err(|refusal| anyhow!(refusal.complaint()))?;
+        let mut received = 0;
+        while let Some(data) = chunks.receive().await? {
+            output.write_all(&data).context("cannot write the file")?;
+            received += data.len() as u64;
+            progress(received);
+        }
+        Ok(received)
+    }
+
+    /// Sends a `GET` request for a media type to the first node that responds. Returns the body, or the
+    /// whole response if its status is not 2xx.
+    ///
+    /// # Errors
+    /// When no node responds, or all have a temporary failure.
+    pub async fn stream(&self, path: &str, accept: &str) -> anyhow::Result<Result<ResponseChunks, Answer>> {
         let (mut last, mut failures) = (None, Vec::new());
         for endpoint in &self.endpoints {
             let limit = Instant::now() + CONNECT_TIMEOUT_MAX;
@@ -41,7 +74,7 @@ impl Client {
             if let Some(authorization) = &self.authorization {
                 request = request.header(header::AUTHORIZATION, authorization);
             }
-            let request = request.body(Full::new(Bytes::new())).context("request")?;
+            let request = request.header(header::ACCEPT, accept).body(Full::new(Bytes::new())).context("request")?;
             let response = match timeout_at(Instant::now() + self.deadline, connection.send_request(request)).await {
                 Ok(Ok(response)) => response,
                 Ok(Err(error)) => {
@@ -53,7 +86,7 @@ impl Client {
                     continue;
                 }
             };
-            let (head, mut body) = response.into_parts();
+            let (head, body) = response.into_parts();
             if !head.status.is_success() {
                 let body = timeout(SILENCE_MAX, Limited::new(body, ANSWER_BYTES_MAX).collect());
                 let body = body.await.context("the node sends no more data")?.map_err(|error| anyhow!(error))?;
@@ -67,18 +100,9 @@ impl Client {
                     last = Some(answer);
                     continue;
                 }
-                return Err(anyhow!(answer.complaint()));
+                return Ok(Err(answer));
             }
-            let mut received = 0;
-            while let Some(frame) = timeout(SILENCE_MAX, body.frame()).await.context("the node sends no more data")? {
-                let frame = frame.with_context(|| format!("{endpoint}: the response is incomplete"))?;
-                if let Some(data) = frame.data_ref() {
-                    output.write_all(data).context("cannot write the file")?;
-                    received += data.len() as u64;
-                    progress(received);
-                }
-            }
-            return Ok(received);
+            return Ok(Ok(ResponseChunks { node: endpoint.to_string(), body, _connection: connection }));
         }
         Err(anyhow!(last.map_or_else(|| none_answered(self.endpoints.len(), &failures), |answer| answer.complaint())))
     }
