@@ -181,7 +181,7 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
     <${ActionDialog}
       title=${old ? t('Edit {name}', { name: old.name }) : t('New member of staff')}
       onClose=${onClose}
-      verb=${t('Save')}
+      verb=${invite ? t('Send invitation') : t('Save')}
       busy=${busy}
       ready=${!!(values.name.trim() && values.email.trim())}
       problem=${problem}

@@ -12,21 +12,21 @@ import { useForm } from './form.js';
 import { Failure, Loaded, Notice, link, useAction } from './page.js';
 import { NewPassword, SignIn } from './sign-in.js';
 
-/** @param {{ title: string, children: any }} props */
-const Frame = ({ title, children }) => html`
+/** @param {{ title: string, isDone?: boolean, children: any }} props */
+const Frame = ({ title, isDone, children }) => html`
   <div class="sections narrow entrance">
     <div class="stack">
       <h1 class="big">${title}</h1>
       ${children}
-      <a class="btn" data-kind="quiet" href="#orders">
+      <a class="btn" data-kind=${isDone ? 'main' : 'quiet'} data-size=${isDone ? 'l' : undefined} href="#orders">
         ${customer.value ? t('Your account') : t('Sign in')}
       </a>
     </div>
   </div>
 `;
 
-/** @param {{ title: string, path: string, sent: string, hasNumber?: boolean }} props */
-function LinkRequest({ title, path, sent, hasNumber }) {
+/** @param {{ title: string, note: string, path: string, sent: string, hasNumber?: boolean }} props */
+function LinkRequest({ title, note, path, sent, hasNumber }) {
   const form = useForm({});
   const [isSent, setSent] = useState(false);
   const request = async () => {
@@ -37,6 +37,7 @@ function LinkRequest({ title, path, sent, hasNumber }) {
   return html`
     <${Frame} title=${title}>
       <form class="stack" ...${form.submits(request)}>
+        <p class="dim">${note}</p>
         <${Text} label=${t('E-mail')} type="email" autocomplete="email" required ...${form.field('email')} />
         ${hasNumber && html`<${Text} label=${t('Order number, if you have it')} autocomplete="off" ...${form.field('order_no')} />`}
         <${Failure} of=${form.problem} />
@@ -97,7 +98,7 @@ function AddressProof({ token, isChange }) {
   };
   const switchAccount = () => run(() => send('POST', '/auth/customer/logout', {}).then(() => begin(null)));
   return html`
-    <${Frame} title=${t('Confirm your e-mail address')}>
+    <${Frame} title=${t('Confirm your e-mail address')} isDone=${isDone}>
       ${isDone ? html`
         <${Notice} tone="good" text=${t('Your e-mail address is confirmed.')} />
       ` : problem?.status === 410 ? html`
@@ -151,6 +152,7 @@ export function mailPage(fragment) {
         <${LinkRequest}
           key=${name}
           title=${t('Reset your password')}
+          note=${t('We’ll e-mail you a link to choose a password, also if you haven’t had one here yet.')}
           path="/auth/customer/password-reset"
           sent=${t('If this address has an account, a link is on its way. It works for 30 minutes. Check your spam folder too.')}
         />
@@ -160,6 +162,7 @@ export function mailPage(fragment) {
         <${LinkRequest}
           key=${name}
           title=${t('Find my order')}
+          note=${t('Enter the address that you ordered with, and we’ll e-mail you the link to your order.')}
           path="/auth/order-link"
           sent=${t('If we have such an order, its link is on its way. Check your spam folder too.')}
           hasNumber

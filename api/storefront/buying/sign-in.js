@@ -54,7 +54,7 @@ export function SignIn({ note }) {
           <${NewPassword} label=${t('Password')} ...${form.field('password')} />
         ` : html`
           <${Text} label=${t('Password')} type="password" autocomplete="current-password" required ...${form.field('password')} />
-          <a href="#forgot">${t('Forgot your password, or last signed in to our previous shop?')}</a>
+          <a href="#forgot">${t('Forgot your password?')}</a>
         `}
         ${form.problem?.status === 401 ? (
           !isNew && html`<${Notice} tone="bad" text=${t('This e-mail address and password don’t match.')} />`

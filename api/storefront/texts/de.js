@@ -368,8 +368,11 @@ export default {
   'This coupon does not apply to this order.': 'Dieser Gutschein gilt nicht für diese Bestellung.',
   'Create account': 'Konto erstellen',
   Password: 'Passwort',
-  'Forgot your password, or last signed in to our previous shop?':
-    'Passwort vergessen oder zuletzt in unserem früheren Shop angemeldet?',
+  'Forgot your password?': 'Passwort vergessen?',
+  'We’ll e-mail you a link to choose a password, also if you haven’t had one here yet.':
+    'Wir senden Ihnen einen Link, mit dem Sie ein Passwort wählen, auch wenn Sie hier noch keines hatten.',
+  'Enter the address that you ordered with, and we’ll e-mail you the link to your order.':
+    'Geben Sie die E-Mail-Adresse Ihrer Bestellung ein. Wir senden Ihnen den Link zur Bestellung.',
   'This shop can’t send e-mail at the moment. Please contact the shop.':
     'Dieser Shop kann zurzeit keine E-Mails senden. Bitte wenden Sie sich an den Shop.',
   'This link has expired or was already used.': 'Dieser Link ist abgelaufen oder wurde bereits verwendet.',

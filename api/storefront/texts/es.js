@@ -365,8 +365,11 @@ export default {
   'This coupon does not apply to this order.': 'Este cupón no se aplica a este pedido.',
   'Create account': 'Crear cuenta',
   Password: 'Contraseña',
-  'Forgot your password, or last signed in to our previous shop?':
-    '¿Has olvidado tu contraseña o tu último acceso fue en nuestra tienda anterior?',
+  'Forgot your password?': '¿Has olvidado tu contraseña?',
+  'We’ll e-mail you a link to choose a password, also if you haven’t had one here yet.':
+    'Te enviaremos un enlace para elegir una contraseña, aunque todavía no hayas tenido ninguna aquí.',
+  'Enter the address that you ordered with, and we’ll e-mail you the link to your order.':
+    'Escribe el correo con el que hiciste el pedido y te enviaremos su enlace.',
   'This shop can’t send e-mail at the moment. Please contact the shop.':
     'Esta tienda no puede enviar correos en este momento. Ponte en contacto con la tienda.',
   'This link has expired or was already used.': 'Este enlace ha caducado o ya se ha usado.',

@@ -367,8 +367,11 @@ export default {
   'This coupon does not apply to this order.': 'Ce coupon ne s’applique pas à cette commande.',
   'Create account': 'Créer un compte',
   Password: 'Mot de passe',
-  'Forgot your password, or last signed in to our previous shop?':
-    'Mot de passe oublié, ou dernière connexion sur notre ancienne boutique ?',
+  'Forgot your password?': 'Mot de passe oublié ?',
+  'We’ll e-mail you a link to choose a password, also if you haven’t had one here yet.':
+    'Nous vous enverrons un lien pour choisir un mot de passe, même si vous n’en avez pas encore ici.',
+  'Enter the address that you ordered with, and we’ll e-mail you the link to your order.':
+    'Saisissez l’adresse e-mail de votre commande et nous vous enverrons son lien.',
   'This shop can’t send e-mail at the moment. Please contact the shop.':
     'Cette boutique ne peut pas envoyer d’e-mail pour le moment. Veuillez la contacter.',
   'This link has expired or was already used.': 'Ce lien a expiré ou a déjà été utilisé.',

@@ -359,7 +359,11 @@ export default {
   'This coupon does not apply to this order.': 'このクーポンはこのご注文には使えません。',
   'Create account': 'アカウントを作成',
   Password: 'パスワード',
-  'Forgot your password, or last signed in to our previous shop?': 'パスワードをお忘れの方、旧ショップをご利用だった方',
+  'Forgot your password?': 'パスワードをお忘れの方',
+  'We’ll e-mail you a link to choose a password, also if you haven’t had one here yet.':
+    'パスワード設定用のリンクをメールでお送りします。まだパスワードをお持ちでない方もご利用いただけます。',
+  'Enter the address that you ordered with, and we’ll e-mail you the link to your order.':
+    'ご注文時のメールアドレスを入力してください。ご注文へのリンクをお送りします。',
   'This shop can’t send e-mail at the moment. Please contact the shop.':
     '現在このショップからメールを送信できません。ショップにお問い合わせください。',
   'This link has expired or was already used.': 'このリンクは有効期限切れか、すでに使用されています。',

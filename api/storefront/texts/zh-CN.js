@@ -281,7 +281,11 @@ export default {
   'This coupon does not apply to this order.': '此券不适用于本订单。',
   'Create account': '注册',
   Password: '密码',
-  'Forgot your password, or last signed in to our previous shop?': '忘记密码，或上次登录的是我们的旧店铺？',
+  'Forgot your password?': '忘记密码？',
+  'We’ll e-mail you a link to choose a password, also if you haven’t had one here yet.':
+    '我们会发邮件给您，点击其中的链接即可设置密码。尚未设置过密码也可以使用。',
+  'Enter the address that you ordered with, and we’ll e-mail you the link to your order.':
+    '请输入下单时使用的邮箱，我们会把订单链接发给您。',
   'This shop can’t send e-mail at the moment. Please contact the shop.': '本店暂时无法发送邮件，请联系店铺。',
   'This link has expired or was already used.': '此链接已过期或已被使用。',
   'This link belongs to another account.': '此链接属于另一个账户。',

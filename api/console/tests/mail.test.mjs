@@ -1,0 +1,111 @@
+// Buyers and staff follow the links in their e-mails. `agora dev` sends none, and shows them in its log of messages.
+
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PHONE, assertAccessible, dialog, open, page, said, signIn, visit } from './browser.mjs';
+import {
+  PASSWORD,
+  add,
+  expectFailures,
+  fill,
+  fillAddress,
+  newEmail,
+  orderPath,
+  press,
+  product,
+  register,
+  see,
+} from './buyer.mjs';
+import { api, home, signInApi } from './shop.mjs';
+
+before(() => signInApi());
+
+/** Waits for the latest e-mail of a scene to an address, and returns its HTML. */
+async function mailTo(address, scene) {
+  for (const deadline = Date.now() + 20_000; Date.now() < deadline; await sleep(50)) {
+    const { data } = await api('GET', `/notifications?medium=EMAIL&status=SENT&scene=${scene}`);
+    const message = data.find(one => one.recipient === address);
+    if (message) return (await api('GET', `/notifications/${message.id}`)).content.html;
+  }
+  assert.fail(`${address} has received no ${scene}`);
+}
+
+/** Shows an e-mail in the present tab, and clicks the link that has a token. */
+async function openLink(address, scene) {
+  const html = await mailTo(address, scene);
+  await page.goto('about:blank');
+  await page.setContent(html);
+  await page.locator('a[href*="#"]').first().click();
+  await page.waitForURL(url => url.origin === home);
+}
+
+test('a guest follows the order from its e-mail on another device, registers, and resets the password', async () => {
+  const [tea, email] = [await product(), newEmail()];
+  await visit({}, '');
+  await add(tea);
+  await page.goto(`${home}/checkout`);
+  await fill('E-mail', email);
+  await fillAddress();
+  await press('Place order for ¥112.00');
+  await press('Pay ¥112.00');
+  await see('We’re packing your order');
+  const order = orderPath();
+
+  await visit({ ...PHONE, bypassCSP: true }, '');
+  const connected = page.waitForEvent('websocket').then(socket => socket.waitForEvent('framereceived'));
+  await openLink(email, 'order.paid');
+  await see('We’re packing your order');
+  await connected;
+  await page.evaluate(() => (globalThis.wasNotReloaded = true));
+  await api('POST', `${order}/ship`, { carrier: 'SF Express', tracking_no: 'SF-4712' });
+  await page.getByText('SF-4712').first().waitFor({ timeout: 5_000 });
+  assert.ok(await page.evaluate(() => globalThis.wasNotReloaded));
+
+  await page.goto(`${home}/account`);
+  await register(email);
+  await see('Confirm your e-mail address to see');
+  await openLink(email, 'auth.verify_email');
+  await press('Confirm address');
+  await see('Your e-mail address is confirmed');
+
+  await visit({ bypassCSP: true }, '/account');
+  await page.getByRole('link', { name: 'Forgot your password' }).click();
+  await see('Reset your password');
+  await fill('E-mail', email);
+  await press('Send link');
+  await see('a link is on its way');
+  await assertAccessible('#forgot');
+  await openLink(email, 'auth.password_reset');
+  await fill('New password', `another ${PASSWORD}`);
+  await assertAccessible('#password');
+  await press('Save and sign in');
+  await page.getByRole('link', { name: '<i>Tea' }).click();
+  await see('SF-4712');
+  await api('POST', '/auth/customer/login', { email, password: `another ${PASSWORD}` });
+});
+
+test('an invited member of staff chooses a password, and the link works once', async () => {
+  const email = newEmail();
+  await visit();
+  await signIn();
+  await open('/staff');
+  await press(/^Add$/);
+  await dialog().getByLabel('Name').fill('Ada');
+  await dialog().getByLabel('E-mail', { exact: true }).fill(email);
+  await press('Send invitation');
+  await said('Invitation sent');
+
+  await visit({}, '');
+  await openLink(email, 'auth.invitation');
+  const link = page.url();
+  await fill('Password', PASSWORD);
+  await press('Save and sign in');
+  await page.locator('.app').waitFor();
+
+  await visit({}, link.slice(home.length));
+  await fill('Password', `another ${PASSWORD}`);
+  await press('Save and sign in');
+  await see('The link has expired');
+  expectFailures(/410/);
+});
