@@ -123,7 +123,8 @@ mod tests {
     fn a_line_has_the_status_or_the_reason_why_there_is_none() {
         let check = |response: Value, error: Option<&str>, expected: &str| {
             let attempt = json!({
-                "at": "now", "type": "a.b", "event_id": "evt_7_1", "duration_ms": 3, "response": response, "error": error,
+                "at": "now", "type": "a.b", "event_id": "evt_7_1", "duration_ms": 3,
+                "response": response, "error": error,
             });
             assert_eq!(line(&attempt, false), expected);
         };
