@@ -15,7 +15,7 @@ import { Amount, Check, Text } from '../components/fields.js';
 import { locationName, useLocations } from '../components/locations.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { useSkus } from '../components/skus.js';
-import { Loading } from '../components/state.js';
+import { Banner, Loading } from '../components/state.js';
 import { UnpaidAtOldPrice } from '../components/unpaid-orders.js';
 import { Change } from './sku/change.js';
 import { Movements } from './sku/movements.js';
@@ -35,6 +35,8 @@ export default function SkuPage({ id }) {
   const { data: sku, error } = useResource(`/skus/${id}`);
   const { data: stock } = useResource(`/skus/${id}/stock`);
   const { data: recent } = useResource('/stock/movements', { sku_id: id, sort: '-time', limit: RECENT });
+  const { data: demand } = useResource(may('stock:read') && '/stock/demand', { sku_id: id });
+  const waiting = demand?.data[0]?.waiting;
   const { data: products } = useResource(may('catalog:read') && '/products', { sku_id: id, limit: 1 });
   const product = products?.data[0];
   const variant = useSkus([id])[id];
@@ -78,6 +80,7 @@ export default function SkuPage({ id }) {
           <//>
         `
       }>
+      ${waiting && html`<${Banner} text=${t('{n} person is waiting for an e-mail when this is back.|{n} people are waiting for an e-mail when this is back.', { n: waiting })} />`}
       ${stock && html`<${Levels} of=${stock} isCounted=${variant?.counts_stock !== false} />`}
       <div class="beside">
         <div class="stack">

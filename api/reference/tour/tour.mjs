@@ -5,6 +5,7 @@ import { channels } from './channels.mjs';
 import { catalogue, rules, settings, stock } from './goods.mjs';
 import { messages, openChannel } from './notifications.mjs';
 import { mailLinks } from './mail-links.mjs';
+import { restock } from './restock.mjs';
 import { sockets } from './live.mjs';
 import { integrators } from './integrators.mjs';
 import { cluster, services } from './operating.mjs';
@@ -44,6 +45,7 @@ export async function recordTour(home, shop, picture, receiverUrl) {
   await settings(tour);
   await templates(tour);
   mailLinks(tour);
+  restock(tour);
   await tour.readTheRest();
   const deleted = ['ApiKey', 'Session', 'FlashSale', 'CouponBatch', 'Promotion', 'ShippingTemplate', 'Category', 'Location'];
   for (const kind of deleted) await tour.call(`delete${kind}`);

@@ -53,7 +53,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     let indirect =
         [ImportPart::KIND.name, "export", "message_recipient", "queue_place", "customer_session", "feed_cursor"];
     let kinds = KINDS.iter().map(|rules| rules.kind).filter(|kind| !indirect.contains(&kind.name));
-    for kind in kinds {
+    // Staff only count the requests of buyers.
+    for kind in kinds.filter(|kind| kind.name != "restock_request") {
         let schema: String = kind.name.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();
         // These names belong to older request bodies, and generated clients depend on them.
         let schema = match schema.as_str() {

@@ -143,6 +143,25 @@ const FoundOrders = ({ token }) => html`
   <//>
 `;
 
+/** @param {{ token: string }} props */
+function RestockStop({ token }) {
+  const [isDone, setDone] = useState(false);
+  const { isBusy, problem, on } = useAction();
+  const withdraw = () => calculate('/stock/requests/withdraw', { token }).then(() => setDone(true));
+  return html`
+    <${Frame} title=${t('E-mails about products that are back')}>
+      ${isDone ? html`
+        <${Notice} tone="good" text=${t('Your requests are withdrawn.')} />
+      ` : html`
+        <${Failure} of=${problem} />
+        <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy} onClick=${on(withdraw)}>
+          ${t('Withdraw all requests for this address')}
+        </button>
+      `}
+    <//>
+  `;
+}
+
 /** Returns the page of a fragment, or nothing if it is none of these. @param {string} fragment */
 export function mailPage(fragment) {
   const [name, token = ''] = fragment.split('=');
@@ -173,6 +192,8 @@ export function mailPage(fragment) {
     case '#verify':
     case '#change':
       return html`<${AddressProof} key=${token} token=${token} isChange=${name === '#change'} />`;
+    case '#stop':
+      return html`<${RestockStop} key=${token} token=${token} />`;
     case '#guest':
       return html`<${FoundOrders} key=${token} token=${token} />`;
   }

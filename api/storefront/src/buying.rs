@@ -75,6 +75,10 @@ pub fn add_to_cart(visit: &Visit, variant: &ShownVariant, rules: &ShopRules) -> 
     }
 }
 
+pub fn tell_me(variant: &ShownVariant) -> Markup {
+    html! { div.add data-module=(module_address("tell-me")) data-sku=(variant.sku_id) {} }
+}
+
 fn needs_scripts(visit: &Visit) -> Markup {
     html! { p.banner { (visit.say("Turn on JavaScript to order.", "请启用 JavaScript 后下单。")) } }
 }

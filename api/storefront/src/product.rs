@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use crate::{
-    buying::add_to_cart,
+    buying::{add_to_cart, tell_me},
     layout::{PageHead, ShopFrame, icon},
     rows::{CategoryLink, ProductTile, ShownProduct, ShownVariant, product_path},
     terms::{facts, price_note, regular_price},
@@ -26,6 +26,8 @@ pub struct ProductPageContent<'a> {
     /// Other products of the same category.
     pub related: &'a [ProductTile],
     pub rules: &'a ShopRules,
+    /// Whether buyers can ask to be told when a variant is back.
+    pub announces_stock: bool,
 }
 
 /// Returns the variant that the address names, or else an available one, preferably in a flash sale.
@@ -40,11 +42,12 @@ fn chosen_variant(visit: &Visit, product: &ShownProduct) -> Option<usize> {
 }
 
 pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'_>) -> (PageHead, Markup) {
-    let ProductPageContent { product, categories, related, rules } = *view;
+    let ProductPageContent { product, categories, related, rules, announces_stock } = *view;
     let content = &product.content;
     let chosen = chosen_variant(visit, product).map(|at| &product.variants[at]);
     let price = chosen.map(|variant| price_text(variant.price, shop.currency, visit.formats)).unwrap_or_default();
     let orderable = chosen.filter(|variant| shop.takes_orders && variant.available_units > 0);
+    let sold_out = chosen.filter(|variant| shop.takes_orders && variant.is_for_sale && variant.available_units == 0);
     let stock = match chosen {
         Some(variant) if variant.is_awaited && variant.available_units > 0 => {
             visit.say("Order now, ships when it arrives", "可预订，到货后发出").to_owned()
@@ -74,6 +77,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
                     (icon("package")) (stock)
                 }
                 @if let Some(variant) = orderable { (facts(visit, shop, variant, rules)) }
+                @if let Some(variant) = sold_out.filter(|_| announces_stock) { (tell_me(variant)) }
                 @if !content.description.is_empty() {
                     div.description dir="auto" { (content.description) }
                 }

@@ -7,6 +7,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use agora_actors::{Consistency, ListedVariant, ReadView, shown_prices};
 use agora_api_base::{
+    access::mail_links::announces_stock,
     response::problem::{ApiResult, Problem},
     shared::{redirects::redirect_target, settings::settings_in},
     state::ApiState,
@@ -52,6 +53,7 @@ pub struct StoreRows {
     pub offers: GuestOffers,
     /// Without this, the storefront is only a catalogue.
     pub takes_orders: bool,
+    pub announces_stock: bool,
 }
 
 /// A category that customers can see.
@@ -164,7 +166,8 @@ impl StoreRows {
         let offers = GuestOffers::new(&api.shop, &rows)?;
         let takes_orders =
             offers.rules.checkout.public_checkout && api.shop.cluster().journal().feature_level() >= SELLING_LEVEL;
-        Ok(Self { rows, settings, offers, takes_orders })
+        let announces_stock = announces_stock(api, &rows)?;
+        Ok(Self { rows, settings, offers, takes_orders, announces_stock })
     }
 
     /// Returns the names of the methods with which a buyer can pay on the page of an order.

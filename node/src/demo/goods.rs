@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use agora_load::client::Client;
 use anyhow::Context;
 use bytes::Bytes;
+use http::Method;
 use serde_json::{Value, json};
 
 use super::{CURRENCY, rules::TAX_CLASS};
@@ -297,6 +298,25 @@ pub async fn create(client: &Client, categories: &BTreeMap<&str, String>) -> any
         }
     }
     Ok(skus)
+}
+
+/// Lets a few people wait for each variant without stock.
+pub async fn request_sold_out(client: &Client, skus: &[(String, String)]) -> anyhow::Result<()> {
+    let names = ["ada", "bo", "chen", "dana", "emil"];
+    let sold_out = GOODS.iter().flat_map(|goods| {
+        let empty = goods.variants.iter().enumerate().filter(|(_, variant)| variant.on_hand == 0);
+        empty.map(move |(at, _)| goods.sku_code(at))
+    });
+    let codes: Vec<String> = sold_out.collect();
+    let ids: Vec<&String> = skus.iter().filter(|(code, _)| codes.contains(code)).map(|(_, id)| id).collect();
+    for (at, id) in ids.into_iter().enumerate() {
+        for name in &names[at.min(2) * 2..] {
+            let body = json!({"sku_id": id, "email": format!("{name}@example.com")});
+            // A refusal is no error: the shop may have no channel.
+            client.send(Method::POST, "/api/v2/stock/requests", None, Some(&body)).await?;
+        }
+    }
+    Ok(())
 }
 
 impl Goods {

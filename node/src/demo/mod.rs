@@ -117,6 +117,8 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     parcels::correct_order(client, &customers, &plentiful).await?;
     // Created last, so that the orders above leave its units to visitors.
     rules::create_flash_sale(client, &skus).await?;
+    set_public_url(client, endpoints).await?;
+    goods::request_sold_out(client, &skus).await?;
     let account = customers.into_iter().next().context("there are no customers")?;
     payments::request_credit(client, &account).await?;
     Ok(Demo { account, skus, owner: None })

@@ -19,7 +19,7 @@ use crate::{
     fulfilment::{CarrierAccount, Shipment},
     id::Uid,
     media::MediaFile,
-    messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate},
+    messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate, RestockRequest},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
     people::{ApiKey, Session, Staff},
     pricing::{
@@ -90,6 +90,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<NotificationTemplate>(),
     DocumentRules::of::<Annotation>(),
     DocumentRules::of::<MessageRecipient>(),
+    DocumentRules::of::<RestockRequest>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

@@ -4,6 +4,7 @@ mod channel;
 mod medium;
 mod notification;
 mod recipient;
+mod restock_request;
 mod scene;
 mod template;
 mod template_text;
@@ -12,6 +13,7 @@ pub use channel::{ChannelAction, ChannelService, ChannelStatus, NotificationChan
 pub use medium::Medium;
 pub use notification::{Addressee, Notification, NotificationAction, NotificationStatus, OpsProblem};
 pub use recipient::{MessageRecipient, RecipientAction};
+pub use restock_request::{RestockAction, RestockRequest, RestockStatus};
 pub use scene::{Audience, Scene};
 pub use template::NotificationTemplate;
 pub use template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables};

@@ -11,7 +11,7 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment},
     media::MediaFile,
-    messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate},
+    messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate, RestockRequest},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
     people::{ApiKey, Session, Staff},
     pricing::{
@@ -222,6 +222,9 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"scene":"ops.alert","medium":"EMAIL","status":"PENDING","channel_id":"nch_01m7vzb9ad0000000100000005","customer_id":"acc_01m7vzb9ad0000000100000007","staff_id":"stf_01m7vzb9ad0000000100000006","address":"ada@example.com","language":"de","order_id":"ord_01m7vzb9ad0000000100000008","order_version":2,"about_id":"payment","detail":"1","problem":"DEAD_LETTER","event_id":"evt_7_1","resend_of":"ntf_01m7vzb9ad0000000100000009","lineage":"00000000000000000000000000000007","send_at":"2021-03-01T10:00:00.000Z","calls":{"count":1,"last_error":"busy","next_at":"2021-03-01T10:00:01.000Z"},"result":"250","code":"a"}"#,
         ]),
         check::<MessageRecipient>(&[r#"{"read_index":7,"openid":"o1","consents":{"t1":2}}"#]),
+        check::<RestockRequest>(&[
+            r#"{"sku_id":"sku_01m7vzb9ad0000000100000006","email":"ada@example.com","language":"de","status":"NOTIFIED","expires_at":"2021-08-28T10:00:00.000Z","ended_at":"2021-03-02T10:00:00.000Z","token_hash":"a","code":"b"}"#,
+        ]),
         check::<PastOrder>(&[
             r##"{"source":"shopify","number":"#1001","customer_id":"acc_01m7vzb9ad0000000100000006","email":"ada@example.com","name":"Ada","phone":"030 0000003","placed_at":"2021-03-01T10:00:00.000Z","paid_at":"2021-03-01T10:01:00.000Z","shipped_at":"2021-03-02T10:00:00.000Z","cancelled_at":null,"cancelled":false,"payment_status":"PARTIALLY_REFUNDED","shipping_status":"SHIPPED","lines":[{"name":"Tea","sku_code":"TEA","quantity":2,"unit_price_minor":500}],"currency":"EUR","discount_minor":100,"shipping_minor":400,"tax_minor":85,"total_minor":1300,"refunded_minor":450,"coupon_codes":["SPRING"],"shipping_address":{"name":"Ada","phone":"030 0000003","country":"DE","region":null,"city":"Berlin","district":"","line1":"Weg 1","line2":"","postal_code":"10115"},"billing_address":null,"shipping_method":"Standard","payment_method":"Card","payment_reference":"c1.1","parcels":[{"carrier":"DHL","tracking_no":"JD01"}],"note":"Rang twice","code":"shopify\n1001"}"##,
         ]),

@@ -148,6 +148,7 @@ enum LimitedAction {
     Write,
     CouponGuess,
     NewAccount,
+    RestockRequest,
     CartKib,
 }
 
@@ -261,6 +262,15 @@ impl RequestLimits {
         self.count_client((client, LimitedAction::NewAccount), self.config.new_accounts_per_hour, 1).map(drop)
     }
 
+    /// Counts a request for an e-mail about a sold-out SKU. Like an account, it names any address.
+    ///
+    /// # Errors
+    /// 429 with the time until the next request is allowed.
+    pub fn count_restock_request(&self, network: Option<IpAddr>) -> ApiResult<()> {
+        let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
+        self.count_client((client, LimitedAction::RestockRequest), self.config.new_accounts_per_hour, 1).map(drop)
+    }
+
     /// Counts unknown coupon codes. Those of a customer also count for the address, because anybody
     /// can register many times.
     ///
@@ -296,6 +306,7 @@ impl RequestLimits {
             LimitedAction::Write => (MINUTE_NS, "writes and quotes in a minute"),
             LimitedAction::CouponGuess => (MINUTE_NS, "unknown coupon codes in a minute"),
             LimitedAction::NewAccount => (60 * MINUTE_NS, "new accounts in an hour"),
+            LimitedAction::RestockRequest => (60 * MINUTE_NS, "requests for sold-out products in an hour"),
             LimitedAction::CartKib => (24 * 60 * MINUTE_NS, "KiB of changed carts in a day"),
         };
         let interval = (period_ns / limit).max(1);

@@ -177,12 +177,24 @@ pub fn holder_of<P: LinkHolder>(
 /// # Errors
 /// Storage errors.
 pub fn sends_mail(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
+    mails_scene(api, view, Scene::PasswordReset)
+}
+
+/// Whether the shop can tell buyers that a product is back.
+///
+/// # Errors
+/// Storage errors.
+pub fn announces_stock(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
+    mails_scene(api, view, Scene::StockBack)
+}
+
+fn mails_scene(api: &ApiState, view: &ReadView, scene: Scene) -> ApiResult<bool> {
     let Some(document) = view.document_by_code::<NotificationChannel>(Medium::Email.as_str())? else {
         return Ok(false);
     };
     let channel: NotificationChannel = document.read()?;
     let may_send = api.lineage().is_some_and(|lineage| channel.may_send(lineage));
-    Ok(may_send && settings_in(view, &api.shop)?.public_url.is_some())
+    Ok(may_send && channel.carries(scene) && settings_in(view, &api.shop)?.public_url.is_some())
 }
 
 #[cfg(test)]

@@ -5,6 +5,14 @@ export default {
   Transfers: '调拨',
   'Stock count': '盘点',
   Reservations: '预留',
+  'Most wanted': '缺货登记',
+  'First request': '最早登记',
+  'People waiting': '等待人数',
+  'Nobody is waiting': '没有人在等待到货',
+  'If the shop can send e-mail, buyers can ask to be told when a sold-out product is back.':
+    '商店能发送邮件时，买家可以登记售罄商品的到货提醒。',
+  '{n} person is waiting for an e-mail when this is back.|{n} people are waiting for an e-mail when this is back.':
+    '{n} 人在等待此商品的到货邮件。',
   Alerts: '预警',
   Checks: '核对',
   'Choose two different locations': '请选择两个不同的仓库',

@@ -10,6 +10,7 @@ const tabs = () => [
   ['/stock/count', t('Stock count')],
   ['/stock/reservations', t('Reservations')],
   ['/stock/alerts', t('Alerts')],
+  ['/stock/demand', t('Most wanted')],
   ['/stock/checks', t('Checks')],
 ];
 

@@ -9,9 +9,11 @@ mod handling;
 mod limits;
 mod mail_links;
 mod notifications;
+mod notified_scenes;
 mod past_orders;
 mod printed_codes;
 mod promotion_limits;
+mod restock;
 
 use super::{sign_in::with, *};
 

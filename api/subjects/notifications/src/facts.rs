@@ -10,8 +10,9 @@ use agora_domain::{
     fulfilment::Shipment,
     id::PrefixedId,
     messages::{Audience, Notification, OpsProblem, Scene},
-    order::PaymentMethod,
+    order::{Cause, PaymentMethod},
     payments::{Reconciliation, Refund, Reversal},
+    pricing::Bill,
     shop::ShopLanguage,
     stock::StockAlert,
     time::Timestamp,
@@ -19,7 +20,8 @@ use agora_domain::{
 
 use crate::{
     recipients::{customer_of, staff_of},
-    templates::{MessageLine, MessageOrder, MessageParcel, Variables},
+    restock,
+    templates::{MessageLine, MessageOrder, MessageParcel, Variables, default_text},
 };
 
 /// Returns `None` if what the message is about no longer exists.
@@ -63,7 +65,13 @@ pub fn facts(
             order.map(|order| with_payment(api, &order, facts)).transpose()?
         }
         Scene::OrderPaid | Scene::OrderNew => order.map(|order| Variables { amount: Some(order.payable()), ..facts }),
-        Scene::OrderCompleted | Scene::OrderCancelled => order.map(|_| facts),
+        Scene::OrderCompleted => order.map(|_| facts),
+        // Like the order's page, the message does not repeat what staff have written about the step.
+        Scene::OrderCancelled => order.map(|order| {
+            let has_expired = order.steps.last().is_some_and(|step| step.cause == Cause::Expired);
+            let note = if has_expired { default_text(language, "words", "expired") } else { "" };
+            Variables { note: note.to_owned(), ..facts }
+        }),
         Scene::OrderShipped => {
             let shipment = about::<Shipment>(view, message)?;
             order.map(|order| Variables { parcel: Some(parcel(&order, shipment, language)), ..facts })
@@ -87,8 +95,7 @@ pub fn facts(
             ..facts
         }),
         Scene::OpsAlert => message.problem.map(|problem| alert(view, message, problem, language)).transpose()?,
-        // No event causes this scene.
-        Scene::StockBack => None,
+        Scene::StockBack => restock::mail::variables(view, message, language)?,
         Scene::PasswordReset
         | Scene::Invitation
         | Scene::VerifyEmail
@@ -122,13 +129,12 @@ fn summary(order: &Order) -> MessageOrder {
         unit_price: line.unit_price,
         total: line.total,
     });
-    let discount = bill.and_then(|bill| positive(bill.discount_minor()));
     MessageOrder {
         order_no: order.id.number(),
         placed_ms: order.created_ms(),
         lines: lines.collect(),
         subtotal: bill.map_or(order.total, |bill| money(bill.items_minor())),
-        discounts: discount.map(|amount| (String::new(), amount)).into_iter().collect(),
+        discounts: bill.map(discounts).unwrap_or_default(),
         shipping_fee: bill.filter(|bill| bill.shipping.is_some()).map(|bill| money(bill.shipping_minor())),
         tax: bill.and_then(|bill| positive(bill.tax_minor())),
         prices_include_tax: bill.is_none_or(|bill| bill.settings.prices_include_tax),
@@ -136,6 +142,15 @@ fn summary(order: &Order) -> MessageOrder {
         reduced: positive(order.total.minor - order.payable().minor),
         address: order.address().cloned(),
     }
+}
+
+/// The shipping fee already contains its own discounts.
+fn discounts(bill: &Bill) -> Vec<(String, Money)> {
+    let named = bill.promotions.iter().enumerate().map(|(at, promotion)| {
+        let shares = bill.lines.iter().flat_map(|line| &line.discounts).filter(|share| share.promotion as usize == at);
+        (promotion.name.clone(), Money::new(shares.map(|share| share.amount_minor).sum(), bill.currency))
+    });
+    named.filter(|(_, amount)| amount.minor > 0).collect()
 }
 
 fn with_payment(api: &ApiState, order: &Order, mut facts: Variables) -> ApiResult<Variables> {

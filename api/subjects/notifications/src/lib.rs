@@ -1,7 +1,8 @@
 //! Messages to buyers and staff.
 //!
 //! The `jobs` turn events into notifications and send them: `recipients` says where to, `facts` and
-//! `templates` what, and `channels` how. `log` and `inbox` show them.
+//! `templates` what, and `channels` how. `log` and `inbox` show them. `restock` has the messages that
+//! buyers request.
 
 pub mod channels;
 mod facts;
@@ -9,6 +10,7 @@ mod inbox;
 mod jobs;
 mod log;
 mod recipients;
+mod restock;
 mod templates;
 
 use agora_api_base::{
@@ -35,10 +37,12 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [log::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints()].concat()
+    let restock = [restock::routes::endpoints(), restock::demand::endpoints()].concat();
+    [log::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints(), restock].concat()
 }
 
 fn schemas() -> Value {
-    let own = described(union([log::schemas(), inbox::schemas()]), include_str!("descriptions.txt"));
+    let own = union([log::schemas(), inbox::schemas(), restock::routes::schemas(), restock::demand::schemas()]);
+    let own = described(own, include_str!("descriptions.txt"));
     union([own, channels::schemas(), templates::schemas()])
 }

@@ -241,7 +241,7 @@ async fn resend(mut call: Call) -> ApiResult<Reply> {
         status: NotificationStatus::Pending,
         channel_id: Some(channel_id),
         address: original.address.clone().filter(|_| original.customer_id.is_none()),
-        language: None,
+        language: original.language.filter(|_| original.scene == Scene::StockBack),
         resend_of: Some(id),
         lineage: NotificationChannel::lineage_text(lineage),
         send_at: Timestamp::clamped(now_ms),

@@ -141,6 +141,10 @@ impl Call {
         self.api.limits.count_write(self.principal(), self.network)
     }
 
+    pub fn count_restock_request(&self) -> ApiResult<()> {
+        self.api.limits.count_restock_request(self.network)
+    }
+
     /// Counts the coupon codes of a buyer that do not exist.
     ///
     /// # Errors

@@ -1,6 +1,6 @@
 //! Remembers the language in which a buyer uses the shop, for the messages that follow.
 
-use agora_domain::{AUDIT_LEVEL, AccountId, buyers::Customer, document::DocumentOperation};
+use agora_domain::{AUDIT_LEVEL, AccountId, buyers::Customer, document::DocumentOperation, shop::ShopLanguage};
 use http::header::ACCEPT_LANGUAGE;
 use serde_json::json;
 
@@ -17,15 +17,22 @@ pub async fn remember_language(call: &Call, account: AccountId) {
     }
 }
 
+/// Returns the first language of `Accept-Language` that the shop offers.
+///
+/// # Errors
+/// The rules cannot be read.
+pub fn accepted_language(call: &Call) -> ApiResult<Option<ShopLanguage>> {
+    let rules = call.api.shop.rules()?;
+    let accepted = call.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    Ok(accepted.split(',').take(LANGUAGES_MAX).find_map(|one| rules.languages.named(one.split(';').next()?.trim())))
+}
+
 async fn store(call: &Call, account: AccountId) -> ApiResult<()> {
     if !call.caller.is_buyer() || call.require_level(AUDIT_LEVEL).is_err() {
         return Ok(());
     }
     let rules = call.api.shop.rules()?;
-    let accepted = call.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let wanted =
-        accepted.split(',').take(LANGUAGES_MAX).find_map(|one| rules.languages.named(one.split(';').next()?.trim()));
-    let Some(wanted) = wanted else { return Ok(()) };
+    let Some(wanted) = accepted_language(call)? else { return Ok(()) };
     let stored = call.api.shop.read_local()?.content::<Customer>(account.0)?.and_then(|customer| customer.language);
     if stored.unwrap_or(rules.languages.own) != wanted {
         let patch = DocumentOperation::Patch(json!({"language": wanted}).to_string());

@@ -99,6 +99,13 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
                 ("consents", about(consents, "The number of accepted messages, by WeChat's template id.")),
             ]
         }
+        "restock_request" => vec![
+            ("sku_id", id("sku_")),
+            ("language", about(string(), "The language of the e-mail.")),
+            ("status", about(string(), "`WAITING`, `NOTIFIED` or `WITHDRAWN`.")),
+            ("expires_at", time()),
+            ("ended_at", about(or_null(time()), "When its e-mail was created, or it was withdrawn.")),
+        ],
         "customer_session" => vec![("account_id", id("acc_"))],
         "import_part" => vec![("number", count()), ("expires_at", time())],
         "queue_place" => vec![

@@ -10,11 +10,18 @@ use agora_api_base::state::ApiState;
 
 pub use self::notifier::feed_positions;
 
+use crate::restock;
+
 pub fn start(api: &ApiState) {
     sender::start(api);
     let state = api.clone();
     api.shop.start_job("notifier", move |_| {
         let api = state.clone();
         async move { notifier::run(&api).await.map_err(|problem| problem.detail.to_string()) }
+    });
+    let state = api.clone();
+    api.shop.start_job("restock", move |_| {
+        let api = state.clone();
+        async move { restock::job::run(&api).await.map_err(|problem| problem.detail.to_string()) }
     });
 }

@@ -23,7 +23,7 @@ use crate::{
     channels::{self, SEND_TIMEOUT},
     facts::facts,
     recipients::{address_of, channel_of, is_robot, language_of},
-    templates,
+    restock, templates,
 };
 
 const LANES: [(Medium, &str); 6] = [
@@ -69,6 +69,8 @@ struct ReadyMessage {
 enum SendPlan {
     Send(Box<ReadyMessage>),
     Skip(DocumentRequest),
+    /// Drops a `stock.back`, and lets its request wait again.
+    Postpone(Vec<DocumentRequest>),
 }
 
 impl MessageSender {
@@ -85,6 +87,16 @@ impl MessageSender {
         if self.api.lineage().is_none_or(|lineage| !message.is_of_lineage(lineage)) {
             return dropped("it was created before the shop was restored from a backup");
         }
+        let is_restock = message.scene == Scene::StockBack;
+        let dropped = |reason: &str| -> ApiResult<SendPlan> {
+            let Some(reopening) = (if is_restock { restock::mail::reopening(view, message)? } else { None }) else {
+                return dropped(reason);
+            };
+            Ok(SendPlan::Postpone(vec![NotificationAction::Dropped { reason: reason.into() }.on(id), reopening]))
+        };
+        if is_restock && let Some(reason) = restock::mail::obstacle(&self.api, view, message)? {
+            return dropped(reason);
+        }
         if message.is_late(now_ms) {
             return dropped("it could not be sent within 24 hours");
         }
@@ -99,9 +111,10 @@ impl MessageSender {
         if !templates::can_render(view, message.scene, message.medium, language)? {
             return dropped("its scene has no template for this medium");
         }
-        let Some(variables) = facts(&self.api, view, message, language)? else {
+        let Some(mut variables) = facts(&self.api, view, message, language)? else {
             return dropped("what it is about no longer applies");
         };
+        variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
         let rendered = templates::render(&self.api, view, message.scene, message.medium, language, &variables)?;
         let outgoing = rendered.to(recipient, DocumentId::<Notification>::from(id).to_string());
         let mut used_consent = None;
@@ -149,6 +162,7 @@ impl MessageSender {
         let plan = self.prepare(document.id, &message, now_ms);
         let ready = match plan.map_err(|problem| own_failure(problem.detail.to_string()))? {
             SendPlan::Skip(request) => return Ok(Command::Document(request)),
+            SendPlan::Postpone(requests) => return Ok(Command::Documents(requests)),
             SendPlan::Send(ready) => *ready,
         };
         match channels::send(&self.api, &ready.channel, &ready.outgoing).await {

@@ -43,7 +43,7 @@ fn texts(language: ShopLanguage, section: &'static str, key: &'static str) -> &'
     FILES[language as usize].get(&(section, key)).map(Vec::as_slice).unwrap_or_default()
 }
 
-pub(super) fn default_text(language: ShopLanguage, section: &'static str, key: &'static str) -> &'static str {
+pub fn default_text(language: ShopLanguage, section: &'static str, key: &'static str) -> &'static str {
     texts(language, section, key).first().copied().unwrap_or_default()
 }
 

@@ -81,6 +81,9 @@ impl Letter {
             blocks.push(LetterBlock::SmallPrint(wording.word("private").to_owned()));
             blocks.push(LetterBlock::Link { label: wording.word("fallback"), url });
         }
+        if let (Some(start), Some(path)) = (&wording.shop.public_url, &facts.stop_link) {
+            blocks.push(LetterBlock::Link { label: wording.word("stop"), url: format!("{start}{path}") });
+        }
         let footer = match scene.audience() {
             Audience::Buyer => "footer.buyer",
             Audience::Staff => "footer.staff",

@@ -17,6 +17,7 @@ mod variables;
 mod wechat;
 mod wording;
 
+pub use defaults::default_text;
 pub use rendering::{RenderedMessage, can_render, render};
 pub use routes::{endpoints, schemas};
 pub use variables::{MessageLine, MessageOrder, MessageParcel, Variables};

@@ -58,6 +58,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
     let is_transfer = matches!(scene, Scene::OrderBankDetails | Scene::OrderReminder);
     Variables {
         link: Some(if scene.audience() == Audience::Staff { "/console/" } else { "/account" }.to_owned()),
+        stop_link: (scene == Scene::StockBack).then(|| "/account".to_owned()),
         name: text("name"),
         amount: Some(order.total),
         order: Some(order),

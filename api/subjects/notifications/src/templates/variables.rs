@@ -7,6 +7,8 @@ use agora_domain::{Money, address::Address, aftersales::CaseStatus};
 pub struct Variables {
     /// The main link: a path that begins with `/`, with its fragment. It is appended to `public_url`.
     pub link: Option<String>,
+    /// The path that withdraws the recipient's requests. Only the e-mail itself has it, not the log.
+    pub stop_link: Option<String>,
     /// The recipient's name; in a message to staff about an order, the buyer's.
     pub name: String,
     pub order: Option<MessageOrder>,

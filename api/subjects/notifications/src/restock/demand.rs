@@ -1,0 +1,86 @@
+//! `/stock/demand`: how many people wait for each SKU.
+
+use std::cmp::Reverse;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Problem, Success},
+        reply::Reply,
+        schema::{about, boolean, count, id, list, object, string, time},
+        time::Time,
+    },
+};
+use agora_domain::{SkuId, id::PrefixedId, messages::RestockRequest, people::Permission};
+use serde_json::{Value, json};
+
+use super::rows::next_awaited;
+
+/// Maximum number of SKUs that are compared.
+const SKUS_MAX: usize = 20_000;
+/// Maximum number of requests that are counted, over all SKUs.
+const REQUESTS_MAX: usize = 1_000_000;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/stock/demand", Access::Shop, "listStockDemand", most_wanted)
+            .needs(Permission::StockRead)
+            .about("Lists the SKUs for which people have requested an e-mail, the most wanted first.")
+            .reads(&["sku_id", "limit"])
+            .describes(|name| (name == "sku_id").then(|| about(id(SkuId::PREFIX), "Selects one SKU.")))
+            .gives("StockDemandList"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "StockDemand": object([
+            ("sku_id", id(SkuId::PREFIX)),
+            ("sku_code", string()),
+            ("name", string()),
+            ("waiting", count()),
+            ("since", time()),
+        ]),
+        "StockDemandList": object([("data", list("StockDemand")), ("is_exact", boolean()), ("as_of_index", count())]),
+    })
+}
+
+async fn most_wanted(call: Call) -> ApiResult<Reply> {
+    let query = call.query()?;
+    let only = query.read_given("sku_id", "the id of a SKU", |text| SkuId::parse_prefixed(text).ok())?;
+    let limit = query.limit()?;
+    let view = call.view(Reading::One).await?;
+    let (index, staleness) = (view.index(), view.staleness());
+    let body = call.api.shop.run_blocking(move || ranking(&view, only, limit)).await.map_err(Problem::storage)??;
+    Ok(Reply::json(Success::Ok, &body).read(index, staleness))
+}
+
+fn ranking(view: &ReadView, only: Option<SkuId>, limit: usize) -> ApiResult<Value> {
+    let (mut ranked, mut left) = (Vec::new(), REQUESTS_MAX);
+    let mut next = if only.is_some() { only } else { next_awaited(view, None)? };
+    while let Some(sku) = next.filter(|_| ranked.len() < SKUS_MAX && left > 0) {
+        let mut ids = view.document_ids::<RestockRequest>(RestockRequest::waiting_for(sku), None, false).take(left);
+        if let Some(oldest) = ids.next().transpose()? {
+            let waiting = ids.try_fold(1, |waiting: usize, id| id.map(|_| waiting + 1))?;
+            ranked.push((Reverse(waiting), oldest.uid().time_ms(), sku));
+            left -= waiting;
+        }
+        next = if only.is_some() { None } else { next_awaited(view, Some(sku))? };
+    }
+    ranked.sort_unstable();
+    let mut data = Vec::new();
+    for (Reverse(waiting), since_ms, id) in ranked.into_iter().take(limit) {
+        let Some(sku) = view.sku(id)? else { continue };
+        data.push(json!({
+            "sku_id": id.to_string(),
+            "sku_code": sku.terms.code,
+            "name": sku.terms.name,
+            "waiting": waiting,
+            "since": Time(since_ms),
+        }));
+    }
+    Ok(json!({"data": data, "is_exact": next.is_none() && left > 0, "as_of_index": view.index()}))
+}

@@ -1,0 +1,180 @@
+//! `/stock/requests`: anybody requests an e-mail about a sold-out SKU, or withdraws the request.
+//!
+//! A repeated request has the response of a new one, so nobody learns what an address waits for. For
+//! the same reason the client chooses the token that withdraws it.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::{identity::read, mail_links::announces_stock},
+    config::ApiConfig,
+    documents::{json_text, write_unkeyed},
+    endpoint::{Call, Endpoint},
+    parts::Part,
+    request::{body::parse, check::Check},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, id, string},
+    },
+    shared::buyers::language::accepted_language,
+};
+use agora_domain::{
+    Command, SkuId, Uid,
+    buyers::Customer,
+    document::{DocumentOperation, ListKey},
+    id::PrefixedId,
+    messages::{RestockAction, RestockRequest, RestockStatus},
+    time::Timestamp,
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::{sync::Mutex, time::timeout};
+
+use super::{mail::mailbox_in, rows::orderable_units};
+
+const TOKEN_CHARS_MIN: usize = 16;
+const TOKEN_CHARS_MAX: usize = 100;
+/// Maximum number of requests that are read of a mailbox or a token. Each node may have exceeded the
+/// limit of a mailbox by one.
+const READ_MAX: usize = 2 * RestockRequest::PER_MAILBOX_MAX;
+
+/// A node handles one request of a mailbox at a time. Simultaneous ones would all pass its limit, and
+/// each rejected duplicate would be an entry in the log.
+#[derive(Default)]
+struct MailboxTurns([Mutex<()>; 32]);
+
+impl Part for MailboxTurns {
+    fn new(_: &ApiConfig) -> Self {
+        Self::default()
+    }
+}
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::sign_in("/api/v2/stock/requests", "requestRestockMail", request)
+            .about("Requests one e-mail for the time at which a sold-out SKU can be ordered again.")
+            .takes("NewRestockRequest")
+            .may_fail_with(&[Code::MailUnavailable, Code::NotFound, Code::InvalidTransition, Code::LimitExceeded])
+            .accepts("Nothing"),
+        Endpoint::sign_in("/api/v2/stock/requests/withdraw", "withdrawRestockRequests", withdraw)
+            .about("Withdraws the requests that were made with a token, or all of the address that was sent it.")
+            .takes("RestockWithdrawal")
+            .accepts("Nothing"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let token = json!({"type": "string", "minLength": TOKEN_CHARS_MIN, "maxLength": TOKEN_CHARS_MAX});
+    json!({
+        "NewRestockRequest": body([("sku_id", id(SkuId::PREFIX)), ("email", string()), ("token?", token.clone())]),
+        "RestockWithdrawal": body([("token", token)]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewRestockRequest {
+    sku_id: String,
+    email: String,
+    token: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RestockWithdrawal {
+    token: String,
+}
+
+fn checked_hash(check: &mut Check, token: &str) -> String {
+    if !(TOKEN_CHARS_MIN..=TOKEN_CHARS_MAX).contains(&token.chars().count()) {
+        let message = format_args!("must have {TOKEN_CHARS_MIN} to {TOKEN_CHARS_MAX} characters");
+        check.wrong(format_args!("/token"), "OUT_OF_RANGE", message);
+    }
+    RestockRequest::hash_of_token(token)
+}
+
+fn requests_in(view: &ReadView, list: ListKey) -> ApiResult<Vec<(Uid, RestockRequest)>> {
+    let mut requests = Vec::new();
+    for id in view.document_ids::<RestockRequest>(list, None, true).take(READ_MAX) {
+        let id = id?.uid();
+        requests.extend(view.content::<RestockRequest>(id)?.map(|request| (id, request)));
+    }
+    Ok(requests)
+}
+
+fn check_sold_out(call: &Call, view: &ReadView, sku: SkuId) -> ApiResult<()> {
+    if !announces_stock(&call.api, view)? {
+        let detail = "this shop needs the setting public_url, and an active e-mail channel with the scene stock.back";
+        return Err(Problem::new(Code::MailUnavailable, detail));
+    }
+    match orderable_units(&call.api, view, sku)? {
+        None => Err(Problem::new(Code::NotFound, "the shop does not offer this SKU")),
+        Some(0) => Ok(()),
+        Some(_) => Err(Problem::new(Code::InvalidTransition, "the SKU is not sold out: it can be ordered now")),
+    }
+}
+
+async fn request(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let given = parse::<NewRestockRequest>(&call.body().await?)?;
+    let mut check = Check::default();
+    let (sku, email) = (check.id::<SkuId>(format_args!("/sku_id"), &given.sku_id), check.buyer_email(&given.email));
+    let token_hash = given.token.map(|token| checked_hash(&mut check, &token));
+    let (sku_id, email) = check.done(sku.zip(email))?;
+    call.count_restock_request()?;
+
+    let (api, mailbox) = (&call.api, Customer::mailbox_id(&email));
+    let turns = &api.part::<MailboxTurns>().0;
+    let turn = turns[usize::from(mailbox.0.to_be_bytes()[0]) % turns.len()].lock();
+    let Ok(_turn) = timeout(Duration::from_millis(api.config.read_timeout_ms), turn).await else {
+        return Err(Problem::new(Code::Overloaded, "too many requests wait: repeat this one"));
+    };
+    let view = read(api, Consistency::Linearizable, None).await?;
+    check_sold_out(&call, &view, sku_id)?;
+    let known = requests_in(&view, RestockRequest::of_mailbox(mailbox))?;
+    drop(view);
+    let same = known.iter().find(|(_, one)| one.sku_id == sku_id && one.status == RestockStatus::Waiting);
+    let is_retry = same.is_some_and(|(_, one)| token_hash.is_some() && one.token_hash == token_hash);
+    if known.len() >= RestockRequest::PER_MAILBOX_MAX && !is_retry {
+        let detail = format!("this address has {} requests: withdraw some, or wait", RestockRequest::PER_MAILBOX_MAX);
+        return Err(Problem::new(Code::LimitExceeded, detail));
+    }
+    if same.is_none() {
+        let new = RestockRequest {
+            sku_id,
+            email,
+            language: accepted_language(&call)?.unwrap_or(api.shop.rules()?.languages.own),
+            status: RestockStatus::Waiting,
+            expires_at: Timestamp::clamped(api.shop.wall_ms() + RestockRequest::LIFETIME_MS),
+            ended_at: None,
+            token_hash,
+            // The feed shows codes, so they must not reveal an address.
+            code: Uid::hash_of(&api.tokens.secret(&format!("restock:{mailbox} {sku_id}"), 0)).to_string(),
+        };
+        match write_unkeyed::<RestockRequest>(&call, None, None, DocumentOperation::Create(json_text(&new))).await {
+            Err(problem) if problem.code != Code::DuplicateExternalId => return Err(problem),
+            // Another node may have stored the same request.
+            Ok(_) | Err(_) => {}
+        }
+    }
+    Ok(Reply::json(Success::Accepted, &json!({})))
+}
+
+async fn withdraw(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let RestockWithdrawal { token } = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    let hash = checked_hash(&mut check, &token);
+    check.done(Some(()))?;
+    let list = mailbox_in(&call.api, &token).map_or(RestockRequest::with_token(&hash), RestockRequest::of_mailbox);
+    let mut open = requests_in(&read(&call.api, Consistency::Linearizable, None).await?, list)?;
+    open.retain(|(_, request)| request.status != RestockStatus::Withdrawn);
+    if !open.is_empty() {
+        let action = RestockAction::Withdraw { at: Timestamp::clamped(call.api.shop.wall_ms()) };
+        let command = Command::Documents(open.iter().map(|(id, _)| action.on(*id, None)).collect());
+        call.write_once(command).await?;
+    }
+    Ok(Reply::json(Success::Accepted, &json!({})))
+}
