@@ -149,7 +149,7 @@ function RestockStop({ token }) {
   const { isBusy, problem, on } = useAction();
   const withdraw = () => calculate('/stock/requests/withdraw', { token }).then(() => setDone(true));
   return html`
-    <${Frame} title=${t('E-mails about products that are back')}>
+    <${Frame} title=${t('Back-in-stock e-mails')}>
       ${isDone ? html`
         <${Notice} tone="good" text=${t('Your requests are withdrawn.')} />
       ` : html`

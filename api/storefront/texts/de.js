@@ -392,7 +392,7 @@ export default {
   'Your request is withdrawn.': 'Ihre Anfrage ist zurückgezogen.',
   'It is available again. Reload the page to order it.': 'Der Artikel ist wieder da. Laden Sie die Seite neu, um ihn zu bestellen.',
   'This address has too many requests at the moment.': 'Für diese Adresse gibt es derzeit zu viele Anfragen.',
-  'E-mails about products that are back': 'E-Mails zu wieder verfügbaren Artikeln',
+  'Back-in-stock e-mails': 'E-Mails zu wieder verfügbaren Artikeln',
   'Withdraw all requests for this address': 'Alle Anfragen für diese Adresse zurückziehen',
   'Your requests are withdrawn.': 'Ihre Anfragen sind zurückgezogen.',
   'Request a new link': 'Neuen Link anfordern',

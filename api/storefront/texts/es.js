@@ -389,7 +389,7 @@ export default {
   'Your request is withdrawn.': 'Tu solicitud se ha retirado.',
   'It is available again. Reload the page to order it.': 'Ya está disponible. Recarga la página para pedirlo.',
   'This address has too many requests at the moment.': 'Esta dirección tiene demasiadas solicitudes por ahora.',
-  'E-mails about products that are back': 'Avisos de disponibilidad',
+  'Back-in-stock e-mails': 'Avisos de disponibilidad',
   'Withdraw all requests for this address': 'Retirar todas las solicitudes de esta dirección',
   'Your requests are withdrawn.': 'Tus solicitudes se han retirado.',
   'Request a new link': 'Pedir un enlace nuevo',

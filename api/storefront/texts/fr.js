@@ -391,7 +391,7 @@ export default {
   'Your request is withdrawn.': 'Votre demande est retirée.',
   'It is available again. Reload the page to order it.': 'L’article est de nouveau disponible. Actualisez la page pour le commander.',
   'This address has too many requests at the moment.': 'Cette adresse a trop de demandes pour le moment.',
-  'E-mails about products that are back': 'E-mails de retour en stock',
+  'Back-in-stock e-mails': 'E-mails de retour en stock',
   'Withdraw all requests for this address': 'Retirer toutes les demandes pour cette adresse',
   'Your requests are withdrawn.': 'Vos demandes sont retirées.',
   'Request a new link': 'Demander un nouveau lien',

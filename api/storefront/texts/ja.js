@@ -383,7 +383,7 @@ export default {
   'Your request is withdrawn.': '再入荷通知を取り消しました。',
   'It is available again. Reload the page to order it.': '再入荷しました。ページを再読み込みしてご注文ください。',
   'This address has too many requests at the moment.': 'このアドレスの申し込みが多すぎます。',
-  'E-mails about products that are back': '再入荷のお知らせメール',
+  'Back-in-stock e-mails': '再入荷のお知らせメール',
   'Withdraw all requests for this address': 'このアドレスの再入荷通知をすべて取り消す',
   'Your requests are withdrawn.': '再入荷通知をすべて取り消しました。',
   'Request a new link': '新しいリンクを受け取る',

@@ -304,7 +304,7 @@ export default {
   'Your request is withdrawn.': '到货提醒已取消。',
   'It is available again. Reload the page to order it.': '商品已到货，请刷新页面后下单。',
   'This address has too many requests at the moment.': '此邮箱目前的到货提醒过多。',
-  'E-mails about products that are back': '到货提醒邮件',
+  'Back-in-stock e-mails': '到货提醒邮件',
   'Withdraw all requests for this address': '取消此邮箱的全部到货提醒',
   'Your requests are withdrawn.': '到货提醒已全部取消。',
   'Request a new link': '重新获取链接',

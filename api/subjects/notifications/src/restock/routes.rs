@@ -88,9 +88,10 @@ struct RestockWithdrawal {
 }
 
 fn checked_hash(check: &mut Check, token: &str) -> String {
-    if !(TOKEN_CHARS_MIN..=TOKEN_CHARS_MAX).contains(&token.chars().count()) {
-        let message = format_args!("must have {TOKEN_CHARS_MIN} to {TOKEN_CHARS_MAX} characters");
-        check.wrong(format_args!("/token"), "OUT_OF_RANGE", message);
+    let chars = token.chars().count();
+    if !(TOKEN_CHARS_MIN..=TOKEN_CHARS_MAX).contains(&chars) {
+        let message = format_args!("must have {TOKEN_CHARS_MIN} to {TOKEN_CHARS_MAX} characters, has {chars}");
+        check.wrong(format_args!("/token"), "WRONG_LENGTH", message);
     }
     RestockRequest::hash_of_token(token)
 }
