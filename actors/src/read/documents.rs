@@ -5,7 +5,7 @@
 
 use agora_domain::{
     AccountId, Claim, Document, Kind, SkuId, Uid,
-    annotation::AnnotatedKind,
+    annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
     catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
@@ -103,6 +103,19 @@ impl ReadView {
     pub fn by_external_id(&self, kind: AnnotatedKind, external_id: &str) -> Result<Option<Uid>> {
         let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(&kind.realm(), external_id).0.0)?;
         Ok(claim.map(|claim| claim.owner))
+    }
+
+    /// Returns the annotation that an object had after the log entry `index`.
+    ///
+    /// # Errors
+    /// Those of [`Self::content`].
+    pub fn annotation_as_of(&self, kind: AnnotatedKind, object: Uid, index: u64) -> Result<Option<Annotation>> {
+        let id = kind.annotation_id(object);
+        // Annotations are never removed, so most objects need no scan of the audit trail.
+        if self.document_of_kind(Annotation::KIND.number, id)?.is_none() {
+            return Ok(None);
+        }
+        self.content_as_of(id, index)
     }
 
     fn document_with_code(&self, kind: &DocumentKind, code: &str) -> Result<Option<Document>> {

@@ -356,7 +356,7 @@ pub struct Call {
     body: Mutex<Body>,
     /// The body, if it was received before the handler asks for it.
     received: Option<Bytes>,
-    /// Is written in one transaction with the handler's command.
+    /// Is written in one transaction with the handler's command that has the idempotency key.
     pub(crate) annotation: Option<Box<AnnotationChange>>,
 }
 
@@ -481,6 +481,11 @@ impl Call {
         self.received = Some(json.into());
     }
 
+    /// Whether the body had `external_id` or `metadata`, so that it needs no other field.
+    pub fn has_annotation(&self) -> bool {
+        self.annotation.is_some()
+    }
+
     /// Gives a request a path parameter, for the handler of another endpoint.
     pub(crate) fn set_param(&mut self, name: &str, value: String) {
         self.params.push((name.to_owned(), value));
@@ -568,7 +573,7 @@ impl Call {
     /// The same as [`Self::write`].
     pub async fn write_once(&self, command: Command) -> ApiResult<Written> {
         let key = KeyRef { hash: self.api.new_trace(), fingerprint: fingerprint(&command) };
-        self.write_under(key, command).await
+        self.submit(key, command).await
     }
 
     /// Submits a command under a key whose fingerprint may be that of another command.
@@ -580,6 +585,10 @@ impl Call {
             Some(change) => Command::Annotated { command: Box::new(command), change },
             None => command,
         };
+        self.submit(key, command).await
+    }
+
+    async fn submit(&self, key: KeyRef, command: Command) -> ApiResult<Written> {
         let request = WriteRequest { key, trace: self.trace, command, requester: self.requester };
         // Until the upgrade is finished, the leader does not receive the credential.
         if self.requester.credential != Credential::Permanent && self.require_level(AUDIT_LEVEL).is_err() {

@@ -1,5 +1,9 @@
 //! External ids, metadata, customers that programs create, and `customer_id`.
 
+use agora_api_base::access::auth::Caller;
+use agora_api_feed::events::pushed_event;
+use agora_domain::people::{Permission, Permissions};
+
 use super::{sign_in::with, *};
 
 const ORDERS: &str = "/api/v2/orders";
@@ -110,6 +114,55 @@ async fn metadata_is_merged_by_key_and_bounded() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_patch_of_a_resource_changes_the_two_fields_with_its_others_or_nothing() {
+    let bench = Bench::start().await;
+    let cup = bench.write(product("CUP", "17")).await.expect(201);
+    for (path, field) in [
+        (format!("{CUSTOMERS}/{}", bench.account(0).await), "note"),
+        (format!("{PRODUCTS}/{}", text(&cup["id"])), "title"),
+        (sku_path(&bench, "TEA").await, "name"),
+    ] {
+        let change = |body: Value| ask(Method::PATCH, &path).json(&body).header("if-match", "*");
+        let first = || change(json!({"metadata": {"a": "1", "b": "2"}})).key("first");
+        let alone = bench.write(first()).await.expect(200);
+        assert_eq!(alone["metadata"], json!({"a": "1", "b": "2"}), "{path}");
+        let both = json!({field: "New", "external_id": "X-1", "metadata": {"a": null}});
+        let both = bench.write(change(both)).await.expect(200);
+        assert_eq!(json!([both[field], both["external_id"], both["metadata"]]), json!(["New", "X-1", {"b": "2"}]));
+        assert_eq!(bench.write(change(json!({field: "Newer"}))).await.expect(200)["metadata"], both["metadata"]);
+        assert_eq!(bench.write(first()).await.expect(200)["metadata"], alone["metadata"]);
+        bench.write(change(json!({}))).await.problem(400, "VALIDATION_FAILED");
+    }
+    let path = sku_path(&bench, "TIN").await;
+    let taken = patch(&path, 1, json!({"name": "New", "external_id": "X-1"}));
+    bench.write(taken).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    assert_eq!(bench.write(patch(&path, 9, json!({"external_id": "X-2"}))).await.status, 412);
+    let kept = bench.send(get(&path)).await.expect(200);
+    assert!(kept["name"] != "New" && kept["external_id"].is_null(), "{kept}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pushed_events_have_the_external_id_of_their_time_and_exports_the_present_one() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("TEA", 100, 10).await, bench.account(0).await);
+    let placed = bench.write(order_with(&account, &sku, json!({"external_id": "SO-1"}))).await.expect(201);
+    let path = format!("{ORDERS}/{}", text(&placed["order_no"]));
+    bench.write(annotate(&path, json!({"external_id": "SO-2"}))).await.expect(200);
+    bench.write(post(&format!("{path}/cancel"), json!({}))).await.expect(200);
+    assert_eq!(bench.exported_rows("orders", "&details=1").await[0]["external_id"], "SO-2");
+
+    let rows = bench.state.shop.read_local().unwrap();
+    let items = rows.feed(0, 1_000).unwrap();
+    let ids = |permission| -> Value {
+        let caller = Caller { permissions: Permissions::of(&[permission]), account: None, ..Caller::ANYONE };
+        let events = items.iter().map(|item| pushed_event(&rows, item, caller, 0).unwrap());
+        events.filter(|event| event["aggregate"] == "order").map(|event| event["external_id"].clone()).collect()
+    };
+    assert_eq!(ids(Permission::OrdersRead), json!(["SO-1", "SO-2"]));
+    assert_eq!(ids(Permission::CatalogRead), json!([null, null]));
+}
+
 /// saleor/saleor#14986, woocommerce/woocommerce#34174: concurrent changes lose or repeat keys.
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_changes_keep_all_keys_and_one_owner() {
@@ -133,7 +186,8 @@ async fn a_created_customer_signs_in_and_neither_sees_nor_sets_annotations() {
     let new = json!({"email": "Ada@example.com", "name": "Ada", "password": password, "tags": ["trade"]});
     let customer = bench.write(post(CUSTOMERS, new.clone())).await.expect(201);
     assert_eq!((&customer["tags"], &customer["imported"]), (&json!(["trade"]), &Value::Null));
-    bench.write(post(CUSTOMERS, new)).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    let refused = bench.write(post(CUSTOMERS, new)).await.problem(409, "DUPLICATE_EXTERNAL_ID");
+    assert_eq!(refused["details"]["existing_id"], customer["id"]);
     let (account, own) = (text(&customer["id"]), json!({"external_id": "SO-1", "metadata": {"risk": "high"}}));
     let placed = bench.write(order_with(&account, &sku, own.clone())).await.expect(201);
     let path = format!("{ORDERS}/{}", text(&placed["order_no"]));

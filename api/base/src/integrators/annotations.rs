@@ -89,7 +89,7 @@ fn command(object: Uid, change: AnnotationChange) -> Command {
     Command::Annotated { command: Box::new(Command::Document(request)), change }
 }
 
-fn object_of(call: &Call, resource: &AnnotatedResource) -> ApiResult<Uid> {
+pub fn object_of(call: &Call, resource: &AnnotatedResource) -> ApiResult<Uid> {
     let (kind, text) = (resource.kind, call.param(resource.read.1));
     let bare = text.strip_prefix(kind.id_prefix()).or((kind == AnnotatedKind::Order).then_some(text));
     let object = bare.and_then(|bare| bare.parse::<Uid>().ok());

@@ -92,15 +92,19 @@ pub fn declare(schemas: &mut Value) {
              an empty text removes a key, and null for the whole removes all. Not for buyers, and not in a batch."
         ),
     });
-    let shown = |what: &str| format!("{what} For staff and programs, when it is read or created, and if there is any.");
+    let shown = |what: &str| format!("{what} For staff and programs, if there is any, except after an action.");
     for resource in &RESOURCES {
         let (request, response) = resource.creation;
-        schemas[request]["properties"]["metadata"] = given_metadata.clone();
+        for name in [request].into_iter().chain(resource.patch) {
+            schemas[name]["properties"]["metadata"] = given_metadata.clone();
+            if resource.kind != AnnotatedKind::Product {
+                schemas[name]["properties"]["external_id"] = given_id.clone();
+            }
+        }
         for name in [resource.schema, response] {
             schemas[name]["properties"]["metadata"] = about(map(), &shown("Texts that programs have stored on it."));
         }
         if resource.kind != AnnotatedKind::Product {
-            schemas[request]["properties"]["external_id"] = given_id.clone();
             for name in [resource.schema, response] {
                 schemas[name]["properties"]["external_id"] = about(string(), &shown("Its id in another system."));
             }

@@ -8,6 +8,8 @@ pub struct AnnotatedResource {
     pub page_schema: &'static str,
     /// The schemas of the request that creates one, and of its response.
     pub creation: (&'static str, &'static str),
+    /// The schema of its `PATCH`, if it has one.
+    pub patch: Option<&'static str>,
     /// The operation that returns one, and its path parameter.
     pub read: (&'static str, &'static str),
     /// The path of its annotation, and the operations that read and change it.
@@ -21,6 +23,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         schema: "Order",
         page_schema: "OrderPage",
         creation: ("NewOrder", "Order"),
+        patch: None,
         read: ("getOrder", "order_no"),
         annotation: ("/api/v2/orders/{order_no}/annotation", "getOrderAnnotation", "annotateOrder"),
         write_permission: Permission::OrdersWrite,
@@ -30,6 +33,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         schema: "Customer",
         page_schema: "CustomerPage",
         creation: ("CustomerToCreate", "Customer"),
+        patch: Some("CustomerPatch"),
         read: ("getCustomer", "account_id"),
         annotation: ("/api/v2/customers/{account_id}/annotation", "getCustomerAnnotation", "annotateCustomer"),
         write_permission: Permission::CustomersWrite,
@@ -39,6 +43,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         schema: "Product",
         page_schema: "ProductPage",
         creation: ("NewProduct", "Product"),
+        patch: Some("ProductPatch"),
         read: ("getProduct", "product_id"),
         annotation: ("/api/v2/products/{product_id}/annotation", "getProductAnnotation", "annotateProduct"),
         write_permission: Permission::CatalogWrite,
@@ -48,6 +53,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         schema: "Sku",
         page_schema: "SkuPage",
         creation: ("NewSku", "Sku"),
+        patch: Some("SkuPatch"),
         read: ("getSku", "sku_id"),
         annotation: ("/api/v2/skus/{sku_id}/annotation", "getSkuAnnotation", "annotateSku"),
         write_permission: Permission::CatalogWrite,
@@ -57,6 +63,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         schema: "Parcel",
         page_schema: "ParcelPage",
         creation: ("NewShipment", "Parcel"),
+        patch: None,
         read: ("getShipment", "shipment_id"),
         annotation: ("/api/v2/shipments/{shipment_id}/annotation", "getShipmentAnnotation", "annotateShipment"),
         write_permission: Permission::ShipmentsWrite,
@@ -66,6 +73,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         schema: "Refund",
         page_schema: "RefundPage",
         creation: ("NewRefund", "RefundOrPreview"),
+        patch: None,
         read: ("getRefund", "refund_id"),
         annotation: ("/api/v2/refunds/{refund_id}/annotation", "getRefundAnnotation", "annotateRefund"),
         write_permission: Permission::RefundsWrite,

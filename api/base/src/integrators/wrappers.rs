@@ -1,8 +1,8 @@
-//! Gives external ids and metadata to the endpoints that create, read and list a resource.
+//! Gives external ids and metadata to the endpoints that create, change, read and list a resource.
 
 use std::sync::Arc;
 
-use agora_actors::ReadView;
+use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     AUDIT_LEVEL, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
@@ -12,15 +12,17 @@ use http::{Method, header::IF_NONE_MATCH};
 use serde_json::{Value, json};
 
 use super::{
+    annotations::object_of,
     fields,
     resources::{AnnotatedResource, RESOURCES},
 };
 use crate::{
+    access::identity,
     endpoint::{Call, Endpoint, Handler},
     request::{body::fields_if_any, check::Check, headers::Reading},
     response::{
         page::{CountView, CountedPageView, PageView, is_counted},
-        problem::{ApiResult, Code, FieldError, Problem, Success},
+        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
         reply::Reply,
     },
 };
@@ -41,8 +43,8 @@ pub fn wrap(mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
             } else if gives == Some(resource.page_schema) {
                 let (one, names) = (Arc::clone(&one), endpoint.query);
                 endpoint.wrap(move |call, next| list(call, next, Arc::clone(&one), resource, names));
-            } else if resource.kind == AnnotatedKind::Product && endpoint.takes == Some("ProductPatch") {
-                endpoint.wrap(change_product);
+            } else if resource.patch.is_some() && endpoint.takes == resource.patch {
+                endpoint.wrap(move |call, next| patch(call, next, resource));
             }
         }
     }
@@ -58,48 +60,67 @@ fn forbidden() -> Box<Problem> {
     Problem::new(Code::Forbidden, "only the shop's staff and programs can use external_id and metadata")
 }
 
-async fn create(mut call: Call, next: Handler, kind: AnnotatedKind) -> ApiResult<Reply> {
+/// Removes the two fields from the body, except a product's external id, which is its own field.
+async fn take_change(call: &mut Call, kind: AnnotatedKind) -> ApiResult<Option<AnnotationChange>> {
     let Some(mut given) = fields_if_any(call.peek_body().await?, &["\"external_id\"", "\"metadata\""]) else {
-        return next(call).await;
+        return Ok(None);
     };
     let is_product = kind == AnnotatedKind::Product;
     let (external_id, metadata) =
         (if is_product { None } else { given.remove("external_id") }, given.remove("metadata"));
-    let mut change = AnnotationChange::none(kind);
+    let mut change = None;
     if external_id.is_some() || metadata.is_some() {
-        if !is_of_shop(&call) {
+        if !is_of_shop(call) {
             return Err(forbidden());
         }
         let mut check = Check::default();
         let read = fields::read(&mut check, kind, external_id, metadata);
-        change = AnnotationChange { clears_metadata: false, ..check.done(Some(read))? };
-        change.external_id.take_if(|id| id.is_empty());
-        change.metadata.retain(|_, value| !value.is_empty());
+        change = Some(check.done(Some(read))?);
         call.replace_body(json!(given).to_string());
     }
-    if is_product {
-        change.external_id = unique_product_id(&call, given.get("external_id"), change.is_stored())?;
+    if is_product && let Some(id) = unique_product_id(call, given.get("external_id"), change.is_some())? {
+        change.get_or_insert_with(|| AnnotationChange::none(kind)).external_id = Some(id);
     }
+    Ok(change)
+}
+
+async fn create(mut call: Call, next: Handler, kind: AnnotatedKind) -> ApiResult<Reply> {
+    let Some(mut change) = take_change(&mut call, kind).await? else { return next(call).await };
+    change.clears_metadata = false;
+    change.external_id.take_if(|id| id.is_empty());
+    change.metadata.retain(|_, value| !value.is_empty());
     if change == AnnotationChange::none(kind) {
         return next(call).await;
     }
     // The response is made from the request, so that a retry gets the same.
     let annotation = Annotation::empty(kind, Uid(0)).changed(&change).map_err(|refusal| Problem::from(&refusal))?;
     call.annotation = Some(Box::new(change));
-    let mut reply = next(call).await?;
-    let mut body = json_of(&mut reply).await?;
-    fields::show(&mut body, &annotation);
-    Ok(reply.with_body(body.to_string()))
+    let reply = next(call).await?;
+    with_fields(reply, &annotation).await
 }
 
-async fn change_product(mut call: Call, next: Handler) -> ApiResult<Reply> {
-    let given = fields_if_any(call.peek_body().await?, &["\"external_id\""]).unwrap_or_default();
-    let external_id = unique_product_id(&call, given.get("external_id"), false)?;
-    if external_id.is_some() {
-        call.annotation =
-            Some(Box::new(AnnotationChange { external_id, ..AnnotationChange::none(AnnotatedKind::Product) }));
-    }
-    next(call).await
+async fn patch(mut call: Call, next: Handler, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
+    let (api, kind) = (call.api.clone(), resource.kind);
+    let change = take_change(&mut call, kind).await?;
+    let is_shown = is_of_shop(&call)
+        && (change.as_ref().is_some_and(AnnotationChange::is_stored) || has_annotations(&api.shop.read_local()?));
+    let object = object_of(&call, resource).ok().filter(|_| is_shown);
+    call.annotation = change.map(Box::new);
+    let reply = next(call).await?;
+    let Some((object, index)) = object.zip(reply.log_index()) else { return Ok(reply) };
+    let rows = identity::read(&api, Consistency::Local, Some(index)).await;
+    // The change was applied, so an error must not claim otherwise.
+    let annotation = rows
+        .and_then(|rows| Ok(rows.annotation_as_of(kind, object, index)?))
+        .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    let Some(annotation) = annotation else { return Ok(reply) };
+    with_fields(reply, &annotation).await
+}
+
+async fn with_fields(mut reply: Reply, annotation: &Annotation) -> ApiResult<Reply> {
+    let mut body = json_of(&mut reply).await?;
+    fields::show(&mut body, annotation);
+    Ok(reply.with_body(body.to_string()))
 }
 
 /// Returns the external id of a product if it must be unique. Release 0.7 accepts a duplicate, so its

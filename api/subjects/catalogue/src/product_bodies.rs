@@ -127,11 +127,11 @@ impl ProductBody<'_> {
     ///
     /// # Errors
     /// 400 with all errors of the body, and if it changes nothing.
-    pub fn into_changes(self) -> ApiResult<(ProductFields, Vec<OmittedFields>)> {
+    pub fn into_changes(self, has_annotation: bool) -> ApiResult<(ProductFields, Vec<OmittedFields>)> {
         let mut check = Check::default();
         let omitted: Vec<_> = self.variants.iter().flatten().map(|variant| variant.0.omitted()).collect();
         let fields = self.into_fields(&mut check, &omitted);
-        if fields == ProductFields::default() {
+        if fields == ProductFields::default() && !has_annotation {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
         }
         check.done(Some((fields, omitted)))

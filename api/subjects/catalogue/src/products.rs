@@ -263,7 +263,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let (id, expected) = (path_id::<Product>(&call)?, headers::if_match(&call.headers)?);
     let body = call.body().await?;
-    let (fields, omitted) = parse::<ProductBody>(&body)?.into_changes()?;
+    let (fields, omitted) = parse::<ProductBody>(&body)?.into_changes(call.has_annotation())?;
     check_opening_stock(&call, &fields).await?;
     // The fingerprint is the same in every release, and only a leader of this one knows `omitted`.
     let key = call.key(&patch_command(id, expected.fingerprint(), json_text(&fields)))?;

@@ -126,9 +126,10 @@ impl NewSku<'_> {
 impl SkuPatch<'_> {
     /// # Errors
     /// 400 with all errors of the body.
-    pub fn into_command(self, sku: SkuId, expected_version: u64) -> ApiResult<Command> {
+    pub fn into_command(self, sku: SkuId, expected_version: u64, has_annotation: bool) -> ApiResult<Command> {
         let mut check = Check::default();
-        if self.name.is_none() && self.price.is_none() && self.sellable.is_none() && self.listed.is_none() {
+        let is_empty = self.name.is_none() && self.price.is_none() && self.sellable.is_none() && self.listed.is_none();
+        if is_empty && !has_annotation {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have name, price, sellable or listed"));
         }
         let name = self.name.and_then(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
@@ -155,7 +156,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
     let given = parse::<SkuPatch>(&body)?;
     let listed = given.listed;
-    let mut command = given.into_command(sku, expected.fingerprint())?;
+    let mut command = given.into_command(sku, expected.fingerprint(), call.has_annotation())?;
     let key = call.key(&command)?;
     if let Command::ChangeSku { expected_version, .. } | Command::ListSku { expected_version, .. } = &mut command {
         *expected_version = version_to_expect(&call, sku, &expected).await?;

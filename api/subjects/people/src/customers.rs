@@ -347,7 +347,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         parse(&call.body().await?)?;
     let mut check = Check::default();
     let annotates = accepts_marketing.or(accepts_sms_marketing).is_some() || tags.is_some() || note.is_some();
-    if level.is_none() && status.is_none() && !annotates {
+    if level.is_none() && status.is_none() && !annotates && !call.has_annotation() {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
     }
     let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));

@@ -6,7 +6,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse, check::Check, fields::Object},
     response::{
-        problem::{ApiResult, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
         reply::Reply,
         schema::{about, body, label, list_of, of, string, text},
     },
@@ -14,8 +14,10 @@ use agora_api_base::{
 };
 use agora_domain::{
     AccountId, Command,
-    buyers::{ADDRESSES_MAX, BuyerRequest, ImportedDetails, MovedCustomer, PasswordReset},
+    buyers::{ADDRESSES_MAX, BuyerRequest, Customer, ImportedDetails, MovedCustomer, PasswordReset},
     command::NAME_CHARS_MAX,
+    document::DocumentBody,
+    id::PrefixedId,
     people::Permission,
     time::Timestamp,
 };
@@ -86,6 +88,19 @@ fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Optio
     check.done(Some((customer, password)))
 }
 
+/// Names the owner of a taken e-mail address by the id that the endpoints of customers accept.
+fn with_account_id(mut problem: Box<Problem>) -> Box<Problem> {
+    if problem.code == Code::DuplicateExternalId
+        && let Some(Details::Coded(details)) = problem.details.as_deref_mut()
+        && let Some(owner) = details["existing_id"].as_str().and_then(|id| id.strip_prefix(Customer::KIND.id_prefix))
+    {
+        let owner = format!("{}{owner}", AccountId::PREFIX);
+        problem.detail = format!("the e-mail address is already used by {owner}").into();
+        details["existing_id"] = owner.into();
+    }
+    problem
+}
+
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<CustomerToCreate>(&call.body().await?)?;
     let (customer, password) = read(&call, given)?;
@@ -100,7 +115,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     // The fingerprint lacks the time, which a retry would change.
-    let written = call.write_under(call.key(&command(None))?, command(by_staff)).await?;
+    let written = call.write_under(call.key(&command(None))?, command(by_staff)).await.map_err(with_account_id)?;
     let id = AccountId(written_document(&written)?.id);
     let shown =
         async { describe(&call, &identity::read(&call.api, Consistency::Local, Some(written.index)).await?, id).await };

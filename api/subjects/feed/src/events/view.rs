@@ -11,7 +11,10 @@ use agora_api_base::{
         time::Time,
     },
 };
-use agora_domain::{Change, people::Actor};
+use agora_domain::{
+    Change, Uid, annotation::AnnotatedKind, buyers::Customer, document::DocumentBody, fulfilment::Shipment,
+    payments::Refund, people::Actor,
+};
 use agora_storage::{Error, Result};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -91,7 +94,31 @@ pub fn pushed_event(view: &ReadView, item: &FeedItem, caller: Caller, lineage: u
         data["user_id"] = json!(order.account.to_string());
         data["grand_total"] = json!(MoneyView::from(order.total));
     }
+    if let Some((kind, object)) = annotated_object(&item.fact.change)
+        && caller.account.is_none()
+        && caller.permissions.has(kind.read_permission())
+        && let Some(id) = view.annotation_as_of(kind, object, item.index)?.and_then(|found| found.external_id)
+    {
+        pushed["external_id"] = json!(id);
+    }
     Ok(pushed)
+}
+
+/// Products are absent: their external id is in the data of their events.
+fn annotated_object(change: &Change) -> Option<(AnnotatedKind, Uid)> {
+    match change {
+        Change::Order(id, _) => Some((AnnotatedKind::Order, id.0)),
+        Change::Sku(id, _) => Some((AnnotatedKind::Sku, id.0)),
+        Change::Account(id, _) => Some((AnnotatedKind::Customer, id.0)),
+        Change::Document(id, event) => [
+            (Customer::KIND.number, AnnotatedKind::Customer),
+            (Shipment::KIND.number, AnnotatedKind::Shipment),
+            (Refund::KIND.number, AnnotatedKind::Refund),
+        ]
+        .into_iter()
+        .find_map(|(number, kind)| (number == event.kind()).then_some((kind, *id))),
+        Change::Claim(..) | Change::Quota(..) => None,
+    }
 }
 
 pub fn event(item: &FeedItem, caller: Caller) -> EventView {

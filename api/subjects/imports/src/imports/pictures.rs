@@ -115,7 +115,7 @@ pub async fn add(
             body["variants"] = variants.into();
         }
         let body = body.to_string();
-        let (mut change, omitted) = parse::<ProductBody>(body.as_bytes())?.into_changes()?;
+        let (mut change, omitted) = parse::<ProductBody>(body.as_bytes())?.into_changes(false)?;
         change.omitted = omitted;
         change.keep_omitted(&stored);
         let request = DocumentRequest {

@@ -17,6 +17,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Money, Order,
+    annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
     fulfilment::Shipment,
     order::{Line, Part},
@@ -87,6 +88,7 @@ const LAST_COLUMNS: &[TableColumn] = &[
     TableColumn::text("order_tax_by_rate"),
     TableColumn::text("carriers"),
     TableColumn::code("tracking_numbers"),
+    TableColumn::text("external_id"),
 ];
 /// Separates the values in a cell that has several.
 const SEPARATOR: &str = "; ";
@@ -187,6 +189,7 @@ fn last_cells(
     }
     let paid = order.receipts().last().filter(|_| order.is_paid());
     let (carriers, numbers): (Vec<_>, Vec<_>) = tracking(rows, order)?.into_iter().unzip();
+    let annotation = rows.content::<Annotation>(AnnotatedKind::Order.annotation_id(order.id.0))?;
     Ok([
         caller.shown_email(customer.email.unwrap_or_default()),
         caller.shown_phone(customer.phone),
@@ -196,6 +199,7 @@ fn last_cells(
         order.bill().map(tax_by_rate).unwrap_or_default(),
         carriers.join(SEPARATOR),
         numbers.join(SEPARATOR),
+        annotation.filter(|_| caller.account.is_none()).and_then(|found| found.external_id).unwrap_or_default(),
     ])
 }
 
