@@ -95,19 +95,20 @@ pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
     operation: &'static str,
     read: fn(B) -> ApiResult<FieldChanges>,
 ) -> Endpoint {
-    patch_completed::<T, B>(path, operation, read, |_, body| body)
+    patch_completed::<T, B>(path, operation, move |_: &Call, given: B| read(given), |_, body| body)
 }
 
 /// `PATCH …`: changes some fields, and returns the document with the defaults of this node.
 pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
     path: &'static str,
     operation: &'static str,
-    read: fn(B) -> ApiResult<FieldChanges>,
+    read: impl Fn(&Call, B) -> ApiResult<FieldChanges> + Copy + Send + Sync + 'static,
     complete: Complete<T>,
 ) -> Endpoint {
     Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
         let expected = headers::if_match(&call.headers)?;
-        let patch = DocumentOperation::Patch(read(parse::<B>(&call.body().await?)?)?.into_json());
+        let bytes = call.body().await?;
+        let patch = DocumentOperation::Patch(read(&call, parse::<B>(&bytes)?)?.into_json());
         let written = change::<T>(&call, T::KIND.only_id().into(), Some(&expected), patch).await?;
         let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
         Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?

@@ -21,7 +21,7 @@ use crate::{
         fields::nullable,
     },
     response::{
-        problem::ApiResult,
+        problem::{ApiResult, Code, Problem},
         schema::{body, count, label, object, one_of, or_null, string, text, time},
     },
 };
@@ -30,18 +30,33 @@ const PATH: &str = "/api/v2/settings";
 
 pub fn endpoints() -> Vec<Endpoint> {
     let complete = |call: &Call, stored: GeneralSettings| stored.or(&call.api.shop.default_settings());
+    let read = |call: &Call, given: SettingsPatch| {
+        if given.public_url.is_some() {
+            check_may_set_public_url(call)?;
+        }
+        given.into_changes()
+    };
     vec![
         only_document::read_completed(PATH, "getSettings", complete)
             .needs(Permission::SettingsRead)
             .for_one_account()
             .about("Returns the general settings of the shop.")
             .gives("Settings"),
-        only_document::patch_completed(PATH, "changeSettings", SettingsPatch::into_changes, complete)
+        only_document::patch_completed(PATH, "changeSettings", read, complete)
             .needs(Permission::SettingsWrite)
             .about("Changes some settings, if `If-Match` names their version. `null` restores a default.")
             .takes("SettingsPatch")
             .gives("Settings"),
     ]
+}
+
+/// The host of `public_url` receives the links that reset passwords, also those of owners.
+pub(super) fn check_may_set_public_url(call: &Call) -> ApiResult<()> {
+    if call.may(Permission::StaffWrite) {
+        return Ok(());
+    }
+    let detail = "password resets lead to public_url, so it needs the permission staff:write: ask an owner";
+    Err(Problem::new(Code::Forbidden, detail))
 }
 
 pub fn schemas() -> Value {

@@ -25,7 +25,7 @@ use crate::{
         reply::Reply,
         schema::{boolean, list, object, one_of, or_null, string, time},
     },
-    shared::settings::settings_in,
+    shared::settings::{check_may_set_public_url, settings_in},
 };
 
 const PATH: &str = "/api/v2/setup";
@@ -131,6 +131,9 @@ fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
 async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let write = RuleWrite::receive(&mut call, None).await?;
     let setup = given_setup(&write)?;
+    if setup.public_url.is_some() {
+        check_may_set_public_url(&call)?;
+    }
     let country = setup.country.clone();
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(setup)))).await?;
     let general: GeneralSettings = written_document(&written)?.read()?;

@@ -385,3 +385,34 @@ async fn alerts_that_wait_for_a_robot_are_sent_together() {
     let bodies: Vec<String> = std::iter::from_fn(|| posts.try_recv().ok()).collect();
     assert!(bodies.len() <= 2 && bodies.concat().matches("goods TEA").count() == 4, "{bodies:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_with_few_permissions_gets_no_links_and_no_contacts() {
+    let shop = Announcing::start().await;
+    let order_no = shop.buy_as_guest("cash_on_delivery", "en").await;
+    let mail = shop.mail(&order_no, "order.confirmed").await;
+    let permissions = ["settings:write", "notifications:read", "notifications:write", "orders:read"];
+    let key = post("/api/v2/api-keys", json!({"name": "Tool", "permissions": permissions}));
+    let key = text(&shop.bench.write(key).await.expect(201)["secret"]);
+    let send = async |ask: Ask| shop.bench.write(with(ask, &key)).await;
+
+    let settings = |body: Value| change("/api/v2/settings", body).header("if-match", "*");
+    send(settings(json!({"name": "Tea"}))).await.expect(200);
+    send(settings(json!({"public_url": "https://other.example"}))).await.problem(403, "FORBIDDEN");
+    let setup = json!({"country": "CN", "currency": "CNY", "time_zone": "UTC", "public_url": "https://other.example"});
+    send(post("/api/v2/setup", setup)).await.problem(403, "FORBIDDEN");
+
+    let sms = |scene: &str| {
+        let body = json!({"service": "PREVIEW", "medium": "SMS", "name": "SMS", "scenes": [scene]});
+        post("/api/v2/notification-channels", body)
+    };
+    for scene in ["order.paid", "stock.low"] {
+        send(sms(scene)).await.problem(403, "FORBIDDEN");
+    }
+    let path = format!("/api/v2/notification-channels/{}", text(&send(sms("order.new")).await.expect(201)["id"]));
+    send(change(&path, json!({"scenes": ["order.paid"]})).header("if-match", "*")).await.problem(403, "FORBIDDEN");
+
+    let seen = shop.bench.send(with(get(&format!("{LOG}/{}", text(&mail["id"]))), &key)).await.expect(200);
+    assert_eq!(seen["recipient"], Value::Null);
+    assert!(text(&mail["content"]["text"]).contains("Ada") && !text(&seen["content"]["text"]).contains("Ada"));
+}

@@ -110,13 +110,14 @@ pub fn schemas() -> Value {
 
 fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<Value> {
     let address = address_of(view, message)?;
-    let recipient = address.clone().map(|address| match message.medium {
+    let may_know = message.customer_id.is_none() || call.may(Permission::CustomersRead);
+    let recipient = address.clone().filter(|_| may_know).map(|address| match message.medium {
         Medium::Email => call.caller.shown_email(address),
         _ => call.caller.shown_phone(address),
     });
     let mut result = message.result.clone().or_else(|| message.calls.last_error.clone());
-    if let (Some(address), Some(masked)) = (&address, &recipient) {
-        result = result.map(|text| text.replace(address, masked));
+    if let Some(address) = &address {
+        result = result.map(|text| text.replace(address, recipient.as_deref().unwrap_or(MASK)));
     }
     Ok(json!({
         "id": DocumentId::<Notification>::from(document.id),
@@ -208,6 +209,9 @@ fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Op
     }
     variables.email = call.caller.shown_email(variables.email);
     if let Some(order) = &mut variables.order {
+        if !call.may(Permission::CustomersRead) {
+            variables.name.clear();
+        }
         order.address = order.address.take().map(|address| call.caller.shown_order_address(address));
     }
     match templates::render(&call.api, view, message.scene, message.medium, language, &variables) {

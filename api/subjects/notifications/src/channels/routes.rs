@@ -27,7 +27,7 @@ use agora_domain::{
     Command, Document,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
-    messages::{ChannelAction, ChannelService, Medium, NotificationChannel, Scene},
+    messages::{Audience, ChannelAction, ChannelService, Medium, NotificationChannel, Scene},
     people::Permission,
 };
 use http::Method;
@@ -174,6 +174,24 @@ fn check_owner(call: &Call, medium: Medium) -> ApiResult<()> {
     Ok(())
 }
 
+/// The one who sets up a channel can read its messages. Those to buyers contain the tokens of guests.
+fn check_reader(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
+    let has_buyers = channel.scenes.iter().any(|scene| scene.audience() == Audience::Buyer);
+    for (is_needed, permission) in [
+        (has_buyers, Permission::OrdersWrite),
+        (has_buyers, Permission::CustomersRead),
+        (channel.carries(Scene::OrderNew), Permission::OrdersRead),
+        (channel.carries(Scene::StockLow), Permission::StockRead),
+        (channel.carries(Scene::DisputeOpened) || channel.carries(Scene::OpsAlert), Permission::PaymentsRead),
+    ] {
+        if is_needed && !call.may(permission) {
+            let detail = format!("the scenes of this channel need the permission {}", permission.as_str());
+            return Err(Problem::new(Code::Forbidden, detail));
+        }
+    }
+    Ok(())
+}
+
 fn own_lineage(api: &ApiState) -> ApiResult<String> {
     let lineage =
         api.lineage().ok_or_else(|| Problem::new(Code::NoLeader, "this node has not joined its cluster yet"))?;
@@ -191,6 +209,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let new = parse::<NewNotificationChannel>(&call.body().await?)?;
     check_owner(&call, new.medium())?;
     let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?)?;
+    check_reader(&call, &channel)?;
     {
         const MAX: usize = NotificationChannel::CHANNELS_MAX;
         let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
@@ -238,6 +257,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let patch_hash = json_text(&call.secret("notification channel", &json_text(&patch))?);
     let key = call.key(&command(expected.fingerprint(), DocumentOperation::Patch(patch_hash)))?;
     let channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
+    check_reader(&call, &channel)?;
     let put = command(expected.choose(document.version), DocumentOperation::Put(json_text(&channel)));
     let written = call.write_under(key, put).await.map_err(explain_second_channel)?;
     show_written(&call, &written, Success::Ok)
