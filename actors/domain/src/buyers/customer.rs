@@ -14,6 +14,7 @@ use crate::{
     address::Address,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL},
     id::{AccountId, Uid, as_text},
+    lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission, email_key},
     shop::ShopLanguage,
     time::Timestamp,
@@ -138,6 +139,10 @@ pub enum CustomerAction {
     },
     /// [`Self::SetPassword`] by somebody who reads the mail of the address.
     SetPasswordByLink {
+        password_hash: String,
+    },
+    /// [`Self::SetPasswordByLink`] that also removes what a stranger may have entered.
+    TakeOver {
         password_hash: String,
     },
     VerifyEmail,
@@ -366,6 +371,10 @@ impl Customer {
     }
 }
 
+fn short_name(text: &str) -> String {
+    text.chars().take(NAME_CHARS_MAX).collect()
+}
+
 impl DocumentBody for Customer {
     const KIND: DocumentKind = DocumentKind {
         number: 23,
@@ -387,6 +396,7 @@ impl DocumentBody for Customer {
             ("new_email", AUDIT_LEVEL),
             ("invited_at", AUDIT_LEVEL),
             ("set_password_by_link", AUDIT_LEVEL),
+            ("take_over", AUDIT_LEVEL),
             ("verify_email", AUDIT_LEVEL),
             ("request_email", AUDIT_LEVEL),
             ("change_email", AUDIT_LEVEL),
@@ -428,6 +438,14 @@ impl DocumentBody for Customer {
             }
             CustomerAction::SetPasswordByLink { password_hash } => {
                 return Self { email_verified: true, ..self }.perform(CustomerAction::SetPassword { password_hash });
+            }
+            CustomerAction::TakeOver { password_hash } => {
+                // Without a name of its own, the customer would have that of the account.
+                self.name = self.email.as_deref().and_then(|email| email.split('@').next()).map(short_name);
+                self.phone.clear();
+                self.addresses.clear();
+                (self.accepts_marketing, self.accepts_sms_marketing) = (None, None);
+                return self.perform(CustomerAction::SetPasswordByLink { password_hash });
             }
             CustomerAction::VerifyEmail => self.email_verified = true,
             CustomerAction::RequestEmail { email } => self.new_email = Some(email),

@@ -1,12 +1,13 @@
 //! `/auth/password-reset` and `/auth/customer/password-reset`: staff and customers choose a password
 //! with the link of a reset or of an invitation.
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, OrderFilter, ReadView};
 use agora_api_base::{
     access::{
         identity::read,
         mail_links::{LinkHolder, LinkPurpose, holder_of},
     },
+    documents::json_text,
     endpoint::{Call, Endpoint, written_document},
     request::{body::parse, check::Check},
     response::{
@@ -16,9 +17,10 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Command, Uid,
-    buyers::{Customer, CustomerAction, Registration},
-    messages::{Addressee, Scene},
+    AccountId, Command, Document, Uid,
+    buyers::{Cart, Customer, CustomerAction, Registration},
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    messages::{Addressee, MessageRecipient, Scene},
     people::{Staff, StaffAction},
     typed::with_ascii_domain,
 };
@@ -34,6 +36,8 @@ use crate::{
 
 /// Maximum number of attempts to set a password while the account changes in other ways.
 const ATTEMPTS_MAX: usize = 3;
+/// Maximum number of an account's newest orders among which a paid one is sought.
+const ORDERS_MAX: usize = 100;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let request = |endpoint: Endpoint| {
@@ -92,7 +96,13 @@ trait ResettablePerson: DescribedPerson + LinkHolder {
 
     fn mail_address(&self) -> &str;
 
-    fn set_password_by_link(password_hash: String) -> Self::Action;
+    /// Returns the requests that set the password. The first one changes the person's `document`.
+    fn set_password_by_link(
+        &self,
+        view: &ReadView,
+        document: &Document,
+        password_hash: String,
+    ) -> ApiResult<Vec<DocumentRequest>>;
 
     /// Whether the password may be that of a stranger to the address.
     fn is_unproven(&self) -> bool;
@@ -111,8 +121,13 @@ impl ResettablePerson for Staff {
         &self.email
     }
 
-    fn set_password_by_link(password_hash: String) -> StaffAction {
-        StaffAction::SetPassword { password_hash }
+    fn set_password_by_link(
+        &self,
+        _: &ReadView,
+        document: &Document,
+        password_hash: String,
+    ) -> ApiResult<Vec<DocumentRequest>> {
+        Ok(vec![action_on::<Self>(document, &StaffAction::SetPassword { password_hash })])
     }
 
     fn is_unproven(&self) -> bool {
@@ -133,13 +148,42 @@ impl ResettablePerson for Customer {
         self.email.as_deref().unwrap_or_default()
     }
 
-    fn set_password_by_link(password_hash: String) -> CustomerAction {
-        CustomerAction::SetPasswordByLink { password_hash }
+    fn set_password_by_link(
+        &self,
+        view: &ReadView,
+        document: &Document,
+        password_hash: String,
+    ) -> ApiResult<Vec<DocumentRequest>> {
+        if !may_be_a_strangers(view, self)? {
+            return Ok(vec![action_on::<Self>(document, &CustomerAction::SetPasswordByLink { password_hash })]);
+        }
+        let mut requests = vec![action_on::<Self>(document, &CustomerAction::TakeOver { password_hash })];
+        let request = |kind, id, operation| DocumentRequest { kind, id: Some(id), if_version: None, operation };
+        if let Some(cart) = view.document_by_code::<Cart>(&self.account_id.to_string())? {
+            requests.push(request(Cart::KIND.number, cart.id, DocumentOperation::Remove));
+        }
+        // It has the openid to which WeChat delivers the account's messages.
+        let recipient = MessageRecipient::id_of(document.id);
+        if view.content::<MessageRecipient>(recipient)?.is_some() {
+            let empty = DocumentOperation::Put(json_text(&MessageRecipient::default()));
+            requests.push(request(MessageRecipient::KIND.number, recipient, empty));
+        }
+        Ok(requests)
     }
 
     fn is_unproven(&self) -> bool {
         !self.email_verified
     }
+}
+
+/// Many real customers have never verified their address. Those who have paid keep their data.
+fn may_be_a_strangers(view: &ReadView, customer: &Customer) -> ApiResult<bool> {
+    if customer.is_known_to_shop() || customer.needs_password() {
+        return Ok(false);
+    }
+    let (orders, _) =
+        view.orders(OrderFilter { account: Some(customer.account_id), status: None }, None, true, ORDERS_MAX)?;
+    Ok(orders.items.iter().all(|order| order.received_minor().unwrap_or(0) == 0))
 }
 
 async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
@@ -171,13 +215,14 @@ async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     let mut attempts = 0;
     let written = loop {
         let view = read(&call.api, Consistency::Linearizable, None).await?;
-        let (document, _) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &given.token)?;
+        let (document, person) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &given.token)?;
         drop(view);
         call.act_as(P::actor(document.id));
         let salt = call.api.new_trace().to_be_bytes();
-        let action = P::set_password_by_link(call.api.part::<Passwords>().hash(password.clone(), salt).await?);
+        let hash = call.api.part::<Passwords>().hash(password.clone(), salt).await?;
+        let requests = person.set_password_by_link(&call.api.shop.read_local()?, &document, hash)?;
         attempts += 1;
-        match call.write_once(Command::Document(action_on::<P>(&document, &action))).await {
+        match call.write_once(Command::Documents(requests)).await {
             Err(problem) if problem.code == Code::VersionMismatch && attempts < ATTEMPTS_MAX => {}
             written => break written.map_err(busy_account)?,
         }
