@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{medium::Medium, scene::Scene};
+use super::{channel::NotificationChannel, medium::Medium, scene::Scene};
 use crate::{
     calls::CallAttempts,
     document::{
@@ -170,7 +170,7 @@ impl Notification {
             problem: None,
             event_id: None,
             resend_of: None,
-            lineage: lineage_text(lineage),
+            lineage: NotificationChannel::lineage_text(lineage),
             send_at: Timestamp::clamped(send_ms),
             calls,
             result: None,
@@ -201,7 +201,7 @@ impl Notification {
     }
 
     pub fn is_of_lineage(&self, lineage: u128) -> bool {
-        self.lineage == lineage_text(lineage)
+        self.lineage == NotificationChannel::lineage_text(lineage)
     }
 
     /// Whether it has waited for so long that it would only confuse its recipient.
@@ -262,10 +262,6 @@ impl NotificationAction {
         let operation = DocumentOperation::Perform(to_json(self).expect("an action has no map"));
         DocumentRequest { kind: Notification::KIND.number, id: Some(id), if_version: None, operation }
     }
-}
-
-fn lineage_text(lineage: u128) -> String {
-    format!("{lineage:032x}")
 }
 
 fn named_list(list: u8, name: &str) -> ListKey {

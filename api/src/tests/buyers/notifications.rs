@@ -416,3 +416,33 @@ async fn a_key_with_few_permissions_gets_no_links_and_no_contacts() {
     assert_eq!(seen["recipient"], Value::Null);
     assert!(text(&mail["content"]["text"]).contains("Ada") && !text(&seen["content"]["text"]).contains("Ada"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unpaid_orders_cannot_flood_a_mailbox_and_a_paid_one_is_still_confirmed() {
+    let shop = Announcing::start().await;
+    for tag in 0..11 {
+        let cart = shop.bench.write(new_cart().without("authorization")).await.expect(201);
+        let body = json!({"email": format!("ada+{tag}@example.com"), "payment_provider": "cash_on_delivery"});
+        shop.buy(&Shopper::new(&shop.bench, text(&cart["token"]), &cart), body, "en").await;
+    }
+    let dropped = format!("{LOG}?scene=order.confirmed&status=DROPPED");
+    shop.bench.until(&dropped, |page| page["data"].as_array().unwrap().len() == 1).await;
+    assert_eq!(shop.sent("scene=order.confirmed", 10).await.len(), 10);
+    let paid = shop.buy_as_guest("mock", "en").await;
+    shop.step(&paid, "pay", json!({"provider": "mock"})).await;
+    shop.mail(&paid, "order.paid").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_message_has_the_name_of_an_earlier_guest() {
+    let shop = Announcing::start().await;
+    shop.catch_up().await;
+    let cart = shop.bench.write(new_cart().without("authorization")).await.expect(201);
+    let guest = Shopper::new(&shop.bench, text(&cart["token"]), &cart);
+    guest.put(&shop.sku, 1).await;
+    let order_no = text(&guest.check_out(as_guest()).await.expect(201)["order_no"]);
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
+    for scene in ["order.paid", "order.new"] {
+        assert!(!text(&shop.mail(&order_no, scene).await["content"]["text"]).contains("Ada"));
+    }
+}

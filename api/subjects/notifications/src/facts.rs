@@ -5,6 +5,7 @@ use agora_api_base::{access::mail_links, response::problem::ApiResult, state::Ap
 use agora_domain::{
     Money, Order,
     aftersales::{Aftersale, CaseStatus},
+    buyers::Customer,
     catalogue::Import,
     document::{DocumentBody, DocumentId},
     fulfilment::Shipment,
@@ -41,12 +42,10 @@ pub fn facts(
     if let Some(order) = &order {
         let number = order.id.number();
         // All guests with an address share an account, which has the name of the first.
-        let has_password = customer.as_ref().is_some_and(|customer| customer.password_hash.is_some());
-        if let Some(address) =
-            order.address().filter(|address| customer.is_some() && !has_password && !address.name.is_empty())
-        {
-            facts.name.clone_from(&address.name);
+        if view.content::<Customer>(order.account.0)?.is_some_and(|buyer| buyer.is_guest()) {
+            facts.name = order.address().map(|address| address.name.clone()).unwrap_or_default();
         }
+        let has_password = customer.as_ref().is_some_and(|customer| customer.password_hash.is_some());
         facts.link = Some(match &customer {
             None => console(&format!("/orders/{number}")),
             Some(_) if has_password => format!("/o/{number}?lang={}", language.code()),
@@ -102,7 +101,9 @@ pub fn facts(
         | Scene::ChangeEmail
         | Scene::EmailChanged
         | Scene::OrderLink => {
-            if let (Scene::ChangeEmail, Some(address)) = (message.scene, &message.address) {
+            if let (Scene::ChangeEmail, Some(address), _) | (Scene::EmailChanged, _, Some(address)) =
+                (message.scene, &message.address, &message.detail)
+            {
                 facts.email.clone_from(address);
             }
             mail_links::link(api, view, message)?.map(|link| Variables { link: Some(link), ..facts })

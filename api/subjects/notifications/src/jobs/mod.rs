@@ -5,6 +5,7 @@ mod delivery;
 mod notifier;
 mod occasions;
 mod sender;
+mod unpaid_orders;
 
 use agora_api_base::state::ApiState;
 

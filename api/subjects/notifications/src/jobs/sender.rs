@@ -18,7 +18,7 @@ use agora_domain::{
     shop::ShopLanguage,
 };
 
-use super::occasions::OVERDUE_MS;
+use super::{occasions::OVERDUE_MS, unpaid_orders::AnnouncedOrders};
 use crate::{
     channels::{self, SEND_TIMEOUT},
     facts::facts,
@@ -47,12 +47,13 @@ pub(super) fn start(api: &ApiState) {
         let Some(number) = medium.lane() else { continue };
         let calls_max = if is_robot(medium) { 1 } else { CALLS_MAX };
         let config = LaneConfig { number, name, calls_max, timeout: SEND_TIMEOUT + Duration::from_secs(5) };
-        api.shop.start_lane(config, MessageSender { api: api.clone() });
+        api.shop.start_lane(config, MessageSender { api: api.clone(), unpaid: AnnouncedOrders::default() });
     }
 }
 
 struct MessageSender {
     api: ApiState,
+    unpaid: AnnouncedOrders,
 }
 
 /// A message that is ready, and the requests that record it besides its own result.
@@ -106,6 +107,9 @@ impl MessageSender {
         let recipient = address_of(view, message)?.unwrap_or_default();
         if recipient.is_empty() && !is_robot(message.medium) {
             return dropped("the recipient has no address");
+        }
+        if !self.unpaid.admit(view, message, &recipient, now_ms)? {
+            return dropped("its recipient has had messages about too many unpaid orders in this hour");
         }
         let language = language_of(&self.api, view, message)?;
         if !templates::can_render(view, message.scene, message.medium, language)? {

@@ -105,7 +105,7 @@ async fn send_link(mut call: Call) -> ApiResult<Reply> {
         let orders = find(&view, customer.account_id, &number)?;
         let Some(order) = orders.first().filter(|_| customer.status == CustomerStatus::Active) else { continue };
         let detail = (customer.is_guest() && orders.len() > 1).then(|| ALL_ORDERS.to_owned());
-        let subject = format!("{order} {detail:?}");
+        let subject = if detail.is_some() { customer.account_id.to_string() } else { order.to_string() };
         let mail = Notification { order_id: Some(*order), detail, ..mails.to_customer(Scene::OrderLink, &customer) };
         mails.send_later(mails.limited(&view, mail, &subject)?);
         break;
