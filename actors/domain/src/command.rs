@@ -183,8 +183,7 @@ pub enum Command {
         listed: bool,
     },
     Reversal(Box<ReversalRequest>),
-    /// Changes different documents, all or none. Only jobs send this, and only for kinds without a flow
-    /// of their own.
+    /// Changes different documents, all or none. It is only for kinds without a flow of their own.
     Documents(Vec<DocumentRequest>),
     /// Changes the external id or the metadata of an object.
     Annotate {

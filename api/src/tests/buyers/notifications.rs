@@ -399,7 +399,7 @@ async fn a_key_with_few_permissions_gets_no_links_and_no_contacts() {
     let settings = |body: Value| change("/api/v2/settings", body).header("if-match", "*");
     send(settings(json!({"name": "Tea"}))).await.expect(200);
     send(settings(json!({"public_url": "https://other.example"}))).await.problem(403, "FORBIDDEN");
-    let setup = json!({"country": "CN", "currency": "CNY", "time_zone": "UTC", "public_url": "https://other.example"});
+    let setup = json!({"country": "CN", "currency": "CNY", "time_zone": "Asia/Shanghai", "public_url": "https://other.example"});
     send(post("/api/v2/setup", setup)).await.problem(403, "FORBIDDEN");
 
     let sms = |scene: &str| {
