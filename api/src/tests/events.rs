@@ -166,7 +166,6 @@ async fn filters_take_aliases_and_prefixes_and_reject_names_that_select_nothing(
     let (bench, _) = shop_with_sales().await;
     let aliased = types_of(&feed(&bench, "types=order.created,inventory.deducted").await);
     assert_eq!(aliased, ["order.order.created", "order.order.created", "inventory.stock.deducted"]);
-    assert!(TypeFilter::parse(["payment.confirmed"]).unwrap().matches("payment.payment.confirmed"));
 
     // xmidt-org/tr1d1um#230: overlapping patterns must not repeat an event.
     let mut of_orders = feed(&bench, "").await;
@@ -179,6 +178,33 @@ async fn filters_take_aliases_and_prefixes_and_reject_names_that_select_nothing(
             bench.send(get(&format!("/api/v2/{path}={bad}"))).await.problem(400, "VALIDATION_FAILED");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn payment_confirmed_selects_one_event_for_each_payment_of_any_method() {
+    let bench = Bench::without_jobs().await;
+    let (sku, account) = (bench.sku("A", 300, 9).await, bench.account(5_000).await);
+    let mut orders = Vec::new();
+    for provider in ["balance", "balance", "bank_transfer", "cash_on_delivery"] {
+        let mut request = order(&account, &[(&sku, 1)]);
+        request["payment_provider"] = json!(provider);
+        orders.push(bench.write(post("/api/v2/orders", request)).await.expect(201));
+    }
+    let part = json!({"provider": "bank_transfer", "amount": money(100), "reference": "first"});
+    for (request, status) in [
+        (step(&orders[0], "pay", json!({"provider": "balance"})), 200),
+        (post("/api/v2/payments", json!({"order_no": orders[1]["order_no"], "provider": "balance"})), 201),
+        (step(&orders[2], "confirm-payment", part), 200),
+        (step(&orders[2], "confirm-payment", json!({"provider": "bank_transfer", "reference": "rest"})), 200),
+        (step(&orders[3], "ship", json!({})), 200),
+        (step(&orders[3], "confirm-payment", json!({"provider": "cash_on_delivery"})), 200),
+    ] {
+        bench.write(request).await.expect(status);
+    }
+    let payments = feed(&bench, "types=payment.confirmed").await;
+    let paid: Vec<_> = payments.iter().map(|event| &event["aggregate_id"]).collect();
+    assert_eq!(paid, [0, 1, 2, 2, 3].map(|place: usize| &orders[place]["id"]));
+    assert_eq!(found(&bench, "type=payment.confirmed,order.order.paid").await, payments);
 }
 
 /// saleor/saleor#13542: one purchase caused events that only made noise.

@@ -142,6 +142,13 @@ impl OrderEvent {
         }
     }
 
+    /// Whether the event records a payment, of the total or a part of it. Each payment that an order
+    /// takes has one such event, and so has an order that costs nothing.
+    pub fn is_payment(&self) -> bool {
+        self.parts().iter().any(|part| matches!(part, Part::Receipt(_) | Part::PartialReceipt(_)))
+            || (self.completes_payment() && !Part::reduce_to_paid(self.parts()))
+    }
+
     /// Whether the event cancels the order before its shipment. Only an order that a late payment
     /// has revived can have a second such event.
     pub fn is_cancellation(&self) -> bool {

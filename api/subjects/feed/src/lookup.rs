@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 
 use crate::{
     audit::{indexes, object_id},
-    events::{EventView, event, event_at, event_type, parse_event_id},
+    events::{EventView, event, event_at, parse_event_id},
     pages::{TYPES_TEXT, from_hex, types},
 };
 
@@ -96,7 +96,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
             let matches = |fact: &Fact| {
                 trace.is_none_or(|trace| trace == fact.trace)
                     && (actor.is_none() || actor == fact.origin.map(|origin| origin.actor))
-                    && types.as_ref().is_none_or(|types| types.matches(&event_type(&fact.change)))
+                    && types.as_ref().is_none_or(|types| types.selects(&fact.change))
             };
             let found = rows.latest_events(&EventLookup { object, first_index, until, limit, matches: &matches })?;
             body.data = found.items.iter().map(|item| event(item, call.caller)).collect();

@@ -16,7 +16,7 @@ use agora_domain::people::Actor;
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::events::{EventView, TypeFilter, event, event_type};
+use crate::events::{EventView, TypeFilter, event};
 
 /// Default number of events on a page. A page may have more, because its last log entry is returned
 /// whole.
@@ -66,6 +66,11 @@ impl Wanted {
         self.types.is_some() || self.actor.is_some()
     }
 
+    pub fn selects(&self, item: &FeedItem) -> bool {
+        (self.actor.is_none() || self.actor == item.fact.origin.map(|origin| origin.actor))
+            && self.types.as_ref().is_none_or(|types| types.selects(&item.fact.change))
+    }
+
     /// Appends events of the requested types to a page, and moves `after` past the entries that
     /// were read. Returns true when the page is full and entries are left. Entries are never split.
     fn take(&mut self, items: Vec<FeedItem>, page: &mut Vec<EventView>) -> bool {
@@ -74,10 +79,7 @@ impl Wanted {
                 return true;
             }
             self.after = item.index;
-            if self.actor.is_some() && self.actor != item.fact.origin.map(|origin| origin.actor) {
-                continue;
-            }
-            if self.types.as_ref().is_none_or(|types| types.matches(&event_type(&item.fact.change))) {
+            if self.selects(&item) {
                 page.push(event(&item, self.caller));
             }
         }

@@ -14,7 +14,7 @@ use agora_api_base::{
     },
     state::ApiState,
 };
-use agora_api_feed::events::{TypeFilter, event_at, event_type, pushed_event};
+use agora_api_feed::events::{TypeFilter, event_at, pushed_event};
 use agora_domain::{
     Change,
     document::{DocumentBody, DocumentId},
@@ -50,7 +50,7 @@ impl WebhookSubscription {
         let change = &item.fact.change;
         // The failures of such an event would cause the next one.
         let is_parking = matches!(change, Change::Document(_, event) if event.kind() == ParkedDelivery::KIND.number);
-        !is_parking && self.filter.matches(&event_type(change)) && self.may_read(item)
+        !is_parking && self.filter.selects(change) && self.may_read(item)
     }
 
     pub fn may_read(&self, item: &FeedItem) -> bool {

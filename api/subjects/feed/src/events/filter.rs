@@ -2,9 +2,9 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
-use agora_domain::{document::DocumentBody, feed_cursor::FeedCursor};
+use agora_domain::{Change, document::DocumentBody, feed_cursor::FeedCursor};
 
-use super::types::{KnownEventType, all_types, without_alias};
+use super::types::{KnownEventType, PAYMENTS_ALIAS, all_types, event_type, without_alias};
 
 /// Maximum number of names in one filter.
 const NAMES_MAX: usize = 50;
@@ -12,7 +12,10 @@ const NAMES_MAX: usize = 50;
 /// A set of event types. It never has those of feed cursors: a consumer would otherwise receive the
 /// event of its own progress, and write the next one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TypeFilter(BTreeSet<Cow<'static, str>>);
+pub struct TypeFilter {
+    types: BTreeSet<Cow<'static, str>>,
+    has_payments: bool,
+}
 
 impl TypeFilter {
     /// Parses types, their aliases, prefixes such as `order.*`, and `*`. Patterns omit the types of
@@ -22,10 +25,14 @@ impl TypeFilter {
     /// A message for the client: there are too many names, or one of them selects nothing.
     pub fn parse(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, String> {
         let known: Vec<_> = all_types().filter(|one| one.aggregate != FeedCursor::KIND.name).collect();
-        let mut types = BTreeSet::new();
+        let mut filter = Self::default();
         for (count, name) in names.into_iter().enumerate() {
             if count == NAMES_MAX {
                 return Err(format!("at most {NAMES_MAX} event types can be named: use a prefix such as order.*"));
+            }
+            if name.as_ref() == PAYMENTS_ALIAS {
+                filter.has_payments = true;
+                continue;
             }
             let selected = select(&known, name.as_ref());
             if selected.is_empty() {
@@ -33,13 +40,19 @@ impl TypeFilter {
                 let (name, all) = (name.as_ref(), all.join(", "));
                 return Err(format!("{name:.80} is no event type; use *, a prefix such as order.*, or some of: {all}"));
             }
-            types.extend(selected.into_iter().map(|one| one.name.clone()));
+            filter.types.extend(selected.into_iter().map(|one| one.name.clone()));
         }
-        Ok(Self(types))
+        Ok(filter)
     }
 
+    /// Whether it selects all events of a type.
     pub fn matches(&self, event_type: &str) -> bool {
-        self.0.contains(event_type)
+        self.types.contains(event_type)
+    }
+
+    pub fn selects(&self, change: &Change) -> bool {
+        (self.has_payments && matches!(change, Change::Order(_, event) if event.is_payment()))
+            || self.matches(&event_type(change))
     }
 }
 

@@ -13,11 +13,15 @@ use agora_domain::{
 /// The version of the format of `data`. New optional fields do not raise it.
 pub const DATA_VERSION: u32 = 1;
 
+/// Selects the event of an order for each of its payments. Most have the type in [`ALIASES`]. The
+/// documents of payments would not do, because a wallet, a transfer or cash need none.
+pub const PAYMENTS_ALIAS: &str = "payment.confirmed";
+
 /// Other names of types, which filters accept.
 pub const ALIASES: [(&str, &str); 3] = [
     ("order.created", "order.order.created"),
     ("inventory.deducted", "inventory.stock.deducted"),
-    ("payment.confirmed", "payment.payment.confirmed"),
+    (PAYMENTS_ALIAS, "order.order.paid"),
 ];
 
 /// The aggregates that only record how the shop does its work.

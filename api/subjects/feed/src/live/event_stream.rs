@@ -2,7 +2,6 @@
 
 use std::{convert::Infallible, fmt::Write, time::Duration};
 
-use agora_actors::FeedItem;
 use agora_api_base::{
     access::tickets,
     endpoint::Call,
@@ -26,10 +25,7 @@ use super::{
     hub::{LiveNews, LiveSubscription, stopping},
     pushed,
 };
-use crate::{
-    events::event_type,
-    pages::{Wanted, check_place, from_hex, lineage, wanted},
-};
+use crate::pages::{Wanted, check_place, from_hex, lineage, wanted};
 
 const EVENT_STREAM: &str = "text/event-stream";
 /// Interval between comments, which keep proxies from closing a quiet stream.
@@ -99,7 +95,8 @@ impl ChangeStream {
     fn take(&mut self, news: &LiveNews) -> ApiResult<String> {
         let mut chunk = String::new();
         let LiveNews::Batch(batch) = news else { return Ok(chunk) };
-        let items: Vec<_> = batch.items_after(self.wanted.after).iter().filter(|item| self.wants(item)).collect();
+        let items: Vec<_> =
+            batch.items_after(self.wanted.after).iter().filter(|item| self.wanted.selects(item)).collect();
         let events = pushed::events(&self.api, self.wanted.caller, self.lineage, &items)?;
         for (index, event, is_last) in pushed::with_ends(events) {
             // Writing to a string cannot fail.
@@ -111,11 +108,5 @@ impl ChangeStream {
         self.subscription.count_frames(items.len());
         self.wanted.after = batch.last;
         Ok(chunk)
-    }
-
-    fn wants(&self, item: &FeedItem) -> bool {
-        let Wanted { actor, types, .. } = &self.wanted;
-        (actor.is_none() || *actor == item.fact.origin.map(|origin| origin.actor))
-            && types.as_ref().is_none_or(|types| types.matches(&event_type(&item.fact.change)))
     }
 }

@@ -40,7 +40,11 @@ impl PendingHints {
             Change::Claim(..) | Change::Quota(..) => return,
         };
         self.index = item.index;
-        self.examples.entry(event_type(change)).or_insert_with(|| (kind, change.clone()));
+        let name = event_type(change);
+        // A filter can select the payments among the events of a type.
+        if !self.examples.contains_key(&name) || matches!(change, Change::Order(_, event) if event.is_payment()) {
+            self.examples.insert(name, (kind, change.clone()));
+        }
         if let Some((id, notification)) = new_in_inbox(item)
             && let Some(permission) = notification.staff_permission()
         {
@@ -52,7 +56,7 @@ impl PendingHints {
     pub fn notices(&self, caller: Caller, filter: &TypeFilter) -> Vec<LiveNotice> {
         let (mut kinds, mut types) = (BTreeSet::new(), Vec::new());
         for (name, (kind, change)) in &self.examples {
-            if filter.matches(name) && may_read(caller, change) {
+            if filter.selects(change) && may_read(caller, change) {
                 kinds.insert(*kind);
                 types.push(name.clone());
             }

@@ -24,7 +24,7 @@ use super::{
     notices::{LiveNotice, OrderNotice},
     pushed, replay,
 };
-use crate::events::{TypeFilter, event_type};
+use crate::events::TypeFilter;
 
 pub enum LiveMode {
     /// The orders of an account, or one order.
@@ -134,7 +134,7 @@ impl LiveSession {
             let notices = readable.filter_map(|item| Some((item.index, LiveNotice::Order(OrderNotice::of(item)?))));
             return Ok(self.frames_of(notices));
         };
-        let items: Vec<_> = readable.filter(|item| types.matches(&event_type(&item.fact.change))).collect();
+        let items: Vec<_> = readable.filter(|item| types.selects(&item.fact.change)).collect();
         let events = pushed::events(&self.api, self.caller, self.lineage, &items)?;
         let frames = events.into_iter().zip(items).map(|((index, event), item)| {
             (index, json!({"event": "event", "data": event, "version": item.fact.version}))
