@@ -33,6 +33,8 @@ struct WebhookWorker<'a> {
     calls: JoinSet<()>,
     /// The address and the status that were read last.
     target: Option<(String, WebhookStatus)>,
+    /// The types that were read last.
+    types: Option<Vec<String>>,
     /// The number of the last replay that the schedule has got.
     replay: Option<u64>,
     has_announced: bool,
@@ -41,7 +43,8 @@ struct WebhookWorker<'a> {
 /// Returns when the webhook has been deleted.
 pub async fn run(api: &ApiState, id: Uid, shared: Arc<SharedSchedule>) -> ApiResult<()> {
     let calls = JoinSet::new();
-    let mut worker = WebhookWorker { api, id, shared, calls, target: None, replay: None, has_announced: false };
+    let mut worker =
+        WebhookWorker { api, id, shared, calls, target: None, types: None, replay: None, has_announced: false };
     let mut changes = api.shop.watch_document(id);
     loop {
         let Some(document) = api.shop.read_local()?.document::<Webhook>(id.into())? else { return Ok(()) };
@@ -53,7 +56,7 @@ pub async fn run(api: &ApiState, id: Uid, shared: Arc<SharedSchedule>) -> ApiRes
             () = changes.changed() => continue,
             () = manager_changes.changed() => continue,
             () = sleep(REFRESH_INTERVAL) => continue,
-            action = worker.deliver(&webhook) => action?,
+            action = worker.deliver(&webhook, document.version) => action?,
         };
         if matches!(action, WebhookAction::Disable(_)) {
             // A person may resume it before it is read again.
@@ -65,10 +68,13 @@ pub async fn run(api: &ApiState, id: Uid, shared: Arc<SharedSchedule>) -> ApiRes
 
 impl WebhookWorker<'_> {
     /// Sends events until the webhook's document has to change. Dropping the future loses nothing.
-    async fn deliver(&mut self, webhook: &Webhook) -> ApiResult<WebhookAction> {
+    async fn deliver(&mut self, webhook: &Webhook, version: u64) -> ApiResult<WebhookAction> {
         let target = (webhook.url.clone(), webhook.status);
         if self.target.replace(target.clone()).is_some_and(|before| before != target) {
             self.shared.schedule.lock().retry_now();
+        }
+        if self.types.replace(webhook.types.clone()).is_some_and(|before| before != webhook.types) {
+            self.shared.schedule.lock().note_new_types();
         }
         if webhook.status != WebhookStatus::Active {
             return pending().await;
@@ -81,7 +87,7 @@ impl WebhookWorker<'_> {
         let mut applied = self.api.shop.feed_wake();
         loop {
             let head = *applied.borrow_and_update();
-            let has_read = self.read(&sender, head)?;
+            let has_read = self.read(&sender, version, head)?;
             let now = log_time_ms(self.api);
             if let Some(action) = self.report(webhook, now) {
                 return Ok(action);
@@ -119,11 +125,15 @@ impl WebhookWorker<'_> {
     }
 
     /// Reads one page for each source that has room and is behind `head`. Returns whether any has moved.
-    fn read(&self, sender: &WebhookSender, head: u64) -> ApiResult<bool> {
+    fn read(&self, sender: &WebhookSender, version: u64, head: u64) -> ApiResult<bool> {
         let wanted = self.shared.schedule.lock().wanted();
         let mut has_read = false;
         for (number, after) in wanted.into_iter().filter(|(_, after)| *after < head) {
             let view = self.api.shop.read_local()?;
+            // The rows have a change before its watch reports it. The old types would skip later events.
+            if view.document::<Webhook>(self.id.into())?.is_none_or(|document| document.version != version) {
+                break;
+            }
             let items = view.feed(after, READ_EVENTS_MAX)?;
             let read_to = items.get(READ_EVENTS_MAX - 1).and(items.last()).map_or(view.index(), |last| last.index);
             let selected = items.iter().filter(|item| sender.subscription.selects(item));

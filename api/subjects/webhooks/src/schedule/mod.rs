@@ -189,10 +189,26 @@ impl DeliverySchedule {
         self.parked += 1;
     }
 
-    /// Replaces the replay in progress. Its events that are already queued are still sent.
+    /// Replaces the replay in progress. Its events are dropped, except those that were already tried.
     pub fn start_replay(&mut self, number: u64, source: EventSource) {
-        self.sources.retain(|number, _| *number == LIVE);
+        if let Some(replaced) = self.sources.keys().copied().find(|number| *number != LIVE) {
+            self.sources.remove(&replaced);
+            self.queues.retain(|_, queue| {
+                let mut was_tried = queue.is_in_flight || queue.failures > 0;
+                queue.events.retain(|queued| std::mem::take(&mut was_tried) || queued.source != Some(replaced));
+                !queue.events.is_empty()
+            });
+            self.ready.retain(|object| self.queues.contains_key(object));
+        }
         self.sources.insert(number, source);
+    }
+
+    /// Lets the next changes contain all positions. Otherwise the next leader would read the skipped
+    /// entries again, and send old events of the new types.
+    pub fn note_new_types(&mut self) {
+        for source in self.sources.values_mut() {
+            source.is_due = true;
+        }
     }
 
     /// Queues the message that the history has changed. Nothing else is sent until it has been

@@ -100,6 +100,16 @@ fn skipped_entries_are_stored_only_after_ten_thousand() {
     assert_eq!(run.schedule.take_changes(), ScheduleChanges::default());
 }
 
+#[test]
+fn skipped_entries_are_stored_once_when_the_types_change() {
+    let mut run = ScheduleRun::new();
+    run.schedule.read(LIVE, 7, Vec::new());
+    run.schedule.note_new_types();
+    assert_eq!(run.schedule.take_changes().marks, [(LIVE, SourceMark { after: 7, previous: 0 })]);
+    run.schedule.read(LIVE, 8, Vec::new());
+    assert_eq!(run.schedule.take_changes(), ScheduleChanges::default());
+}
+
 /// webhookdb #237: one error stopped all other deliveries.
 #[test]
 fn a_rejected_event_is_parked_with_its_successors_and_the_cursor_passes_them() {
@@ -201,6 +211,20 @@ fn a_replay_ends_at_its_last_index_and_leaves_the_cursor_alone() {
     assert_eq!(run.schedule.take_changes(), ScheduleChanges::default());
     assert_eq!(run.until(0, |_| SendResult::Accepted), [(0, 2), (0, 3)]);
     assert_eq!(run.schedule.take_changes(), ScheduleChanges { finished_replay: Some(9), ..Default::default() });
+}
+
+#[test]
+fn a_new_replay_drops_the_waiting_events_of_the_previous_one() {
+    let mut run = ScheduleRun::after(9, None);
+    run.schedule.start_replay(8, EventSource::new(0, 4, None));
+    run.schedule.read(8, 4, vec![(A, id(1), 0), (A, id(2), 0), (B, id(3), 0), (C, id(4), 0)]);
+    run.add([C]);
+    assert_eq!(run.schedule.start_call(0).unwrap().0, A);
+    run.schedule.start_replay(9, EventSource::new(4, 5, None));
+    run.schedule.read(9, 5, vec![(B, id(5), 0)]);
+    run.schedule.finish_call(A, SendResult::Accepted, 0);
+    assert_eq!(run.until(0, |_| SendResult::Accepted), [(0, 10), (0, 5)]);
+    assert_eq!(run.schedule.take_changes().finished_replay, Some(9));
 }
 
 #[test]
