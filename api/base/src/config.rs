@@ -51,6 +51,8 @@ pub struct ApiConfig {
     /// Time after which a connection is closed if the client does not read its response, in
     /// milliseconds. Default: 30 s.
     pub write_timeout_ms: u64,
+    /// Interval between the pings of a WebSocket, in milliseconds. Default: 20 s.
+    pub ping_interval_ms: u64,
     /// Maximum number of open connections; further ones are closed at once. Default: 12,000.
     pub connections_max: usize,
     /// Maximum number of waiting long polls of the change feed; further ones return at once. As
@@ -93,6 +95,7 @@ impl Default for ApiConfig {
             header_timeout_ms: 30_000,
             idle_timeout_ms: 75_000,
             write_timeout_ms: 30_000,
+            ping_interval_ms: 20_000,
             connections_max: 12_000,
             polls_max: 4_096,
             drain_timeout_ms: 10_000,

@@ -19,7 +19,7 @@ use agora_domain::{
 };
 use futures_util::{SinkExt, StreamExt};
 use tokio::{
-    io::AsyncWriteExt,
+    io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
     time::{Instant, timeout},
 };
@@ -242,6 +242,49 @@ async fn a_guest_follows_one_order_and_resumes_without_a_gap() {
     for query in ["mode=hints", "mode=events"] {
         assert_eq!(shop.try_socket(&token, query).await.unwrap_err(), 403);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_guest_receives_the_frames_of_payments_refunds_and_cases_also_after_resuming() {
+    let shop = LiveShop::open(ApiConfig::default()).await;
+    let order_no = text(&shop.served.bench.place(&shop.account, &[(&shop.sku, 3)]).await.expect(201)["order_no"]);
+    let (token, before) = (shop.guest_token(&order_no), shop.head());
+    let mut guest = shop.socket(&token, "").await;
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let case = json!({"order_no": order_no, "type": "REFUND_ONLY", "lines": lines, "reason": "Not needed"});
+    for (kind, request) in [
+        ("payment", post("/api/v2/payments", json!({"order_no": order_no, "provider": "balance"}))),
+        ("refund", post("/api/v2/refunds", json!({"order_no": order_no, "lines": lines}))),
+        ("aftersale", post("/api/v2/aftersales", case)),
+    ] {
+        let id = shop.write(request, 201).await["id"].clone();
+        let mut back = shop.socket(&token, &format!("resume_after={before}")).await;
+        for socket in [&mut guest, &mut back] {
+            let frame = socket.until(|frame| frame["data"]["kind"] == kind).await.pop().unwrap();
+            assert_eq!((&frame["event"], &frame["data"]["id"]), (&json!("order_changed"), &id));
+            assert_eq!(frame["data"]["order_no"], order_no);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_socket_is_closed_after_three_pings_without_an_answer() {
+    const PING: [u8; 2] = [0x89, 0];
+    let shop = LiveShop::open(ApiConfig { ping_interval_ms: 20, ..ApiConfig::default() }).await;
+    // The client of the other tests would answer.
+    let mut silent = TcpStream::connect(shop.served.address).await.unwrap();
+    let handshake = format!(
+        "GET /ws/state?token={SHOP_KEY} HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\
+         sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n"
+    );
+    silent.write_all(handshake.as_bytes()).await.unwrap();
+    let mut received = Vec::new();
+    timeout(PATIENCE, silent.read_to_end(&mut received)).await.unwrap().unwrap();
+    let reason = b"the client does not answer pings".as_slice();
+    let [high, low] = 1_013_u16.to_be_bytes();
+    let close = [0x88, 2 + u8::try_from(reason.len()).unwrap(), high, low];
+    let expected = [b"\r\n\r\n".as_slice(), PING.repeat(3).as_slice(), close.as_slice(), reason].concat();
+    assert!(received.ends_with(&expected), "{}", received.escape_ascii());
 }
 
 #[tokio::test(flavor = "multi_thread")]

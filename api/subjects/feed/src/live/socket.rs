@@ -31,7 +31,6 @@ use super::{
 };
 use crate::pages::from_hex;
 
-const PING_PAUSE: Duration = Duration::from_secs(20);
 /// Number of pings without an answer after which a client counts as gone.
 const UNANSWERED_PINGS_MAX: u32 = 3;
 /// Maximum number of frames from a client between two pings. The answers to its own pings would
@@ -119,7 +118,8 @@ fn close_frame(problem: &Problem) -> CloseFrame {
 
 /// Runs until the client closes the socket, or returns the reason to close it.
 async fn converse(socket: &mut WebSocket, session: &mut LiveSession, from: Option<ResumePoint>) -> ApiResult<()> {
-    let mut pings = interval_at(Instant::now() + PING_PAUSE, PING_PAUSE);
+    let pause = Duration::from_millis(session.api.config.ping_interval_ms);
+    let mut pings = interval_at(Instant::now() + pause, pause);
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut unanswered, mut received, mut has_resumed) = (0, 0, false);
     let mut frames = session.begin(from).await?;
