@@ -39,11 +39,11 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const LINEAGE: &str = "00000000000000000000000000000007";
 
 #[derive(Debug)]
-struct Client(WebSocketStream<MaybeTlsStream<TcpStream>>);
+pub struct Client(WebSocketStream<MaybeTlsStream<TcpStream>>);
 
 impl Client {
     /// Returns the status of a refused handshake as the error.
-    async fn connect(address: SocketAddr, path: &str, origin: Option<&str>) -> Result<Self, u16> {
+    pub async fn connect(address: SocketAddr, path: &str, origin: Option<&str>) -> Result<Self, u16> {
         let mut request = format!("ws://{address}{path}").into_client_request().unwrap();
         if let Some(origin) = origin {
             request.headers_mut().insert("origin", origin.parse().unwrap());
@@ -71,7 +71,7 @@ impl Client {
     }
 
     /// Returns the frames up to the first one that meets a condition, including it.
-    async fn until(&mut self, is_last: impl Fn(&Value) -> bool) -> Vec<Value> {
+    pub async fn until(&mut self, is_last: impl Fn(&Value) -> bool) -> Vec<Value> {
         let mut frames = Vec::new();
         while !frames.last().is_some_and(&is_last) {
             frames.push(self.frame().await);

@@ -4,7 +4,11 @@ use agora_domain::messages::{Notification, Scene};
 use futures_util::future::join_all;
 
 use super::*;
-use crate::tests::mailbox::{Mail, Mailbox};
+use crate::tests::{
+    live::Client,
+    mailbox::{Mail, Mailbox},
+    sockets::serve,
+};
 
 const ADA: &str = "ada@example.com";
 const NEW: &str = "ada@example.org";
@@ -41,14 +45,19 @@ impl Inboxes {
 }
 
 async fn mailing_shop() -> (Bench, Inboxes, String) {
-    let (server, bench) = (Mailbox::start(), Bench::with(Mailbox::config()).await);
-    let inboxes = Inboxes { server, unread: Vec::new() };
-    inboxes.server.connect(&bench).await;
+    let bench = Bench::with(Mailbox::config()).await;
+    let (inboxes, sku) = set_up(&bench).await;
+    (bench, inboxes, sku)
+}
+
+async fn set_up(bench: &Bench) -> (Inboxes, String) {
+    let inboxes = Inboxes { server: Mailbox::start(), unread: Vec::new() };
+    inboxes.server.connect(bench).await;
     let url = change("/api/v2/settings", json!({"public_url": "https://shop.example"}));
     bench.write(url.header("if-match", "*")).await.expect(200);
     bench.write(patch("/api/v2/config/checkout", 1, json!({"payment_methods": ["balance", "mock"]}))).await.expect(200);
     let sku = bench.sku("TEA", 1_000, 10).await;
-    (bench, inboxes, sku)
+    (inboxes, sku)
 }
 
 fn auth(route: &str, body: Value) -> Ask {
@@ -190,6 +199,26 @@ async fn a_verified_customer_has_the_orders_placed_as_a_guest() {
     let pay = |provider: &str| post(&format!("{path}/pay"), json!({"provider": provider}));
     ada.send(pay("balance")).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
     ada.send(pay("mock")).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_socket_of_a_verified_customer_has_the_orders_placed_as_a_guest() {
+    let served = serve(Mailbox::config()).await;
+    let bench = &served.bench;
+    let (mut inboxes, tea) = set_up(bench).await;
+    let missed = guest_order(bench, &tea).await;
+    let (ada, _) = Shopper::customer(bench, ADA).await;
+    ada.send(confirm("verify-email", &inboxes.token(ADA, "#verify=").await)).await.expect(200);
+    let ticket = text(&ada.send(post("/api/v2/ws/ticket", json!({}))).await.expect(200)["ticket"]);
+    let path = format!("/api/v2/ws?ticket={ticket}&resume_after=1");
+    let mut socket = Client::connect(served.address, &path, None).await.unwrap();
+    socket.until(|frame| frame["data"]["order_no"] == missed).await;
+
+    let later = guest_order(bench, &tea).await;
+    ada.put(&tea, 1).await;
+    let own = text(&ada.check_out(json!({"payment_provider": "mock"})).await.expect(201)["order_no"]);
+    let frames = socket.until(|frame| frame["data"]["order_no"] == own).await;
+    assert!(frames.iter().any(|frame| frame["data"]["order_no"] == later), "{frames:?}");
 }
 
 /// vendure #1699: an address alone must not show its orders.

@@ -300,7 +300,13 @@ fn route(clients: &Mutex<LiveClients>, view: &ReadView, items: &[FeedItem], hint
         }
     }
     let mut clients = clients.lock();
-    for ((index, topic), notices) in due {
+    let mut joint: BTreeMap<(u64, LiveTopic), Vec<LiveNotice>> = BTreeMap::new();
+    for ((index, topic), notices) in &due {
+        for wider in clients.listeners.including(*topic) {
+            joint.entry((*index, wider)).or_default().extend_from_slice(notices);
+        }
+    }
+    for ((index, topic), notices) in due.into_iter().chain(joint) {
         clients.listeners.deliver(topic, index, |_| notices.clone());
     }
     Ok(())

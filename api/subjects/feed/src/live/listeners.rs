@@ -1,6 +1,6 @@
 //! The queues of the sockets that wait for notices. Delivering never waits for a client.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use agora_api_base::access::auth::Caller;
 use agora_domain::{AccountId, OrderId};
@@ -15,8 +15,17 @@ pub const QUEUE_ENTRIES_MAX: usize = 256;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LiveTopic {
     Account(AccountId),
+    /// A customer's account, and that of the guests with the customer's verified address.
+    Accounts([AccountId; 2]),
     Order(OrderId),
     Hints,
+}
+
+impl LiveTopic {
+    fn parts(self) -> impl Iterator<Item = Self> {
+        let accounts = if let Self::Accounts(both) = self { Some(both) } else { None };
+        accounts.into_iter().flatten().map(Self::Account)
+    }
 }
 
 /// A log index, and all notices of that entry for one socket.
@@ -32,6 +41,8 @@ pub struct LiveListener {
 #[derive(Default)]
 pub struct LiveListeners {
     by_topic: HashMap<LiveTopic, BTreeMap<u64, LiveListener>>,
+    /// The topics of two accounts that have listeners, by the topic of each account.
+    joint: HashMap<LiveTopic, BTreeSet<LiveTopic>>,
     /// Number of listeners that were removed because their queue was full.
     pub overflowed: u64,
 }
@@ -47,19 +58,36 @@ impl LiveListeners {
     ) -> mpsc::Receiver<EntryNotices> {
         let (queue, receiver) = mpsc::channel(QUEUE_ENTRIES_MAX);
         self.by_topic.entry(topic).or_default().insert(id, LiveListener { caller, types, queue });
+        for part in topic.parts() {
+            self.joint.entry(part).or_default().insert(topic);
+        }
         receiver
     }
 
     pub fn remove(&mut self, topic: LiveTopic, id: u64) {
         let Some(listeners) = self.by_topic.get_mut(&topic) else { return };
         listeners.remove(&id);
-        if listeners.is_empty() {
-            self.by_topic.remove(&topic);
+        if !listeners.is_empty() {
+            return;
         }
+        self.by_topic.remove(&topic);
+        for part in topic.parts() {
+            let mut others = self.joint.remove(&part).unwrap_or_default();
+            others.remove(&topic);
+            if !others.is_empty() {
+                self.joint.insert(part, others);
+            }
+        }
+    }
+
+    /// Returns the topics that also receive the notices of this one.
+    pub fn including(&self, topic: LiveTopic) -> impl Iterator<Item = LiveTopic> {
+        self.joint.get(&topic).into_iter().flatten().copied()
     }
 
     pub fn clear(&mut self) {
         self.by_topic.clear();
+        self.joint.clear();
     }
 
     pub fn want_hints(&self) -> bool {

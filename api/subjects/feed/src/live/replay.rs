@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use agora_actors::{OrderFilter, ReadView, read::PAGE_MAX};
 use agora_domain::{
+    AccountId, Order,
     aftersales::Aftersale,
     fulfilment::Shipment,
     payments::{Payment, Refund},
@@ -19,15 +20,23 @@ use super::{
 /// Maximum number of an account's newest orders that are searched.
 const ORDERS_MAX: usize = 100;
 
+/// Also returns whether an account has older ones.
+fn newest_orders(view: &ReadView, accounts: &[AccountId]) -> Result<(Vec<Order>, bool)> {
+    let (mut orders, mut has_more) = (Vec::new(), false);
+    for account in accounts {
+        let (page, _) = view.orders(OrderFilter { account: Some(*account), status: None }, None, true, ORDERS_MAX)?;
+        has_more |= page.more;
+        orders.extend(page.items);
+    }
+    Ok((orders, has_more))
+}
+
 /// Returns the notices after the entry `after` with their log indexes, and whether these are all.
 pub async fn missed(view: &ReadView, topic: LiveTopic, after: u64) -> Result<(Vec<(u64, LiveNotice)>, bool)> {
     let (orders, mut has_more) = match topic {
         _ if after == view.index() => (Vec::new(), false),
-        LiveTopic::Account(account) => {
-            let (page, _) =
-                view.orders(OrderFilter { account: Some(account), status: None }, None, true, ORDERS_MAX)?;
-            (page.items, page.more)
-        }
+        LiveTopic::Account(account) => newest_orders(view, &[account])?,
+        LiveTopic::Accounts(both) => newest_orders(view, &both)?,
         LiveTopic::Order(order) => (view.order(order)?.into_iter().collect(), false),
         LiveTopic::Hints => (Vec::new(), false),
     };

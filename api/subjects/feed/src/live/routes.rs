@@ -143,6 +143,9 @@ fn orders(query: &Query<'_>, caller: Caller) -> ApiResult<LiveMode> {
     if !matches!(caller.principal, Principal::Customer(_)) {
         require(caller, Permission::OrdersRead)?;
     }
+    if let (None, Some(own), Some(guest)) = (account, caller.account, caller.guest_account) {
+        return Ok(LiveMode::Own(LiveTopic::Accounts([own, guest])));
+    }
     match account.or(caller.account) {
         Some(account) if caller.may_use(account) => Ok(LiveMode::Own(LiveTopic::Account(account))),
         Some(account) => Err(Problem::not_found(AccountId::KIND, account.to_string())),
