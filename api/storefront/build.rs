@@ -19,6 +19,7 @@ const MODULES: &[&str] = &[
     "console/lib/orders.js",
     "console/lib/photos.js",
     "console/lib/regions.js",
+    "console/lib/socket.js",
     "console/lib/ui.js",
     "console/lib/zh-CN/parcels.js",
     "console/vendor/htm.js",

@@ -1,14 +1,15 @@
 // The frame around every page: navigation, search, cluster status and user menu.
 
 import { heard, useResource } from '../lib/api.js';
-import { lang, languages, setLang, t } from '../lib/i18n.js';
+import { lang, languages, loadWords, setLang, t } from '../lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
 import { go, href, restrictLinks, route } from '../lib/router.js';
 import { may, session, signOut } from '../lib/session.js';
-import { html, signal, useState } from '../lib/ui.js';
+import { html, signal, useEffect, useState } from '../lib/ui.js';
 import { Icon } from './basic.js';
 import { Dialog, Item, Menu } from './overlay.js';
 import { Palette } from './palette.js';
+import { Loading } from './state.js';
 import { Toasts, undoLatest } from './toast.js';
 
 /** @typedef {{ path: string, label: string, icon: string, needs: string, keys?: string, count?: string, phone?: boolean }} Place */
@@ -110,6 +111,7 @@ export const Mark = () => html`
 /** @param {{ children: any }} props */
 export function Shell({ children }) {
   const { data: tasks } = useResource(may('orders:read') && '/reports/tasks');
+  const unread = useResource('/me/inbox/unread').data?.unread;
   const open = places();
   const shop = session.value?.shop?.name;
   const [more, setMore] = useState(false);
@@ -147,6 +149,21 @@ export function Shell({ children }) {
               <small class="cut">${shop !== 'Agora' && shop}</small>
             </span>
           </a>
+          <${Menu}
+            look="btn bell"
+            kind="quiet"
+            shape="square"
+            title=${unread ? t('Inbox: {n} unread', { n: unread }) : t('Inbox')}
+            label=${
+              html`
+                <${Icon} name="bell" />
+                ${unread > 0 && html`<span class="count">${unread > 99 ? '99+' : unread}</span>`}
+              `
+            }>
+            <div onClick=${(/** @type {any} */ event) => event.target.closest('a') && setMore(false)}>
+              <${LoadedInbox} tasks=${tasks} />
+            </div>
+          <//>
           <a
             class="btn"
             data-kind="quiet"
@@ -196,11 +213,26 @@ export function Shell({ children }) {
         <button type="button" aria-expanded=${more} onClick=${() => setMore(!more)}>
           <${Icon} name=${more ? 'x' : 'menu'} />
           <span>${t('More')}</span>
+          ${unread > 0 && !more && html`<i></i>`}
         </button>
       </nav>
       ${over.value === 'palette' && html`<${Palette} places=${open} onClose=${() => (over.value = '')} />`}
       ${over.value === 'keys' && html`<${Keys} />`}
       <${Toasts} />
+    </div>
+  `;
+}
+
+/** A first visit loads neither the code nor the texts of the inbox. @param {object} props */
+function LoadedInbox(props) {
+  const [code, setCode] = useState(/** @type {{ default: any } | null} */ (null));
+  useEffect(() => void Promise.all([import('./inbox.js'), loadWords(lang.value, 'all')]).then(([loaded]) => setCode(loaded)), []);
+  const Inbox = code?.default;
+  return Inbox ? html`
+    <${Inbox} ...${props} />
+  ` : html`
+    <div class="inbox">
+      <${Loading} rows=${3} />
     </div>
   `;
 }

@@ -2,18 +2,18 @@
 // returns to the same rows. Rows contain real links: they can be opened in a new tab and reached by
 // keyboard, and their text can be copied.
 
-import { refresh, useResource } from '../lib/api.js';
+import { useResource } from '../lib/api.js';
 import { home, major, minor, money, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
 import { href, restoredScroll, route, setQuery } from '../lib/router.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
-import { useFeed } from '../lib/feed.js';
 import { Icon } from './basic.js';
 import { Check } from './fields.js';
 import { Item, Menu } from './overlay.js';
 import { AsOfNote } from './page.js';
 import { Empty, Fault, Ghost } from './state.js';
+import { useSteadyRows } from './steady.js';
 
 /**
  * @typedef {{ id: string, label: string, cell: (row: any) => any, end?: boolean, tight?: boolean, cut?: boolean, width?: string, sort?: string[],
@@ -29,9 +29,9 @@ import { Empty, Fault, Ghost } from './state.js';
 
 /**
  * @param {{ id: string, path: string, columns: Column[], filters?: Filter[], views?: View[], search?: string, link?: (row: any) => string | undefined, fixed?: object,
- *   sort?: string, rowKey?: string | ((row: any) => string), actions?: (rows: any[], clear: () => void) => any, feed?: string[], empty?: any, limit?: number, label: string, count?: boolean,
+ *   sort?: string, rowKey?: string | ((row: any) => string), actions?: (rows: any[], clear: () => void) => any, empty?: any, limit?: number, label: string, count?: boolean,
  *   tools?: any, noMatch?: any, searchAs?: string, onOpen?: (row: any) => void }} props
- *   `fixed`: parameters that are not part of the URL. `feed`: events that add rows. `count`: asks for the number of all rows.
+ *   `fixed`: parameters that are not part of the URL. `count`: asks for the number of all rows.
  *   `searchAs`: the parameter of the API that takes the text of the search. `onOpen`: opens a row that has no `link`.
  *   `noMatch`: replaces the advice for filters that no row matches.
  */
@@ -49,7 +49,6 @@ export function DataTable({
   sort,
   rowKey = 'id',
   actions,
-  feed,
   empty,
   noMatch,
   limit = 50,
@@ -61,7 +60,13 @@ export function DataTable({
   // The server rejects parameters that it does not know.
   const names = ['q', 'sort', 'cursor', ...filters.flatMap(filterNames), ...views.flatMap(view => Object.keys(view.query))];
   const asked = Object.fromEntries(names.filter(name => query[name]).map(name => [name === 'q' ? searchAs : name, query[name]]));
-  const { data, error, loading, old } = useResource(path, {
+  const {
+    data,
+    error,
+    loading,
+    old,
+    asked: turn,
+  } = useResource(path, {
     limit,
     sort,
     ...asked,
@@ -71,18 +76,23 @@ export function DataTable({
   const [hidden, setHidden] = useHidden(id, columns);
   const [picked, setPicked] = useState(/** @type {Set<string>} */ (new Set()));
   const [here, setHere] = useState(-1);
-  const [fresh, setFresh] = useState(0);
+  const [isPointedAt, setPointedAt] = useState(false);
   const box = useRef(/** @type {HTMLElement | null} */ (null));
-  useFeed(feed ?? [], changes => setFresh(fresh + changes.length));
   useEffect(() => {
     if (picked.size) setPicked(new Set());
     setHere(-1);
-    setFresh(0);
   }, [JSON.stringify(query)]);
 
-  /** @type {any[]} */
-  const rows = data?.data ?? [];
   const keyOf = typeof rowKey === 'string' ? (/** @type {any} */ row) => row[rowKey] : rowKey;
+  const isHeld = isPointedAt || picked.size > 0 || here >= 0 || isInUse(box.current);
+  const {
+    rows,
+    page,
+    button: update,
+  } = useSteadyRows(/** @type {any[]} */ (data?.data ?? []), data, keyOf, {
+    isHeld,
+    asked: turn + JSON.stringify([path, asked, fixed]),
+  });
   const shown = columns.filter(column => !hidden.has(column.id));
   const isFiltered = names.some(name => !['sort', 'cursor'].includes(name) && query[name]);
   /** Names that the search field and the filters set, without those of a view. */
@@ -186,19 +196,7 @@ export function DataTable({
             `}
           </div>
           <div class="end">
-            ${fresh > 0 && html`
-              <button
-                type="button"
-                class="btn"
-                data-size="s"
-                onClick=${() => {
-                  setFresh(0);
-                  refresh();
-                }}>
-                <${Icon} name="arrow-up" size="s" />
-                ${t('{n} new', { n: fresh })}
-              </button>
-            `}
+            ${update}
             ${tools}
             <${ColumnMenu} columns=${columns} hidden=${hidden} onChange=${setHidden} />
           </div>
@@ -226,7 +224,7 @@ export function DataTable({
                 `)}
               </tr>
             </thead>
-            <tbody>
+            <tbody onPointerMove=${() => setPointedAt(true)} onPointerLeave=${() => setPointedAt(false)}>
               ${!data &&
                 Array.from({ length: 12 }, (_, n) => html`
                   <tr key=${n}>
@@ -259,10 +257,23 @@ export function DataTable({
                 `
               : (empty ?? html`<${Empty} title=${t('Nothing here yet')} />`))}
         </div>
-        ${(rows.length > 0 || data?.has_more) && html`<${Pager} data=${data} size=${rows.length} />`}
+        ${(rows.length > 0 || data?.has_more) && html`<${Pager} data=${page} size=${rows.length} />`}
       `}
     </section>
   `;
+}
+
+/** Whether moving the rows would disturb: the list is scrolled, has the focus or selected text, or a dialog is open. @param {HTMLElement | null} list */
+function isInUse(list) {
+  const body = list?.querySelector('tbody');
+  const selection = getSelection();
+  return (
+    !!body &&
+    (body.getBoundingClientRect().top < 0 ||
+      !!document.querySelector('dialog[open]') ||
+      !!body.querySelector(':focus-visible, [aria-expanded="true"]') ||
+      (selection?.isCollapsed === false && body.contains(selection.anchorNode)))
+  );
 }
 
 /** Rows in the first paint: one screenful. Rendering all 50 at once would take about 50% longer. */

@@ -63,8 +63,14 @@ export function url(path, query = {}) {
   return `${base}${path}${search && `?${search}`}`;
 }
 
-/** Log index of the latest write, and the time until which reads have to contain it. */
+/** Time within which every node that answers has a log entry, in ms. */
+const SPREAD_MS = 10_000;
+/** Log index of the latest known change, and the time until which reads have to contain it. */
 let written = { index: 0, until: 0 };
+/** @param {number} index */
+function expect(index) {
+  if (index >= written.index || Date.now() >= written.until) written = { index, until: Date.now() + SPREAD_MS };
+}
 
 /**
  * @param {Request} request @param {AbortSignal} [signal] @returns {Promise<Reply>}
@@ -104,7 +110,9 @@ export const get = (path, query = {}, signal) => exchange({ method: 'GET', path,
 export const calculate = (path, body, signal) =>
   exchange({ method: 'POST', path, query: {}, body, headers: { ...afterWrite(), 'Content-Type': 'application/json' } }, signal);
 
-/** Headers of a read. Another node may answer than the one that confirmed the latest write. @returns {Record<string, string>} */
+export const socketTicket = async () => (await exchange({ method: 'POST', path: '/ws/ticket', query: {}, headers: {} })).body;
+
+/** Headers of a read. Another node may answer than the one that reported the latest change. @returns {Record<string, string>} */
 const afterWrite = () => (Date.now() < written.until ? { 'Min-Index': String(written.index) } : {});
 
 /** Returns whether a failed write may yet succeed, or has succeeded unnoticed. @param {unknown} error */
@@ -113,6 +121,8 @@ export const isTemporary = error => !(error instanceof Problem) || error.unknown
 /** The writes whose outcome is unknown, the oldest first. @type {Map<string, { key: string, body: any }>} */
 const pending = new Map();
 const PENDING_MAX = 200;
+/** Number of writes that wait for their response. */
+let writing = 0;
 session.subscribe(now => now || pending.clear());
 
 /**
@@ -132,8 +142,9 @@ export async function send(method, path, body, { version, retries = RETRIES_MAX 
 
   for (let attempt = 0; ; attempt += 1) {
     try {
-      const reply = await exchange({ method, path, query: {}, body: sent.body, headers });
-      written = { index: Number(reply.headers.get('x-log-index') ?? 0), until: Date.now() + 10_000 };
+      writing += 1;
+      const reply = await exchange({ method, path, query: {}, body: sent.body, headers }).finally(() => (writing -= 1));
+      expect(Number(reply.headers.get('x-log-index') ?? 0));
       if (reply.body?.warnings?.[0]?.pointer) warned.value = reply.body.warnings;
       return reply.body;
     } catch (error) {
@@ -232,8 +243,24 @@ function join(key, start) {
 }
 
 const changed = signal(0);
-/** Reloads the data on the page. Call it after a write, or if the change feed reports a change. */
+/** Reloads the data on the page. Call it after a write. */
 export const refresh = () => void (changed.value += 1);
+
+/** For each resource on display, what reads it again. @type {Set<(index: number) => Promise<boolean>>} */
+const shown = new Set();
+/** Interval between checks whether the page's own requests have ended, in ms. */
+const IDLE_MS = 200;
+/** Reports that are too much work to repeat for every order. */
+const COSTLY = /^\/reports\/(losses|discounts)/;
+
+/** Brings the page up to a log index, or with 0 to the present. Returns whether that has succeeded. @param {number} index */
+export async function catchUp(index) {
+  // A page that deletes its resource must be able to leave first.
+  const until = Date.now() + SPREAD_MS;
+  while ((writing || reads.size) && Date.now() < until) await new Promise(done => setTimeout(done, IDLE_MS));
+  if (index) expect(index);
+  return document.hidden || (await Promise.all([...shown].map(update => update(index)))).every(Boolean);
+}
 
 /** Reloads the data of a visible page at an interval. @param {number | false} ms */
 export function useRefreshEvery(ms) {
@@ -246,44 +273,67 @@ export function useRefreshEvery(ms) {
 
 /**
  * Reads a resource and keeps it up to date. The previous response is returned until the next one
- * arrives, so the page does not flicker. Without a path, nothing is read.
+ * arrives, so the page does not flicker. Without a path, nothing is read. `asked` changes with each response
+ * that the person has caused, and not with the changes of others.
  * @param {string | null | false} path @param {Record<string, any>} [query]
- * @returns {{ data: any, error?: Problem, loading: boolean, old: boolean }}
+ * @returns {{ data: any, error?: Problem, loading: boolean, old: boolean, asked: number }}
  */
 export function useResource(path, query = {}, read = get) {
   const key = path ? lang.value + read.name + url(path, query) : '';
   const [, redraw] = useState(0);
   const last = useRef(/** @type {any} */ (undefined));
   const failed = useRef(/** @type {{ key: string, error: Problem } | null} */ (null));
+  const asked = useRef(0);
   const turn = changed.value;
 
   useEffect(() => {
     if (!path) return;
     let isWanted = true;
-    const { reply, leave } = join(`${turn} ${key}`, signal => read(path, query, signal));
-    reply
-      .then(
-        ({ body }) => {
-          if (isWanted) keep(kept, key, body, KEPT_MAX);
-          failed.current = null;
-        },
-        error => {
-          if (isWanted) failed.current = { key, error };
-        },
-      )
-      .finally(() => {
-        if (isWanted) redraw(n => n + 1);
-      });
+    let known = { index: 0, until: 0 };
+    /** The read in progress. @type {ReturnType<typeof join> | undefined} */
+    let mine;
+    /** @param {boolean} isAsked */
+    const load = async isAsked => {
+      let isRead = true;
+      mine = join(`${turn} ${key}`, signal => read(path, query, signal));
+      try {
+        const { headers, body } = await mine.reply;
+        if (!isWanted) return true;
+        known = { index: Number(headers.get('x-log-index')), until: Date.now() + SPREAD_MS };
+        keep(kept, key, body, KEPT_MAX);
+        failed.current = null;
+      } catch (error) {
+        if (!isWanted) return true;
+        isRead = !isTemporary(error);
+        // A short outage must not replace a form with an error.
+        if (isAsked || isRead) failed.current = { key, error: /** @type {Problem} */ (error) };
+      }
+      mine = undefined;
+      asked.current += Number(isAsked);
+      redraw(n => n + 1);
+      return isRead;
+    };
+    const update = async (/** @type {number} */ index) =>
+      (index > 0 && index <= known.index && Date.now() < known.until) || (!mine && load(false));
+    load(true);
+    if (!COSTLY.test(path)) shown.add(update);
     return () => {
       isWanted = false;
-      leave();
+      shown.delete(update);
+      mine?.leave();
     };
   }, [key, turn]);
 
   const fresh = key ? kept.get(key) : undefined;
   if (fresh) last.current = fresh;
   const error = failed.current?.key === key ? failed.current?.error : undefined;
-  return { data: error ? undefined : last.current, error, loading: !fresh && !error, old: !fresh && !!last.current };
+  return {
+    data: error ? undefined : last.current,
+    error,
+    loading: !fresh && !error,
+    old: !fresh && !!last.current,
+    asked: asked.current,
+  };
 }
 
 /** Maximum page size of the API. */
@@ -297,10 +347,11 @@ const LIST_PAGES_MAX = 25;
  */
 export async function getPages(path, query, signal) {
   const data = [];
-  for (let page = 1, cursor; ; page += 1) {
+  for (let page = 1, cursor, first; ; page += 1) {
     const { headers, body } = await get(path, { ...query, limit: PAGE_ROWS_MAX, cursor }, signal);
     data.push(...body.data);
-    if (!body.has_more || page === LIST_PAGES_MAX) return { headers, body: { ...body, data } };
+    first ??= headers;
+    if (!body.has_more || page === LIST_PAGES_MAX) return { headers: first, body: { ...body, data } };
     cursor = body.next_cursor;
   }
 }

@@ -6,7 +6,7 @@ import { lang } from './i18n.js';
 import { signal } from './ui.js';
 
 /**
- * @typedef {{ id: string, email: string, name: string, role: string }} Person
+ * @typedef {{ id: string, email: string, name: string, role: string, account_id?: string | null }} Person
  * @typedef {{ staff: Person, permissions: string[], shop?: { name: string, currency: string, time_zone: string } }} Session
  */
 

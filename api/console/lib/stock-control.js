@@ -1,11 +1,6 @@
-// The words and events of stock alerts and stock checks.
+// The words of stock alerts and stock checks.
 
 import { t } from './i18n.js';
-
-export const ALERT_EVENTS = ['stock.low', 'stock.out', 'stock.back', 'alert.acknowledged'].map(name => `inventory.${name}`);
-export const CHECK_EVENTS = ['created', 'finished', 'failed', 'repair_requested', 'repaired'].map(
-  name => `inventory.check.${name}`,
-);
 
 /** @returns {import('./payments.js').Statuses} */
 export const alertTypes = () => ({

@@ -1,7 +1,6 @@
 // The queue of after-sales cases, the oldest first. After a decision, the next case opens by itself.
 
-import { refresh, useRefreshEvery, useResource } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
+import { useResource } from '../lib/api.js';
 import { now } from '../lib/format.js';
 import { kindOf } from '../lib/fulfilment.js';
 import { t } from '../lib/i18n.js';
@@ -14,14 +13,12 @@ import { Page, useVisibleTab } from '../components/page.js';
 import { Banner, Empty, Fault, Loading } from '../components/state.js';
 import { CaseView } from './aftersales/case.js';
 import { decide, dismissFailure, failures, isDecided, useSendOnLeaving } from './aftersales/decisions.js';
-import { CASE_EVENTS, caseBadge } from './aftersales/words.js';
+import { caseBadge } from './aftersales/words.js';
 
 /** @typedef {import('../lib/fulfilment.js').Case} Case */
 
 /** Time before its deadline from which a request is marked as urgent. */
 const URGENT_MS = 6 * 3_600_000;
-/** Interval between reads for roles that cannot follow the change feed. */
-const REFRESH_MS = 10_000;
 const PAGE_ROWS = 50;
 const TO_SETTLE = { status_in: 'INSPECTED,REFUND_FAILED' };
 
@@ -76,8 +73,6 @@ export default function AfterSales() {
   const at = cases?.findIndex(entry => entry.id === one?.id) ?? -1;
   const show = (/** @type {Case | undefined} */ next) => next && setQuery({ case: next.id });
   useKeys({ j: () => show(cases?.[at + 1]), k: () => show(cases?.[at - 1]) });
-  useFeed(CASE_EVENTS, refresh);
-  useRefreshEvery(!may('changes:read') && REFRESH_MS);
   useSendOnLeaving();
   useVisibleTab();
   useEffect(() => void document.querySelector('.tray-list [aria-current]')?.scrollIntoView({ block: 'nearest' }), [one?.id]);

@@ -2,7 +2,6 @@
 // log entry, and each entry contains the hash of those before it.
 
 import { refresh, useResource } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
 import { fromShopTime, money, number, toShopTime } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href, route, setQuery } from '../lib/router.js';
@@ -12,6 +11,7 @@ import { Copy, Icon, Index, OrderNo, Time } from '../components/basic.js';
 import { Select, Text } from '../components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Empty, Fault, Loading } from '../components/state.js';
+import { useSteadyRows } from '../components/steady.js';
 import { SearchField } from '../components/table.js';
 import { groups, iconOf, names, pageOf } from './changes/events.js';
 
@@ -40,18 +40,16 @@ function endOf(minute) {
 export default function Changes() {
   const { group = '', q = '', until = '', cursor } = route.value.query;
   const [open, setOpen] = useState('');
-  const [fresh, setFresh] = useState(0);
   const filters = { type: groups()[group]?.[1].join(','), created_lt: endOf(until), cursor, limit: EVENTS_SHOWN };
   const call = lookupOf(q.trim().toLowerCase(), filters);
-  const { data, error } = useResource(call?.path ?? false, call?.query);
-  useFeed(
-    Object.values(groups()).flatMap(([, all]) => all),
-    changes => setFresh(fresh + changes.length),
-  );
+  const { data, error, asked } = useResource(call?.path ?? false, call?.query);
   const words = names();
-  const rows = /** @type {Event[]} */ (call && data && !error ? (data.id ? [data] : data.data) : []);
+  const found = /** @type {Event[]} */ (call && data && !error ? (data.id ? [data] : data.data) : []);
+  const { rows, page, button } = useSteadyRows(found, data, one => `${one.index}.${one.sub}`, {
+    isHeld: true,
+    asked: asked + JSON.stringify(call),
+  });
   const latest = () => {
-    setFresh(0);
     setQuery({ q: undefined, until: undefined, cursor: undefined });
     refresh();
   };
@@ -83,10 +81,11 @@ export default function Changes() {
             />
           </div>
           <div class="end">
-            ${(fresh > 0 || q || until || cursor) && html`
+            ${button}
+            ${(q || until || cursor) && html`
               <button type="button" class="btn" data-size="s" onClick=${latest}>
                 <${Icon} name="arrow-up" size="s" />
-                ${fresh > 0 ? t('{n} new', { n: fresh }) : t('Latest')}
+                ${t('Latest')}
               </button>
             `}
           </div>
@@ -125,9 +124,9 @@ export default function Changes() {
               type="button"
               class="btn"
               data-size="s"
-              disabled=${!call || !data?.has_more}
+              disabled=${!call || !page?.has_more}
               onClick=${() => {
-                setQuery({ cursor: data.next_cursor }, { replace: false });
+                setQuery({ cursor: page.next_cursor }, { replace: false });
                 scrollTo(0, 0);
               }}>
               ${t('Older')}

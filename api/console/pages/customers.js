@@ -50,7 +50,6 @@ export default function Customers() {
         path="/customers"
         sort="-created_at"
         fixed=${{ kind: 'customer' }}
-        feed=${['customer.account.created']}
         search=${t('Name or e-mail')}
         link=${(/** @type {Customer} */ one) => href(`/customers/${one.id}`)}
         columns=${columns(levels)}

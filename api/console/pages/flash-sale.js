@@ -1,7 +1,6 @@
 // One flash sale. Its figures follow the orders as they arrive.
 
-import { refresh, useResource } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
+import { useResource } from '../lib/api.js';
 import { home, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
@@ -31,7 +30,6 @@ export default function FlashSale({ id }) {
 function Form({ rule, values, field, set, locked }) {
   const sku = useSkus(values.sku_id ? [values.sku_id] : [])[values.sku_id];
   const { data: usage } = useResource(rule.id && `/flash-sales/${rule.id}/usage`);
-  useFeed(rule.id ? ['order.order.created', 'order.order.cancelled'] : [], refresh);
   const { label, fault } = field('sku_id', t('Product'));
   return html`
     ${rule.id && html`

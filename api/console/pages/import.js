@@ -4,7 +4,6 @@
 
 import { get, Problem, refresh, send, sendFile, useList, useRefreshEvery, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
-import { useFeed } from '../lib/feed.js';
 import { money, number } from '../lib/format.js';
 import { lang, t } from '../lib/i18n.js';
 import { go, href, route } from '../lib/router.js';
@@ -148,10 +147,6 @@ function Start() {
 /** The imports of everybody, newest first. */
 function Earlier() {
   // Shows what others start while the page is open.
-  useFeed(
-    ['created', 'completed', 'failed', 'cancelled'].map(verb => `catalog.import.${verb}`),
-    refresh,
-  );
   return html`
     <${DataTable}
       id="imports"

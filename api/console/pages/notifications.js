@@ -8,16 +8,7 @@ import { orderLink } from '../components/payments.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { MessagesPage, useChannels } from './notifications/frame.js';
-import {
-  allScenes,
-  mediumNames,
-  MESSAGE_EVENTS,
-  messageStatuses,
-  obstacle,
-  recipientText,
-  sceneName,
-  optionsOf,
-} from './notifications/words.js';
+import { allScenes, mediumNames, messageStatuses, obstacle, recipientText, sceneName, optionsOf } from './notifications/words.js';
 
 /** @typedef {import('../types').Notification} Message */
 
@@ -68,7 +59,6 @@ export default function Notifications() {
         label=${t('Message log')}
         path="/notifications"
         count=${false}
-        feed=${MESSAGE_EVENTS.slice(0, 1)}
         link=${(/** @type {Message} */ one) => href(`/notifications/${one.id}`)}
         filters=${[
           { id: 'status', label: t('Status'), type: 'one', options: optionsOf(statuses) },

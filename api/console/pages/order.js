@@ -2,12 +2,10 @@
 
 import { send, useResource } from '../lib/api.js';
 import { readableEmail } from '../lib/email.js';
-import { useChangesOf } from '../lib/feed.js';
 import { money, split } from '../lib/format.js';
 import { unitsOf } from '../lib/fulfilment.js';
 import { t } from '../lib/i18n.js';
-import { hasRecipient, isUnpaid, ORDER_EVENTS, unshippedUnits } from '../lib/orders.js';
-import { PAYMENT_EVENTS, REFUND_EVENTS } from '../lib/payments.js';
+import { hasRecipient, isUnpaid, unshippedUnits } from '../lib/orders.js';
 import { addressText } from '../lib/regions.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -20,7 +18,6 @@ import { FormDialog } from '../components/dialog-form.js';
 import { Text } from '../components/fields.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
-import { SHIPMENT_EVENTS } from '../components/shipping.js';
 import { Loading } from '../components/state.js';
 import { MessagesCard } from './notifications/card.js';
 import { Actions } from './order/actions.js';
@@ -39,7 +36,6 @@ export default function OrderPage({ no }) {
   const [editing, setEditing] = useState(/** @type {'edit' | 'remove' | null} */ (null));
   const needsNoParcel = useNeedsNoParcel(order);
   const back = /** @type {[string, string]} */ (['/orders', t('Orders')]);
-  useChangesOf(order?.id, [...ORDER_EVENTS, ...PAYMENT_EVENTS, ...REFUND_EVENTS, ...SHIPMENT_EVENTS]);
   if (error)
     return html`
       <${Page} title=${no} back=${back}>

@@ -56,7 +56,6 @@ export default function Orders() {
         path="/orders"
         sort="-created_at"
         fixed=${{ expand: 'customer' }}
-        feed=${['order.order.created']}
         search=${t('Order number, customer or product')}
         link=${(/** @type {Order} */ order) => href(`/orders/${order.order_no}`)}
         views=${[

@@ -1,10 +1,9 @@
 // One attempt to pay, with the numbers under which its provider knows it.
 
 import { useResource } from '../lib/api.js';
-import { useChangesOf } from '../lib/feed.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { ONLINE, PAYMENT_EVENTS, reversalStatuses } from '../lib/payments.js';
+import { ONLINE, reversalStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
@@ -21,7 +20,6 @@ export default function PaymentPage({ no }) {
   /** @type {import('../types').Refund[]} */
   const ofOrder = useOfOrder('/refunds', data?.order_no) ?? [];
   const { busy, post, failure } = usePost();
-  useChangesOf(data?.id, PAYMENT_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {import('../types').PaymentAttempt} */

@@ -43,7 +43,6 @@ export default function Payments() {
         label=${t('Payments')}
         path="/payments"
         count=${false}
-        feed=${['payment.attempt.created']}
         search=${t('Order, payment or provider’s number')}
         link=${(/** @type {{ id: string }} */ one) => pageOfDocument(one.id)}
         views=${[

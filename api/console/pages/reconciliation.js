@@ -1,10 +1,9 @@
 // One comparison with a provider: the totals of both sides, the differences, and closing the day.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { useChangesOf } from '../lib/feed.js';
 import { clock, money, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { RECONCILIATION_EVENTS, reconciliationStatuses } from '../lib/payments.js';
+import { reconciliationStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
@@ -30,7 +29,6 @@ export default function ReconciliationPage({ id }) {
   const [path, back] = [`/reconciliations/${id}`, ['/reconciliations', t('Reconciliation')]];
   const { data, error } = useResource(path);
   const { busy, post, failure } = usePost();
-  useChangesOf(id, RECONCILIATION_EVENTS);
   useRefreshEvery(data?.status === 'RUNNING' && POLL_MS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 

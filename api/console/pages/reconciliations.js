@@ -1,10 +1,9 @@
 // Comparisons of the shop's books with those of its providers, by day.
 
-import { refresh, send, useList } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
+import { send, useList } from '../lib/api.js';
 import { money, number, today } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { ONLINE, RECONCILIATION_EVENTS, reconciliationStatuses } from '../lib/payments.js';
+import { ONLINE, reconciliationStatuses } from '../lib/payments.js';
 import { go } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -39,7 +38,6 @@ const columns = () => [
 export default function Reconciliations() {
   const [starting, setStarting] = useState(false);
   const accounts = useList('/payment-providers').data?.data;
-  useFeed(RECONCILIATION_EVENTS, refresh);
   return html`
     <${Page}
       title=${t('Reconciliation')}

@@ -1,11 +1,10 @@
 // One refund: what it is for, who approves it, and how it is paid out.
 
 import { useResource } from '../lib/api.js';
-import { useChangesOf } from '../lib/feed.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { lineOf } from '../lib/orders.js';
-import { isDeferred, MANUAL, REFUND_EVENTS, refundStatuses } from '../lib/payments.js';
+import { isDeferred, MANUAL, refundStatuses } from '../lib/payments.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -197,7 +196,6 @@ export default function RefundPage({ id }) {
   const { data, error } = useResource(path);
   const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
   const debt = useDebt(data, order);
-  useChangesOf(id, REFUND_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {Refund} */

@@ -29,7 +29,6 @@ export default function Refunds() {
         label=${t('Refunds')}
         path="/refunds"
         count=${false}
-        feed=${['payment.refund.requested', 'payment.refund.succeeded', 'payment.refund.failed']}
         link=${(/** @type {Refund} */ one) => pageOfDocument(one.id)}
         views=${[
           { label: t('All'), query: {} },

@@ -1,10 +1,9 @@
 // One dispute, or one refund that was made at the provider: what has happened, and what to do.
 
 import { useResource } from '../lib/api.js';
-import { useChangesOf } from '../lib/feed.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { REVERSAL_EVENTS, reversalStatuses } from '../lib/payments.js';
+import { reversalStatuses } from '../lib/payments.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -36,7 +35,6 @@ export default function ReversalPage({ id }) {
   const { data: order } = useResource(data && may('orders:read') && `/orders/${data.order_no}`);
   const needsNoParcel = useNeedsNoParcel(order);
   const refunds = useOfOrder('/refunds', data?.order_no) ?? [];
-  useChangesOf(id, REVERSAL_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {import('../types').Reversal} */

@@ -2,7 +2,7 @@
 
 import { money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { REVERSAL_EVENTS, reversalStatuses } from '../lib/payments.js';
+import { reversalStatuses } from '../lib/payments.js';
 import { href } from '../lib/router.js';
 import { html } from '../lib/ui.js';
 import { Time } from '../components/basic.js';
@@ -36,7 +36,6 @@ export default function Reversals() {
         label=${t('Disputes')}
         path="/reversals"
         count=${false}
-        feed=${REVERSAL_EVENTS}
         link=${(/** @type {Reversal} */ one) => href(`/reversals/${one.id}`)}
         views=${[
           { label: t('All'), query: {} },

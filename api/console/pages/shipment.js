@@ -1,7 +1,6 @@
 // One parcel: where it is, what it contains, and its papers.
 
 import { useResource } from '../lib/api.js';
-import { useChangesOf } from '../lib/feed.js';
 import { ago } from '../lib/format.js';
 import { carrierOf, journeyOf, trackingStatuses } from '../lib/fulfilment.js';
 import { t } from '../lib/i18n.js';
@@ -17,7 +16,7 @@ import { ItemLine } from '../components/item-line.js';
 import { locationName, useLocations } from '../components/locations.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { orderLink, Principal } from '../components/payments.js';
-import { parcelFields, PrintButtons, SHIPMENT_EVENTS } from '../components/shipping.js';
+import { parcelFields, PrintButtons } from '../components/shipping.js';
 import { Banner } from '../components/state.js';
 import { Timeline } from '../components/timeline.js';
 
@@ -30,7 +29,6 @@ export default function ShipmentPage({ id }) {
   const { data: order } = useResource(data && `/orders/${data.order_no}`);
   const locations = useLocations();
   const back = /** @type {[string, string]} */ (['/shipments/parcels', t('Parcels')]);
-  useChangesOf(id, SHIPMENT_EVENTS);
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
   const parcel = /** @type {Shipment} */ (data);
   return html`

@@ -42,7 +42,6 @@ export default function Shipments() {
         path=${path}
         count=${false}
         rowKey=${(/** @type {Pending} */ row) => row.order.id}
-        feed=${isLate ? [] : ['order.order.paid', 'order.order.confirmed']}
         link=${(/** @type {Pending} */ row) => href(`/orders/${row.order.order_no}`)}
         filters=${filters.filter(Boolean)}
         columns=${columns(locations)}

@@ -80,7 +80,14 @@ export default function SkuPage({ id }) {
           <//>
         `
       }>
-      ${waiting && html`<${Banner} text=${t('{n} person is waiting for an e-mail when this is back.|{n} people are waiting for an e-mail when this is back.', { n: waiting })} />`}
+      ${waiting && html`
+        <${Banner}
+          text=${t(
+            '{n} person is waiting for an e-mail when this is back.|{n} people are waiting for an e-mail when this is back.',
+            { n: waiting },
+          )}
+        />
+      `}
       ${stock && html`<${Levels} of=${stock} isCounted=${variant?.counts_stock !== false} />`}
       <div class="beside">
         <div class="stack">

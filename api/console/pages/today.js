@@ -1,10 +1,9 @@
 // Key figures of the day, and open tasks.
 
-import { refresh, useResource } from '../lib/api.js';
+import { useResource } from '../lib/api.js';
 import { money, now, number, time, today } from '../lib/format.js';
-import { useFeed } from '../lib/feed.js';
 import { t } from '../lib/i18n.js';
-import { AFTER_PAYMENT, NOT_CANCELLED, ORDER_EVENTS } from '../lib/orders.js';
+import { AFTER_PAYMENT, NOT_CANCELLED } from '../lib/orders.js';
 import { href, route, setQuery } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -38,7 +37,6 @@ export default function Today() {
   const { data, error } = useResource('/reports/live', { span });
   const { data: tasks } = useResource('/reports/tasks');
   const { since, per, clock } = spans()[span];
-  useFeed(ORDER_EVENTS, refresh);
   if (error)
     return html`
       <${Page} title=${t('Today')}>

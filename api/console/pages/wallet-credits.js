@@ -1,7 +1,6 @@
 // Credits to wallets that need approval. They are requested on the page of their customer.
 
-import { refresh, send } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
+import { send } from '../lib/api.js';
 import { money } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
@@ -32,7 +31,6 @@ const statuses = () => ({
 export default function WalletCredits() {
   const [review, setReview] = useState(/** @type {Review | null} */ (null));
   const needsOther = useNeedsOther();
-  useFeed(['wallet.credit.requested', 'wallet.credit.approved', 'wallet.credit.rejected'], refresh);
   /** @param {Credit} credit */
   const state = credit =>
     credit.status === 'REQUESTED' && may('refunds:approve') && !needsOther(credit.requested_by) ? html`

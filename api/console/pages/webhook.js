@@ -1,7 +1,6 @@
 // One webhook: its state, what was sent to it, and what could not be delivered.
 
 import { send, useRefreshEvery, useResource } from '../lib/api.js';
-import { useChangesOf } from '../lib/feed.js';
 import { ago, now, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { go, route } from '../lib/router.js';
@@ -16,7 +15,7 @@ import { Banner, Reason } from '../components/state.js';
 import { attempt, AttemptDialog, Attempts, ParkedDeliveries, ReplayDialog, TestDialog } from './webhooks/deliveries.js';
 import { WebhookDialog, WebhookSecret, writeOver } from './webhooks/form.js';
 import { Guide } from './webhooks/guide.js';
-import { faultOf, titleOf, WEBHOOK_EVENTS, webhookBadge } from './webhooks/status.js';
+import { faultOf, titleOf, webhookBadge } from './webhooks/status.js';
 
 /**
  * @typedef {import('../types').Webhook} Webhook
@@ -146,7 +145,6 @@ export default function WebhookPage({ id }) {
   const [shown, show] = useState(/** @type {Attempt | null} */ (null));
   const [secret, setSecret] = useState('');
   const { busy, problem, run } = useWrite(() => {});
-  useChangesOf(id, WEBHOOK_EVENTS);
   useRefreshEvery(5_000);
   /** @type {[string, string]} */
   const back = ['/webhooks', t('Webhooks')];

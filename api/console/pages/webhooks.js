@@ -1,7 +1,6 @@
 // The servers to which the shop sends events, and whether they accept them.
 
-import { refresh, useRefreshEvery, useResource } from '../lib/api.js';
-import { useFeed } from '../lib/feed.js';
+import { useRefreshEvery, useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
 import { go, href } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -13,7 +12,7 @@ import { Empty, Ghost } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { WebhookDialog, WebhookSecret } from './webhooks/form.js';
 import { Guide } from './webhooks/guide.js';
-import { resultBadge, titleOf, WEBHOOK_EVENTS, webhookBadge } from './webhooks/status.js';
+import { resultBadge, titleOf, webhookBadge } from './webhooks/status.js';
 
 /** @typedef {import('../types').Webhook} Webhook */
 
@@ -69,7 +68,6 @@ const columns = () => [
 export default function Webhooks() {
   const [isAdding, setAdding] = useState(false);
   const [made, setMade] = useState(/** @type {{ id: string, secret: string } | null} */ (null));
-  useFeed(WEBHOOK_EVENTS, refresh);
   useRefreshEvery(15_000);
   return html`
     <${Page}

@@ -6,6 +6,8 @@
 
 import { readFile } from 'node:fs/promises';
 import { createServer, request as send } from 'node:http';
+import { connect } from 'node:net';
+import { pipeline } from 'node:stream';
 import { extname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -22,7 +24,7 @@ const types = {
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-createServer(async (request, reply) => {
+const server = createServer(async (request, reply) => {
   const path = normalize(decodeURIComponent(new URL(request.url ?? '/', 'http://local').pathname));
   const [, base, name] = /^\/(console|assets|api-docs(?=\/page\/))\/(.*)$/.exec(path) ?? [];
   // The build makes this module, so only a node has it.
@@ -51,4 +53,12 @@ createServer(async (request, reply) => {
     'Referrer-Policy': 'same-origin',
   });
   reply.end(body);
-}).listen(Number(PORT), '127.0.0.1', () => console.log(`http://127.0.0.1:${PORT}/console/ with ${AGORA}`));
+});
+server.on('upgrade', (request, browser) => {
+  const { hostname, port } = new URL(AGORA);
+  const node = connect(Number(port || 80), hostname);
+  const headers = Object.entries(request.headers).map(([name, value]) => `${name}: ${value}\r\n`);
+  node.write(`GET ${request.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
+  pipeline(browser, node, browser, () => {});
+});
+server.listen(Number(PORT), '127.0.0.1', () => console.log(`http://127.0.0.1:${PORT}/console/ with ${AGORA}`));

@@ -1,4 +1,4 @@
-// `/account`: level, wallet, orders, coupons, addresses and password of a customer.
+// `/account`: level, wallet, orders, messages, coupons, addresses and password of a customer.
 
 import { Badge, Icon, Thumb } from '../../console/components/basic.js';
 import { Check, Text } from '../../console/components/fields.js';
@@ -14,41 +14,16 @@ import { EmailChange, Unverified } from './email-address.js';
 import { useForm } from './form.js';
 import { mailPage } from './mail-links.js';
 import { memory } from './memory.js';
+import { Messages, countUnread, unread } from './messages.js';
 import { statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { PAST_HASH, PastOrderDetails, pastOrderRow } from './past-order.js';
 import { walletBalance } from './payment.js';
+import { Records } from './records.js';
 import { GuestOrders, NewPassword, SignIn } from './sign-in.js';
 
 /** @param {string} at */
 const dateText = at => time(at, { dateStyle: 'medium', timeStyle: 'short' });
-
-/** A list that grows by a page on request. @param {{ path: string, none: string, children: (item: any) => unknown }} props */
-function Records({ path, none, children }) {
-  const [{ data, next_cursor }, setList] = useState(/** @type {{ data?: any[], next_cursor?: string }} */ ({}));
-  const { isBusy, problem, run, on } = useAction();
-  const more = async () => {
-    const page = await get(`${path}?limit=20${next_cursor ? `&cursor=${encodeURIComponent(next_cursor)}` : ''}`);
-    setList({ ...page, data: [...(data ?? []), ...page.data] });
-  };
-  useEffect(() => void run(more), []);
-  if (data?.length === 0) return html`<p class="dim">${none}</p>`;
-  return html`
-    <ul class="records" aria-busy=${!data && !problem}>
-      ${data?.map(item => html`
-        <li key=${item.id}>${children(item)}</li>
-      `)}
-    </ul>
-    <${Failure} of=${problem} />
-    ${next_cursor && html`
-      <div>
-        <button class="btn" aria-busy=${isBusy} onClick=${on(more)}>
-          ${t('Show more')}
-        </button>
-      </div>
-    `}
-  `;
-}
 
 /** @param {{ hasPast: boolean }} props */
 const OrderLists = ({ hasPast }) => html`
@@ -233,11 +208,13 @@ function Account(props) {
   const [shown, show] = useState(location.hash);
   const { problem, on } = useAction();
   useEffect(() => addEventListener('hashchange', () => show(location.hash)), []);
+  useEffect(() => void (customer.value && countUnread()), [customer.value?.id]);
   const page = mailPage(shown);
   if (page) return page;
   if (!customer.value) return html`<${SignIn} />`;
   const tabs = [
     { hash: '#orders', label: t('Orders'), Content: Orders },
+    { hash: '#messages', label: t('Messages'), count: unread.value, Content: Messages },
     { hash: '#coupons', label: t('Coupons'), Content: Coupons },
     { hash: '#addresses', label: t('Addresses'), Content: AddressBook },
     { hash: '#profile', label: t('Profile'), Content: Profile },
@@ -263,6 +240,7 @@ function Account(props) {
         ${tabs.map(tab => html`
           <a href=${tab.hash} aria-current=${tab.hash === hash ? 'page' : undefined}>
             ${tab.label}
+            ${!!tab.count && html`<span class="count">${tab.count}</span>`}
           </a>
         `)}
       </nav>

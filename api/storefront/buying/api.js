@@ -37,15 +37,16 @@ export const ignore =
 /** @param {number} ms */
 export const sleep = ms => new Promise(done => setTimeout(done, ms));
 
-/** @typedef {{ body?: object, token?: string, key?: string }} Options */
+/** @typedef {{ body?: object, token?: string, key?: string, index?: number }} Options */
 
 /** @param {string} method @param {string} path @param {Options} options */
-async function exchange(method, path, { body, token, key }) {
+async function exchange(method, path, { body, token, key, index }) {
   // The API has only English and Chinese, and its default is Chinese.
   const headers = new Headers({ 'Accept-Language': `${lang.value}, en` });
   const content = body instanceof Blob ? body : JSON.stringify(body);
   if (typeof content === 'string') headers.set('Content-Type', 'application/json');
   if (token) headers.set('Authorization', `Bearer ${token}`);
+  if (index) headers.set('Min-Index', String(index));
   if (key) headers.set('Idempotency-Key', key);
   for (let attempt = 1; ; attempt += 1) {
     let problem;
@@ -100,8 +101,11 @@ async function request(method, path, options) {
   });
 }
 
-/** @param {string} path @param {string} [token] of a guest */
-export const get = (path, token) => request('GET', path, { token });
+/** @param {string} path @param {string} [token] of a guest @param {number} [index] a log index that the answer must contain */
+export const get = (path, token, index) => request('GET', path, { token, index });
+
+/** @param {string} [token] of a guest */
+export const socketTicket = token => request('POST', '/ws/ticket', { token });
 
 /** Sends a POST that changes nothing. @param {string} path @param {object} body @param {string} [token] of a guest */
 export const calculate = (path, body, token) => request('POST', path, { body, token });

@@ -2,33 +2,33 @@
 // fragment of the address, which browsers send to nobody, so the page can be bookmarked.
 
 import { isUnpaid, mayHaveCase } from '../../console/lib/orders.js';
+import { watch } from '../../console/lib/socket.js';
 import { useEffect, useRef, useState } from '../../console/lib/ui.js';
-import { customer, get, ignore, resume } from './api.js';
+import { customer, get, ignore, resume, socketTicket } from './api.js';
 import { guestOrders, keepGuestOrder } from './memory.js';
-
-/** Intervals between reads. They grow while the order does not change. */
-const POLL_MS_MIN = 1_500;
-const POLL_MS_MAX = 15_000;
 
 const no = location.pathname.split('/')[2];
 export const path = `/orders/${no}`;
 export const token = guestOrders().find(one => one.no === no)?.token ?? /^#(ot_[\w.-]+)$/.exec(location.hash)?.[1];
 
+/** Log index of the latest change that the socket has reported. */
+let index = 0;
+
 /** @param {string} list */
-const ofOrder = async list => (await get(`${list}?order_no=${no}&limit=200`, token)).data;
+const ofOrder = async list => (await get(`${list}?order_no=${no}&limit=200`, token, index)).data;
 
 /** Adds whether the buyer has yet to pay for a dearer replacement. @param {import('../../console/lib/fulfilment.js').Case} one */
 async function withDebt(one) {
   const mayOwe = one.surcharge.amount > 0 && one.replacement_order_no;
   return {
     ...one,
-    owesDifference: !!mayOwe && isUnpaid(await get(`/orders/${one.replacement_order_no}`, one.replacement_order_token)),
+    owesDifference: !!mayOwe && isUnpaid(await get(`/orders/${one.replacement_order_no}`, one.replacement_order_token, index)),
   };
 }
 
 /** @param {any} [known] the previous result */
 async function read(known) {
-  const order = await get(path, token);
+  const order = await get(path, token, index);
   // The order's own list omits the refunds of surplus payments, which only orders that went to a provider can have.
   const mayHaveRefunds = order.refunds || order.payments?.length || stepTo(order, 'PAYING');
   const [refunds, parcels, cases, returnable] = await Promise.all([
@@ -38,7 +38,7 @@ async function read(known) {
     // Before an upgrade is finished, the order is shown without returns.
     known?.version === order.version
       ? known.returnable
-      : mayHaveCase(order) && get(`${path}/returnable`, token).catch(ignore(403, 404, 503)),
+      : mayHaveCase(order) && get(`${path}/returnable`, token, index).catch(ignore(403, 404, 503)),
   ]);
   return { ...order, refunds, parcels: parcels.toReversed(), cases, returnable };
 }
@@ -53,33 +53,39 @@ export async function load() {
   return order;
 }
 
+/** @param {string} [other] the number of an order */
+const isReplacedBy = other => (/** @type {any} */ one) => !!other && one.replacement_order_no === other;
+
 /** Keeps an order current while the page is visible. @param {any} first */
 export function useLiveOrder(first) {
   const [order, setOrder] = useState(first);
   const [isLive, setLive] = useState(true);
-  const reads = useRef({ started: 0, shown: 0 }).current;
+  const reads = useRef({ started: 0, shown: 0, order }).current;
+  reads.order = order;
   const reload = async () => {
     const turn = (reads.started += 1);
-    const next = await read(order).catch(() => null);
+    const next = await read(reads.order).catch(() => null);
     // Parcels and cases change without the order's version, so a slow read could replace a newer one.
-    if (turn < reads.shown) return;
+    if (turn < reads.shown) return true;
     reads.shown = turn;
     setLive(!!next);
     if (next) setOrder((/** @type {any} */ known) => (next.version >= known.version ? next : known));
+    return !!next;
   };
-  useEffect(() => {
-    // No status is final: a late payment revives an expired order, or is refunded.
-    let isWanted = true;
-    const poll = (/** @type {number} */ pause) =>
-      setTimeout(async () => {
-        if (!isWanted) return;
-        if (document.hidden) return poll(POLL_MS_MIN);
-        await reload();
-        poll(Math.min(POLL_MS_MAX, pause * 1.1));
-      }, pause);
-    poll(POLL_MS_MIN);
-    return () => void (isWanted = false);
-  }, [order.version, [...order.parcels, ...order.cases].map(one => one.version).join()]);
+  // No status is final: a late payment revives an expired order, or is refunded.
+  useEffect(
+    () =>
+      watch({
+        mode: 'orders',
+        ticket: () => socketTicket(token),
+        concerns: ({ data }) => data?.order_no === reads.order.order_no || reads.order.cases.some(isReplacedBy(data?.order_no)),
+        read: reported => {
+          index = reported;
+          return reload();
+        },
+      }),
+    [],
+  );
   return { order, reload, isLive };
 }
 

@@ -9,6 +9,7 @@ use agora_domain::{
     document::DocumentId,
     order::PaymentMethod,
     pricing::{FlashSale, RuleSet},
+    shop::ShopLanguage,
 };
 use maud::{Markup, html};
 
@@ -44,11 +45,13 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
     let has_transfers = is_order && rules.checkout.payment_methods.contains(&PaymentMethod::BankTransfer);
     let has_payment = is_order || which == BuyingPage::Checkout;
     let options = if has_payment { Some(rows.payment_options()?.to_string()) } else { None };
+    let languages = Vec::from_iter(visit.offered.all().map(ShopLanguage::tag)).join(" ");
     let set = rules.pricing.set();
     let main = html! {
         div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
             data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
             data-destinations=(Vec::from_iter(rules.for_visitors().destinations()).join(" "))
+            data-languages=[(which == BuyingPage::Account).then_some(&languages)]
             data-queues=(queues(set)) data-flash-ms=(rules.checkout.flash_order_overtime.ms)
             data-methods=[methods] data-transfers[has_transfers] data-bank=[is_order.then_some(&rules.checkout.bank_details)] {
             noscript { h1.big { (title) } (needs_scripts(visit)) }

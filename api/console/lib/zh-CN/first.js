@@ -151,6 +151,8 @@ export default {
     '请检查网络连接。其他节点可能仍可通过各自的地址访问。',
   'This data is {n} s old. Node {node} is catching up with node {leader}.':
     '这是 {n} 秒前的数据。节点 {node} 正在追赶节点 {leader}。',
+  Inbox: '收件箱',
+  'Inbox: {n} unread': '收件箱：{n} 条未读',
   'View the shop': '查看店铺',
   Paid: '已支付',
   'All orders': '全部订单',

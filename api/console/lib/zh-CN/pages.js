@@ -24,6 +24,12 @@ export default {
   From: '从',
   To: '到',
   Views: '视图',
+  'Open problems': '待处理的问题',
+  'No messages': '暂无消息',
+  'Set up a channel': '设置消息渠道',
+  'New orders, low stock, disputes and failed jobs will appear here.': '新订单、库存不足、争议和失败的任务会显示在这里。',
+  'New orders, low stock, disputes and failed jobs appear here while the shop has a channel for messages, such as e-mail.':
+    '店铺启用邮件等消息渠道后，新订单、库存不足、争议和失败的任务会显示在这里。',
   '{n} new': '{n} 条新内容',
   'about {n}': '约 {n}',
   '{from}–{to} of {total}': '第 {from}–{to} 条，共 {total} 条',

@@ -1,14 +1,13 @@
 // The latest messages about an order, or to a customer.
 
-import { refresh, useResource } from '../../lib/api.js';
-import { useFeed } from '../../lib/feed.js';
+import { useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { statusBadge, Time } from '../../components/basic.js';
 import { Card } from '../../components/page.js';
-import { isPlanned, mediumNames, MESSAGE_EVENTS, messageStatuses, obstacle, sceneName } from './words.js';
+import { isPlanned, mediumNames, messageStatuses, obstacle, sceneName } from './words.js';
 
 const MESSAGES_SHOWN = 5;
 
@@ -17,10 +16,6 @@ export function MessagesCard({ id, query }) {
   const mayRead = may('notifications:read');
   /** @type {import('../../types').Notification[]} */
   const all = useResource(mayRead && '/notifications', query).data?.data ?? [];
-  useFeed(
-    mayRead ? MESSAGE_EVENTS : [],
-    changes => changes.some(({ data }) => [data?.order_id, data?.customer_id].includes(id)) && refresh(),
-  );
   const shown = all.filter(one => one.customer_id && one.medium !== 'INBOX' && !isPlanned(one)).slice(0, MESSAGES_SHOWN);
   if (!shown.length) return null;
   return html`

@@ -1,7 +1,6 @@
 // One message: what it says, what became of it, and sending it again.
 
 import { send, useResource } from '../../lib/api.js';
-import { useChangesOf } from '../../lib/feed.js';
 import { number } from '../../lib/format.js';
 import { shopLanguages, t } from '../../lib/i18n.js';
 import { go, href } from '../../lib/router.js';
@@ -15,7 +14,7 @@ import { orderLink } from '../../components/payments.js';
 import { Banner, Empty } from '../../components/state.js';
 import { MessageContent } from './content.js';
 import { useChannels } from './frame.js';
-import { mediumNames, MESSAGE_EVENTS, messageStatuses, obstacle, recipientText, sceneName } from './words.js';
+import { mediumNames, messageStatuses, obstacle, recipientText, sceneName } from './words.js';
 
 /** @param {{ id: string }} props */
 export default function MessagePage({ id }) {
@@ -24,7 +23,6 @@ export default function MessagePage({ id }) {
   const { data: message, error } = useResource(path);
   const { channels = [] } = useChannels();
   const [isAsking, ask] = useState(false);
-  useChangesOf(id, MESSAGE_EVENTS);
   const back = /** @type {[string, string]} */ (['/notifications', t('Messages')]);
   if (!message) return html`<${UnloadedPage} back=${back} error=${error} />`;
 

@@ -4,10 +4,6 @@ import { t } from '../../lib/i18n.js';
 
 /** @typedef {import('../../types').Notification} Message */
 
-export const MESSAGE_EVENTS = ['created', 'sent', 'delayed', 'failed', 'dropped'].map(
-  verb => `notifications.notification.${verb}`,
-);
-
 /** The name of each scene and when it occurs, by audience. @returns {Record<string, Record<string, string[]>>} */
 export const scenesByAudience = () => ({
   BUYER: {

@@ -25,7 +25,6 @@ export default function Parcels() {
         count=${false}
         search=${t('Whole tracking number')}
         searchAs="tracking_no"
-        feed=${['fulfilment.shipment.created']}
         link=${(/** @type {Shipment} */ one) => href(`/shipments/${one.id}`)}
         filters=${[{ id: 'status', label: t('Status'), options }]}
         columns=${columns()}

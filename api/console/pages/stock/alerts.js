@@ -1,12 +1,11 @@
 // Alerts of low, empty and refilled stock, and the shop's threshold for them.
 
-import { refresh, send, useResource } from '../../lib/api.js';
-import { useFeed } from '../../lib/feed.js';
+import { send, useResource } from '../../lib/api.js';
 import { number } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
-import { ALERT_EVENTS, alertTypes } from '../../lib/stock-control.js';
+import { alertTypes } from '../../lib/stock-control.js';
 import { html, useState } from '../../lib/ui.js';
 import { Button, usePost } from '../../components/actions.js';
 import { statusBadge, Time } from '../../components/basic.js';
@@ -25,7 +24,6 @@ export default function Alerts() {
   const { data: settings } = useResource(SETTINGS);
   const [editing, setEditing] = useState(false);
   const { post, failure } = usePost();
-  useFeed(ALERT_EVENTS, refresh);
   return html`
     <${StockPage}
       call=${{ path: PATH }}

@@ -1,11 +1,10 @@
 // One stock check: its differences, and their repair by two people.
 
 import { useRefreshEvery, useResource } from '../../lib/api.js';
-import { useChangesOf } from '../../lib/feed.js';
 import { number, time } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
-import { CHECK_EVENTS, checkStatuses, figureNames } from '../../lib/stock-control.js';
+import { checkStatuses, figureNames } from '../../lib/stock-control.js';
 import { html } from '../../lib/ui.js';
 import { ActionButtons } from '../../components/actions.js';
 import { useNeedsOther } from '../../components/approval.js';
@@ -26,7 +25,6 @@ export default function CheckPage({ id }) {
   const needsOther = useNeedsOther();
   const [path, back] = [`/stock/checks/${id}`, ['/stock/checks', t('Checks')]];
   const { data: check, error } = useResource(path);
-  useChangesOf(id, CHECK_EVENTS);
   useRefreshEvery(check?.status === 'RUNNING' && POLL_MS);
   if (!check) return html`<${UnloadedPage} back=${back} error=${error} />`;
   return html`

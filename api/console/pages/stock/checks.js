@@ -1,12 +1,11 @@
 // The list of stock checks.
 
-import { refresh, send } from '../../lib/api.js';
-import { useFeed } from '../../lib/feed.js';
+import { send } from '../../lib/api.js';
 import { number, time } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { go, href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
-import { CHECK_EVENTS, checkStatuses } from '../../lib/stock-control.js';
+import { checkStatuses } from '../../lib/stock-control.js';
 import { html } from '../../lib/ui.js';
 import { Button } from '../../components/actions.js';
 import { statusBadge } from '../../components/basic.js';
@@ -36,7 +35,6 @@ const columns = () => [
 export default function Checks() {
   const { busy, problem, run } = useWrite(() => {});
   const start = () => run(async () => go(`${PATH}/${(await send('POST', PATH, {})).id}`), t('Stock check started'));
-  useFeed(CHECK_EVENTS, refresh);
   return html`
     <${StockPage}
       call=${{ path: PATH }}

@@ -1,7 +1,6 @@
 // The SKUs for which buyers have asked "Tell me when it is back".
 
 import { refresh } from '../../lib/api.js';
-import { useFeed } from '../../lib/feed.js';
 import { number } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
@@ -10,7 +9,6 @@ import { Time } from '../../components/basic.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { StockPage } from './frame.js';
-import { DEMAND_EVENTS } from './statuses.js';
 
 const PATH = '/stock/demand';
 
@@ -23,7 +21,6 @@ const columns = () => [
 ];
 
 export default function Demand() {
-  useFeed(DEMAND_EVENTS, refresh);
   return html`
     <${StockPage} call=${{ path: PATH }}>
       <${DataTable}

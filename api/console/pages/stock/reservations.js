@@ -1,7 +1,6 @@
 // Reservations, which tills and other programs make. Staff can release them.
 
-import { refresh, send, useResource } from '../../lib/api.js';
-import { useFeed } from '../../lib/feed.js';
+import { send, useResource } from '../../lib/api.js';
 import { number } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
@@ -15,7 +14,7 @@ import { useSkus } from '../../components/skus.js';
 import { Empty } from '../../components/state.js';
 import { DataTable } from '../../components/table.js';
 import { StockPage } from './frame.js';
-import { RESERVATION_EVENTS, reservationStatuses } from './statuses.js';
+import { reservationStatuses } from './statuses.js';
 
 /** @typedef {import('../../types').Reservation} Reservation */
 
@@ -36,9 +35,6 @@ function Lines({ of: { lines } }) {
 export default function Reservations() {
   const locations = useLocations();
   const [releasing, setReleasing] = useState(/** @type {Reservation | null} */ (null));
-  // New reservations are only counted, so that no row moves under the pointer.
-  const [held, ...later] = RESERVATION_EVENTS;
-  useFeed(later, refresh);
   const places = (/** @type {Reservation} */ { units }) =>
     [...new Set(units.map(one => locationName(locations, one.location_id)))].join(', ');
   const next = (/** @type {Reservation} */ row) =>
@@ -71,7 +67,6 @@ export default function Reservations() {
         path=${PATH}
         count=${false}
         limit=${25}
-        feed=${[held]}
         filters=${[
           {
             id: 'status',

@@ -45,7 +45,3 @@ export const moveEventNames = () =>
     ]),
     ['inventory.reservation.extended', t('{what} changed', { what: t('Reservation') })],
   ]);
-
-export const DEMAND_EVENTS = ['created', 'notified', 'withdrawn', 'reopened', 'deleted'].map(
-  verb => `notifications.restock_request.${verb}`,
-);

@@ -1,7 +1,6 @@
 // One transfer: its units, its history, and the dialogs that ship and receive it.
 
 import { send, useResource } from '../../lib/api.js';
-import { useChangesOf } from '../../lib/feed.js';
 import { time } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
@@ -20,7 +19,7 @@ import { SkuLabel, useSkus } from '../../components/skus.js';
 import { Banner } from '../../components/state.js';
 import { Timeline } from '../../components/timeline.js';
 import { UnitsTable } from './levels.js';
-import { TRANSFER_EVENTS, transferStatuses, transferSteps } from './statuses.js';
+import { transferStatuses, transferSteps } from './statuses.js';
 import { expectedDay, routeOf } from './transfers.js';
 
 /** @typedef {import('../../types').StockTransfer} Transfer */
@@ -37,7 +36,6 @@ export default function TransferPage({ id }) {
   const skus = useSkus(transfer?.lines.map(line => line.sku_id) ?? []);
   // The transfer as it was when the dialog was opened.
   const [seen, setSeen] = useState(/** @type {Transfer | null} */ (null));
-  useChangesOf(id, TRANSFER_EVENTS);
   if (!transfer) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   const [next] = transfer.allowed_actions;

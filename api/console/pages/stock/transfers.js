@@ -62,7 +62,6 @@ export default function Transfers() {
         label=${t('Transfers')}
         path=${PATH}
         count=${false}
-        feed=${['inventory.transfer.created']}
         link=${(/** @type {Transfer} */ row) => href(`${PATH}/${row.id}`)}
         views=${[
           { label: t('All'), query: {} },

@@ -5,11 +5,6 @@ import { statusBadge } from '../../components/basic.js';
 
 /** @typedef {import('../../types').Webhook} Webhook */
 
-export const WEBHOOK_EVENTS =
-  'created changed secret_rotated resumed replay_started replay_finished failing recovered disabled deleted'
-    .split(' ')
-    .map(verb => `shop.webhook.${verb}`);
-
 /** @param {Webhook} webhook */
 export const titleOf = ({ name, url }) => name ?? URL.parse(url)?.host ?? url;
 
