@@ -8,6 +8,7 @@ import { may } from '../lib/session.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Item } from './overlay.js';
 import { Empty, Fault, Loading } from './state.js';
+import { useSteadyRows } from './steady.js';
 
 /** @typedef {import('../types').InboxItem} InboxItem */
 
@@ -61,9 +62,9 @@ function NoMessages() {
 
 /** @param {{ tasks?: import('../types').Tasks }} props */
 export default function Inbox({ tasks }) {
-  const { data, error } = useResource('/me/inbox', { limit: MESSAGES_SHOWN });
-  /** @type {InboxItem[]} */
-  const messages = data?.data ?? [];
+  const { data, error, asked } = useResource('/me/inbox', { limit: MESSAGES_SHOWN });
+  const latest = /** @type {InboxItem[]} */ (data?.data ?? []);
+  const { rows: messages, button } = useSteadyRows(latest, data, one => one.id, { isHeld: true, asked: asked > 0 });
   // Messages are read by being shown, and stay marked until the inbox is closed.
   const [fresh] = useState(new Set());
   const unread = messages.filter(one => !one.is_read);
@@ -82,6 +83,7 @@ export default function Inbox({ tasks }) {
     <div class="inbox">
       <${Problems} tasks=${tasks} />
       ${error ? html`<${Fault} error=${error} />` : !data ? html`<${Loading} rows=${3} />` : !messages.length && html`<${NoMessages} />`}
+      ${button && html`<div class="pad">${button}</div>`}
       ${messages.map(({ id, title, text, link, is_read, created_at }) => html`
         <a key=${id} class="item message" href=${link?.match(/#\/.*/)?.[0]} data-new=${!is_read || fresh.has(id) || undefined}>
           <b dir="auto">${title}</b>

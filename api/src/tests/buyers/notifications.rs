@@ -328,6 +328,10 @@ async fn inboxes_show_what_their_readers_may_see_and_each_has_an_own_mark() {
         assert!(bench.write(with(mark, token)).await.expect(200)["through_index"].as_u64().unwrap() < 1 << 50);
         assert_eq!(read(format!("{path}/unread")).await["unread"], 0);
     }
+    for language in ["en", "zh-CN"] {
+        let page = bench.send(with(get("/api/v2/me/inbox").header("accept-language", language), &staff[1])).await;
+        assert_eq!(text(&page.expect(200)["data"][0]["title"]).is_ascii(), language == "en");
+    }
     assert_ne!(bench.send(with(get("/api/v2/me/inbox/unread"), &staff[0])).await.expect(200)["unread"], 0);
 }
 

@@ -6,7 +6,7 @@ use agora_api_base::{
     access::auth::{Access, Caller, Principal},
     documents::{json_text, merged_page, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, fields::Whole, headers::Reading},
+    request::{body::parse, check::Check, fields::Whole, headers::Reading, language::Language},
     response::{
         page,
         problem::{ApiResult, Code, Success},
@@ -20,8 +20,9 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::{Medium, MessageRecipient, Notification, RecipientAction},
     people::Permission,
+    shop::ShopLanguage,
 };
-use http::Method;
+use http::{Method, header::ACCEPT_LANGUAGE};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -110,7 +111,12 @@ fn read_index(call: &Call, view: &ReadView) -> ApiResult<u64> {
 
 fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<Value>> {
     let message: Notification = document.read()?;
-    let language = language_of(&call.api, view, &message)?;
+    let is_chosen = matches!(call.caller.principal, Principal::Staff(_)) && call.headers.contains_key(ACCEPT_LANGUAGE);
+    let language = match is_chosen.then_some(call.language) {
+        Some(Language::Chinese) => ShopLanguage::Chinese,
+        Some(Language::English) => ShopLanguage::English,
+        None => language_of(&call.api, view, &message)?,
+    };
     let Some(mut variables) = facts(&call.api, view, &message, language)? else { return Ok(None) };
     let link = variables.link.take();
     let rendered = templates::render(&call.api, view, message.scene, Medium::Inbox, language, &variables)?;
