@@ -120,7 +120,7 @@ export default function CustomerPage({ id }) {
           <${Profile} customer=${customer} />
           <${Annotation} of=${customer} />
           ${may('promotions:read') && html`<${Coupons} customer=${customer} />`}
-          <${MessagesCard} id=${id} query=${{ customer_id: id }} />
+          <${MessagesCard} query=${{ customer_id: id }} />
         </aside>
       </div>
       ${changing && html`<${Change} customer=${customer} onClose=${() => setChanging(false)} />`}

@@ -106,7 +106,7 @@ export default function OrderPage({ no }) {
           <${Deadlines} order=${order} />
           <${Tags} order=${order} />
           <${Annotation} of=${order} />
-          <${MessagesCard} id=${order.id} query=${{ order_no: no }} />
+          <${MessagesCard} query=${{ order_no: no }} />
           <${Card} title=${t('Record')}>
             <${Pairs}
               end

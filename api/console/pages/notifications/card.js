@@ -11,8 +11,8 @@ import { isPlanned, mediumNames, messageStatuses, obstacle, sceneName } from './
 
 const MESSAGES_SHOWN = 5;
 
-/** @param {{ id: string, query: Record<string, string> }} props `id` is that of the order or the customer. */
-export function MessagesCard({ id, query }) {
+/** @param {{ query: Record<string, string> }} props */
+export function MessagesCard({ query }) {
   const mayRead = may('notifications:read');
   /** @type {import('../../types').Notification[]} */
   const all = useResource(mayRead && '/notifications', query).data?.data ?? [];

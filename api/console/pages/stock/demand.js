@@ -1,6 +1,5 @@
 // The SKUs for which buyers have asked "Tell me when it is back".
 
-import { refresh } from '../../lib/api.js';
 import { number } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
