@@ -67,6 +67,12 @@ export async function requestReset(email) {
   if (reply.status !== 202) return reply;
 }
 
+/** Returns nothing if a link for a password still works. @param {string} link its token */
+export async function checkPasswordLink(link) {
+  const reply = await ask('password-reset/check', { token: link });
+  if (reply.status === 410) return reply;
+}
+
 /** Sets the password and signs in. Returns nothing if it succeeds. @param {string} link its token @param {string} password */
 export async function setPasswordByLink(link, password) {
   const reply = await ask('password-reset/confirm', { token: link, password });

@@ -1,4 +1,4 @@
-import { send } from '../lib/api.js';
+import { send, useResource } from '../lib/api.js';
 import { readableEmail } from '../lib/email.js';
 import { number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
@@ -21,6 +21,7 @@ export default function Customers() {
   const [adding, setAdding] = useState(false);
   const [inviting, setInviting] = useState(false);
   const levels = useLevels();
+  const invitations = useResource(may('customers:write') ? '/customers/invite' : null);
   const { cursor, from, ...query } = route.value.query;
   return html`
     <${Page}
@@ -34,9 +35,11 @@ export default function Customers() {
               <${Icon} name="upload" size="s" />
               ${t('Import')}
             </a>
-            <button type="button" class="btn" onClick=${() => setInviting(true)}>
-              ${t('Invite')}
-            </button>
+            ${invitations.data?.has_more && html`
+              <button type="button" class="btn" onClick=${() => setInviting(true)}>
+                ${t('Invite')}
+              </button>
+            `}
             <button type="button" class="btn" data-kind="main" onClick=${() => setAdding(true)}>
               <${Icon} name="user-plus" size="s" />
               ${t('New customer')}

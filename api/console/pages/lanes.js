@@ -29,6 +29,7 @@ const states = () => ({
 /** @returns {Record<string, string>} */
 const messageLanes = () => ({
   email: t('E-mail'),
+  account_email: t('E-mails about accounts'),
   sms: t('SMS'),
   wechat_messages: t('WeChat messages'),
   dingtalk: t('DingTalk'),

@@ -1,7 +1,7 @@
 import { heard } from '../lib/api.js';
 import { lang, languages, setLang, t } from '../lib/i18n.js';
 import { route } from '../lib/router.js';
-import { requestReset, setPasswordByLink, signIn } from '../lib/session.js';
+import { checkPasswordLink, requestReset, setPasswordByLink, signIn } from '../lib/session.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Check, Text } from '../components/fields.js';
 import { Mark } from '../components/shell.js';
@@ -67,6 +67,16 @@ function Steps() {
   const [password, setPassword] = useState('');
   const [visible, setVisible] = useState(false);
   const [sentTo, setSentTo] = useState('');
+  const [expired, setExpired] = useState({ token: '', text: '' });
+  useEffect(() => {
+    const { token } = query;
+    if (path !== '/password' || !token) return;
+    // Without an answer, saving the password reports the same.
+    checkPasswordLink(token).then(
+      reply => reply && setExpired({ token, text: reason(reply) }),
+      () => {},
+    );
+  }, [query.token]);
   const address = html`
     <${Text} label=${t('E-mail')} type="email" autocomplete="username" required autofocus value=${email} onInput=${setEmail} />
   `;
@@ -100,7 +110,7 @@ function Steps() {
     if (!reply) location.replace('#/');
     return reply;
   };
-  if (query.token)
+  if (query.token && query.token !== expired.token)
     return html`
       <${Step}
         key="choose"
@@ -126,7 +136,7 @@ function Steps() {
       verb=${t('Send link')}
       task=${request}
       footer=${html`<a href="#/">${t('Back to sign-in')}</a>`}>
-      ${sentTo && html`<${Banner} text=${sent} />`}
+      ${sentTo ? html`<${Banner} text=${sent} />` : query.token && html`<${Banner} tone="bad" text=${expired.text} />`}
       ${address}
     <//>
   `;

@@ -104,8 +104,6 @@ test('an invited member of staff chooses a password, and the link works once', a
   await page.locator('.app').waitFor();
 
   await visit({}, link.slice(home.length));
-  await fill('Password', `another ${PASSWORD}`);
-  await press('Save and sign in');
   await see('The link has expired');
   expectFailures(/410/);
 });

@@ -75,7 +75,11 @@ async fn faulty_templates_are_rejected_with_advice() {
         (mail("auth.password_reset", "Hi", "Paste it at https://other.example"), "/body", "no web address"),
         (sms("auth.password_reset", "Hi"), "/medium", "EMAIL"),
         (sms("order.paid", "https://other.example/?{{link}}"), "/body", "on each side"),
-        (wechat(json!({"thing1": "{{order_no}}"})), "/parameters/thing1", "1 to 20 characters"),
+        (
+            wechat(json!({"thing1": "{{order_no}} is paid and will be shipped"})),
+            "/parameters/thing1",
+            "1 to 20 characters",
+        ),
         (wechat(json!({"amount1": "{{name}}"})), "/parameters/amount1", "an amount"),
         (wechat(json!({"title": "Paid"})), "/parameters/title", "WeChat's kinds"),
         (wechat(json!({"thing1": "{{link}}"})), "/parameters/thing1", "unknown variable"),

@@ -5,7 +5,7 @@ import { Text } from '../../console/components/fields.js';
 import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { shortNumber } from '../../console/lib/orders.js';
-import { html, useState } from '../../console/lib/ui.js';
+import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { begin, calculate, customer, ignore, send } from './api.js';
 import { loadCart } from './cart.js';
 import { useForm } from './form.js';
@@ -66,9 +66,13 @@ function PasswordChoice({ token }) {
     location.replace('#orders');
     await loadCart().catch(ignore(403));
   };
+  const [isExpired, setExpired] = useState(false);
+  useEffect(() => {
+    calculate('/auth/customer/password-reset/check', { token }).catch(problem => setExpired(problem.status === 410));
+  }, []);
   return html`
     <${Frame} title=${t('Choose your password')}>
-      ${form.problem?.status === 410 ? html`
+      ${isExpired || form.problem?.status === 410 ? html`
         <${Expired} again="#forgot" />
       ` : html`
         <form class="stack" ...${form.submits(choose)}>

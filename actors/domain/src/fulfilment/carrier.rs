@@ -65,6 +65,20 @@ impl CarrierCode {
     pub fn name(&self, in_chinese: bool) -> &str {
         self.known().map_or(&self.0, |carrier| if in_chinese { carrier.chinese_name } else { carrier.name })
     }
+
+    /// Returns the public page of a parcel. That of Kuaidi100 serves the Chinese carriers.
+    pub fn tracking_url(&self, number: &TrackingNo) -> Option<String> {
+        let carrier = self.known()?;
+        Some(match carrier.code {
+            "dhl" => format!("https://www.dhl.com/global-en/home/tracking.html?tracking-id={number}"),
+            "fedex" => format!("https://www.fedex.com/fedextrack/?trknbr={number}"),
+            "ups" => format!("https://www.ups.com/track?tracknum={number}"),
+            "usps" => format!("https://tools.usps.com/go/TrackConfirmAction?tLabels={number}"),
+            // Their pages depend on the country.
+            "dpd" | "gls" => return None,
+            _ => format!("https://www.kuaidi100.com/chaxun?com={}&nu={number}", carrier.kuaidi100_code),
+        })
+    }
 }
 
 impl FromStr for CarrierCode {
@@ -159,6 +173,14 @@ mod tests {
         for text in ["", " - ", "7.73E+14", "SF1,SF2", "单号1", "١٢٣", &"1".repeat(41)] {
             assert_eq!(text.parse::<TrackingNo>(), Err(BadTrackingNo), "{text}");
         }
+    }
+
+    #[test]
+    fn a_parcel_of_a_common_carrier_has_a_page() {
+        let url = |name: &str| name.parse::<CarrierCode>().unwrap().tracking_url(&"1z 9-9".parse().unwrap());
+        assert_eq!(url("UPS").unwrap(), "https://www.ups.com/track?tracknum=1Z99");
+        assert_eq!(url("中通").unwrap(), "https://www.kuaidi100.com/chaxun?com=zhongtong&nu=1Z99");
+        assert_eq!([url("gls"), url("own van")], [None, None]);
     }
 
     #[test]

@@ -5,7 +5,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{channel::NotificationChannel, medium::Medium, scene::Scene};
+use super::{
+    channel::NotificationChannel,
+    medium::Medium,
+    scene::{Audience, Scene},
+};
 use crate::{
     calls::CallAttempts,
     document::{
@@ -148,6 +152,9 @@ pub enum NotificationAction {
 }
 
 impl Notification {
+    /// The lane of the e-mails that somebody waits for, so that no other e-mail delays them.
+    pub const ACCOUNT_LANE: u16 = 28;
+
     /// Returns a message without recipient and subject. An inbox has it at once.
     pub fn new(scene: Scene, medium: Medium, lineage: u128, send_ms: i64) -> Self {
         let (status, calls) = match medium.lane() {
@@ -250,6 +257,16 @@ impl Notification {
         }
     }
 
+    fn lane(&self) -> Option<u16> {
+        // Customers are invited by the thousand.
+        let is_bulk = self.scene == Scene::Invitation && self.customer_id.is_some();
+        if self.scene.audience() == Audience::Mailbox && !is_bulk {
+            Some(Self::ACCOUNT_LANE)
+        } else {
+            self.medium.lane()
+        }
+    }
+
     fn ended(self, status: NotificationStatus, result: &str) -> Self {
         let result = Some(result.chars().take(RESULT_CHARS_MAX).collect());
         Self { status, result, calls: CallAttempts { next_at: None, ..self.calls }, ..self }
@@ -308,7 +325,7 @@ impl DocumentBody for Notification {
     }
 
     fn due(&self) -> Option<Due> {
-        let call = self.medium.lane().and_then(|lane| self.calls.due(lane));
+        let call = self.lane().and_then(|lane| self.calls.due(lane));
         Some(call.unwrap_or(Due::timer(self.send_at.ms() + KEPT_MS)))
     }
 
@@ -344,7 +361,7 @@ mod tests {
     fn a_message_is_retried_until_it_is_a_dead_letter_and_removed_after_30_days() {
         let mut message = pending();
         for _ in 0..FAILURES_MAX {
-            assert_eq!(message.due().map(|due| due.lane), Medium::Email.lane());
+            assert_eq!(message.due().map(|due| due.lane), Some(Notification::ACCOUNT_LANE));
             let failed = NotificationAction::Failed { id: Uid(2).into(), error: "busy".into(), now_ms: 1_000 };
             message = message.perform(failed).unwrap().0;
         }
@@ -352,6 +369,13 @@ mod tests {
         assert_eq!(message.due(), Some(Due::timer(1_000 + 30 * DAY_MS)));
         let late = NotificationAction::Dropped { reason: "late".into() };
         assert_eq!(message.clone().perform(late).unwrap().0, message);
+    }
+
+    #[test]
+    fn a_reset_waits_neither_behind_orders_nor_behind_invited_customers() {
+        let lane = |scene| Notification { scene, ..pending() }.due().map(|due| due.lane);
+        assert_eq!(lane(Scene::PasswordReset), Some(Notification::ACCOUNT_LANE));
+        assert_eq!([Scene::OrderPaid, Scene::Invitation].map(lane), [Medium::Email.lane(); 2]);
     }
 
     #[test]

@@ -45,7 +45,9 @@ impl<'a> TemplateText<'a> {
 pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
     let (has_order, own): (bool, &[&'static str]) = match scene {
         Scene::OrderConfirmed | Scene::OrderCompleted | Scene::OrderNew => (true, &["name"]),
-        Scene::OrderBankDetails | Scene::OrderReminder => (true, &["name", "amount", "deadline", "bank_details"]),
+        Scene::OrderBankDetails | Scene::OrderReminder => {
+            (true, &["name", "amount", "deadline", "bank_details", "reference"])
+        }
         Scene::OrderPaid => (true, &["name", "amount"]),
         Scene::OrderShipped => (true, &["name", "carrier", "tracking_no"]),
         Scene::OrderCancelled => (true, &["name", "note"]),

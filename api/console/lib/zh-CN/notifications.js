@@ -56,11 +56,15 @@ export default {
   'Resume only if this shop replaces the original. A copy for tests would write to real buyers.':
     '仅当本店铺取代原店铺时才可恢复。用于测试的副本会向真实买家发送消息。',
   'It replaces “{name}”, which will be turned off.': '它将取代“{name}”，后者会被停用。',
-  'It sends messages about all events from now on.': '此后发生的事件都会通过它发送消息。',
+  'It sends the messages that still wait, and those about all events from now on.':
+    '仍在等待的消息和此后事件的消息都会通过它发送。',
   'Resume sending': '恢复发送',
   'Start sending': '开始发送',
   'Send a test': '发送测试',
   'Stop sending': '停止发送',
+  'Unsent e-mails, and those to buyers of the next 6 hours, wait up to 24 hours for an active channel.':
+    '未发出的邮件和此后 6 小时内给买家的邮件会等待渠道启用，最多等待 24 小时。',
+  'Transfer reference': '转账附言',
   'Messages of the meantime are not sent later.': '停用期间的消息不会补发。',
   'Its settings and secrets are deleted. The log stays.': '其设置和密钥将被删除，发送记录会保留。',
   'The channel is paused, because the shop was restored from a backup.': '店铺是从备份恢复的，因此渠道已暂停。',

@@ -624,6 +624,7 @@ export default {
   'Flash sale': '秒杀',
   'Place in a queue': '排队号',
   Notification: '通知',
+  'E-mails about accounts': '账户邮件',
   'WeChat messages': '微信订阅消息',
   'Notification sent': '通知已发送',
   'Notification delayed': '通知已延迟',

@@ -138,7 +138,11 @@ function actionsOf(channel, rival) {
   const resuming = t('Resume only if this shop replaces the original. A copy for tests would write to real buyers.');
   const enabling = rival
     ? t('It replaces “{name}”, which will be turned off.', { name: rival.name })
-    : t('It sends messages about all events from now on.');
+    : t('It sends the messages that still wait, and those about all events from now on.');
+  const stopping =
+    medium === 'EMAIL'
+      ? t('Unsent e-mails, and those to buyers of the next 6 hours, wait up to 24 hours for an active channel.')
+      : t('Messages of the meantime are not sent later.');
   return [
     {
       path: 'resume',
@@ -171,7 +175,7 @@ function actionsOf(channel, rival) {
       path: 'off',
       when: when && isActive,
       icon: 'pause',
-      ...asking(t('Stop sending'), t('Messages of the meantime are not sent later.'), () => setStatus(channel, 'DISABLED')),
+      ...asking(t('Stop sending'), stopping, () => setStatus(channel, 'DISABLED')),
     },
     {
       path: 'delete',
@@ -179,7 +183,7 @@ function actionsOf(channel, rival) {
       icon: 'trash-2',
       ...asking(
         t('Delete'),
-        t('Its settings and secrets are deleted. The log stays.'),
+        `${t('Its settings and secrets are deleted. The log stays.')} ${isActive ? stopping : ''}`,
         () => send('DELETE', path, undefined, { version }),
         true,
       ),

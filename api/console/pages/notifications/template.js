@@ -39,6 +39,7 @@ const variableNames = () => ({
   amount: t('Amount'),
   deadline: t('Deadline'),
   bank_details: t('Bank details'),
+  reference: t('Transfer reference'),
   carrier: t('Carrier'),
   tracking_no: t('Tracking number'),
   note: t('Note'),

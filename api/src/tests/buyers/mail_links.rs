@@ -100,6 +100,9 @@ async fn a_reset_link_works_once_and_ends_other_sessions() {
     let (ada, _) = Shopper::customer(&bench, ADA).await;
     let token = inboxes.reset_link(&bench, ADA).await;
     bench.send(get(&format!("/api/v2/auth/{RESET}/confirm"))).await.expect(405);
+    let check = |route: &str| auth(&format!("{route}/check"), json!({"token": token}));
+    bench.send(check(RESET)).await.expect(200);
+    bench.send(check("password-reset")).await.problem(410, "LINK_EXPIRED");
     bench.send(auth(&format!("{RESET}/confirm"), json!({"token": token, "password": "short"}))).await.expect(400);
     let verification = inboxes.token(ADA, "#verify=").await;
     for wrong in [choose("password-reset", &token), choose(RESET, &verification), choose(RESET, &token[1..])] {
@@ -109,9 +112,26 @@ async fn a_reset_link_works_once_and_ends_other_sessions() {
     answers.sort_by_key(|got| got.status);
     assert_eq!(answers.iter().map(|got| got.status).collect::<Vec<_>>(), [200, 410, 410]);
     assert_eq!(answers[0].json()["customer"]["email_verified"], true);
+    bench.send(check(RESET)).await.problem(410, "LINK_EXPIRED");
     ada.send(get("/api/v2/me/profile")).await.expect(401);
     bench.send(auth("customer/login", json!({"email": ADA, "password": NEW_PASSWORD}))).await.expect(200);
     assert!(!bench.send(get("/api/v2/changes?limit=200")).await.expect(200).to_string().contains(&token));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_is_found_by_its_whole_and_by_its_short_number() {
+    let (bench, _inboxes, tea) = mailing_shop().await;
+    for is_short in [false, true] {
+        let whole = guest_order(&bench, &tea).await;
+        let short = agora_domain::OrderId::parse_number_or_id(&whole).unwrap().short_number();
+        let typed = if is_short { &short } else { &whole };
+        bench.send(auth("order-link", json!({"email": ADA, "order_no": typed}))).await.expect(202);
+        let sent = format!("/api/v2/notifications?scene=order.link&status=SENT&order_no={whole}");
+        bench.until(&sent, |page| page["data"][0].is_object()).await;
+    }
+    let lanes = bench.send(get("/api/v2/lanes")).await.expect(200);
+    let own = lanes["data"].as_array().unwrap().iter().find(|lane| lane["name"] == "account_email").unwrap();
+    assert_eq!(own["succeeded"], 2);
 }
 
 /// contao #7510
@@ -304,8 +324,11 @@ async fn staff_are_invited_and_reset_their_passwords() {
 async fn imported_customers_are_invited_once_and_at_intervals() {
     let (bench, mut inboxes, _) = mailing_shop().await;
     let rows: Vec<String> = (0..101).map(|n| format!("C{n},c{n}@example.com\n")).collect();
-    bench.import("?mode=customers&map=1=name,2=email", format!("Name,Mail\n{}", rows.concat())).await;
+    let remain = async || bench.send(get("/api/v2/customers/invite")).await.expect(200)["has_more"] == true;
     bench.send(registration(ADA)).await.expect(201);
+    assert!(!remain().await);
+    bench.import("?mode=customers&map=1=name,2=email", format!("Name,Mail\n{}", rows.concat())).await;
+    assert!(remain().await);
     for has_more in [true, false, false] {
         assert_eq!(bench.write(post("/api/v2/customers/invite", json!({}))).await.expect(202)["has_more"], has_more);
     }

@@ -129,6 +129,8 @@ async fn a_guest_gets_one_confirmation_whose_link_opens_the_order() {
     let mail = shop.mail(&order_no, "order.confirmed").await;
     assert_eq!(mail["recipient"], "ada@example.com");
     assert_eq!(shop.mail(&order_no, "order.new").await["recipient"], STAFF_ADDRESS);
+    let short = agora_domain::OrderId::parse_number_or_id(&order_no).unwrap().short_number();
+    assert_eq!(mail["content"]["subject"], format!("We have received your order {short}"));
     let content = text(&mail["content"]["text"]);
     let (_, token) = content.split_once(&format!("https://shop.example/o/{order_no}?lang=en#")).unwrap();
     let token = token.split_whitespace().next().unwrap();
@@ -188,6 +190,7 @@ async fn each_parcel_and_each_refund_has_its_own_message() {
     let mut numbers = Vec::new();
     for mail in shop.sent(&format!("order_no={order_no}&scene=order.shipped"), 2).await {
         let content = text(&shop.whole(&mail).await["content"]["text"]);
+        assert!(content.contains("https://www.kuaidi100.com/chaxun?com=shunfeng&nu=SF"), "{content}");
         numbers.push((content.contains("SF1111"), content.contains("SF2222")));
     }
     numbers.sort_unstable();
@@ -214,19 +217,39 @@ async fn buyers_are_written_to_in_their_language_and_staff_in_the_shops() {
 
 /// woocommerce #8758: mails about all past refunds after an upgrade.
 #[tokio::test(flavor = "multi_thread")]
-async fn nothing_is_announced_from_a_time_without_a_channel() {
+async fn nothing_is_announced_from_the_time_before_the_first_channel() {
     let shop = Announcing::without_channel(Bench::with(previewing()).await).await;
     let before = shop.buy_as_guest("cash_on_delivery", "en").await;
-    let channel = shop.open_channel().await;
+    shop.open_channel().await;
     shop.catch_up().await;
-    let switch = |status: &str| change(&channel, json!({"status": status})).header("if-match", "*");
-    shop.bench.write(switch("DISABLED")).await.expect(200);
-    let rests = |page: &Value| page["data"].as_array().unwrap().iter().any(|event| event["data"]["after"] == 0);
-    shop.bench.until("/api/v2/changes?limit=1000", rests).await;
-    let between = shop.buy_as_guest("cash_on_delivery", "en").await;
-    shop.bench.write(switch("ACTIVE")).await.expect(200);
+    assert!(shop.scenes(&before).await.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_next_channel_confirms_the_orders_of_a_gap() {
+    let shop = Announcing::without_channel(Bench::in_world(previewing(), pausable_world()).await).await;
+    let mut channel = shop.open_channel().await;
     shop.catch_up().await;
-    assert!(shop.scenes(&before).await.is_empty() && shop.scenes(&between).await.is_empty());
+    for is_replaced in [false, true] {
+        let switch = |status: &str| change(&channel, json!({"status": status})).header("if-match", "*");
+        let stop = if is_replaced { ask(Method::DELETE, &channel).header("if-match", "*") } else { switch("DISABLED") };
+        shop.bench.write(stop).await.expect(200);
+        pass_minutes(1).await;
+        shop.bench.state.shop.cluster().journal().end_reign("a test");
+        pass_minutes(1).await;
+        let between = shop.buy_as_guest("cash_on_delivery", "en").await;
+        pass_minutes(1).await;
+        let held =
+            shop.bench.send(get(&format!("{LOG}?scene=order.confirmed&order_no={between}&status=PENDING"))).await;
+        assert_eq!(column(&held.expect(200)["data"], "failures"), json!([0]));
+        if is_replaced {
+            channel = shop.open_channel().await;
+        } else {
+            shop.bench.write(switch("ACTIVE")).await.expect(200);
+        }
+        assert!(channel.ends_with(&text(&shop.mail(&between, "order.confirmed").await["channel_id"])));
+        assert_eq!(shop.scenes(&between).await, ["order.confirmed"]);
+    }
 }
 
 /// woocommerce-abandoned-cart #462: reminders of cancelled orders.

@@ -73,7 +73,9 @@ async fn sent(bench: &Bench) -> Value {
     bench.send(get(&format!("{MAILS}&status=SENT"))).await.expect(200)["data"].take()
 }
 
-/// aimeos/ai-client-html #55: the stock of another variant caused the e-mail.
+/// aimeos/ai-client-html #55: the stock of another variant caused the e-mail. magento2 #1699: no
+/// e-mail after new stock. PrestaShop #34358: none for a variant. magento2 #10997 and #23063: it was not
+/// in the language of the request.
 #[tokio::test(start_paused = true)]
 async fn one_mail_links_to_the_variant_that_is_back() {
     let bench = mailing_shop(Mailbox::config()).await;
@@ -89,6 +91,7 @@ async fn one_mail_links_to_the_variant_that_is_back() {
     }
     let path = format!("/api/v2/notifications/{}", text(&sent(&bench).await[0]["id"]));
     let content = text(&bench.send(get(&path)).await.expect(200)["content"]["text"]);
+    assert!(!content.contains("back in stock") && sent(&bench).await[0]["language"] == "de", "{content}");
     let link = content.split_whitespace().find_map(|word| word.strip_prefix("https://shop.example/p/")).unwrap();
     let moved = load(&bench, Method::GET, &format!("/p/{link}"), &[]).await;
     let target = moved.header("location").unwrap();
@@ -97,6 +100,7 @@ async fn one_mail_links_to_the_variant_that_is_back() {
     assert!(!bench.send(get("/api/v2/changes?limit=200")).await.expect(200).to_string().contains(ADA));
 }
 
+/// magento2 #30017: an e-mail about a product that was disabled.
 #[tokio::test(start_paused = true)]
 async fn a_cancellation_a_bundles_part_and_an_activation_bring_a_sku_back() {
     let bench = mailing_shop(Mailbox::config()).await;
@@ -182,6 +186,7 @@ async fn a_flood_for_one_address_causes_few_writes() {
     }
 }
 
+/// magento2 #22814 and #35550: a withdrawal was confirmed, but the request stayed.
 #[tokio::test(start_paused = true)]
 async fn only_its_own_token_withdraws_a_request() {
     let bench = mailing_shop(Mailbox::config()).await;
@@ -198,6 +203,7 @@ async fn only_its_own_token_withdraws_a_request() {
 }
 
 /// PrestaShop/ps_emailalerts #153: a request was accepted for a product that was in stock.
+/// PrestaShop #10248: the form of a sold-out variant stayed for those in stock.
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_shop_with_mail_offers_it_and_the_mail_withdraws_the_other_requests() {
     let (bench, mut mailbox) = (Bench::with(Mailbox::config()).await, Mailbox::start());

@@ -8,7 +8,7 @@ use agora_domain::{
     buyers::Customer,
     catalogue::Import,
     document::{DocumentBody, DocumentId},
-    fulfilment::Shipment,
+    fulfilment::{CarrierCode, Shipment, TrackingNo},
     id::PrefixedId,
     messages::{Audience, Notification, OpsProblem, Scene},
     order::{Cause, PaymentMethod},
@@ -131,7 +131,8 @@ fn summary(order: &Order) -> MessageOrder {
         total: line.total,
     });
     MessageOrder {
-        order_no: order.id.number(),
+        order_no: order.id.short_number(),
+        reference: order.id.number(),
         placed_ms: order.created_ms(),
         lines: lines.collect(),
         subtotal: bill.map_or(order.total, |bill| money(bill.items_minor())),
@@ -167,12 +168,9 @@ fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> 
     let Some(Shipment { lines, tracking, .. }) = shipment else {
         let details = order.shipping(order.steps.len()).cloned().unwrap_or_default();
         let contents = order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect();
-        return MessageParcel {
-            carrier: details.carrier,
-            tracking_no: details.tracking_no,
-            tracking_url: None,
-            contents,
-        };
+        let parsed = details.carrier.parse::<CarrierCode>().ok().zip(details.tracking_no.parse::<TrackingNo>().ok());
+        let tracking_url = parsed.and_then(|(carrier, number)| carrier.tracking_url(&number));
+        return MessageParcel { carrier: details.carrier, tracking_no: details.tracking_no, tracking_url, contents };
     };
     let contents = lines.iter().filter_map(|units| {
         let line = order.lines.get((units.line_id as usize).checked_sub(1)?)?;
@@ -180,8 +178,8 @@ fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> 
     });
     MessageParcel {
         carrier: tracking.carrier.name(language == ShopLanguage::Chinese).to_owned(),
+        tracking_url: tracking.tracking_no.as_ref().and_then(|number| tracking.carrier.tracking_url(number)),
         tracking_no: tracking.tracking_no.map(|number| number.as_str().to_owned()).unwrap_or_default(),
-        tracking_url: None,
         contents: contents.collect(),
     }
 }

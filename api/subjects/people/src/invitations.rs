@@ -2,9 +2,15 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
-    access::identity::{read, read_session},
+    access::{
+        auth::Access,
+        identity::{read, read_session},
+    },
     endpoint::{Call, Endpoint},
-    request::body::{Nothing, parse_or_empty},
+    request::{
+        body::{Nothing, parse_or_empty},
+        headers::Reading,
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
@@ -41,7 +47,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .accepts("CustomerInvitations"),
     ];
     let errors: &'static [Code] = &[Code::MailUnavailable, Code::VersionMismatch];
-    endpoints.map(|one| one.needs(Permission::CustomersWrite).may_take("Nothing").may_fail_with(errors)).into()
+    let writes = endpoints.map(|one| one.needs(Permission::CustomersWrite).may_take("Nothing").may_fail_with(errors));
+    let read = Endpoint::get("/api/v2/customers/invite", Access::Shop, "getCustomerInvitations", read_progress)
+        .needs(Permission::CustomersRead)
+        .about("Returns whether imported customers still need an invitation.")
+        .gives("CustomerInvitations");
+    writes.into_iter().chain([read]).collect()
 }
 
 pub fn schemas() -> Value {
@@ -61,6 +72,16 @@ fn last_invitation(view: &ReadView) -> ApiResult<Option<Timestamp>> {
     let latest = view.document_ids_between::<Customer>(Customer::invited(i64::MAX), Customer::invited(0)).next();
     let Some(id) = latest.transpose()? else { return Ok(None) };
     Ok(view.content::<Customer>(id)?.and_then(|customer| customer.invited_at))
+}
+
+fn progress(view: &ReadView) -> ApiResult<Value> {
+    let has_more = !view.documents::<Customer>(Customer::UNINVITED, None, 1)?.items.is_empty();
+    Ok(json!({"has_more": has_more, "last_at": last_invitation(view)?}))
+}
+
+async fn read_progress(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    Ok(Reply::json(Success::Ok, &progress(&view)?).read(view.index(), view.staleness()))
 }
 
 async fn invite_one(mut call: Call) -> ApiResult<Reply> {
@@ -96,7 +117,5 @@ async fn invite_next(mut call: Call) -> ApiResult<Reply> {
         (index, replayed) = (written.index, written.replayed);
         view = read_session(&call.api, index).await?;
     }
-    let has_more = !view.documents::<Customer>(Customer::UNINVITED, None, 1)?.items.is_empty();
-    let body = json!({"has_more": has_more, "last_at": last_invitation(&view)?});
-    Ok(Reply::json(Success::Accepted, &body).written(index, replayed))
+    Ok(Reply::json(Success::Accepted, &progress(&view)?).written(index, replayed))
 }

@@ -44,9 +44,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         endpoint.takes("PasswordResetRequest").may_fail_with(&[Code::MailUnavailable]).accepts("Nothing")
     };
     let confirm = |endpoint: Endpoint| endpoint.takes("PasswordByLink").may_fail_with(&[Code::LinkExpired]);
+    let check = |endpoint: Endpoint| endpoint.takes("MailLink").may_fail_with(&[Code::LinkExpired]).gives("Nothing");
     vec![
         request(Endpoint::sign_in("/api/v2/auth/password-reset", "requestPasswordReset", send_link::<Staff>))
             .about("Sends a link for a new password, if the address is that of a member of staff."),
+        check(Endpoint::sign_in("/api/v2/auth/password-reset/check", "checkPasswordLink", check_link::<Staff>))
+            .about("Checks that a member's link for a password still works, without using it."),
         confirm(Endpoint::sign_in("/api/v2/auth/password-reset/confirm", "confirmPasswordReset", use_link::<Staff>))
             .about(
                 "Sets a member's password with the link of a reset or an invitation, and signs in. Other sessions end.",
@@ -58,6 +61,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             send_link::<Customer>,
         ))
         .about("Sends a link for a new password, if the address is that of a customer."),
+        check(Endpoint::sign_in(
+            "/api/v2/auth/customer/password-reset/check",
+            "checkCustomerPasswordLink",
+            check_link::<Customer>,
+        ))
+        .about("Checks that a customer's link for a password still works, without using it."),
         confirm(Endpoint::sign_in(
             "/api/v2/auth/customer/password-reset/confirm",
             "confirmCustomerPasswordReset",
@@ -86,6 +95,12 @@ struct PasswordResetRequest {
 struct PasswordByLink {
     token: String,
     password: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PasswordLinkCheck {
+    token: String,
 }
 
 trait ResettablePerson: DescribedPerson + LinkHolder {
@@ -204,6 +219,14 @@ async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
         }
     }
     Ok(accepted_mail())
+}
+
+async fn check_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let PasswordLinkCheck { token } = parse(&call.body().await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
+    Ok(Reply::json(Success::Ok, &json!({})).read(view.index(), view.staleness()))
 }
 
 async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {

@@ -17,28 +17,38 @@ use crate::{
     templates::can_render,
 };
 
+/// With `holds_mail`, a buyer's e-mail is also created without a channel, and waits for the next one.
 pub(super) fn deliveries(
     view: &ReadView,
     active: &[(Uid, NotificationChannel)],
+    holds_mail: bool,
     item: &FeedItem,
     Occasion { message, yields_to }: &Occasion,
 ) -> ApiResult<Vec<Notification>> {
     let mut all = Vec::new();
     let existing = || active.iter().filter(|(id, _)| id.time_ms() <= item.time_ms);
-    if existing().next().is_some() && yields_to.is_none() && has_inbox(view, message)? {
+    if (holds_mail || existing().next().is_some()) && yields_to.is_none() && has_inbox(view, message)? {
         all.push(message.clone());
+    }
+    let pending_in = |medium, channel_id| Notification {
+        medium,
+        status: NotificationStatus::Pending,
+        channel_id,
+        calls: CallAttempts::at(message.send_at.ms()),
+        ..message.clone()
+    };
+    let lacks_channel = holds_mail && existing().all(|(_, channel)| channel.medium != Medium::Email);
+    if lacks_channel && yields_to.is_none() && message.customer_id.is_some() {
+        let held = pending_in(Medium::Email, None);
+        if is_reachable(view, &held)? {
+            all.push(held);
+        }
     }
     for (id, channel) in existing() {
         if !channel.carries(message.scene) || yields_to.is_some_and(|scene| channel.carries(scene)) {
             continue;
         }
-        let pending = Notification {
-            medium: channel.medium,
-            status: NotificationStatus::Pending,
-            channel_id: Some(DocumentId::<NotificationChannel>::from(*id).to_string()),
-            calls: CallAttempts::at(message.send_at.ms()),
-            ..message.clone()
-        };
+        let pending = pending_in(channel.medium, Some(DocumentId::<NotificationChannel>::from(*id).to_string()));
         if is_robot(channel.medium) {
             all.push(pending);
         } else if message.customer_id.is_none() {

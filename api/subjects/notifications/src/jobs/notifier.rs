@@ -1,4 +1,5 @@
-//! Follows the feed while a channel is active, and stores the notifications that its events cause.
+//! Follows the feed while a channel is active or e-mail has just been stopped, and stores the
+//! notifications that its events cause.
 //!
 //! Invariant: notifications are stored in one transaction with the position after their events, and
 //! that needs the version of the previous position. So each exists once, whichever node leads.
@@ -16,11 +17,12 @@ use agora_api_base::{
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
+use agora_api_feed::events::event_id;
 use agora_domain::{
-    AUDIT_LEVEL, Change, Command,
+    AUDIT_LEVEL, Change, Command, Uid,
     document::DocumentBody,
     feed_cursor::FeedCursor,
-    messages::{Notification, NotificationChannel},
+    messages::{Medium, Notification, NotificationChannel},
 };
 use tokio::time::Instant;
 
@@ -37,6 +39,10 @@ const IDLE_PAUSE: Duration = Duration::from_millis(200);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The stored index while no channel is active.
 const RESTING: u64 = 0;
+/// Time for which e-mails to buyers are still created after their channel has stopped.
+const MAIL_GAP_MS: i64 = 6 * 60 * 60 * 1_000;
+/// The end of that time while e-mail has a channel. The feed shows it, so JSON must keep it exact.
+const MAIL_OPEN_MS: i64 = (1 << 53) - 1;
 
 /// The stored position: all entries up to `after` are handled, and `events` events of the next one.
 /// An entry can cause more notifications than one transaction takes.
@@ -46,21 +52,33 @@ struct NotifierPosition {
     version: u64,
     after: u64,
     events: u64,
+    /// Time up to which events cause e-mails to buyers; see [`MAIL_OPEN_MS`].
+    mail_until_ms: i64,
+    stored_mail_until_ms: i64,
 }
 
 impl NotifierPosition {
     fn read(view: &ReadView, lineage: u128) -> ApiResult<Self> {
-        let mut position = Self { consumer: format!("notifier:{lineage:032x}"), version: 0, after: RESTING, events: 0 };
+        let consumer = format!("notifier:{lineage:032x}");
+        let mut position =
+            Self { consumer, version: 0, after: RESTING, events: 0, mail_until_ms: 0, stored_mail_until_ms: 0 };
         if let Some(document) = view.document::<FeedCursor>(FeedCursor::id_of(&position.consumer).into())? {
             (position.version, position.after) = (document.version, document.read::<FeedCursor>()?.after);
         }
         let within = view.content::<FeedCursor>(FeedCursor::id_of(&position.within_entry()))?;
         position.events = within.map_or(0, |cursor| cursor.after);
+        let mail = view.content::<FeedCursor>(FeedCursor::id_of(&position.mail_until()))?;
+        position.mail_until_ms = mail.and_then(|cursor| i64::try_from(cursor.after).ok()).unwrap_or(0);
+        position.stored_mail_until_ms = position.mail_until_ms;
         Ok(position)
     }
 
     fn within_entry(&self) -> String {
         format!("{}:events", self.consumer)
+    }
+
+    fn mail_until(&self) -> String {
+        format!("{}:mail_until_ms", self.consumer)
     }
 
     fn has_passed(&self, item: &FeedItem) -> bool {
@@ -72,10 +90,15 @@ impl NotifierPosition {
         if events != self.events {
             requests.push(FeedCursor { consumer: self.within_entry(), after: events }.put(None));
         }
+        if self.mail_until_ms != self.stored_mail_until_ms {
+            let until = FeedCursor { consumer: self.mail_until(), after: self.mail_until_ms.unsigned_abs() };
+            requests.push(until.put(None));
+        }
         requests.extend(batch.iter().map(Notification::create));
         let request = write_once(api, Command::Documents(requests));
         accepted(api.shop.submit(request, Instant::now() + COMMIT_TIMEOUT).await?)?;
         (self.version, self.after, self.events) = (self.version + 1, after, events);
+        self.stored_mail_until_ms = self.mail_until_ms;
         Ok(())
     }
 }
@@ -119,7 +142,7 @@ pub(super) async fn run(api: &ApiState) -> ApiResult<()> {
     }
 }
 
-/// Returns when no channel is active.
+/// Returns when no channel is active, and e-mails are no longer held for the next one.
 async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     let view = api.shop.read_local()?;
     let mut position = NotifierPosition::read(&view, lineage)?;
@@ -130,11 +153,12 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     }
     drop(view);
     if let Some(first) = enabled.into_iter().min().filter(|_| position.after == RESTING) {
+        position.mail_until_ms = if has_mail(&active, i64::MAX) { MAIL_OPEN_MS } else { 0 };
         position.store(api, first, 0, &[]).await?;
     }
     let (mut reader, mut skipped) = (FeedReader::new(&api.shop, position.after), 0);
     let progress = ProgressLease(&api.part::<NotifierProgress>().0);
-    while !active.is_empty() {
+    while !active.is_empty() || position.mail_until_ms > api.shop.wall_ms() {
         progress.0.store(reader.after(), Ordering::Relaxed);
         let (view, items) = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?;
         let has_other_channels = items.iter().any(is_about::<NotificationChannel>);
@@ -147,10 +171,11 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
                 continue;
             }
             skipped += usize::from(!is_about::<Notification>(item) && !is_about::<FeedCursor>(item));
-            let mut caused = Vec::new();
-            for occasion in occasions(&view, item, lineage, &mut alerts)? {
-                caused.extend(deliveries(&view, &active, item, &occasion)?);
-            }
+            let holds_mail = item.time_ms < position.mail_until_ms;
+            let caused = occasions(&view, item, lineage, &mut alerts).and_then(|all| {
+                all.iter().map(|occasion| deliveries(&view, &active, holds_mail, item, occasion)).collect()
+            });
+            let caused = or_skipped(item.index, item.sub, caused);
             if !batch.is_empty() && batch.len() + caused.len() > BATCH_MAX {
                 position.store(api, item.index - 1, u64::from(item.sub) - 1, &batch).await?;
                 batch.clear();
@@ -158,18 +183,62 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
             batch.extend(caused);
         }
         drop(view);
+        if let Some(last) = items.last() {
+            position.mail_until_ms =
+                mail_until_ms(position.mail_until_ms, has_mail(&active, last.time_ms), last.time_ms);
+        }
         // The next leader must not read earlier events again with the present channels.
-        if !batch.is_empty() || has_other_channels || skipped >= SKIPPED_MAX {
+        let has_changed = has_other_channels || position.mail_until_ms != position.stored_mail_until_ms;
+        if !batch.is_empty() || has_changed || skipped >= SKIPPED_MAX {
             position.store(api, reader.after(), 0, &batch).await?;
             skipped = 0;
         }
     }
     if position.after != RESTING {
+        position.mail_until_ms = 0;
         position.store(api, RESTING, 0, &[]).await?;
     }
     Ok(())
 }
 
+fn has_mail(active: &[(Uid, NotificationChannel)], at_ms: i64) -> bool {
+    active.iter().any(|(id, channel)| channel.medium == Medium::Email && id.time_ms() <= at_ms)
+}
+
+fn mail_until_ms(before_ms: i64, has_channel: bool, now_ms: i64) -> i64 {
+    if has_channel { MAIL_OPEN_MS } else { before_ms.min(now_ms + MAIL_GAP_MS) }
+}
+
+/// An event that fails would fail again after each restart, and keep all later ones from being announced.
+fn or_skipped(index: u64, sub: u32, caused: ApiResult<Vec<Vec<Notification>>>) -> Vec<Notification> {
+    match caused {
+        Ok(all) => all.into_iter().flatten().collect(),
+        Err(problem) => {
+            let id = event_id(index, sub);
+            tracing::error!(%id, error = %problem.detail, "cannot turn an event into messages; skipping it");
+            Vec::new()
+        }
+    }
+}
+
 fn is_about<T: DocumentBody>(item: &FeedItem) -> bool {
     matches!(&item.fact.change, Change::Document(_, event) if event.kind() == T::KIND.number)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mail_is_held_for_six_hours_after_a_stop_and_never_before_a_first_channel() {
+        let until_ms = mail_until_ms(mail_until_ms(0, true, 1_000), false, 2_000);
+        assert_eq!(until_ms, 2_000 + MAIL_GAP_MS);
+        assert_eq!(mail_until_ms(until_ms, false, 3_000), until_ms);
+        assert_eq!(mail_until_ms(0, false, 3_000), 0);
+    }
+
+    #[test]
+    fn an_unreadable_event_causes_no_message_and_no_error() {
+        assert!(or_skipped(7, 1, Err(Problem::storage("a refund is unreadable"))).is_empty());
+    }
 }

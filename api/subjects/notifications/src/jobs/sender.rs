@@ -1,6 +1,6 @@
 //! The lane of each medium: renders a notification that is due, sends it, and records the result.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use agora_actors::{
     BoxFuture, ReadView,
@@ -37,23 +37,31 @@ const LANES: [(Medium, &str); 6] = [
 /// Maximum number of simultaneous calls of a lane. That of robots makes one at a time, because a call
 /// also takes along the other alerts that wait.
 const CALLS_MAX: usize = 8;
+/// Maximum number of simultaneous calls of [`Notification::ACCOUNT_LANE`].
+const ACCOUNT_CALLS_MAX: usize = 2;
 /// Maximum number of alerts in one message of a robot.
 const COMBINED_MAX: usize = 20;
 /// Maximum size of combined alerts, in bytes. It fits into the shortest message of all robots.
 const COMBINED_BYTES_MAX: usize = 1_800;
+/// The failure that is not recorded. The lane tries its message again after a pause.
+const NO_CHANNEL: &str = "messages wait, because their medium has no active channel";
 
 pub(super) fn start(api: &ApiState) {
+    let unpaid = Arc::new(AnnouncedOrders::default());
+    let start_lane = |number, name, calls_max| {
+        let config = LaneConfig { number, name, calls_max, timeout: SEND_TIMEOUT + Duration::from_secs(5) };
+        api.shop.start_lane(config, MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid) });
+    };
+    start_lane(Notification::ACCOUNT_LANE, "account_email", ACCOUNT_CALLS_MAX);
     for (medium, name) in LANES {
         let Some(number) = medium.lane() else { continue };
-        let calls_max = if is_robot(medium) { 1 } else { CALLS_MAX };
-        let config = LaneConfig { number, name, calls_max, timeout: SEND_TIMEOUT + Duration::from_secs(5) };
-        api.shop.start_lane(config, MessageSender { api: api.clone(), unpaid: AnnouncedOrders::default() });
+        start_lane(number, name, if is_robot(medium) { 1 } else { CALLS_MAX });
     }
 }
 
 struct MessageSender {
     api: ApiState,
-    unpaid: AnnouncedOrders,
+    unpaid: Arc<AnnouncedOrders>,
 }
 
 /// A message that is ready, and the requests that record it besides its own result.
@@ -70,6 +78,7 @@ struct ReadyMessage {
 enum SendPlan {
     Send(Box<ReadyMessage>),
     Skip(DocumentRequest),
+    AwaitChannel,
     /// Drops a `stock.back`, and lets its request wait again.
     Postpone(Vec<DocumentRequest>),
 }
@@ -102,7 +111,11 @@ impl MessageSender {
             return dropped("it could not be sent within 24 hours");
         }
         let Some((channel_id, channel)) = channel_of(&self.api, view, message)? else {
-            return dropped("no active channel carries it");
+            let has_channel = channels::active(&self.api, view)?.iter().any(|(_, one)| one.medium == message.medium);
+            if has_channel || is_robot(message.medium) {
+                return dropped("no active channel carries it");
+            }
+            return Ok(SendPlan::AwaitChannel);
         };
         let recipient = address_of(view, message)?.unwrap_or_default();
         if recipient.is_empty() && !is_robot(message.medium) {
@@ -166,6 +179,7 @@ impl MessageSender {
         let plan = self.prepare(document.id, &message, now_ms);
         let ready = match plan.map_err(|problem| own_failure(problem.detail.to_string()))? {
             SendPlan::Skip(request) => return Ok(Command::Document(request)),
+            SendPlan::AwaitChannel => return Err(own_failure(NO_CHANNEL.to_owned())),
             SendPlan::Postpone(requests) => return Ok(Command::Documents(requests)),
             SendPlan::Send(ready) => *ready,
         };
@@ -203,7 +217,8 @@ impl Connector for MessageSender {
 
     fn failed(&self, document: &Document, failed: CallFailure, now_ms: i64) -> Option<Command> {
         let message: Notification = document.read().ok()?;
-        (!failed.is_outage || message.calls.counts_outage(now_ms)).then(|| failure(document.id, failed.message, now_ms))
+        let counts = if failed.is_outage { message.calls.counts_outage(now_ms) } else { failed.message != NO_CHANNEL };
+        counts.then(|| failure(document.id, failed.message, now_ms))
     }
 }
 

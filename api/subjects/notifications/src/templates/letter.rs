@@ -165,7 +165,7 @@ fn bank_panel(wording: &Wording<'_>) -> Option<LetterBlock> {
     if lines.is_empty() {
         return None;
     }
-    lines.extend(labelled(&[("amount", "amount"), ("reference", "order_no"), ("deadline", "deadline")], wording));
+    lines.extend(labelled(&[("amount", "amount"), ("reference", "reference"), ("deadline", "deadline")], wording));
     Some(LetterBlock::Panel { title: wording.word("bank"), lines })
 }
 

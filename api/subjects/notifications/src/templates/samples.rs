@@ -37,7 +37,8 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         ..Address::default()
     };
     let order = MessageOrder {
-        order_no: "01m7vzb9ad0000000100000006".to_owned(),
+        order_no: "zb9ad·06".to_owned(),
+        reference: "01m7vzb9ad0000000100000006".to_owned(),
         placed_ms: PLACED_MS,
         lines: vec![line("product", 2, 2_400), line("other_product", 1, 6_800)],
         subtotal: money(11_600),
@@ -52,7 +53,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
     let parcel = (scene == Scene::OrderShipped).then(|| MessageParcel {
         carrier: "DHL".to_owned(),
         tracking_no: "1234567890".to_owned(),
-        tracking_url: None,
+        tracking_url: Some("https://www.dhl.com/global-en/home/tracking.html?tracking-id=1234567890".to_owned()),
         contents: order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect(),
     });
     let is_transfer = matches!(scene, Scene::OrderBankDetails | Scene::OrderReminder);

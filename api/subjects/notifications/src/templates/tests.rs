@@ -99,6 +99,17 @@ fn values_are_escaped_only_in_html() {
 }
 
 #[test]
+fn messages_have_the_short_number_and_a_transfer_the_whole_one() {
+    assert_eq!(default_mail(Scene::OrderPaid, English, |_| {}).subject, "Your order zb9ad·06 is paid");
+    let sms = |scene| {
+        let template = default_template(scene, Medium::Sms, English).unwrap();
+        render_template(&template, &shop(), &sample(scene, English, &shop())).text
+    };
+    assert_has(&sms(Scene::OrderPaid), &["your order zb9ad06."]);
+    assert_has(&sms(Scene::OrderBankDetails), &["the reference 01m7vzb9ad0000000100000006."]);
+}
+
+#[test]
 fn a_subject_is_one_short_line() {
     let subject = |name: &str| default_mail(Scene::StockBack, English, |facts| facts.product = name.to_owned()).subject;
     assert_eq!(subject("Tea\r\nBcc: a@example.com\u{2028}\u{202e}"), "Tea Bcc: a@example.com is back in stock");

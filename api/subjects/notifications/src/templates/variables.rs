@@ -38,7 +38,10 @@ pub struct Variables {
 
 #[derive(Clone, Debug)]
 pub struct MessageOrder {
+    /// The short number that pages show.
     pub order_no: String,
+    /// The whole number, which a bank transfer names.
+    pub reference: String,
     /// Unix milliseconds.
     pub placed_ms: i64,
     pub lines: Vec<MessageLine>,

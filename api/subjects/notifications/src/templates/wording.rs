@@ -96,7 +96,12 @@ impl Wording<'_> {
             "shop_name" => Some(self.shop.name.clone()),
             "name" => Some(facts.name.clone()),
             "email" => Some(facts.email.clone()),
+            // The dot is not in the alphabet of SMS, and WeChat's fields for codes take only ASCII.
+            "order_no" if matches!(self.medium, Medium::Sms | Medium::Wechat) => {
+                order.map(|order| order.order_no.replace('·', ""))
+            }
             "order_no" => order.map(|order| order.order_no.clone()),
+            "reference" => order.map(|order| order.reference.clone()),
             "order_date" => order.map(|order| self.time(order.placed_ms)),
             "order_total" => order.map(|order| self.money(order.payable())),
             "items" => order.map(|order| {
