@@ -23,6 +23,7 @@ pub mod coupon_request;
 pub mod document;
 pub mod entity;
 pub mod escrow;
+mod event_id;
 pub mod external_account;
 pub mod fact;
 pub mod feed_cursor;
@@ -59,6 +60,7 @@ pub use document::{
 };
 pub use entity::{At, Entity, Impossible, Kind};
 pub use escrow::{Decision, Live};
+pub use event_id::EventId;
 pub use id::{AccountId, ClaimId, OrderId, SkuId, Uid};
 pub use money::{Currency, Money};
 pub use order::{Order, OrderCommand, OrderEvent, OrderStatus, ShippingDetails};

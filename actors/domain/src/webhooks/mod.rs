@@ -3,5 +3,5 @@
 mod parked_delivery;
 mod webhook;
 
-pub use parked_delivery::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookEventId};
+pub use parked_delivery::{ParkedDelivery, ParkedStatus, WaitingEvent};
 pub use webhook::{WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookFault, WebhookReplay, WebhookStatus};

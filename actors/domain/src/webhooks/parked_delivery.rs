@@ -3,13 +3,12 @@
 //! The webhook's cursor has passed them, so only this document remembers them. It does not name the
 //! object, because the id of a coupon reveals its code.
 
-use std::fmt;
-
 use serde::{Deserialize, Serialize};
 
 use super::webhook::Webhook;
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, NoAction},
+    event_id::EventId,
     id::{PrefixedId, Uid},
     people::{AuditTopic, Permission},
     time::Timestamp,
@@ -41,44 +40,9 @@ pub enum ParkedStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WaitingEvent {
-    pub id: WebhookEventId,
+    pub id: EventId,
     /// The preceding event that the webhook selects, of any object.
-    pub previous_id: Option<WebhookEventId>,
-}
-
-/// The place of an event in the feed, written as `evt_{index}_{sub}`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(into = "String", try_from = "String")]
-pub struct WebhookEventId {
-    pub index: u64,
-    pub sub: u32,
-}
-
-impl WebhookEventId {
-    /// Stands for the message that the history has changed, which is not in the feed.
-    pub const RESTORE: Self = Self { index: 0, sub: 0 };
-}
-
-impl fmt::Display for WebhookEventId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "evt_{}_{}", self.index, self.sub)
-    }
-}
-
-impl From<WebhookEventId> for String {
-    fn from(id: WebhookEventId) -> Self {
-        id.to_string()
-    }
-}
-
-impl TryFrom<String> for WebhookEventId {
-    type Error = &'static str;
-
-    fn try_from(text: String) -> Result<Self, Self::Error> {
-        let parts = text.strip_prefix("evt_").and_then(|place| place.split_once('_'));
-        let id = parts.and_then(|(index, sub)| Some(Self { index: index.parse().ok()?, sub: sub.parse().ok()? }));
-        id.ok_or("expected the id of an event")
-    }
+    pub previous_id: Option<EventId>,
 }
 
 impl ParkedStatus {

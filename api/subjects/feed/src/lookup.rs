@@ -17,12 +17,12 @@ use agora_api_base::{
     },
     shared::actor_view::actor_schema,
 };
-use agora_domain::{Uid, document::DocumentBody, fact::Fact, people::Permission, pricing::Coupon};
+use agora_domain::{EventId, Uid, document::DocumentBody, fact::Fact, people::Permission, pricing::Coupon};
 use serde_json::{Value, json};
 
 use crate::{
     audit::{indexes, object_id},
-    events::{EventView, event, event_at, parse_event_id},
+    events::{EventView, event, event_at},
     pages::{TYPES_TEXT, from_hex, types},
 };
 
@@ -66,7 +66,7 @@ pub fn schemas() -> Value {
 async fn show(call: Call) -> ApiResult<Reply> {
     let id = call.param("event_id");
     let missing = || Problem::not_found("event", id);
-    let (index, sub) = parse_event_id(id).ok_or_else(missing)?;
+    let EventId { index, sub } = EventId::parse(id).ok_or_else(missing)?;
     let rows = call.view(Reading::One).await?;
     let item = event_at(&rows, index, sub)?.ok_or_else(missing)?;
     Ok(Reply::json(Success::Ok, &event(&item, call.caller)).read(rows.index(), rows.staleness()))

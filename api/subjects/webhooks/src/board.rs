@@ -20,10 +20,10 @@ use agora_api_base::{
 };
 use agora_connectors::{ProviderKeys, TargetClient, TargetRules, WebhookSecret};
 use agora_domain::{
-    Uid,
+    EventId, Uid,
     document::DocumentId,
     id::PrefixedId,
-    webhooks::{ParkedDelivery, Webhook, WebhookEventId},
+    webhooks::{ParkedDelivery, Webhook},
 };
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -91,7 +91,7 @@ pub enum BoardQuery {
     Attempts { before: u64, result: Option<WebhookAttemptResult>, limit: usize },
     /// Adds an attempt that a person has made, and returns it with its number. `delivered` is the parked
     /// event that it has delivered.
-    Record { attempt: Box<WebhookAttempt>, delivered: Option<(DocumentId<ParkedDelivery>, WebhookEventId)> },
+    Record { attempt: Box<WebhookAttempt>, delivered: Option<(DocumentId<ParkedDelivery>, EventId)> },
 }
 
 #[derive(Serialize, Deserialize)]

@@ -27,11 +27,11 @@ use agora_api_feed::{
     events::{TypeFilter, event_type, without_alias},
 };
 use agora_domain::{
-    Document,
+    Document, EventId,
     document::{DocumentBody, DocumentId, DocumentOperation},
     id::PrefixedId,
     people::Permission,
-    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookEventId, WebhookFault},
+    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookFault},
 };
 use http::Method;
 use serde::Deserialize;
@@ -228,7 +228,7 @@ async fn recorded(
     call: &Call,
     id: DocumentId<Webhook>,
     attempt: WebhookAttempt,
-    delivered: Option<(DocumentId<ParkedDelivery>, WebhookEventId)>,
+    delivered: Option<(DocumentId<ParkedDelivery>, EventId)>,
 ) -> Reply {
     let query = BoardQuery::Record { attempt: Box::new(attempt.clone()), delivered };
     let numbered = ask_leader(&call.api, id, query).await.ok().and_then(|mut reply| reply.attempts.pop());

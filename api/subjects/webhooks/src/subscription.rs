@@ -16,11 +16,11 @@ use agora_api_base::{
 };
 use agora_api_feed::events::{TypeFilter, event_at, pushed_event};
 use agora_domain::{
-    Change,
+    Change, EventId,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::{Permissions, Staff},
-    webhooks::{ParkedDelivery, WaitingEvent, Webhook, WebhookEventId},
+    webhooks::{ParkedDelivery, WaitingEvent, Webhook},
 };
 use serde_json::{Value, json};
 
@@ -60,7 +60,7 @@ impl WebhookSubscription {
     /// # Errors
     /// 500 if the rows do not have the event.
     pub fn message(&self, view: &ReadView, event: WaitingEvent) -> ApiResult<Value> {
-        if event.id == WebhookEventId::RESTORE {
+        if event.id == EventId::RESTORE {
             return Ok(self.own_message(&format!("history_{}", Trace(self.lineage)), "cluster.history.changed"));
         }
         let mut message = pushed_event(view, &item_of(view, event.id)?, self.reader, self.lineage)?;
@@ -82,12 +82,12 @@ impl WebhookSubscription {
     }
 }
 
-pub fn id_of(item: &FeedItem) -> WebhookEventId {
-    WebhookEventId { index: item.index, sub: item.sub }
+pub fn id_of(item: &FeedItem) -> EventId {
+    EventId { index: item.index, sub: item.sub }
 }
 
 /// # Errors
 /// 500 if the rows do not have the event.
-pub fn item_of(view: &ReadView, id: WebhookEventId) -> ApiResult<FeedItem> {
+pub fn item_of(view: &ReadView, id: EventId) -> ApiResult<FeedItem> {
     event_at(view, id.index, id.sub)?.ok_or_else(|| Problem::storage(format!("the feed does not have {id}")))
 }

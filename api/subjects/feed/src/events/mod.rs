@@ -10,4 +10,4 @@ pub use filter::TypeFilter;
 pub(crate) use types::{ALIASES, DATA_VERSION, all_types};
 pub use types::{event_type, without_alias};
 pub(crate) use view::{EventView, event};
-pub use view::{event_at, event_id, parse_event_id, pushed_event};
+pub use view::{event_at, event_id, pushed_event};

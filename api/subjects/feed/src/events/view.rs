@@ -12,7 +12,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Change, Uid, annotation::AnnotatedKind, buyers::Customer, document::DocumentBody, fulfilment::Shipment,
+    Change, EventId, Uid, annotation::AnnotatedKind, buyers::Customer, document::DocumentBody, fulfilment::Shipment,
     payments::Refund, people::Actor,
 };
 use agora_storage::{Error, Result};
@@ -58,15 +58,7 @@ struct StockMoveView {
 }
 
 pub fn event_id(index: u64, sub: u32) -> String {
-    format!("evt_{index}_{sub}")
-}
-
-/// Returns the log index and the `sub` in the id of an event.
-pub fn parse_event_id(id: &str) -> Option<(u64, u32)> {
-    let (index, sub) = id.strip_prefix("evt_")?.split_once('_')?;
-    let (index, sub) = (index.parse().ok()?, sub.parse().ok()?);
-    // Numbers are also parsed with a sign or with leading zeros.
-    (event_id(index, sub) == id).then_some((index, sub))
+    EventId { index, sub }.to_string()
 }
 
 /// # Errors
@@ -188,13 +180,5 @@ mod tests {
                 "prev_hash": "ab".repeat(32),
             })
         );
-    }
-
-    #[test]
-    fn an_event_has_exactly_one_id() {
-        assert_eq!(parse_event_id(&event_id(u64::MAX, 7)), Some((u64::MAX, 7)));
-        for other in ["", "evt_", "evt_12", "12_1", "evt_012_1", "evt_+12_1", "evt_12_1_", "evt_12_4294967296"] {
-            assert_eq!(parse_event_id(other), None, "{other}");
-        }
     }
 }

@@ -12,12 +12,12 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Change, Command, Uid,
+    Change, Command, EventId, Uid,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     feed_cursor::FeedCursor,
     id::PrefixedId,
     time::Timestamp,
-    webhooks::{ParkedDelivery, ParkedStatus, Webhook, WebhookAction, WebhookEventId, WebhookReplay},
+    webhooks::{ParkedDelivery, ParkedStatus, Webhook, WebhookAction, WebhookReplay},
 };
 use tokio::time::Instant;
 
@@ -55,7 +55,7 @@ fn cursor(view: &ReadView, webhook: Uid, suffix: &str) -> ApiResult<Option<u64>>
 }
 
 /// Returns the last selected event of the entry that a cursor names.
-fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>) -> ApiResult<Option<WebhookEventId>> {
+fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>) -> ApiResult<Option<EventId>> {
     let Some(before) = index.and_then(|index| index.checked_sub(1)) else { return Ok(None) };
     Ok(view.feed(before, 1)?.iter().rfind(|item| wanted.selects(item)).map(id_of))
 }
@@ -72,7 +72,7 @@ pub fn load(api: &ApiState, id: Uid) -> ApiResult<Option<DeliverySchedule>> {
         let stored = stored?.uid();
         let Some(delivery) = view.content::<ParkedDelivery>(stored)? else { continue };
         let object = match delivery.events.first().map(|first| first.id) {
-            Some(WebhookEventId::RESTORE) => HISTORY,
+            Some(EventId::RESTORE) => HISTORY,
             Some(first) => object_of(&item_of(&view, first)?.fact.change),
             None => continue,
         };

@@ -12,9 +12,9 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use agora_domain::{
-    Uid,
+    EventId, Uid,
     time::Timestamp,
-    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookEventId, WebhookFault},
+    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookFault},
 };
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,7 @@ const HOUR: i64 = 60 * MINUTE;
 
 /// The number of the source of new events. A replay has its own number.
 pub const LIVE: u64 = 0;
-/// The object of [`WebhookEventId::RESTORE`]. No entity has this id.
+/// The object of [`EventId::RESTORE`]. No entity has this id.
 pub const HISTORY: Uid = Uid(0);
 /// Maximum number of calls in flight.
 const CALLS_MAX: usize = 16;
@@ -215,7 +215,7 @@ impl DeliverySchedule {
     /// accepted or has failed three times.
     pub fn announce_restore(&mut self) {
         // No source has this number.
-        self.enqueue(HISTORY, WaitingEvent { id: WebhookEventId::RESTORE, previous_id: None }, u64::MAX);
+        self.enqueue(HISTORY, WaitingEvent { id: EventId::RESTORE, previous_id: None }, u64::MAX);
     }
 
     pub fn is_announcing(&self) -> bool {
@@ -236,7 +236,7 @@ impl DeliverySchedule {
     }
 
     /// Takes the selected events of all entries up to `read_to`, each with its object and its time.
-    pub fn read(&mut self, number: u64, read_to: u64, events: Vec<(Uid, WebhookEventId, i64)>) {
+    pub fn read(&mut self, number: u64, read_to: u64, events: Vec<(Uid, EventId, i64)>) {
         for (object, id, time) in events {
             let Some(event) = self.sources.get_mut(&number).and_then(|source| source.open(id, time)) else { break };
             self.enqueue(object, event, number);
@@ -323,7 +323,7 @@ impl DeliverySchedule {
     }
 
     /// Notes that a person has redelivered the first event of a parked delivery.
-    pub fn redelivered(&mut self, delivery: Uid, id: WebhookEventId) {
+    pub fn redelivered(&mut self, delivery: Uid, id: EventId) {
         let found = self.queues.iter().find(|(_, queue)| {
             queue.parked_as == Some(delivery)
                 && !queue.is_in_flight
@@ -481,7 +481,7 @@ fn delivery_of(webhook: Uid, queue: &ObjectQueue) -> ParkedDelivery {
 }
 
 /// Returns an id that sorts by time, like those that the leader assigns.
-fn delivery_id(webhook: Uid, event: WebhookEventId, now: i64) -> Uid {
+fn delivery_id(webhook: Uid, event: EventId, now: i64) -> Uid {
     let hash = Uid::hash_of(format!("parked_delivery:{webhook}:{event}").as_bytes());
     Uid((u128::from(now.unsigned_abs()) << 80) | (hash.0 >> 48))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::webhooks::{WaitingEvent, WebhookEventId};
+use agora_domain::{EventId, webhooks::WaitingEvent};
 
 /// Maximum number of events that hold the cursor. A large entry, which is read whole, can exceed it.
 const WINDOW_EVENTS_MAX: usize = 1_024;
@@ -31,7 +31,7 @@ pub struct EventSource {
     read_to: u64,
     /// The last log index of a replay, or `u64::MAX`.
     end: u64,
-    last: Option<WebhookEventId>,
+    last: Option<EventId>,
     entries: BTreeMap<u64, OpenEntry>,
     open_events: usize,
     stored: SourceMark,
@@ -41,7 +41,7 @@ pub struct EventSource {
 
 impl EventSource {
     /// `last` is the last selected event up to `after`.
-    pub fn new(after: u64, end: u64, last: Option<WebhookEventId>) -> Self {
+    pub fn new(after: u64, end: u64, last: Option<EventId>) -> Self {
         let stored = SourceMark { after, previous: last.map_or(0, |last| last.index) };
         Self { read_to: after, end, last, entries: BTreeMap::new(), open_events: 0, stored, is_due: false }
     }
@@ -51,7 +51,7 @@ impl EventSource {
     }
 
     /// Lets the next selected event hold the cursor. Returns `None` if it is beyond the end.
-    pub(super) fn open(&mut self, id: WebhookEventId, time: i64) -> Option<WaitingEvent> {
+    pub(super) fn open(&mut self, id: EventId, time: i64) -> Option<WaitingEvent> {
         if id.index > self.end {
             return None;
         }
@@ -66,7 +66,7 @@ impl EventSource {
         self.read_to = self.read_to.max(read_to).min(self.end);
     }
 
-    pub(super) fn release(&mut self, id: WebhookEventId) {
+    pub(super) fn release(&mut self, id: EventId) {
         let Some(entry) = self.entries.get_mut(&id.index) else { return };
         entry.events -= 1;
         self.open_events -= 1;

@@ -7,8 +7,8 @@ const A: Uid = Uid(100);
 const B: Uid = Uid(200);
 const C: Uid = Uid(300);
 
-fn id(index: u64) -> WebhookEventId {
-    WebhookEventId { index, sub: 1 }
+fn id(index: u64) -> EventId {
+    EventId { index, sub: 1 }
 }
 
 fn failed() -> SendResult {
@@ -30,7 +30,7 @@ impl ScheduleRun {
         Self::after(0, None)
     }
 
-    fn after(head: u64, last: Option<WebhookEventId>) -> Self {
+    fn after(head: u64, last: Option<EventId>) -> Self {
         Self { schedule: DeliverySchedule::new(Uid(1), EventSource::new(head, u64::MAX, last), None), now: 0, head }
     }
 
