@@ -260,6 +260,18 @@ async fn a_webhook_that_is_gone_is_disabled_visibly_and_continues_at_its_new_add
     assert!(old.posted.is_empty());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn new_types_are_stored_with_a_position_after_the_skipped_events_and_before_the_open_ones() {
+    let (bench, mut inbox) = start().await;
+    let (path, _) = subscribe(&bench, &inbox, "inventory.stock.received").await;
+    let sku = bench.sku("A", 300, 0).await;
+    bench.receive(&[(&sku, 1)]).await.expect(200);
+    let unanswered = inbox.next().await;
+    let changed = bench.write(change(&path, json!({"types": [SKUS]}))).await.expect(200);
+    let open = unanswered.answer(StatusCode::NO_CONTENT);
+    assert_eq!(changed["start_index"], open["index"].as_u64().unwrap() - 1);
+}
+
 /// woocommerce #59381: an event that failed once was lost.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replay_sends_earlier_events_and_a_failed_one_is_repeated() {

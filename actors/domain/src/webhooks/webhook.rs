@@ -32,7 +32,8 @@ pub struct Webhook {
     pub lineage: String,
     /// Whether the receiver has yet to learn that the history has changed.
     pub announces_restore: bool,
-    /// Log index after which its events begin.
+    /// Log index after which its events begin. A change moves it past the handled entries: the cursor
+    /// can be far behind them, and the next leader would find old events of new types there.
     pub start_index: u64,
     pub replay: Option<WebhookReplay>,
     /// Encrypted with the secret of the nodes, like the next field.
@@ -81,6 +82,8 @@ pub struct WebhookChange {
     pub url: Option<String>,
     pub types: Option<Vec<String>>,
     pub status: Option<WebhookStatus>,
+    /// Log index up to which the webhook has handled all events, or 0.
+    pub delivered_index: u64,
     /// The client. It manages the webhook if the address changes.
     pub by: String,
 }
@@ -127,6 +130,7 @@ impl Webhook {
         if let Some(url) = change.url.filter(|url| *url != self.url) {
             (self.url, self.managed_by, self.failing_since) = (url, change.by, None);
         }
+        self.start_index = self.start_index.max(change.delivered_index);
         self.name = change.name.or(self.name.take());
         if let Some(types) = change.types {
             self.types = types;

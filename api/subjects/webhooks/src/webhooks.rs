@@ -36,7 +36,10 @@ use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{access::find, board::WebhookBoard};
+use crate::{
+    access::find,
+    board::{BoardQuery, WebhookBoard, ask_leader},
+};
 
 const PATH: &str = "/api/v2/webhooks";
 const ONE: &str = "/api/v2/webhooks/{webhook_id}";
@@ -321,8 +324,12 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     if name.is_none() && url.is_none() && types.is_none() && status.is_none() {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
     }
-    let change = check.done(Some(WebhookChange { name, url, types, status, by: call.principal().public_name() }))?;
+    check.done(Some(()))?;
     let write = WebhookWrite::begin(&call, id).await?;
+    let query = BoardQuery::Attempts { before: 0, result: None, limit: 0 };
+    let progress = ask_leader(&call.api, id, query).await?.progress;
+    let delivered_index = progress.map_or(0, |progress| progress.delivered_index);
+    let change = WebhookChange { name, url, types, status, delivered_index, by: call.principal().public_name() };
     shown(&write.perform(&call, &sent, Some(&expected), WebhookAction::Change(change)).await?)
 }
 

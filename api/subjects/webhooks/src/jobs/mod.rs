@@ -109,7 +109,7 @@ async fn work(api: &ApiState, id: Uid) -> ApiResult<()> {
 async fn store(api: &ApiState, running: &RunningWebhooks) -> ApiResult<()> {
     let schedules = running.schedules.lock().clone();
     let (mut requests, mut finished) = (Vec::new(), Vec::new());
-    for (id, shared) in schedules {
+    for (&id, shared) in &schedules {
         let changes = shared.schedule.lock().take_changes();
         // Parked events have left the window.
         shared.changed.notify_one();
@@ -120,6 +120,9 @@ async fn store(api: &ApiState, running: &RunningWebhooks) -> ApiResult<()> {
         requests.extend(rows::requests(&api.shop.read_local()?, id, changes)?);
     }
     rows::write(api, requests).await?;
+    for shared in schedules.values() {
+        shared.schedule.lock().note_stored();
+    }
     for (id, number) in finished {
         rows::perform(api, id, None, &WebhookAction::FinishReplay { number }).await?;
         rows::remove_cursors(api, id, &rows::REPLAY_CURSORS).await?;

@@ -33,8 +33,6 @@ struct WebhookWorker<'a> {
     calls: JoinSet<()>,
     /// The address and the status that were read last.
     target: Option<(String, WebhookStatus)>,
-    /// The types that were read last.
-    types: Option<Vec<String>>,
     /// The number of the last replay that the schedule has got.
     replay: Option<u64>,
     has_announced: bool,
@@ -43,8 +41,7 @@ struct WebhookWorker<'a> {
 /// Returns when the webhook has been deleted.
 pub async fn run(api: &ApiState, id: Uid, shared: Arc<SharedSchedule>) -> ApiResult<()> {
     let calls = JoinSet::new();
-    let mut worker =
-        WebhookWorker { api, id, shared, calls, target: None, types: None, replay: None, has_announced: false };
+    let mut worker = WebhookWorker { api, id, shared, calls, target: None, replay: None, has_announced: false };
     let mut changes = api.shop.watch_document(id);
     loop {
         let Some(document) = api.shop.read_local()?.document::<Webhook>(id.into())? else { return Ok(()) };
@@ -72,9 +69,6 @@ impl WebhookWorker<'_> {
         let target = (webhook.url.clone(), webhook.status);
         if self.target.replace(target.clone()).is_some_and(|before| before != target) {
             self.shared.schedule.lock().retry_now();
-        }
-        if self.types.replace(webhook.types.clone()).is_some_and(|before| before != webhook.types) {
-            self.shared.schedule.lock().note_new_types();
         }
         if webhook.status != WebhookStatus::Active {
             return pending().await;

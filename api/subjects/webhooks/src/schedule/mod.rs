@@ -89,6 +89,7 @@ pub struct ScheduleChanges {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WebhookProgress {
+    /// All selected events up to this log index are delivered, or in stored parked deliveries.
     pub delivered_index: u64,
     pub waiting: usize,
     pub parked: usize,
@@ -149,6 +150,8 @@ pub struct DeliverySchedule {
     /// Since when only parked objects fill the window.
     stalled_since: Option<i64>,
     is_gone: bool,
+    /// The position of the new events before the parked deliveries that are being stored.
+    unstored_after: Option<u64>,
 }
 
 impl DeliverySchedule {
@@ -170,6 +173,7 @@ impl DeliverySchedule {
             failing_since,
             stalled_since: None,
             is_gone: false,
+            unstored_after: None,
         }
     }
 
@@ -201,14 +205,6 @@ impl DeliverySchedule {
             self.ready.retain(|object| self.queues.contains_key(object));
         }
         self.sources.insert(number, source);
-    }
-
-    /// Lets the next changes contain all positions. Otherwise the next leader would read the skipped
-    /// entries again, and send old events of the new types.
-    pub fn note_new_types(&mut self) {
-        for source in self.sources.values_mut() {
-            source.is_due = true;
-        }
     }
 
     /// Queues the message that the history has changed. Nothing else is sent until it has been
@@ -429,16 +425,21 @@ impl DeliverySchedule {
     pub fn progress(&self, now: i64) -> WebhookProgress {
         let live = self.sources.get(&LIVE);
         WebhookProgress {
-            delivered_index: live.map_or(0, |live| live.mark().after),
+            delivered_index: self.unstored_after.or(live.map(|live| live.mark().after)).unwrap_or(0),
             waiting: self.queues.values().map(|queue| queue.events.len()).sum(),
             parked: self.parked,
             lag_ms: live.and_then(EventSource::oldest_time).map_or(0, |time| (now - time).max(0)),
         }
     }
 
-    /// Returns what has changed since the last call. If it cannot be stored, the schedule must be
-    /// discarded.
+    pub fn note_stored(&mut self) {
+        self.unstored_after = None;
+    }
+
+    /// Returns what has changed since the last call. [`Self::note_stored`] must follow. If it cannot be
+    /// stored, the schedule must be discarded.
     pub fn take_changes(&mut self) -> ScheduleChanges {
+        let after = self.sources.get(&LIVE).map(|live| live.mark().after);
         let mut changes = ScheduleChanges { deliveries: std::mem::take(&mut self.settled), ..Default::default() };
         for queue in self.queues.values_mut() {
             let Some(id) = queue.parked_as else { continue };
@@ -452,6 +453,7 @@ impl DeliverySchedule {
                 changes.deliveries.push((id, Some(delivery_of(self.webhook, queue))));
             }
         }
+        self.unstored_after = after.filter(|_| !changes.deliveries.is_empty());
         changes.finished_replay =
             self.sources.iter().find(|(_, source)| source.is_finished()).map(|(number, _)| *number);
         self.sources.retain(|_, source| !source.is_finished());

@@ -35,15 +35,13 @@ pub struct EventSource {
     entries: BTreeMap<u64, OpenEntry>,
     open_events: usize,
     stored: SourceMark,
-    /// Whether the position has to be stored even if it has only skipped events.
-    pub(super) is_due: bool,
 }
 
 impl EventSource {
     /// `last` is the last selected event up to `after`.
     pub fn new(after: u64, end: u64, last: Option<EventId>) -> Self {
         let stored = SourceMark { after, previous: last.map_or(0, |last| last.index) };
-        Self { read_to: after, end, last, entries: BTreeMap::new(), open_events: 0, stored, is_due: false }
+        Self { read_to: after, end, last, entries: BTreeMap::new(), open_events: 0, stored }
     }
 
     pub(super) fn wanted(&self) -> Option<u64> {
@@ -86,8 +84,7 @@ impl EventSource {
     /// it causes no further write.
     pub(super) fn take_mark(&mut self) -> Option<SourceMark> {
         let mark = self.mark();
-        let is_near = mark.previous == self.stored.previous && mark.after < self.stored.after + SKIPPED_ENTRIES_MAX;
-        if !std::mem::take(&mut self.is_due) && is_near {
+        if mark.previous == self.stored.previous && mark.after < self.stored.after + SKIPPED_ENTRIES_MAX {
             return None;
         }
         self.stored = mark;

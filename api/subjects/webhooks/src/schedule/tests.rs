@@ -101,13 +101,11 @@ fn skipped_entries_are_stored_only_after_ten_thousand() {
 }
 
 #[test]
-fn skipped_entries_are_stored_once_when_the_types_change() {
-    let mut run = ScheduleRun::new();
-    run.schedule.read(LIVE, 7, Vec::new());
-    run.schedule.note_new_types();
-    assert_eq!(run.schedule.take_changes().marks, [(LIVE, SourceMark { after: 7, previous: 0 })]);
-    run.schedule.read(LIVE, 8, Vec::new());
-    assert_eq!(run.schedule.take_changes(), ScheduleChanges::default());
+fn a_parked_event_counts_as_handled_only_when_it_is_stored() {
+    let (mut run, _) = ScheduleRun::with_parked();
+    assert_eq!(run.schedule.progress(run.now).delivered_index, 0);
+    run.schedule.note_stored();
+    assert_eq!(run.schedule.progress(run.now).delivered_index, 3);
 }
 
 /// webhookdb #237: one error stopped all other deliveries.
