@@ -106,6 +106,8 @@ struct QueuedEvent {
 struct ObjectQueue {
     events: VecDeque<QueuedEvent>,
     is_in_flight: bool,
+    /// Whether the call in flight began before a person changed something, such as the address.
+    is_call_outdated: bool,
     /// Failures of the first event, without those during an outage.
     failures: u32,
     /// The receiver's number of successes when the first event first failed.
@@ -222,6 +224,9 @@ impl DeliverySchedule {
     pub fn retry_now(&mut self) {
         self.note_health();
         (self.is_gone, self.hold_until, self.calls_max) = (false, 0, CALLS_MAX);
+        for queue in self.queues.values_mut() {
+            queue.is_call_outdated = queue.is_in_flight;
+        }
         self.ready.extend(std::mem::take(&mut self.delayed).into_iter().map(|(_, object)| object));
     }
 
@@ -296,6 +301,10 @@ impl DeliverySchedule {
         let Some(queue) = self.queues.get_mut(&object) else { return };
         queue.is_in_flight = false;
         self.in_flight -= 1;
+        if std::mem::take(&mut queue.is_call_outdated) && result != SendResult::Accepted {
+            self.ready.push_back(object);
+            return;
+        }
         match result {
             SendResult::Accepted => self.succeed(object),
             SendResult::Failed(error) => {

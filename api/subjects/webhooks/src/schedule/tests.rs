@@ -175,6 +175,21 @@ fn one_rejected_event_in_a_quiet_shop_does_not_delay_the_next_object() {
     assert_eq!((run.schedule.progress(run.now).parked, run.schedule.health(run.now)), (1, ReceiverHealth::Fine));
 }
 
+#[test]
+fn a_late_response_from_the_old_address_says_nothing_about_the_new_one() {
+    let mut run = ScheduleRun::new();
+    run.add(many(4));
+    let results = [SendResult::Gone, SendResult::Throttled(Some(HOUR)), failed(), SendResult::Accepted];
+    let started = run.start_all();
+    run.schedule.retry_now();
+    for ((object, _), result) in started.into_iter().zip(results) {
+        run.schedule.finish_call(object, result, 0);
+    }
+    assert_eq!((run.schedule.health(0), run.start_all().len()), (ReceiverHealth::Fine, 3));
+    run.schedule.finish_call(A, SendResult::Gone, 0);
+    assert_eq!(run.schedule.health(0), ReceiverHealth::Lost(WebhookFault::Gone));
+}
+
 /// lubelog #1279: messages were dropped on 429.
 #[test]
 fn too_many_requests_pause_and_halve_the_calls() {
