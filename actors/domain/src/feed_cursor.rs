@@ -52,6 +52,6 @@ impl DocumentBody for FeedCursor {
     }
 
     fn list_keys(&self) -> Vec<ListKey> {
-        Vec::new()
+        vec![ListKey::ALL]
     }
 }

@@ -272,6 +272,28 @@ async fn new_types_are_stored_with_a_position_after_the_skipped_events_and_befor
     assert_eq!(changed["start_index"], open["index"].as_u64().unwrap() - 1);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_cursors_of_a_webhook_that_no_worker_has_known_are_removed() {
+    let (bench, mut inbox) = start().await;
+    let (path, _) = subscribe(&bench, &inbox, SKUS).await;
+    let (_, kept) = subscribe(&bench, &inbox, "order.*").await;
+    bench.sku("A", 300, 0).await;
+    inbox.accept().await;
+    let deleted = DocumentId::<Webhook>::from(Uid(1 << 100));
+    let consumers = [text(&kept["id"]), "other".to_owned(), deleted.to_string(), format!("{deleted}:replay")];
+    for consumer in &consumers {
+        let put = FeedCursor { consumer: consumer.clone(), after: 1 }.put(None);
+        store::<FeedCursor>(&bench, FeedCursor::id_of(consumer), put.operation).await;
+    }
+    // Like the start of a leader, the end of a worker causes a search.
+    bench.write(ask(Method::DELETE, &path).header("if-match", "*")).await.expect(200);
+    let mut applied = bench.state.shop.feed_wake();
+    let cursor = |id: Uid| bench.state.shop.read_local().unwrap().content::<FeedCursor>(id).unwrap();
+    while consumers.each_ref().map(|name| cursor(FeedCursor::id_of(name)).is_some()) != [true, true, false, false] {
+        timeout(PATIENCE, applied.changed()).await.unwrap().unwrap();
+    }
+}
+
 /// woocommerce #59381: an event that failed once was lost.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replay_sends_earlier_events_and_a_failed_one_is_repeated() {

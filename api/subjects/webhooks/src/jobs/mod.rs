@@ -82,9 +82,8 @@ async fn run(api: &ApiState) -> ApiResult<()> {
                 tracing::warn!(%webhook, %error, "the worker of a webhook failed; beginning again");
             } else {
                 board.running.attempts.lock().remove(&id);
-                rows::remove_cursors(api, id, &rows::CURSORS).await?;
-                may_have_orphans = true;
             }
+            may_have_orphans = true;
         }
         store(api, &board.running).await?;
         may_have_orphans = may_have_orphans && rows::remove_orphans(api).await?;
@@ -125,7 +124,7 @@ async fn store(api: &ApiState, running: &RunningWebhooks) -> ApiResult<()> {
     }
     for (id, number) in finished {
         rows::perform(api, id, None, &WebhookAction::FinishReplay { number }).await?;
-        rows::remove_cursors(api, id, &rows::REPLAY_CURSORS).await?;
+        rows::remove_replay_cursors(api, id).await?;
     }
     Ok(())
 }

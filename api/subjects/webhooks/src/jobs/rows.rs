@@ -13,7 +13,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Change, Command, EventId, Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     feed_cursor::FeedCursor,
     id::PrefixedId,
     time::Timestamp,
@@ -29,9 +29,9 @@ use crate::{
 /// What follows a webhook's id in the names of its cursors: the two parts of a
 /// [`crate::schedule::SourceMark`], and for a replay its number.
 const LIVE_CURSORS: [&str; 2] = ["", ":previous"];
-pub const REPLAY_CURSORS: [&str; 3] = [":replay", ":replay:previous", ":replay:number"];
-pub const CURSORS: [&str; 5] =
-    [LIVE_CURSORS[0], LIVE_CURSORS[1], REPLAY_CURSORS[0], REPLAY_CURSORS[1], REPLAY_CURSORS[2]];
+const REPLAY_CURSORS: [&str; 3] = [":replay", ":replay:previous", ":replay:number"];
+/// Maximum number of cursors that are checked at once. The webhooks of a shop have up to 250.
+const CURSORS_MAX: usize = 2_000;
 /// Maximum number of groups of documents in a transaction. That many full parked deliveries have 3 MB.
 const GROUPS_MAX: usize = 100;
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -137,9 +137,9 @@ pub async fn perform(api: &ApiState, id: Uid, if_version: Option<u64>, action: &
     submit(api, Command::Document(request)).await.map(drop)
 }
 
-pub async fn remove_cursors(api: &ApiState, webhook: Uid, suffixes: &[&str]) -> ApiResult<()> {
+pub async fn remove_replay_cursors(api: &ApiState, webhook: Uid) -> ApiResult<()> {
     let mut removals = Vec::new();
-    for suffix in suffixes {
+    for suffix in REPLAY_CURSORS {
         if cursor(&api.shop.read_local()?, webhook, suffix)?.is_some() {
             let id = FeedCursor::id_of(&consumer(webhook, suffix));
             removals.push(vec![request::<FeedCursor>(id, DocumentOperation::Remove)]);
@@ -148,18 +148,35 @@ pub async fn remove_cursors(api: &ApiState, webhook: Uid, suffixes: &[&str]) -> 
     write(api, removals).await
 }
 
-/// Removes some parked deliveries of deleted webhooks, and returns whether there were any. Dead ones
-/// expire by themselves.
+/// Removes some cursors and parked deliveries of deleted webhooks, and returns whether there were any.
+/// Dead deliveries expire by themselves.
 pub async fn remove_orphans(api: &ApiState) -> ApiResult<bool> {
-    let orphans = orphans(&api.shop.read_local()?)?;
-    let removal = |id: &Uid| vec![request::<ParkedDelivery>(*id, DocumentOperation::Remove)];
-    let removals: Vec<_> = orphans.iter().map(removal).collect();
+    let cursors = orphaned_cursors(&api.shop.read_local()?)?;
+    let deliveries = orphaned_deliveries(&api.shop.read_local()?)?;
+    let mut removals = Vec::new();
+    removals.extend(cursors.into_iter().map(|id| vec![request::<FeedCursor>(id, DocumentOperation::Remove)]));
+    removals.extend(deliveries.into_iter().map(|id| vec![request::<ParkedDelivery>(id, DocumentOperation::Remove)]));
+    let has_found = !removals.is_empty();
     write(api, removals).await?;
-    Ok(!orphans.is_empty())
+    Ok(has_found)
+}
+
+fn orphaned_cursors(view: &ReadView) -> ApiResult<Vec<Uid>> {
+    let mut orphans = Vec::new();
+    for id in view.document_ids::<FeedCursor>(ListKey::ALL, None, false).take(CURSORS_MAX) {
+        let id = id?.uid();
+        if let Some(cursor) = view.content::<FeedCursor>(id)?
+            && let Some(Ok(webhook)) = cursor.consumer.split(':').next().map(DocumentId::<Webhook>::parse_prefixed)
+            && view.document(webhook)?.is_none()
+        {
+            orphans.push(id);
+        }
+    }
+    Ok(orphans)
 }
 
 /// Reads one delivery of each webhook, until it finds a deleted one.
-fn orphans(view: &ReadView) -> ApiResult<Vec<Uid>> {
+fn orphaned_deliveries(view: &ReadView) -> ApiResult<Vec<Uid>> {
     let list = |webhook: u128| ParkedStatus::Parked.list(Uid(webhook));
     let mut from = 0;
     while let Some(first) = view.document_ids_between::<ParkedDelivery>(list(from), list(u128::MAX)).next() {
