@@ -309,6 +309,15 @@ async fn a_replay_sends_earlier_events_and_a_failed_one_is_repeated() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn concurrent_replays_have_different_numbers() {
+    let (bench, inbox) = start().await;
+    let (path, _) = subscribe(&bench, &inbox, SKUS).await;
+    let replay = || bench.write(post(&format!("{path}/replay"), json!({"from_index": 1})));
+    let (first, second) = tokio::join!(replay(), replay());
+    assert_ne!(first.expect(200)["replay"]["number"], second.expect(200)["replay"]["number"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_dead_delivery_is_listed_and_disappears_when_it_is_redelivered() {
     let (bench, mut inbox) = start().await;
     let sku = bench.sku("A", 300, 0).await;

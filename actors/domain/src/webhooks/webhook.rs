@@ -71,7 +71,7 @@ pub enum WebhookFault {
 pub struct WebhookReplay {
     pub from_index: u64,
     pub to_index: u64,
-    /// Tells replays apart: the log index at which it was requested, so never 0.
+    /// Tells replays apart, and has no order. From 1 to 2^53 - 1.
     pub number: u64,
 }
 

@@ -379,6 +379,8 @@ async fn replay(mut call: Call) -> ApiResult<Reply> {
     if from_index > to_index {
         check.wrong(format_args!("/from_index"), "INVALID", format_args!("is after the end of the range, {to_index}"));
     }
-    let replay = check.done(Some(WebhookReplay { from_index, to_index, number: write.head_index }))?;
+    // Concurrent requests, also on different nodes, have the same log index but different trace ids.
+    let number = call.api.new_trace() as u64 % INDEX_MAX.unsigned_abs() + 1;
+    let replay = check.done(Some(WebhookReplay { from_index, to_index, number }))?;
     shown(&write.perform(&call, &sent, None, WebhookAction::StartReplay(replay)).await?)
 }
