@@ -386,6 +386,21 @@ async fn a_webhook_has_no_more_than_its_creators_permissions_and_stops_with_its_
     assert_eq!(stopped["disabled_reason"], "ACCESS_LOST");
 }
 
+/// `agora webhooks listen` relies on it.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_feed_can_omit_unreadable_events_like_a_webhook() {
+    let bench = Bench::start().await;
+    let (_, secret) = program(&bench, json!(["stock:read", "changes:read"])).await;
+    bench.sku("A", 300, 5).await;
+    for (is_on, count) in [(false, 2), (true, 1)] {
+        let path = format!("/api/v2/changes?types={SKUS},inventory.stock.received&readable_only={is_on}");
+        let page = bench.send(with(get(&path), &secret).header("consistency", "leader")).await.expect(200);
+        assert_eq!(page["data"].as_array().unwrap().len(), count);
+        assert_eq!(page["data"][count - 1]["type"], "inventory.stock.received");
+    }
+    bench.send(get("/api/v2/changes?readable_only=maybe")).await.problem(400, "VALIDATION_FAILED");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn private_addresses_and_unknown_types_are_refused() {
     let (bench, inbox) = (Bench::start().await, Inbox::start().await);

@@ -17,7 +17,8 @@ const ENTRY_BYTES_MAX: usize = 256 * 1_024 * 1_024;
 
 pub struct EventFollower<'a> {
     client: &'a Client,
-    types: &'a str,
+    /// Query parameters that select the events.
+    filter: &'a str,
     pub lineage: String,
     /// Index of the last log entry that was returned.
     after: u64,
@@ -27,13 +28,13 @@ pub struct EventFollower<'a> {
 
 impl<'a> EventFollower<'a> {
     /// Begins after a log index, or else at the end of the feed.
-    pub async fn open(client: &'a Client, types: &'a str, after: Option<u64>) -> anyhow::Result<Self> {
+    pub async fn open(client: &'a Client, filter: &'a str, after: Option<u64>) -> anyhow::Result<Self> {
         let page = client.get("/api/v2/changes?limit=1").await?.body;
         let (lineage, after) =
             page["lineage"].as_str().zip(after.or(page["head_index"].as_u64())).context("the response is no feed")?;
-        let opened = client.stream(&path(types, lineage, after), EVENT_STREAM).await?;
+        let opened = client.stream(&path(filter, lineage, after), EVENT_STREAM).await?;
         let chunks = opened.map_err(|refusal| anyhow!(refusal.complaint()))?;
-        Ok(Self { client, types, lineage: lineage.to_owned(), after, chunks, parser: StreamParser::default() })
+        Ok(Self { client, filter, lineage: lineage.to_owned(), after, chunks, parser: StreamParser::default() })
     }
 
     /// Waits for the next log entry with selected events, also while no node responds.
@@ -59,7 +60,7 @@ impl<'a> EventFollower<'a> {
         self.parser = StreamParser::default();
         self.chunks = loop {
             sleep(PAUSE).await;
-            match self.client.stream(&path(self.types, &self.lineage, self.after), EVENT_STREAM).await {
+            match self.client.stream(&path(self.filter, &self.lineage, self.after), EVENT_STREAM).await {
                 Ok(Ok(chunks)) => break chunks,
                 Ok(Err(refusal)) if refusal.status < 500 && refusal.status != 429 => bail!(refusal.complaint()),
                 Ok(Err(_)) | Err(_) => {}
@@ -70,8 +71,8 @@ impl<'a> EventFollower<'a> {
     }
 }
 
-fn path(types: &str, lineage: &str, after: u64) -> String {
-    format!("/api/v2/changes?after={after}&lineage={lineage}&types={types}")
+fn path(filter: &str, lineage: &str, after: u64) -> String {
+    format!("/api/v2/changes?after={after}&lineage={lineage}&{filter}")
 }
 
 /// Collects the events of whole log entries. The last event of an entry follows an `id:` line.

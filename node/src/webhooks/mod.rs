@@ -49,7 +49,8 @@ async fn listen(args: &ListenArgs) -> anyhow::Result<()> {
     let (client, key) = connect(&args.access, args.shop_key.as_deref(), access::TIMEOUT)?;
     let forwarder = Forwarder::new(&args.forward, &key)?;
     let types = args.types.join(",");
-    let mut follower = EventFollower::open(&client, &types, None).await?;
+    let filter = format!("types={types}&readable_only=true");
+    let mut follower = EventFollower::open(&client, &filter, None).await?;
     let (url, secret) = (&forwarder.url, &forwarder.secret_text);
     let mut out = output::print(&if args.access.json {
         format!("{}\n", json!({"forward": url, "types": args.types, "secret": secret}))
@@ -87,8 +88,9 @@ async fn test_event(client: &Client, event_type: &str) -> anyhow::Result<Value> 
     ensure!(is_known, "{event_type} is not the full name of an event type: see /api/v2/schemas/events");
     let latest = client.get(&format!("/api/v2/events?type={event_type}&limit=1")).await?.body;
     let index = latest["data"][0]["index"].as_u64();
+    let filter = format!("types={event_type}");
     // Only the stream has the fields that are added to pushed events.
-    let mut follower = EventFollower::open(client, event_type, index.map(|index| index.saturating_sub(1))).await?;
+    let mut follower = EventFollower::open(client, &filter, index.map(|index| index.saturating_sub(1))).await?;
     let mut event = if index.is_some() {
         follower.next_entry().await?.pop().context("the node has sent no event")?
     } else {

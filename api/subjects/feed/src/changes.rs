@@ -39,10 +39,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ChangesRead)
             .about(
                 "Returns the events after a log index, in order and without gaps. With `wait`, the response is delayed \
-                 until there are events. With `types` or `actor`, a page may be empty before the end of the feed: \
+                 until there are events. With a filter, a page may be empty before the end of the feed: \
                  continue from `next_after`. With `Accept: text/event-stream`, they are sent as Server-Sent Events.",
             )
-            .reads(&["after", "limit", "wait", "types", "actor", "lineage"])
+            .reads(&["after", "limit", "wait", "types", "actor", "readable_only", "lineage"])
             .describes(parameter)
             .gives("Changes"),
     ]
@@ -64,6 +64,10 @@ fn parameter(name: &str) -> Option<Value> {
         "wait" => parameters::wait("0s", "Time to wait for an event, if there is none."),
         "types" => parameters::like("order.order.paid", TYPES_TEXT),
         "actor" => actor_schema(),
+        "readable_only" => parameters::with_default(
+            about(schema::boolean(), "Omits the events whose data the client may not read, as a webhook does."),
+            false,
+        ),
         "lineage" => json!({
             "type": "string",
             "pattern": "^([0-9a-f]{32})?$",

@@ -4,7 +4,7 @@ use std::{borrow::Cow, time::Duration};
 
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
-    access::auth::Caller,
+    access::{auth::Caller, readers::may_read},
     endpoint::Call,
     request::query::Query,
     response::{
@@ -53,6 +53,8 @@ pub struct Wanted {
     pub wait: Duration,
     pub types: Option<TypeFilter>,
     pub actor: Option<Actor>,
+    /// Whether events are omitted if the consumer may not read their data.
+    pub is_readable_only: bool,
     /// The history that the consumer knows.
     pub lineage: Option<u128>,
     /// Number of events that this request may still read.
@@ -63,12 +65,13 @@ pub struct Wanted {
 
 impl Wanted {
     pub fn is_filtered(&self) -> bool {
-        self.types.is_some() || self.actor.is_some()
+        self.types.is_some() || self.actor.is_some() || self.is_readable_only
     }
 
     pub fn selects(&self, item: &FeedItem) -> bool {
         (self.actor.is_none() || self.actor == item.fact.origin.map(|origin| origin.actor))
             && self.types.as_ref().is_none_or(|types| types.selects(&item.fact.change))
+            && (!self.is_readable_only || may_read(self.caller, &item.fact.change))
     }
 
     /// Appends events of the requested types to a page, and moves `after` past the entries that
@@ -104,6 +107,7 @@ pub fn wanted(call: &Call) -> ApiResult<Wanted> {
         wait: wait.unwrap_or_default(),
         types: types(&query, "types")?,
         actor: query.actor()?,
+        is_readable_only: query.read("readable_only", "true or false", |text| text.parse().ok())?.unwrap_or(false),
         lineage: lineage.flatten(),
         events_left: EVENTS_READ_MAX,
         caller: call.caller,
