@@ -8,6 +8,8 @@ import { format } from 'prettier';
 import { root, sourcesIn } from './sources.mjs';
 
 const options = { printWidth: 130, singleQuote: true, arrowParens: 'avoid', bracketSameLine: true };
+/** Precedes a component that JSX would take for an element, because it begins in lower case. */
+const MARK = '$$';
 
 /** @param {string} source @param {object} [more] */
 const read = (source, more) =>
@@ -83,8 +85,9 @@ function toJsx(source, tree, from = tree.start, to = tree.end) {
         if (n === expressions.length) return;
         const expression = toJsx(source, expressions[n], quasi.end + 2, quasis[n + 1].start - 1);
         if (inTag && out.endsWith('<')) {
-          open.push(expression);
-          out += expression;
+          const name = /^[A-Z]/.test(expression) ? expression : MARK + expression;
+          open.push(name);
+          out += name;
         } else if (inTag && out.endsWith('...')) out = `${out.slice(0, -3)}{...${expression}}`;
         else out += `{${expression}}`;
       });
@@ -116,8 +119,8 @@ function toHtm(source, tree, inside = false, from = tree.start, to = tree.end) {
       case 'JSXElement': {
         const { openingElement: head, closingElement: foot } = tree;
         const name = source.slice(head.name.start, head.name.end),
-          own = /^[A-Z]/.test(name);
-        let out = `<${own ? `\${${name}}` : name}`,
+          own = /^[A-Z]/.test(name) || name.startsWith(MARK);
+        let out = `<${own ? `\${${name.replace(MARK, '')}}` : name}`,
           at = head.name.end;
         for (const attribute of head.attributes) {
           out += source.slice(at, attribute.start) + text(attribute);
