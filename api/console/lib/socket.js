@@ -23,6 +23,7 @@ const sleep = ms => new Promise(done => setTimeout(done, ms));
 /**
  * @typedef {object} Watcher
  * @property {'orders' | 'hints'} mode
+ * @property {string} [types] the filter of hints
  * @property {() => Promise<{ ticket: string }>} ticket
  * @property {(index: number) => Promise<boolean>} read reads rows that contain this log index, which is 0 without a socket.
  *   Returns whether it has succeeded. Calls never overlap.
@@ -48,7 +49,7 @@ export function watch(watcher) {
 }
 
 /** @param {Watcher} watcher @param {AbortSignal} stop */
-async function follow({ mode, ticket, read, concerns = () => true }, stop) {
+async function follow({ mode, types = '', ticket, read, concerns = () => true }, stop) {
   const want = paced(read, stop);
   let isOpen = false;
   const poll = (/** @type {number} */ pause) =>
@@ -69,7 +70,7 @@ async function follow({ mode, ticket, read, concerns = () => true }, stop) {
     const started = Date.now();
     // Each failure has the same remedy.
     await ticket()
-      .then(reply => listen(`mode=${mode}&ticket=${encodeURIComponent(reply.ticket)}`, onFrame, stop))
+      .then(reply => listen(`mode=${mode}&types=${types}&ticket=${encodeURIComponent(reply.ticket)}`, onFrame, stop))
       .catch(() => {});
     if (isOpen && Date.now() - started > OPENING_MS) pause = RETRY_MS_MIN;
     isOpen = false;

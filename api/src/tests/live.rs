@@ -9,8 +9,10 @@ use agora_api_base::{
         limits::LimitsConfig,
         tickets,
     },
+    documents::own_writes::write_once,
     request::cursor::{now_ms, now_s},
 };
+use agora_api_feed::events::TypeFilter;
 use agora_domain::{
     AccountId, Command, KeyRef, OrderId, Uid,
     id::PrefixedId,
@@ -369,6 +371,22 @@ async fn customers_and_staff_learn_of_their_own_notifications() {
         let frame = socket.frame().await;
         assert!(frame["event"] == "notification" && frame["index"].as_u64() >= Some(written.index), "{frame}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_hints_of_the_console_include_the_bookkeeping_that_its_pages_show() {
+    let source = include_str!("../../console/app.js");
+    let types = source.split_once("const HINTS = '").unwrap().1.split_once('\'').unwrap().0;
+    let filter = TypeFilter::parse(types.split(',')).unwrap();
+    for prefix in ["shop.webhook", "shop.parked_delivery", "notifications.restock_request"] {
+        assert!(filter.matches(&format!("{prefix}.created")), "{prefix}");
+    }
+    let shop = LiveShop::open(ApiConfig::default()).await;
+    let mut socket = shop.socket(SHOP_KEY, &format!("mode=hints&types={types}")).await;
+    let state = &shop.served.bench.state;
+    let command = Command::Document(Notification::new(Scene::StockLow, Medium::Inbox, 7, now_ms()).create());
+    state.shop.submit(write_once(state, command), Instant::now() + PATIENCE).await.unwrap();
+    socket.until(|frame| frame["data"]["kinds"].to_string().contains(r#""notification""#)).await;
 }
 
 /// 0xProject/0x-api #1082: a socket stayed open, and stopped sending after some dozen updates.
