@@ -28,6 +28,7 @@ use agora_cluster_tests::{
     turn::Turn,
 };
 use agora_process::released::{RELEASES, Release};
+use http::Method;
 use serde_json::{Value, json};
 
 use crate::BINARY;
@@ -123,8 +124,9 @@ async fn repeat(client: &Client, answered: &[Answered]) {
     }
 }
 
-/// Returns requests that create something which a release of this feature level cannot read.
-async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<Call> {
+/// Returns requests that create something which a release of this feature level cannot read, each
+/// with the status that it gets after the upgrade.
+async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<(Call, u16)> {
     let sku = stocked_sku(client, "NEW", PRICE, 5).await.id;
     let unpaid = text(&place(client, 0, account, &[(&sku, 1)]).await, "order_no");
     let paid = text(&place(client, 0, account, &[(&sku, 1)]).await, "order_no");
@@ -140,6 +142,15 @@ async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<Call> {
     let server = json!({"host": "smtp.invalid", "from_address": "shop@example.com"});
     let channel = json!({"service": "SMTP", "name": "Mail", "status": "DISABLED", "settings": server});
     let template = json!({"scene": "order.shipped", "medium": "EMAIL", "language": "en", "subject": "Sent", "body": "It is on its way."});
+    let spare = stocked_sku(client, "SPARE", PRICE, 2).await.id;
+    let order = |id: &str| json!({"user_id": account, "items": [{"sku_id": spare, "quantity": 1}], "external_id": id});
+    let annotation = json!({"metadata": {"channel": "phone"}});
+    let others = [
+        (8, Call::post("/orders/batch", json!({"orders": [order("SO-2")]})), 200),
+        (8, Call::keyed(Method::PATCH, &format!("/orders/{paid}/annotation")).json(&annotation), 200),
+        // The shop has no active channel, so it gets as far as `MAIL_UNAVAILABLE`.
+        (8, Call::post("/stock/requests", json!({"sku_id": spare, "email": "ada@example.com"})), 409),
+    ];
     let by_level = [
         (5, Call::post("/promotions", promotion)),
         (5, Call::post("/carts", json!({"user_id": account}))),
@@ -164,14 +175,16 @@ async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<Call> {
         (8, Call::post("/webhooks", webhook)),
         (8, Call::post("/notification-channels", channel)),
         (8, Call::post("/notification-templates", template)),
+        (8, Call::post("/orders", order("SO-1"))),
     ];
-    by_level.into_iter().filter(|(required, _)| *required > level).map(|(_, call)| call).collect()
+    let all = by_level.into_iter().map(|(required, call)| (required, call, 201)).chain(others);
+    all.filter(|(required, ..)| *required > level).map(|(_, call, status)| (call, status)).collect()
 }
 
 /// Checks that a node of this release asks to finish the upgrade first, whichever release leads.
-async fn rejects_new_requests(client: &Client, node: u64, calls: &[Call]) {
+async fn rejects_new_requests(client: &Client, node: u64, calls: &[(Call, u16)]) {
     let deadline = Instant::now() + SETTLE_TIMEOUT;
-    for call in calls {
+    for (call, _) in calls {
         loop {
             let answer = client.ask(node, call).await;
             // A leader may be missing for a moment.
@@ -259,8 +272,8 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
         let (finished, printed) = upgrade(&cluster, &["--finish"]);
         assert!(finished && printed.contains("there is no unfinished upgrade"), "{printed}");
     }
-    for call in &new {
-        client.must(0, call, 201).await;
+    for (call, status) in &new {
+        client.must(0, call, *status).await;
     }
     customers.served(20).await;
 

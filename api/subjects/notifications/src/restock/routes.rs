@@ -23,7 +23,7 @@ use agora_api_base::{
 use agora_domain::{
     Command, SkuId, Uid,
     buyers::Customer,
-    document::{DocumentOperation, ListKey},
+    document::{AUDIT_LEVEL, DocumentOperation, ListKey},
     id::PrefixedId,
     messages::{RestockAction, RestockRequest, RestockStatus},
     time::Timestamp,
@@ -124,6 +124,7 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     let (sku, email) = (check.id::<SkuId>(format_args!("/sku_id"), &given.sku_id), check.buyer_email(&given.email));
     let token_hash = given.token.map(|token| checked_hash(&mut check, &token));
     let (sku_id, email) = check.done(sku.zip(email))?;
+    call.require_level(AUDIT_LEVEL)?;
     call.count_restock_request()?;
 
     let (api, mailbox) = (&call.api, Customer::mailbox_id(&email));
