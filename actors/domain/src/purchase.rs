@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     address::Address,
-    document::{FULFILMENT_LEVEL, SELLING_LEVEL},
+    annotation::AnnotationChange,
+    document::{AUDIT_LEVEL, FULFILMENT_LEVEL, SELLING_LEVEL},
     id::{AccountId, OrderId, SkuId, Uid},
     money::{Currency, Money},
     order::PaymentMethod,
@@ -109,6 +110,11 @@ pub enum PurchaseRequest {
         reservation: Uid,
         purchase: Box<Purchase>,
     },
+    /// Like [`Self::PlaceMany`]. Each order gets the annotation at its position.
+    PlaceAnnotated {
+        purchases: Vec<Purchase>,
+        annotations: Vec<AnnotationChange>,
+    },
 }
 
 impl PurchaseRequest {
@@ -118,6 +124,7 @@ impl PurchaseRequest {
             Self::PlaceMany(purchases) => purchases.iter().map(Purchase::required_level).fold(SELLING_LEVEL, u32::max),
             Self::Edit(_) => SELLING_LEVEL,
             Self::PlaceReserved { .. } => FULFILMENT_LEVEL,
+            Self::PlaceAnnotated { .. } => AUDIT_LEVEL,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Writes the external id and the metadata of an object, alone or in the transaction that creates it.
 
 use agora_domain::{
-    Change, Kind, Rejection, Uid,
+    Change, Document, DocumentCommand, Entity, Kind, OrderId, Rejection, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     catalogue::Product,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
-        document_grants::failed,
+        document_grants::{failed, refused},
         documents::{json_of, release_name, take_name, write_also},
     },
     ids::claim_id,
@@ -48,6 +48,44 @@ pub(super) async fn add(
     Ok(decided)
 }
 
+/// Refuses an order of a batch before it takes anything, if [`add_in_batch`] would be refused.
+pub(super) fn check_in_batch<'a>(
+    checkout: &Checkout<'_>,
+    change: &AnnotationChange,
+    earlier: impl Iterator<Item = (&'a AnnotationChange, &'a Result<OrderId, Rejection>)>,
+) -> FlowResult<()> {
+    let (kind, id) = (change.kind, Uid(0));
+    let annotation = Annotation::empty(kind, id).changed(change).map_err(|refusal| Halt::Refuse(refusal.into(), 0))?;
+    let command = DocumentCommand::Request { id, now_ms: checkout.now_ms, request: put(id, 0, &annotation)? };
+    Document::decide(None, &command).map_err(|refusal| refused(refusal, 0))?;
+    let Some(name) = &annotation.external_id else { return Ok(()) };
+    let mut same = earlier.filter(|(other, _)| other.external_id == change.external_id);
+    let in_batch = same.find_map(|(_, placed)| placed.as_ref().ok().map(|order| order.0));
+    let view = ReadView::of(checkout.rows.as_ref())?;
+    match in_batch.or(view.by_external_id(kind, name)?) {
+        Some(owner) => Err(Halt::Refuse(duplicate(kind, name, owner), view.index())),
+        None => Ok(()),
+    }
+}
+
+/// If another request has taken the external id since [`check_in_batch`], the batch begins again.
+pub(super) async fn add_in_batch(
+    checkout: &Checkout<'_>,
+    order: OrderId,
+    change: &AnnotationChange,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    match (write(checkout, order.0, change, decided).await, &change.external_id) {
+        (Err(Halt::Refuse(..)), Some(name)) => Err(Halt::NotNow(Kind::Claim, claim_id(&change.kind.realm(), name).0.0)),
+        (written, _) => written,
+    }
+}
+
+fn put(id: Uid, version: u64, annotation: &Annotation) -> FlowResult<DocumentRequest> {
+    let operation = DocumentOperation::Put(json_of(annotation)?);
+    Ok(DocumentRequest { kind: Annotation::KIND.number, id: Some(id), if_version: Some(version), operation })
+}
+
 async fn write(
     checkout: &Checkout<'_>,
     object: Uid,
@@ -65,9 +103,7 @@ async fn write(
     if stored.is_some() && after == before {
         return Ok(());
     }
-    let if_version = Some(stored.map_or(0, |document| document.version));
-    let operation = DocumentOperation::Put(json_of(&after)?);
-    let request = DocumentRequest { kind: Annotation::KIND.number, id: Some(id), if_version, operation };
+    let request = put(id, stored.map_or(0, |document| document.version), &after)?;
     match write_also(checkout, id, &request, decided).await {
         // Another request has changed it since it was read. The next round merges with that change.
         Err(Halt::Refuse(Rejection::Coded(refusal), _)) if refusal.code == RefusalCode::VersionMismatch.as_str() => {

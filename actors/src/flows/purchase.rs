@@ -10,6 +10,7 @@ use agora_apply::schema;
 use agora_domain::{
     AccountCommand, Change, Entity, FULFILMENT_LEVEL, Kind, Money, Order, OrderCommand, OrderEvent, OrderId,
     OrderStatus, PlaceOrder, Rejection, SELLING_LEVEL, Sku, SkuId,
+    annotation::AnnotationChange,
     document::AUDIT_LEVEL,
     order::{Holdings, Line, Part, PaymentMethod},
     pricing::PromotionTerms,
@@ -23,6 +24,7 @@ use agora_domain::{
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, Round, granted},
     flows::{
+        annotations,
         document_grants::failed,
         holdings::{Holder, held_by, secure},
         order_effects::end_attempts,
@@ -69,7 +71,7 @@ pub(super) async fn place_orders(checkout: &Checkout<'_>, batch: &[PlaceOrder], 
     };
     let mut decided = if batch.iter().any(is_priced) {
         let purchases: Vec<Purchase> = batch.iter().cloned().map(Purchase::from).collect();
-        Box::pin(place_many(checkout, &rules, &purchases)).await?
+        Box::pin(place_many(checkout, &rules, &purchases, &[])).await?
     } else {
         orders::place_many(checkout, batch, round).await?
     };
@@ -85,7 +87,10 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &PurchaseRequest) 
             let reservation = reservations::named(checkout, *reservation).await?;
             place_one(checkout, &rules, purchase, Some(reservation)).await?
         }
-        PurchaseRequest::PlaceMany(purchases) => place_many(checkout, &rules, purchases).await?,
+        PurchaseRequest::PlaceMany(purchases) => place_many(checkout, &rules, purchases, &[]).await?,
+        PurchaseRequest::PlaceAnnotated { purchases, annotations } => {
+            place_many(checkout, &rules, purchases, annotations).await?
+        }
         PurchaseRequest::Edit(changes) => edit(checkout, &rules, changes).await?,
     };
     decided.grants.rules = Some(rules.into());
@@ -122,14 +127,31 @@ async fn place_one(
     Ok(decided)
 }
 
-async fn place_many(checkout: &Checkout<'_>, rules: &ShopRules, purchases: &[Purchase]) -> FlowResult<Decided> {
+async fn place_many(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    purchases: &[Purchase],
+    changes: &[AnnotationChange],
+) -> FlowResult<Decided> {
     let mut decided = Decided::nothing(Outcome::None, 0);
     let mut own = OwnChanges::default();
-    let mut items = Vec::with_capacity(purchases.len());
-    for purchase in purchases {
+    let mut items: Vec<Result<OrderId, Rejection>> = Vec::with_capacity(purchases.len());
+    for (row, purchase) in purchases.iter().enumerate() {
         let before = decided.changes.len();
-        match place_after(checkout, rules, purchase, None, &own, &mut decided).await {
-            Ok(order) => items.push(Ok(order)),
+        let change = changes.get(row).filter(|change| change.is_stored());
+        let earlier = changes.iter().zip(&items);
+        let checked = change.map_or(Ok(()), |change| annotations::check_in_batch(checkout, change, earlier));
+        let placed = match checked {
+            Ok(()) => place_after(checkout, rules, purchase, None, &own, &mut decided).await,
+            Err(halt) => Err(halt),
+        };
+        match placed {
+            Ok(order) => {
+                if let Some(change) = change {
+                    Box::pin(annotations::add_in_batch(checkout, order, change, &mut decided)).await?;
+                }
+                items.push(Ok(order));
+            }
             Err(Halt::Refuse(rejection, decided_at)) => {
                 assert_eq!(decided.changes.len(), before, "a rejected order must take nothing");
                 decided.decided_at = decided.decided_at.max(decided_at);

@@ -358,6 +358,8 @@ pub struct Call {
     received: Option<Bytes>,
     /// Is written in one transaction with the handler's command that has the idempotency key.
     pub(crate) annotation: Option<Box<AnnotationChange>>,
+    /// One for each order of a batch. Empty if none of them has an external id or metadata.
+    pub batch_annotations: Vec<AnnotationChange>,
 }
 
 impl Call {
@@ -484,6 +486,23 @@ impl Call {
     /// Whether the body had `external_id` or `metadata`, so that it needs no other field.
     pub fn has_annotation(&self) -> bool {
         self.annotation.is_some()
+    }
+
+    /// Returns a copy without the body, for a handler that only reads.
+    pub(crate) fn for_reading(&self) -> Self {
+        Self {
+            api: self.api.clone(),
+            headers: self.headers.clone(),
+            extensions: http::Extensions::new(),
+            uri: self.uri.clone(),
+            endpoint: Arc::clone(&self.endpoint),
+            params: self.params.clone(),
+            body: Mutex::default(),
+            received: None,
+            annotation: None,
+            batch_annotations: Vec::new(),
+            ..*self
+        }
     }
 
     /// Gives a request a path parameter, for the handler of another endpoint.
@@ -800,6 +819,7 @@ async fn run(
         body: Mutex::new(body),
         received: None,
         annotation: None,
+        batch_annotations: Vec::new(),
     };
     let (deadline, requester) = (call.deadline, call.requester);
     let mut result = if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {

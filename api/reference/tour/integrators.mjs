@@ -8,4 +8,5 @@ export async function integrators(tour) {
     await tour.call(`annotate${kind}`, { external_id, metadata: { cost_centre: '4100' } });
     await tour.call(`get${kind}Annotation`);
   }
+  for (const kind of ['Order', 'Shipment', 'Refund']) await tour.call(`change${kind}`, { metadata: { exported: 'yes' } });
 }

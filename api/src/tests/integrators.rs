@@ -49,6 +49,12 @@ async fn all_six_resources_are_created_with_an_external_id_and_found_by_it() {
         for shown in [&created, &listed[0]] {
             assert_eq!((&shown["external_id"], &shown["metadata"]), (&json!("X-1"), &json!({"list": list})));
         }
+        if [ORDERS, "/api/v2/shipments", "/api/v2/refunds"].contains(&list) {
+            let path = format!("{list}/{}", text(&created["id"]));
+            let changed = bench.write(ask(Method::PATCH, &path).json(&json!({"metadata": {"a": "1"}}))).await;
+            assert_eq!(changed.expect(200)["metadata"], json!({"a": "1", "list": list}));
+            assert_eq!(changed.json()["id"], created["id"]);
+        }
         assert!(found(&bench, list, "X").await.is_empty() && found(&bench, list, "").await.is_empty());
         created
     };
@@ -88,6 +94,79 @@ async fn a_duplicate_names_the_owner_and_reserves_nothing_but_a_retry_is_replaye
     bench.write(annotate(&path, json!({"external_id": "SO-1"}))).await.problem(409, "DUPLICATE_EXTERNAL_ID");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn each_order_of_a_batch_takes_the_two_fields_and_is_rejected_alone() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("TEA", 100, 10).await, bench.account(0).await);
+    let old = bench.write(order_with(&account, &sku, json!({"external_id": "OLD"}))).await.expect(201);
+    let one = |id: Option<&str>, units: u64, metadata: Value| json!({"customer_id": account, "items": items(&[(&sku, units)]), "external_id": id, "metadata": metadata});
+    let batch = |orders: Value| post("/api/v2/orders/batch", json!({"orders": orders}));
+    let too_large: Value = (0..50).map(|key| (format!("k{key}"), "茶".repeat(500))).collect();
+    let orders = json!([
+        one(Some("A"), 99, Value::Null),
+        one(Some("A"), 1, json!({"a": "1"})),
+        one(Some("A"), 1, Value::Null),
+        one(Some("OLD"), 1, Value::Null),
+        one(Some("B"), 1, too_large),
+        one(None, 1, Value::Null),
+    ]);
+    let placed = bench.write(batch(orders.clone()).key("batch")).await.expect(200);
+    let results = placed["results"].as_array().unwrap();
+    let accepted: Vec<bool> = results.iter().map(|result| result["status"] == 201).collect();
+    assert_eq!(accepted, [false, true, false, false, false, true]);
+    let new = &results[1]["order"];
+    assert_eq!(json!([new["external_id"], new["metadata"]]), json!(["A", {"a": "1"}]));
+    assert_eq!(results[2]["problem"]["details"]["existing_id"], new["id"]);
+    assert_eq!(results[3]["problem"]["details"]["existing_id"], old["id"]);
+    assert_eq!(found(&bench, ORDERS, "A").await[0]["id"], new["id"]);
+    assert_eq!(bench.write(batch(orders).key("batch")).await.expect(200), placed);
+    assert_eq!(bench.stock(&sku).await, (10, 4, 6));
+
+    let invalid = bench.write(batch(json!([one(None, 1, Value::Null), one(None, 1, json!({"a": 1}))]))).await;
+    assert_eq!(invalid.problem(400, "VALIDATION_FAILED")["errors"][0]["pointer"], "/orders/1/metadata/a");
+    let racing = (0..4).map(|_| bench.write(batch(json!([one(Some("C"), 1, Value::Null)]))));
+    let racing = futures_util::future::join_all(racing).await;
+    assert_eq!(racing.iter().filter(|got| got.expect(200)["results"][0]["status"] == 201).count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_conditional_read_notices_exactly_the_changes_of_its_own_annotation() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("TEA", 100, 10).await, bench.account(0).await);
+    let placed = bench.write(order_with(&account, &sku, json!({})).key("one")).await.expect(201);
+    let (order, sku) = (format!("{ORDERS}/{}", text(&placed["order_no"])), format!("/api/v2/skus/{sku}"));
+    let (by_key, other) = (format!("{ORDERS}/by-idempotency-key/one"), sku_path(&bench, "TIN").await);
+    let tag = async |path: &str| bench.send(get(path)).await.header("etag").unwrap().to_owned();
+    for (round, (read, object)) in [(&order, &order), (&by_key, &order), (&sku, &sku)].into_iter().enumerate() {
+        let change = json!({"metadata": {"round": round.to_string()}});
+        let known = tag(read).await;
+        bench.write(annotate(&other, change.clone())).await.expect(200);
+        assert_eq!(bench.send(get(read).header("if-none-match", &known)).await.status, 304, "{read}");
+        bench.write(annotate(object, change.clone())).await.expect(200);
+        let changed = bench.send(get(read).header("if-none-match", &known)).await;
+        assert_eq!(changed.expect(200)["metadata"], change["metadata"]);
+        let cached = bench.send(get(read).header("if-none-match", changed.header("etag").unwrap())).await;
+        assert_eq!((cached.status, cached.header("etag")), (304, changed.header("etag")), "{read}");
+    }
+    let rename = ask(Method::PATCH, &sku).json(&json!({"name": "New"})).header("if-match", &tag(&sku).await);
+    bench.write(rename).await.expect(200);
+}
+
+/// Like a product of release 0.7, the second one has no claim on its external id.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_product_without_a_claim_on_its_external_id_is_found() {
+    let bench = Bench::start().await;
+    let first = bench.write(product("A", "X-17")).await.expect(201);
+    let second = bench.write(product("B", "X-17")).await.expect(201);
+    let path = format!("{PRODUCTS}/{}", text(&first["id"]));
+    let removed = bench.write(annotate(&path, json!({"external_id": null}))).await;
+    let index = removed.header("x-log-index").unwrap();
+    for list in [format!("{PRODUCTS}?external_id=X-17"), "/api/v2/search?q=X-17".to_owned()] {
+        let page = bench.send(get(&list).header("min-index", index)).await.expect(200);
+        assert_eq!(page["data"][0]["id"], second["id"], "{list}");
+    }
+}
+
 /// brave-intl/bat-go#2179, saleor/saleor-dashboard#3558: a change erases other keys.
 /// medusajs/medusa#16163: one of several keys cannot be removed.
 #[tokio::test(flavor = "multi_thread")]
@@ -100,8 +179,7 @@ async fn metadata_is_merged_by_key_and_bounded() {
         change(json!({"a": null, "b": "", "d": "4"})).await.expect(200)["metadata"],
         json!({"c": "3", "d": "4"})
     );
-    let cached = bench.send(get(&path).header("if-none-match", "*")).await.expect(200);
-    assert_eq!(cached["metadata"], json!({"c": "3", "d": "4"}));
+    assert_eq!(bench.send(get(&path)).await.expect(200)["metadata"], json!({"c": "3", "d": "4"}));
     for bad in [json!([]), json!({"a": 1}), json!({"": "1"}), json!({"$a": "1"}), json!({"a": "x".repeat(501)})] {
         change(bad).await.problem(400, "VALIDATION_FAILED");
     }
@@ -211,6 +289,12 @@ async fn products_share_an_external_id_only_until_the_shop_is_set_up() {
     let bench = Bench::start().await;
     let first = bench.write(product("A", "17")).await.expect(201);
     let second = bench.write(product("B", "17")).await.expect(201);
+    let page = get(&format!("{PRODUCTS}?external_id=17&limit=1")).header("min-index", &second["log_index"].to_string());
+    let page = bench.send(page).await.expect(200);
+    let rest = found(&bench, PRODUCTS, &format!("17&cursor={}", text(&page["next_cursor"]))).await;
+    assert_eq!(rest.len(), 1);
+    let both = [&page["data"][0]["id"], &rest[0]["id"]];
+    assert!(both.contains(&&first["id"]) && both.contains(&&second["id"]), "{both:?}");
     bench.set_up().await;
     let refused = bench.write(product("C", "17")).await.problem(409, "DUPLICATE_EXTERNAL_ID");
     assert_eq!(refused["details"]["existing_id"], first["id"]);
@@ -227,6 +311,7 @@ async fn customer_id_is_another_name_for_the_buyer() {
     let placed = bench.write(order_with(&account, &sku, json!({})).key("one")).await.expect(201);
     assert_eq!((&placed["customer_id"], &placed["user_id"]), (&json!(account), &json!(account)));
     assert_eq!(bench.write(post(ORDERS, order(&account, &[(&sku, 2)])).key("one")).await.expect(201), placed);
+    assert_eq!(bench.send(get(&format!("/api/v2/wallets/{account}"))).await.expect(200)["customer_id"], json!(account));
     let both = bench.write(order_with(&account, &sku, json!({"user_id": other}))).await;
     assert_eq!(both.problem(400, "VALIDATION_FAILED")["errors"][0]["pointer"], "/customer_id");
     let listed = bench.send(get(&format!("{ORDERS}?customer_id={other}"))).await.expect(200);

@@ -4,6 +4,7 @@ use agora_domain::{
     Command,
     annotation::{AnnotatedKind, AnnotationChange},
     buyers::{BuyerRequest, MovedCustomer, PasswordReset},
+    purchase::{Purchase, PurchaseRequest},
     time::Timestamp,
 };
 
@@ -21,5 +22,6 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
     });
     let created = Command::Annotated { command: Box::new(create), change: change(AnnotatedKind::Customer) };
     let changes = AnnotatedKind::ALL.map(|kind| Command::Annotate { object: DOCUMENT, change: change(kind) });
-    changes.into_iter().chain([created])
+    let (purchases, annotations) = (vec![Purchase::default()], vec![*change(AnnotatedKind::Order)]);
+    changes.into_iter().chain([created, Command::Purchase(PurchaseRequest::PlaceAnnotated { purchases, annotations })])
 }

@@ -30,17 +30,19 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     let of_resource = |resource: &'static AnnotatedResource| {
         let (path, reading, changing) = resource.annotation;
-        [
-            Endpoint::get(path, Access::Shop, reading, move |call: Call| read(call, resource))
-                .needs(resource.kind.read_permission())
-                .about("Returns its external id and its metadata.")
-                .gives("Annotation"),
-            Endpoint::write(Method::PATCH, path, changing, move |call: Call| change(call, resource))
+        let patch = |path: &'static str, operation: &'static str, schema: &'static str| {
+            Endpoint::write(Method::PATCH, path, operation, move |call: Call| change(call, resource))
                 .needs(resource.write_permission)
                 .about("Changes its external id, or some keys of its metadata.")
                 .takes("AnnotationPatch")
-                .gives("Annotation"),
-        ]
+                .gives(schema)
+        };
+        let get = Endpoint::get(path, Access::Shop, reading, move |call: Call| read(call, resource))
+            .needs(resource.kind.read_permission())
+            .about("Returns its external id and its metadata.")
+            .gives("Annotation");
+        let plain = resource.plain_patch.map(|name| patch(path.trim_end_matches("/annotation"), name, resource.schema));
+        [get, patch(path, changing, "Annotation")].into_iter().chain(plain)
     };
     RESOURCES.iter().flat_map(of_resource).collect()
 }
@@ -67,7 +69,7 @@ async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResu
     if external_id.is_none() && metadata.is_none() {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
     }
-    let change = fields::read(&mut check, kind, external_id, metadata);
+    let change = fields::read(&mut check, "", kind, external_id, metadata);
     let change = check.done(Some(change))?;
     find(&identity::read(&call.api, Consistency::Linearizable, None).await?, kind, object)?;
     let written = call.write(command(object, change)).await?;

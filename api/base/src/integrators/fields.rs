@@ -15,9 +15,10 @@ use crate::{
     response::schema::{about, body, label, object, one_of, or_null, string, text},
 };
 
-/// Checks the two fields of a request.
+/// Checks the two fields of a request. `at` points to the object that has them.
 pub fn read(
     check: &mut Check,
+    at: &str,
     kind: AnnotatedKind,
     external_id: Option<Value>,
     metadata: Option<Value>,
@@ -26,42 +27,45 @@ pub fn read(
     match external_id {
         None => {}
         Some(Value::Null) => change.external_id = Some(String::new()),
-        Some(Value::String(id)) => change.external_id = check.label(format_args!("/external_id"), &id, NAME_CHARS_MAX),
-        Some(_) => check.wrong(format_args!("/external_id"), "WRONG_TYPE", format_args!("must be a text or null")),
+        Some(Value::String(id)) => {
+            change.external_id = check.label(format_args!("{at}/external_id"), &id, NAME_CHARS_MAX);
+        }
+        Some(_) => check.wrong(format_args!("{at}/external_id"), "WRONG_TYPE", format_args!("must be a text or null")),
     }
     match metadata {
         None => {}
         Some(Value::Null) => change.clears_metadata = true,
         Some(Value::Object(entries)) if entries.len() > METADATA_KEYS_MAX => {
             let message = format_args!("must have at most {METADATA_KEYS_MAX} keys");
-            check.wrong(format_args!("/metadata"), "TOO_MANY", message);
+            check.wrong(format_args!("{at}/metadata"), "TOO_MANY", message);
         }
         Some(Value::Object(entries)) => {
-            change.metadata = entries.into_iter().filter_map(|(key, value)| read_entry(check, key, value)).collect();
+            change.metadata =
+                entries.into_iter().filter_map(|(key, value)| read_entry(check, at, key, value)).collect();
         }
-        Some(_) => check.wrong(format_args!("/metadata"), "WRONG_TYPE", format_args!("must be an object or null")),
+        Some(_) => check.wrong(format_args!("{at}/metadata"), "WRONG_TYPE", format_args!("must be an object or null")),
     }
     change
 }
 
-fn read_entry(check: &mut Check, key: String, value: Value) -> Option<(String, String)> {
+fn read_entry(check: &mut Check, at: &str, key: String, value: Value) -> Option<(String, String)> {
     // `serde_json` gives a meaning to some names that begin with `$`.
     let is_plain = !key.starts_with('$') && !key.chars().any(char::is_control);
     if !is_plain || !(1..=METADATA_KEY_CHARS_MAX).contains(&key.chars().count()) {
         let message = format_args!(
             "keys must have 1 to {METADATA_KEY_CHARS_MAX} characters, no control characters, and no $ at the start"
         );
-        check.wrong(format_args!("/metadata"), "INVALID", message);
+        check.wrong(format_args!("{at}/metadata"), "INVALID", message);
         return None;
     }
-    let at = key.replace('~', "~0").replace('/', "~1");
+    let name = key.replace('~', "~0").replace('/', "~1");
     match value {
         Value::Null => Some((key, String::new())),
         Value::String(value) => {
-            Some((key, check.long_text(format_args!("/metadata/{at}"), value, METADATA_VALUE_CHARS_MAX)?))
+            Some((key, check.long_text(format_args!("{at}/metadata/{name}"), value, METADATA_VALUE_CHARS_MAX)?))
         }
         _ => {
-            check.wrong(format_args!("/metadata/{at}"), "WRONG_TYPE", format_args!("must be a text or null"));
+            check.wrong(format_args!("{at}/metadata/{name}"), "WRONG_TYPE", format_args!("must be a text or null"));
             None
         }
     }
@@ -81,7 +85,7 @@ pub fn declare(schemas: &mut Value) {
     let map = || json!({"type": "object", "additionalProperties": string()});
     let given_id = about(
         or_null(label(NAME_CHARS_MAX)),
-        "Its id in another system, unique among its kind; null for none. Not for buyers, and not in a batch.",
+        "Its id in another system, unique among its kind; null for none. Not for buyers.",
     );
     let given_metadata = json!({
         "type": ["object", "null"],
@@ -89,7 +93,7 @@ pub fn declare(schemas: &mut Value) {
         "maxProperties": METADATA_KEYS_MAX,
         "description": format!(
             "Texts of your own, by keys of up to {METADATA_KEY_CHARS_MAX} characters. Other keys are kept. Null or \
-             an empty text removes a key, and null for the whole removes all. Not for buyers, and not in a batch."
+             an empty text removes a key, and null for the whole removes all. Not for buyers."
         ),
     });
     let shown = |what: &str| format!("{what} For staff and programs, if there is any, except after an action.");

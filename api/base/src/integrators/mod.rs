@@ -1,17 +1,18 @@
 //! What programs need to connect their own records: external ids, metadata, and one name for the buyer.
 //!
 //! [`extend`] wraps the endpoints of the subjects, and [`declare`] completes their schemas, so no
-//! handler knows about these fields.
+//! handler parses or shows these fields.
 
 mod annotations;
 mod buyer_names;
 mod fields;
+mod products;
 mod resources;
 mod wrappers;
 
 use serde_json::Value;
 
-pub use self::annotations::endpoints;
+pub use self::{annotations::endpoints, products::products_with};
 use crate::endpoint::Endpoint;
 
 pub fn extend(endpoints: Vec<Endpoint>) -> Vec<Endpoint> {

@@ -10,6 +10,8 @@ pub struct AnnotatedResource {
     pub creation: (&'static str, &'static str),
     /// The schema of its `PATCH`, if it has one.
     pub patch: Option<&'static str>,
+    /// The operation of a `PATCH` with only the two fields, if it has no other.
+    pub plain_patch: Option<&'static str>,
     /// The operation that returns one, and its path parameter.
     pub read: (&'static str, &'static str),
     /// The path of its annotation, and the operations that read and change it.
@@ -24,6 +26,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         page_schema: "OrderPage",
         creation: ("NewOrder", "Order"),
         patch: None,
+        plain_patch: Some("changeOrder"),
         read: ("getOrder", "order_no"),
         annotation: ("/api/v2/orders/{order_no}/annotation", "getOrderAnnotation", "annotateOrder"),
         write_permission: Permission::OrdersWrite,
@@ -34,6 +37,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         page_schema: "CustomerPage",
         creation: ("CustomerToCreate", "Customer"),
         patch: Some("CustomerPatch"),
+        plain_patch: None,
         read: ("getCustomer", "account_id"),
         annotation: ("/api/v2/customers/{account_id}/annotation", "getCustomerAnnotation", "annotateCustomer"),
         write_permission: Permission::CustomersWrite,
@@ -44,6 +48,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         page_schema: "ProductPage",
         creation: ("NewProduct", "Product"),
         patch: Some("ProductPatch"),
+        plain_patch: None,
         read: ("getProduct", "product_id"),
         annotation: ("/api/v2/products/{product_id}/annotation", "getProductAnnotation", "annotateProduct"),
         write_permission: Permission::CatalogWrite,
@@ -54,6 +59,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         page_schema: "SkuPage",
         creation: ("NewSku", "Sku"),
         patch: Some("SkuPatch"),
+        plain_patch: None,
         read: ("getSku", "sku_id"),
         annotation: ("/api/v2/skus/{sku_id}/annotation", "getSkuAnnotation", "annotateSku"),
         write_permission: Permission::CatalogWrite,
@@ -64,6 +70,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         page_schema: "ParcelPage",
         creation: ("NewShipment", "Parcel"),
         patch: None,
+        plain_patch: Some("changeShipment"),
         read: ("getShipment", "shipment_id"),
         annotation: ("/api/v2/shipments/{shipment_id}/annotation", "getShipmentAnnotation", "annotateShipment"),
         write_permission: Permission::ShipmentsWrite,
@@ -74,6 +81,7 @@ pub static RESOURCES: [AnnotatedResource; 6] = [
         page_schema: "RefundPage",
         creation: ("NewRefund", "RefundOrPreview"),
         patch: None,
+        plain_patch: Some("changeRefund"),
         read: ("getRefund", "refund_id"),
         annotation: ("/api/v2/refunds/{refund_id}/annotation", "getRefundAnnotation", "annotateRefund"),
         write_permission: Permission::RefundsWrite,

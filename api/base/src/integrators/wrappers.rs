@@ -6,6 +6,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     AUDIT_LEVEL, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
+    command::BATCH_ORDERS_MAX,
     document::ListKey,
 };
 use http::{Method, header::IF_NONE_MATCH};
@@ -14,19 +15,27 @@ use serde_json::{Value, json};
 use super::{
     annotations::object_of,
     fields,
+    products::products_with,
     resources::{AnnotatedResource, RESOURCES},
 };
 use crate::{
     access::identity,
     endpoint::{Call, Endpoint, Handler},
-    request::{body::fields_if_any, check::Check, headers::Reading},
+    request::{
+        body::fields_if_any,
+        check::Check,
+        cursor::{Cursor, now_s},
+        headers::Reading,
+    },
     response::{
         page::{CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
         reply::Reply,
     },
+    state::ApiState,
 };
 
+const QUOTED_FIELDS: [&str; 2] = ["\"external_id\"", "\"metadata\""];
 /// The parameters of lists that select nothing.
 const PAGE_PARAMETERS: [&str; 6] = ["external_id", "limit", "cursor", "count", "sort", "expand"];
 
@@ -38,8 +47,13 @@ pub fn wrap(mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
             let gives = endpoint.gives.map(|(schema, _)| schema).filter(|_| endpoint.method == Method::GET);
             if endpoint.takes == Some(resource.creation.0) {
                 endpoint.wrap(move |call, next| create(call, next, resource.kind));
+            } else if endpoint.takes == Some("NewOrders") && resource.kind == AnnotatedKind::Order {
+                endpoint.wrap(create_orders);
+            } else if Some(endpoint.operation) == resource.plain_patch {
+                let one = Arc::clone(&one);
+                endpoint.wrap(move |call, next| plain_patch(call, next, Arc::clone(&one), resource));
             } else if gives == Some(resource.schema) {
-                endpoint.wrap(move |call, next| read(call, next, resource.kind));
+                endpoint.wrap(move |call, next| read(call, next, resource));
             } else if gives == Some(resource.page_schema) {
                 let (one, names) = (Arc::clone(&one), endpoint.query);
                 endpoint.wrap(move |call, next| list(call, next, Arc::clone(&one), resource, names));
@@ -62,7 +76,7 @@ fn forbidden() -> Box<Problem> {
 
 /// Removes the two fields from the body, except a product's external id, which is its own field.
 async fn take_change(call: &mut Call, kind: AnnotatedKind) -> ApiResult<Option<AnnotationChange>> {
-    let Some(mut given) = fields_if_any(call.peek_body().await?, &["\"external_id\"", "\"metadata\""]) else {
+    let Some(mut given) = fields_if_any(call.peek_body().await?, &QUOTED_FIELDS) else {
         return Ok(None);
     };
     let is_product = kind == AnnotatedKind::Product;
@@ -74,7 +88,7 @@ async fn take_change(call: &mut Call, kind: AnnotatedKind) -> ApiResult<Option<A
             return Err(forbidden());
         }
         let mut check = Check::default();
-        let read = fields::read(&mut check, kind, external_id, metadata);
+        let read = fields::read(&mut check, "", kind, external_id, metadata);
         change = Some(check.done(Some(read))?);
         call.replace_body(json!(given).to_string());
     }
@@ -85,18 +99,74 @@ async fn take_change(call: &mut Call, kind: AnnotatedKind) -> ApiResult<Option<A
 }
 
 async fn create(mut call: Call, next: Handler, kind: AnnotatedKind) -> ApiResult<Reply> {
-    let Some(mut change) = take_change(&mut call, kind).await? else { return next(call).await };
-    change.clears_metadata = false;
-    change.external_id.take_if(|id| id.is_empty());
-    change.metadata.retain(|_, value| !value.is_empty());
+    let Some(change) = take_change(&mut call, kind).await?.map(without_removals) else { return next(call).await };
     if change == AnnotationChange::none(kind) {
         return next(call).await;
     }
-    // The response is made from the request, so that a retry gets the same.
-    let annotation = Annotation::empty(kind, Uid(0)).changed(&change).map_err(|refusal| Problem::from(&refusal))?;
+    let annotation = of_new_object(&change)?;
     call.annotation = Some(Box::new(change));
     let reply = next(call).await?;
     with_fields(reply, &annotation).await
+}
+
+async fn create_orders(mut call: Call, next: Handler) -> ApiResult<Reply> {
+    let Some(mut given) = fields_if_any(call.peek_body().await?, &QUOTED_FIELDS) else { return next(call).await };
+    let (mut check, mut changes) = (Check::default(), Vec::new());
+    for (row, order) in given.get_mut("orders").and_then(Value::as_array_mut).into_iter().flatten().enumerate() {
+        let mut take = |name: &str| order.as_object_mut().and_then(|order| order.remove(name));
+        let (external_id, metadata) = (take("external_id"), take("metadata"));
+        if (external_id.is_some() || metadata.is_some()) && !is_of_shop(&call) {
+            return Err(forbidden());
+        }
+        let change = fields::read(&mut check, &format!("/orders/{row}"), AnnotatedKind::Order, external_id, metadata);
+        // The handler rejects a longer batch.
+        changes.extend((row < BATCH_ORDERS_MAX).then(|| without_removals(change)));
+    }
+    let changes = check.done(Some(changes))?;
+    call.replace_body(Value::Object(given).to_string());
+    if !changes.iter().any(AnnotationChange::is_stored) {
+        return next(call).await;
+    }
+    let annotations = changes.iter().map(of_new_object).collect::<ApiResult<Vec<_>>>()?;
+    call.batch_annotations = changes;
+    let mut reply = next(call).await?;
+    let mut body = json_of(&mut reply).await?;
+    for (result, annotation) in body["results"].as_array_mut().into_iter().flatten().zip(&annotations) {
+        if let Some(order) = result.get_mut("order") {
+            fields::show(order, annotation);
+        }
+    }
+    Ok(reply.with_body(body.to_string()))
+}
+
+fn without_removals(mut change: AnnotationChange) -> AnnotationChange {
+    change.clears_metadata = false;
+    change.external_id.take_if(|id| id.is_empty());
+    change.metadata.retain(|_, value| !value.is_empty());
+    change
+}
+
+/// The response to a creation is made from the request, so that a retry gets the same.
+fn of_new_object(change: &AnnotationChange) -> ApiResult<Annotation> {
+    Ok(Annotation::empty(change.kind, Uid(0)).changed(change).map_err(|refusal| Problem::from(&refusal))?)
+}
+
+/// `next` changes the annotation. The response has what `one` then returns.
+async fn plain_patch(
+    call: Call,
+    next: Handler,
+    one: Handler,
+    resource: &'static AnnotatedResource,
+) -> ApiResult<Reply> {
+    let mut reading = call.for_reading();
+    // Headers such as `If-None-Match` and `Consistency` do not apply to a write.
+    reading.headers.clear();
+    let written = next(call).await?;
+    // The change was applied, so an error must not claim otherwise.
+    let mut shown = read(reading, one, resource)
+        .await
+        .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
+    Ok(written.with_body(shown.take_body().await?))
 }
 
 async fn patch(mut call: Call, next: Handler, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
@@ -131,46 +201,75 @@ fn unique_product_id(call: &Call, given: Option<&Value>, has_metadata: bool) -> 
 }
 
 /// Reads one resource or a page, and adds the annotations.
-async fn read(mut call: Call, next: Handler, kind: AnnotatedKind) -> ApiResult<Reply> {
+async fn read(call: Call, next: Handler, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
     if !is_of_shop(&call) {
         return next(call).await;
     }
     let api = call.api.clone();
-    // An annotation changes without a new version of its object.
-    if call.headers.contains_key(IF_NONE_MATCH) && has_annotations(&api.shop.read_local()?) {
-        call.headers.remove(IF_NONE_MATCH);
+    let again = call.headers.contains_key(IF_NONE_MATCH).then(|| Box::new(call.for_reading()));
+    let reply = next(call).await?;
+    let again = again.filter(|_| reply.is_not_modified());
+    match again {
+        Some(again) => Box::pin(revalidate(*again, next, resource, reply)).await,
+        None => with_annotations(&api, resource.kind, reply).await,
     }
-    let mut reply = next(call).await?;
+}
+
+/// The handler has found the object unchanged, but its annotation has a version of its own.
+async fn revalidate(
+    mut call: Call,
+    next: Handler,
+    resource: &'static AnnotatedResource,
+    unchanged: Reply,
+) -> ApiResult<Reply> {
+    let (api, kind) = (call.api.clone(), resource.kind);
+    if let Ok(object) = object_of(&call, resource) {
+        let stored = api.shop.read_local()?.document::<Annotation>(kind.annotation_id(object).into())?;
+        let unchanged = unchanged.annotated(stored.map_or(0, |document| document.version));
+        if unchanged.is_known(&call.headers) {
+            return Ok(unchanged);
+        }
+    }
+    let headers = call.headers.clone();
+    call.headers.remove(IF_NONE_MATCH);
+    let reply = next(call).await?;
+    let reply = with_annotations(&api, kind, reply).await?;
+    Ok(if reply.is_known(&headers) { reply.into_not_modified() } else { reply })
+}
+
+async fn with_annotations(api: &ApiState, kind: AnnotatedKind, mut reply: Reply) -> ApiResult<Reply> {
     if !reply.is_json() || !has_annotations(&api.shop.read_local()?) {
         return Ok(reply);
     }
     let mut body = json_of(&mut reply).await?;
     let rows = api.shop.read_local()?;
-    let items = if let Some(page) = body.get_mut("data").and_then(Value::as_array_mut) {
-        page.iter_mut().try_for_each(|item| annotate(&rows, kind, item))
+    if let Some(page) = body.get_mut("data").and_then(Value::as_array_mut) {
+        for item in page {
+            annotate(&rows, kind, item)?;
+        }
     } else {
-        annotate(&rows, kind, &mut body)
-    };
-    items.map(|()| reply.with_body(body.to_string()))
+        reply = reply.annotated(annotate(&rows, kind, &mut body)?);
+    }
+    Ok(reply.with_body(body.to_string()))
 }
 
 fn has_annotations(rows: &ReadView) -> bool {
     rows.document_ids::<Annotation>(ListKey::ALL, None, false).next().is_some()
 }
 
-fn annotate(rows: &ReadView, kind: AnnotatedKind, item: &mut Value) -> ApiResult<()> {
+/// Returns the version of the annotation, or 0 if there is none.
+fn annotate(rows: &ReadView, kind: AnnotatedKind, item: &mut Value) -> ApiResult<u64> {
     let object = item["id"].as_str().and_then(|id| id.strip_prefix(kind.id_prefix())?.parse::<Uid>().ok());
-    if let Some(object) = object
-        && let Some(annotation) = rows.content::<Annotation>(kind.annotation_id(object))?
-    {
-        fields::show(item, &annotation);
-    }
-    Ok(())
+    let Some(object) = object else { return Ok(0) };
+    let Some(document) = rows.document::<Annotation>(kind.annotation_id(object).into())? else { return Ok(0) };
+    let annotation: Annotation = document.read()?;
+    fields::show(item, &annotation);
+    Ok(document.version)
 }
 
 /// With `external_id`, the page has what `one` returns. `names` are the parameters of the list.
 async fn list(
-    mut call: Call,
+    call: Call,
     next: Handler,
     one: Handler,
     resource: &'static AnnotatedResource,
@@ -179,32 +278,43 @@ async fn list(
     let kind = resource.kind;
     // An empty id finds nothing: a program that lacks an id must not get other objects.
     let wanted = call.query()?.get("external_id").map(str::to_owned);
-    let Some(wanted) = wanted else { return read(call, next, kind).await };
+    let Some(wanted) = wanted else { return read(call, next, resource).await };
     if !is_of_shop(&call) {
         return Err(forbidden());
     }
-    let is_counted = {
+    let list_name = format!("{} with external_id {wanted}", kind.as_str());
+    let (limit, cursor, is_counted) = {
         let query = call.query()?;
         if let Some(other) = names.iter().find(|name| !PAGE_PARAMETERS.contains(*name) && query.given(name).is_some()) {
-            let message = format!("external_id selects at most one {}: leave out {other}", kind.as_str());
+            let message = format!("external_id allows no other filter: leave out {other}");
             return Err(Problem::invalid(FieldError::parameter(*other, "INVALID", message)));
         }
-        query.limit()?;
-        is_counted(&query)?
+        (query.limit()?, call.cursor(&query, &list_name)?, is_counted(&query)?)
     };
-    let (found, index, staleness) = {
-        let rows = call.view(Reading::One).await?;
+    let (owner, index, staleness) = {
+        let rows = call.view_from(Reading::One, cursor.map_or(0, |cursor| cursor.index)).await?;
         (rows.by_external_id(kind, &wanted)?, rows.index(), rows.staleness())
     };
+    let mut found: Vec<Uid> = if kind == AnnotatedKind::Product {
+        products_with(&call, index, &wanted).await?
+    } else {
+        owner.into_iter().collect()
+    };
+    let count = is_counted.then_some(CountView { value: found.len() as u64, exact: true });
+    found.retain(|object| cursor.is_none_or(|cursor| object.0 > cursor.after));
+    let has_more = found.len() > limit;
+    found.truncate(limit);
+    let last = found.last().filter(|_| has_more);
+    let next_cursor = last.map(|last| call.api.cursors.seal(&list_name, Cursor { after: last.0, index }, now_s()));
     let mut data = Vec::new();
-    if let Some(object) = found {
-        call.set_param(resource.read.1, kind.id_text(object));
-        call.headers.remove(IF_NONE_MATCH);
-        let mut reply = read(call, one, kind).await?;
+    for object in found {
+        let mut reading = call.for_reading();
+        reading.set_param(resource.read.1, kind.id_text(object));
+        reading.headers.remove(IF_NONE_MATCH);
+        let mut reply = read(reading, Arc::clone(&one), resource).await?;
         data.push(json_of(&mut reply).await?);
     }
-    let count = is_counted.then_some(CountView { value: data.len() as u64, exact: true });
-    let page = PageView { data, has_more: false, next_cursor: None, as_of_index: index };
+    let page = PageView { data, has_more, next_cursor, as_of_index: index };
     Ok(Reply::json(Success::Ok, &CountedPageView { page, count }).read(index, staleness))
 }
 

@@ -158,29 +158,48 @@ fn entity_tag(list: &[u8]) -> Option<(&[u8], &[u8])> {
     is_plain.then_some((tag, next))
 }
 
-/// Returns the version that a tag names: `v42`, or `v42-gzip` if a proxy has compressed the
-/// response.
-fn version_of(tag: &[u8]) -> Option<u64> {
+/// Returns the version that a tag names, and that of its annotation or 0: `v42` or `v42+3`, followed
+/// by `-gzip` if a proxy has compressed the response.
+fn versions_of(tag: &[u8]) -> Option<(u64, u64)> {
     const COMPRESSIONS: [&str; 4] = ["gzip", "br", "zstd", "deflate"];
-    let text = std::str::from_utf8(tag).ok()?.strip_prefix('v')?;
-    let (digits, suffix) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
+    let (version, rest) = leading_number(std::str::from_utf8(tag).ok()?.strip_prefix('v')?)?;
+    let (annotation, suffix) = rest.strip_prefix('+').map_or(Some((0, rest)), leading_number)?;
     let compression = suffix.trim_start_matches(['-', ';']);
     let is_compressed = compression.len() < suffix.len() && COMPRESSIONS.contains(&compression);
-    if suffix.is_empty() || is_compressed { digits.parse().ok() } else { None }
+    (suffix.is_empty() || is_compressed).then_some((version, annotation))
+}
+
+fn version_of(tag: &[u8]) -> Option<u64> {
+    versions_of(tag).map(|(version, _)| version)
+}
+
+fn leading_number(text: &str) -> Option<(u64, &str)> {
+    let (digits, rest) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
+    Some((digits.parse().ok()?, rest))
 }
 
 /// Whether `If-None-Match` names the version that would be sent.
 pub fn has_already(headers: &HeaderMap, version: u64) -> bool {
+    has_tag(headers, |tag| version_of(tag) == Some(version))
+}
+
+/// Whether `If-None-Match` names both the version and that of the annotation.
+pub(crate) fn has_annotated(headers: &HeaderMap, version: u64, annotation: u64) -> bool {
+    has_tag(headers, |tag| versions_of(tag) == Some((version, annotation)))
+}
+
+fn has_tag(headers: &HeaderMap, is_current: impl Fn(&[u8]) -> bool) -> bool {
     match entity_tags(headers, IF_NONE_MATCH) {
         Some(EntityTags::Any) => true,
-        Some(EntityTags::List(tags)) => tags.into_iter().any(|tag| version_of(tag) == Some(version)),
+        Some(EntityTags::List(tags)) => tags.into_iter().any(is_current),
         None => false,
     }
 }
 
-/// The entity tag of a version, such as `"v42"`.
-pub fn etag(version: u64) -> HeaderValue {
-    HeaderValue::try_from(format!("\"v{version}\"")).unwrap_or(HeaderValue::from_static("\"v0\""))
+/// The entity tag of a version, such as `"v42"`, or `"v42+3"` with the version of an annotation.
+pub fn etag(version: u64, annotation: u64) -> HeaderValue {
+    let tag = if annotation == 0 { format!("\"v{version}\"") } else { format!("\"v{version}+{annotation}\"") };
+    HeaderValue::try_from(tag).unwrap_or(HeaderValue::from_static("\"v0\""))
 }
 
 /// The kind of a read, which determines its default freshness.
@@ -364,6 +383,7 @@ mod tests {
             (Some("\"v42\", W/\"v42\" , \"v42;zstd\""), Ok(Expected::Version(42))),
             (Some("\"v7\",\"a,b\", \"v2\""), Ok(Expected::OneOf(vec![2, 7]))),
             (Some("*"), Ok(Expected::Any)),
+            (Some("W/\"v42+3-gzip\""), Ok(Expected::Version(42))),
             // Valid tags that name no version.
             (Some("\"v0\""), Ok(Expected::Version(NO_VERSION))),
             (Some("\"42\""), Ok(Expected::Version(NO_VERSION))),

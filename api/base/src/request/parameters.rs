@@ -78,7 +78,7 @@ pub fn common_in_query(name: &str) -> Option<Value> {
         "created_lt" => period("Selects up to this time or date, without it."),
         "created_lte" => period("Selects up to this time or date, including it."),
         "order_no" => about(order_no(), "Selects by the number or the id of an order."),
-        "external_id" => like("SO-1042", "Selects the one with exactly this external id. Allows no other filter."),
+        "external_id" => like("SO-1042", "Selects by the exact external id. Allows no other filter."),
         "sku_id" => about(id(SkuId::PREFIX), "Selects by SKU."),
         "location_id" => about(location_id(), "Selects by location."),
         "format" => with_default(about(one_of(&["csv", "xlsx", "ndjson"]), "The format of the file."), "csv"),

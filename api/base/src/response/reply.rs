@@ -18,7 +18,10 @@ use http::{
 use serde::Serialize;
 
 use crate::{
-    request::{headers::etag, language::Language},
+    request::{
+        headers::{etag, has_annotated},
+        language::Language,
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         text::Trace,
@@ -50,6 +53,8 @@ pub struct Reply {
     body: Body,
     content_type: HeaderValue,
     etag: Option<u64>,
+    /// The version of the annotation in the body, or 0. It is a part of the `ETag`.
+    annotation: u64,
     location: Option<String>,
     cookies: Vec<String>,
     /// Name under which a browser saves the body.
@@ -98,6 +103,7 @@ impl Reply {
             body: body.into(),
             content_type,
             etag: None,
+            annotation: 0,
             location: None,
             cookies: Vec::new(),
             file_name: None,
@@ -129,9 +135,24 @@ impl Reply {
 
     /// Whether the body is JSON that a handler has made.
     pub fn is_json(&self) -> bool {
-        self.content_type == "application/json"
-            && self.headers.is_none()
-            && self.status != Success::NotModified.status()
+        self.content_type == "application/json" && self.headers.is_none() && !self.is_not_modified()
+    }
+
+    pub(crate) fn is_not_modified(&self) -> bool {
+        self.status == Success::NotModified.status()
+    }
+
+    pub(crate) fn annotated(self, annotation: u64) -> Self {
+        Self { annotation, ..self }
+    }
+
+    /// Whether `If-None-Match` names the whole `ETag` of this response.
+    pub(crate) fn is_known(&self, headers: &HeaderMap) -> bool {
+        self.etag.is_some_and(|version| has_annotated(headers, version, self.annotation))
+    }
+
+    pub(crate) fn into_not_modified(self) -> Self {
+        Self { status: Success::NotModified.status(), body: Body::empty(), ..self }
     }
 
     pub fn log_index(&self) -> Option<u64> {
@@ -244,7 +265,7 @@ pub fn respond(reply: Reply, marks: &Marks) -> Response {
         headers.insert(CONTENT_TYPE, reply.content_type);
     }
     if let Some(version) = reply.etag {
-        headers.insert(ETAG, etag(version));
+        headers.insert(ETAG, etag(version, reply.annotation));
     }
     if let Some(location) = reply.location.and_then(|location| HeaderValue::try_from(location).ok()) {
         headers.insert(LOCATION, location);
@@ -288,7 +309,7 @@ pub fn refuse(problem: &Problem, instance: &str, language: Language, marks: &Mar
         headers.insert(ACCEPT_ENCODING, HeaderValue::from_static(encoding));
     }
     if let Some(version) = problem.etag {
-        headers.insert(ETAG, etag(version));
+        headers.insert(ETAG, etag(version, 0));
     }
     if problem.code.status() == StatusCode::UNAUTHORIZED {
         headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));

@@ -4,6 +4,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::{Access, Caller},
     endpoint::{Call, Endpoint},
+    integrators::products_with,
     request::{headers::Reading, parameters},
     response::{
         problem::{ApiResult, Success},
@@ -13,7 +14,7 @@ use agora_api_base::{
     shared::past_orders::PastOrderFilter,
 };
 use agora_domain::{
-    AccountId, Document, OrderId, SkuId, annotation::AnnotatedKind, buyers::PastOrder, catalogue::Product,
+    AccountId, Document, OrderId, SkuId, Uid, annotation::AnnotatedKind, buyers::PastOrder, catalogue::Product,
     document::DocumentId, fulfilment::Shipment, payments::Refund, people::Permission,
 };
 use agora_views::{
@@ -144,11 +145,18 @@ fn customers(tables: &ShopTables, text: &str, limit: usize, sees_contacts: bool)
 }
 
 /// Finds what has exactly this external id. A shipment or a refund is shown as its order.
-fn by_external_id(rows: &ReadView, call: &Call, text: &str) -> ApiResult<Vec<SearchResultView>> {
+fn by_external_id(rows: &ReadView, call: &Call, text: &str, products: &[Uid]) -> ApiResult<Vec<SearchResultView>> {
     let order = |id: OrderId| call.may(Permission::OrdersRead).then(|| ("order", id.to_string(), id.number()));
     let mut results: Vec<SearchResultView> = Vec::new();
+    let mut objects: Vec<(AnnotatedKind, Uid)> = Vec::new();
     for kind in AnnotatedKind::ALL.into_iter().filter(|kind| call.may(kind.read_permission())) {
-        let Some(id) = rows.by_external_id(kind, text)? else { continue };
+        if kind == AnnotatedKind::Product {
+            objects.extend(products.iter().map(|id| (kind, *id)));
+        } else {
+            objects.extend(rows.by_external_id(kind, text)?.map(|id| (kind, id)));
+        }
+    }
+    for (kind, id) in objects {
         let titled = |title: String| (kind.as_str(), kind.id_text(id), title);
         let found = match kind {
             AnnotatedKind::Order => order(OrderId(id)),
@@ -197,7 +205,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
         Some(text) if permissions.has(Permission::CustomersRead) => past_orders(&rows, call.caller, text, limit)?,
         _ => Vec::new(),
     };
-    let mut data = text.as_ref().map_or(Ok(Vec::new()), |text| by_external_id(&rows, &call, text.trim()))?;
+    let external_id = text.as_ref().map(|text| text.trim().to_owned());
     let read = move |tables: &ShopTables| {
         let Some(text) = text else { return Vec::new() };
         let folded = folded(&text);
@@ -219,6 +227,11 @@ async fn search(call: Call) -> ApiResult<Reply> {
         share(groups, limit)
     };
     let (others, as_of_index) = call.tables(0, read).await?;
+    let mut data = Vec::new();
+    if let Some(external_id) = external_id {
+        let products = products_with(&call, 0, &external_id).await?;
+        data = by_external_id(&rows, &call, &external_id, &products)?;
+    }
     data.retain(|exact| others.iter().all(|other| other.id != exact.id));
     data.extend(others);
     data.truncate(limit);

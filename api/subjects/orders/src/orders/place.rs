@@ -146,7 +146,13 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
     for purchase in &purchases {
         call.check_purchase(purchase).await?;
     }
-    let written = call.write(Command::place_many(purchases)).await?;
+    let annotations = std::mem::take(&mut call.batch_annotations);
+    let command = if annotations.is_empty() {
+        Command::place_many(purchases)
+    } else {
+        Command::Purchase(PurchaseRequest::PlaceAnnotated { purchases, annotations })
+    };
+    let written = call.write(command).await?;
     let Answer::Orders(items) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = batch(&call, items, &written);
     Ok(reply.written(written.index, written.replayed))
