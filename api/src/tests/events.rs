@@ -184,6 +184,8 @@ async fn filters_take_aliases_and_prefixes_and_reject_names_that_select_nothing(
 async fn payment_confirmed_selects_one_event_for_each_payment_of_any_method() {
     let bench = Bench::without_jobs().await;
     let (sku, account) = (bench.sku("A", 300, 9).await, bench.account(5_000).await);
+    let methods = json!({"payment_methods": ["balance", "bank_transfer", "cash_on_delivery"]});
+    bench.write(patch("/api/v2/config/checkout", 1, methods)).await.expect(200);
     let mut orders = Vec::new();
     for provider in ["balance", "balance", "bank_transfer", "cash_on_delivery"] {
         let mut request = order(&account, &[(&sku, 1)]);

@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn nobody_reads_an_unknown_kind_or_realm() {
         let removed = DocumentEvent::Removed { kind: u16::MAX, version: 2, event_type: "a.b.deleted".into() };
-        let taken = ClaimEvent::Taken { name: "webhook_code:secret".into(), owner: Uid(1) };
+        let taken = ClaimEvent::Taken { name: "unknown_code:secret".into(), owner: Uid(1) };
         let caller = Caller { permissions: Permissions::of(&Permission::ALL), ..Caller::ANYONE };
         for change in [Change::Document(Uid(1), Box::new(removed)), Change::Claim(ClaimId(Uid(2)), taken)] {
             assert!(!may_read(caller, &change), "{change:?}");

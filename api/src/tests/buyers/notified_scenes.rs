@@ -128,11 +128,12 @@ async fn a_payment_is_announced_by_sms_and_by_wechat_as_often_as_the_buyer_agree
         "provider_template_id": "T", "parameters": {"amount1": "{{amount}}"},
     });
     bench.write(post("/api/v2/notification-templates", template)).await.expect(201);
-    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    let (mut ada, _) = Shopper::customer(&bench, "ada@example.com").await;
     let consent = json!({"openid": "oAda", "template_ids": ["T"]});
     ada.send(post("/api/v2/me/wechat-subscriptions", consent)).await.expect(200);
     for count in 1..=2 {
         pay(&bench, &buy(&ada, &sku, "mock").await).await;
+        ada = Shopper::new(&bench, ada.token.clone(), &ada.send(new_cart()).await.expect(201));
         newest(&bench, "SMS", "order.paid", count).await;
         newest(&bench, "WECHAT", "order.paid", 1).await;
     }
