@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use agora_actors::domain::OrderId;
 use agora_cluster_tests::{
     check::wait_equal_digests,
     client::{Call, Client, Reply},
@@ -167,7 +168,7 @@ async fn a_restored_copy_contacts_nobody_until_it_is_resumed() {
     for path in &paths {
         client.must(0, &Call::post(&format!("{path}/resume"), json!({})), 200).await;
     }
-    let second = buy().await;
+    let second = OrderId::parse_number_or_id(&buy().await).expect("an order number").short_number();
     let mail = tokio::time::timeout(SETTLE_TIMEOUT, receivers.mail.mails.recv()).await;
     let subject = mail.expect("a mail in time").expect("a running server").subject;
     assert!(subject.contains(&second), "an order from before the resumption was announced: {subject}");
