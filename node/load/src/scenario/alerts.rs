@@ -9,7 +9,10 @@ use hyper::{Request, Response, body::Incoming, server::conn::http1, service::ser
 use hyper_util::rt::TokioIo;
 use jiff::Timestamp;
 use serde_json::json;
-use tokio::{net::TcpListener, time::timeout};
+use tokio::{
+    net::TcpListener,
+    time::{sleep, timeout},
+};
 
 use super::micros_since;
 use crate::{
@@ -20,6 +23,8 @@ use crate::{
 
 const ALERTS: usize = 10;
 const ALERT_TIMEOUT: Duration = Duration::from_secs(60);
+/// Maximum age of a list that a follower returns.
+const LIST_STALENESS: Duration = Duration::from_secs(2);
 
 /// Turns alerts on, adds a channel, and makes SKUs run low, one after the other. The nodes must be on
 /// this machine, and allowed to call it.
@@ -39,7 +44,12 @@ pub async fn measure(ground: &Ground) -> anyhow::Result<Histogram> {
         let order = json!({"user_id": goods.accounts.get(0), "items": [{"sku_id": sku, "quantity": 1}]});
         let key = format!("{run}-order-{number}");
         let (arrived, _) = tokio::try_join!(receive(&listener), shop.post("/api/v2/orders", &key, &order))?;
-        let alerts = shop.get(&format!("/api/v2/stock/alerts?sku_id={sku}")).await?;
+        let path = format!("/api/v2/stock/alerts?sku_id={sku}");
+        let mut alerts = shop.get(&path).await?;
+        if alerts.body["data"][0].is_null() {
+            sleep(LIST_STALENESS).await;
+            alerts = shop.get(&path).await?;
+        }
         let delay_us = alerts.body["data"][0]["created_at"].as_str().and_then(|time| micros_since(time, arrived));
         delays.record(delay_us.context("another SKU has caused an alert: give more --stock")?);
     }
