@@ -28,6 +28,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
+    buyers::email_address::MailLink,
     mails::{Mails, accepted_mail, action_on, busy_account},
     passwords::Passwords,
     session_steps::{DescribedPerson, begin},
@@ -95,12 +96,6 @@ struct PasswordResetRequest {
 struct PasswordByLink {
     token: String,
     password: String,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct PasswordLinkCheck {
-    token: String,
 }
 
 trait ResettablePerson: DescribedPerson + LinkHolder {
@@ -223,7 +218,7 @@ async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
 
 async fn check_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
-    let PasswordLinkCheck { token } = parse(&call.body().await?)?;
+    let MailLink { token } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
     Ok(Reply::json(Success::Ok, &json!({})).read(view.index(), view.staleness()))

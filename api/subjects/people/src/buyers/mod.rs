@@ -2,7 +2,7 @@
 //! [`crate::customers`].
 
 pub mod address_book;
-mod email_address;
+pub mod email_address;
 mod levels;
 mod order_links;
 pub mod profile;
