@@ -81,7 +81,7 @@ async fn test(args: &TestEventArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns a message like that of `POST /webhooks/{id}/test`.
+/// Returns a copy of the latest event of a type as a test, or else one without data.
 async fn test_event(client: &Client, event_type: &str) -> anyhow::Result<Value> {
     let types = client.get("/api/v2/schemas/events").await?.body;
     let is_known = output::list(&types, "data").iter().any(|known| known["type"] == event_type);
