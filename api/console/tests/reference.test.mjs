@@ -64,7 +64,7 @@ test('the command of an example is quoted for a shell', () => {
 test('a developer finds the fields of an event', async () => {
   await visit({ bypassCSP: true }, '/api-docs');
   await page.getByRole('link', { name: 'Event types', exact: true }).click();
-  await page.getByRole('link', { name: 'order.order.paid', exact: true }).click();
+  await page.getByText('order.order.paid', { exact: true }).click();
   await page.getByRole('button', { name: 'Fields of grand_total' }).click();
   await page.getByText('In minor units').waitFor();
   await assertAccessible('an event type');
