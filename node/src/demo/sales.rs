@@ -32,8 +32,8 @@ const CLIENTS: usize = 12;
 pub async fn create_customers(client: &Client) -> anyhow::Result<Vec<String>> {
     let mut ids = Vec::new();
     for (at, name) in CUSTOMERS.iter().enumerate() {
-        let body = json!({"name": name, "kind": "customer"});
-        let id = client.post("/api/v2/accounts", &format!("demo-customer-{at}"), &body).await?.id()?;
+        let body = json!({"name": name, "email": format!("customer{}@example.com", at + 1)});
+        let id = client.post("/api/v2/customers", &format!("demo-customer-{at}"), &body).await?.id()?;
         let body = json!({"amount": {"amount": BALANCE, "currency": CURRENCY}, "reason": "demo"});
         client.post(&format!("/api/v2/wallets/{id}/adjust"), &format!("demo-wallet-{at}"), &body).await?;
         ids.push(id);
