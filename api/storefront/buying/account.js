@@ -203,12 +203,21 @@ async function signOut() {
   location.replace(link('/account'));
 }
 
+/** A phone has no room for all tabs. Only their row scrolls, not the page. */
+function showCurrentTab() {
+  const tab = document.querySelector('.tabs [aria-current]');
+  if (!tab) return;
+  const { left, width } = tab.getBoundingClientRect();
+  tab.parentElement?.scrollBy(left + (width - innerWidth) / 2, 0);
+}
+
 /** @param {object} props */
 function Account(props) {
   const [shown, show] = useState(location.hash);
   const { problem, on } = useAction();
   useEffect(() => addEventListener('hashchange', () => show(location.hash)), []);
   useEffect(() => void (customer.value && countUnread()), [customer.value?.id]);
+  useEffect(showCurrentTab, [shown, customer.value?.id, unread.value]);
   const page = mailPage(shown);
   if (page) return page;
   if (!customer.value) return html`<${SignIn} />`;

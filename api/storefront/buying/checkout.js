@@ -234,7 +234,7 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
               <//>
             `)}
         </fieldset>
-        <${Text} label=${t('Note for the shop (optional)')} maxlength="200" ...${form.field('note')} />
+        <${Text} label=${t('Note for the shop (optional)')} lines="2" maxlength="200" ...${form.field('note')} />
       </form>
       <aside aria-label=${t('Order summary')} aria-busy=${pricing.isBusy}>
         ${quote && html`<${Items} bill=${quote} />`}

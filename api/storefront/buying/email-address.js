@@ -6,6 +6,7 @@ import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { customer, get, send } from './api.js';
 import { useForm } from './form.js';
+import { memory } from './memory.js';
 import { Failure, Notice, useAction } from './page.js';
 
 /** @param {string} email */
@@ -22,16 +23,18 @@ const MailFailure = ({ of }) =>
 export function Unverified() {
   const [isSent, setSent] = useState(false);
   const { isBusy, problem, on } = useAction();
-  const { email, email_verified, shop_sends_mail } = customer.value;
+  const { id, email, email_verified, shop_sends_mail } = customer.value;
   if (email_verified || !shop_sends_mail) return null;
   if (isSent) return html`<${Notice} tone="good" text=${sentText(email)} />`;
+  const isNew = memory.registered.get() === id;
+  const reason = t('Confirm your e-mail address to see the orders that you placed as a guest.');
   return html`
-    <${Notice} text=${t('Confirm your e-mail address to see the orders that you placed as a guest.')}>
+    <${Notice} text=${isNew ? `${reason} ${sentText(email)}` : reason}>
       <button
         type="button"
         aria-busy=${isBusy}
         onClick=${on(() => send('POST', '/auth/verify-email', {}).then(() => setSent(true)))}>
-        ${t('Send link')}
+        ${isNew ? t('Request a new link') : t('Send link')}
       </button>
     <//>
     <${MailFailure} of=${problem} />

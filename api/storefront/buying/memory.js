@@ -19,6 +19,8 @@ export const memory = {
   units: slot(localStorage, 'units'),
   /** The checkout form, which survives signing in and a change of language. */
   draft: slot(sessionStorage, 'draft'),
+  /** The id of the customer who has registered in this tab, and so was sent a link. */
+  registered: slot(sessionStorage, 'registered'),
   /** The cart of a checkout whose outcome is unknown. */
   pendingCheckout: slot(sessionStorage, 'checkout'),
 };

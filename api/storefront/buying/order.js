@@ -201,7 +201,7 @@ function Order({ first, bank, transfers, methods, regions, country, destinations
           ${order.note && html`
             <div>
               <h2>${t('Your note')}</h2>
-              <p class="dim">${order.note}</p>
+              <p class="dim as-typed">${order.note}</p>
             </div>
           `}
           <div class="btn-row">

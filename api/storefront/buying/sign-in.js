@@ -7,7 +7,7 @@ import { html, useState } from '../../console/lib/ui.js';
 import { begin, ignore, send } from './api.js';
 import { loadCart } from './cart.js';
 import { useForm } from './form.js';
-import { guestOrders } from './memory.js';
+import { guestOrders, memory } from './memory.js';
 import { Failure, Notice, link } from './page.js';
 
 const PASSWORD_CHARS_MIN = 10;
@@ -38,7 +38,9 @@ export function SignIn({ note }) {
       return session;
     });
   const enter = async () => {
-    begin(await (isNew ? register() : signIn()));
+    const session = await (isNew ? register() : signIn());
+    if (isNew) memory.registered.set(session.customer.id);
+    begin(session);
     if (new URLSearchParams(location.search).get('next') === 'checkout') location.replace(link('/checkout'));
     else await loadCart().catch(ignore(403));
   };
