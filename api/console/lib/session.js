@@ -67,11 +67,8 @@ export async function requestReset(email) {
   if (reply.status !== 202) return reply;
 }
 
-/** Returns nothing if a link for a password still works. @param {string} link its token */
-export async function checkPasswordLink(link) {
-  const reply = await ask('password-reset/check', { token: link });
-  if (reply.status === 410) return reply;
-}
+/** The status is 410 if a link for a password no longer works. @param {string} link its token */
+export const checkPasswordLink = link => ask('password-reset/check', { token: link });
 
 /** Sets the password and signs in. Returns nothing if it succeeds. @param {string} link its token @param {string} password */
 export async function setPasswordByLink(link, password) {

@@ -61,7 +61,8 @@ function Step({ title, note, verb, task, footer, children }) {
   `;
 }
 
-function Steps() {
+/** @param {{ onShop: (name: string) => void }} props */
+function Steps({ onShop }) {
   const { path, query } = route.value;
   const [email, setEmail] = useState('');
   const [password, setPassword] = useState('');
@@ -73,7 +74,7 @@ function Steps() {
     if (path !== '/password' || !token) return;
     // Without an answer, saving the password reports the same.
     checkPasswordLink(token).then(
-      reply => reply && setExpired({ token, text: reason(reply) }),
+      reply => (reply.status === 410 ? setExpired({ token, text: reason(reply) }) : onShop(reply.body.shop_name ?? '')),
       () => {},
     );
   }, [query.token]);
@@ -143,6 +144,7 @@ function Steps() {
 }
 
 export default function Login() {
+  const [shop, setShop] = useState('');
   return html`
     <main class="login">
       <div class="login-form">
@@ -150,9 +152,10 @@ export default function Login() {
           <${Mark} />
           <span>
             <b>Agora</b>
+            <small class="cut">${shop !== 'Agora' && shop}</small>
           </span>
         </span>
-        <${Steps} />
+        <${Steps} onShop=${setShop} />
         <footer class="line small faint">
           <span>${heard.value.node && t('Served by node {n}', { n: heard.value.node })}</span>
           <span class="end">

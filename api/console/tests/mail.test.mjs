@@ -47,10 +47,12 @@ test('a guest follows the order from its e-mail on another device, registers, an
   await page.goto(`${home}/checkout`);
   await fill('E-mail', email);
   await fillAddress();
+  await fill('Note for the shop (optional)', 'Ring twice\nBack door');
   await press('Place order for ¥112.00');
   await press('Pay ¥112.00');
   await see('We’re packing your order');
   const order = orderPath();
+  assert.equal(await page.locator('p', { hasText: 'Ring twice' }).innerText(), 'Ring twice\nBack door');
 
   await visit({ ...PHONE, bypassCSP: true }, '');
   const connected = page.waitForEvent('websocket').then(socket => socket.waitForEvent('framereceived'));
@@ -65,6 +67,12 @@ test('a guest follows the order from its e-mail on another device, registers, an
   await page.goto(`${home}/account`);
   await register(email);
   await see('Confirm your e-mail address to see');
+  await see(`We have sent a link to ${email}`);
+  await page.goto(`${home}/account#profile`);
+  await page.waitForFunction(() => {
+    const tab = document.querySelector('.tabs [aria-current][href="#profile"]');
+    return tab && tab.getBoundingClientRect().right <= innerWidth;
+  });
   await openLink(email, 'auth.verify_email');
   await press('Confirm address');
   await see('Your e-mail address is confirmed');
@@ -99,6 +107,8 @@ test('an invited member of staff chooses a password, and the link works once', a
   await visit({}, '');
   await openLink(email, 'auth.invitation');
   const link = page.url();
+  const { name } = await api('GET', '/settings');
+  await page.locator('.brand', { hasText: name }).waitFor();
   await fill('Password', PASSWORD);
   await press('Save and sign in');
   await page.locator('.app').waitFor();

@@ -15,13 +15,13 @@ export function mailLinks(tour) {
 
   accepted('inviteStaff');
   accepted('requestPasswordReset', { email: 'finance@example.com' });
-  confirmed('checkPasswordLink', {}, {});
+  confirmed('checkPasswordLink', {}, { shop_name: 'Example Shop' });
   confirmed('confirmPasswordReset', { password }, examples.signIn.response);
   accepted('inviteCustomer');
   tour.describe('getCustomerInvitations', { status: 200, response: { has_more: true, last_at: null } });
   accepted('inviteCustomers', undefined, { has_more: false, last_at: new Date().toISOString() });
   accepted('requestCustomerPasswordReset', { email });
-  confirmed('checkCustomerPasswordLink', {}, {});
+  confirmed('checkCustomerPasswordLink', {}, { shop_name: 'Example Shop' });
   confirmed('confirmCustomerPasswordReset', { password }, { ...signedIn, customer });
   accepted('requestEmailVerification');
   confirmed('confirmEmailVerification', {}, customer);

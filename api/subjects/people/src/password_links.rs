@@ -13,8 +13,9 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{body, string},
+        schema::{body, object, or_null, string},
     },
+    shared::settings::settings_in,
 };
 use agora_domain::{
     AccountId, Command, Document, Uid,
@@ -45,7 +46,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         endpoint.takes("PasswordResetRequest").may_fail_with(&[Code::MailUnavailable]).accepts("Nothing")
     };
     let confirm = |endpoint: Endpoint| endpoint.takes("PasswordByLink").may_fail_with(&[Code::LinkExpired]);
-    let check = |endpoint: Endpoint| endpoint.takes("MailLink").may_fail_with(&[Code::LinkExpired]).gives("Nothing");
+    let check =
+        |endpoint: Endpoint| endpoint.takes("MailLink").may_fail_with(&[Code::LinkExpired]).gives("CheckedLink");
     vec![
         request(Endpoint::sign_in("/api/v2/auth/password-reset", "requestPasswordReset", send_link::<Staff>))
             .about("Sends a link for a new password, if the address is that of a member of staff."),
@@ -81,6 +83,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 pub fn schemas() -> Value {
     json!({
         "PasswordResetRequest": body([("email", string())]),
+        "CheckedLink": object([("shop_name", or_null(string()))]),
         "PasswordByLink": body([("token", string()), ("password", password())]),
     })
 }
@@ -221,7 +224,8 @@ async fn check_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     let MailLink { token } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
-    Ok(Reply::json(Success::Ok, &json!({})).read(view.index(), view.staleness()))
+    let body = json!({"shop_name": settings_in(&view, &call.api.shop)?.name});
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
 async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
