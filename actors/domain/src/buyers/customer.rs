@@ -22,6 +22,8 @@ use crate::{
 
 /// Maximum number of addresses in an address book.
 pub const ADDRESSES_MAX: usize = 20;
+/// Maximum number of former e-mail addresses whose guest orders a customer keeps.
+pub const FORMER_GUESTS_MAX: usize = 2;
 
 const BY_MAILBOX: u8 = 1;
 const BY_INVITATION: u8 = 8;
@@ -57,6 +59,16 @@ pub enum CustomerStatus {
 pub struct SavedAddress {
     pub id: String,
     pub address: Address,
+}
+
+/// The guests with an address that the customer has given up. Their later orders may be somebody else's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FormerGuest {
+    #[serde(with = "as_text")]
+    pub account_id: AccountId,
+    /// The time in the id of the last order before the change.
+    pub last_order_at: Timestamp,
 }
 
 /// A member of staff has received the customer's password, and so can sign in as the customer.
@@ -107,6 +119,9 @@ pub struct Customer {
     /// The address that replaces `email` once it is confirmed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_email: Option<String>,
+    /// The latest comes first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_guests: Vec<FormerGuest>,
     /// When the latest invitation was or will be sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invited_at: Option<Timestamp>,
@@ -150,7 +165,9 @@ pub enum CustomerAction {
         email: String,
     },
     /// Replaces the address by the requested one, and ends all sessions.
-    ChangeEmail,
+    ChangeEmail {
+        kept: Option<FormerGuest>,
+    },
     Invite {
         at: Timestamp,
     },
@@ -211,6 +228,7 @@ impl Customer {
             reset_by_program: false,
             email_verified: false,
             new_email: None,
+            former_guests: Vec::new(),
             invited_at: None,
             imported: None,
             accepts_marketing: None,
@@ -394,6 +412,7 @@ impl DocumentBody for Customer {
             ("reset_by_program", AUDIT_LEVEL),
             ("email_verified", AUDIT_LEVEL),
             ("new_email", AUDIT_LEVEL),
+            ("former_guests", AUDIT_LEVEL),
             ("invited_at", AUDIT_LEVEL),
             ("set_password_by_link", AUDIT_LEVEL),
             ("take_over", AUDIT_LEVEL),
@@ -419,6 +438,7 @@ impl DocumentBody for Customer {
         "password_reset",
         "reset_by_program",
         "new_email",
+        "former_guests",
     ];
     type Action = CustomerAction;
 
@@ -449,8 +469,13 @@ impl DocumentBody for Customer {
             }
             CustomerAction::VerifyEmail => self.email_verified = true,
             CustomerAction::RequestEmail { email } => self.new_email = Some(email),
-            CustomerAction::ChangeEmail => {
+            CustomerAction::ChangeEmail { kept } => {
                 if let Some(email) = self.new_email.take() {
+                    if let Some(kept) = kept {
+                        self.former_guests.retain(|guest| guest.account_id != kept.account_id);
+                        self.former_guests.insert(0, kept);
+                        self.former_guests.truncate(FORMER_GUESTS_MAX);
+                    }
                     let code = Some(Registration::Registered.code(&email));
                     self = Self { email: Some(email), code, email_verified: true, ..self.signed_out() };
                 }
@@ -512,6 +537,17 @@ mod tests {
         let released = r#"{"manage":{"level":"GOLD","status":null}}"#;
         let action: CustomerAction = serde_json::from_str(released).unwrap();
         assert_eq!(serde_json::to_string(&action).unwrap(), released);
+    }
+
+    #[test]
+    fn the_guests_of_the_latest_addresses_are_kept_once_each() {
+        let guest = |id, ms| FormerGuest { account_id: AccountId(Uid(id)), last_order_at: Timestamp::clamped(ms) };
+        let mut customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
+        for kept in [Some(guest(2, 1)), Some(guest(3, 2)), Some(guest(4, 3)), Some(guest(4, 4)), None] {
+            customer.new_email = Some("ada@example.org".into());
+            customer = customer.perform(CustomerAction::ChangeEmail { kept }).unwrap().0;
+        }
+        assert_eq!(customer.former_guests, [guest(4, 4), guest(3, 2)]);
     }
 
     #[test]

@@ -11,7 +11,10 @@ mod session;
 
 pub use self::{
     cart::{Cart, CartAction, CartArea, CartChoice, CartLine, CartStatus, SeenPrice},
-    customer::{ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, PasswordReset, Registration, SavedAddress},
+    customer::{
+        ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, FORMER_GUESTS_MAX, FormerGuest, PasswordReset,
+        Registration, SavedAddress,
+    },
     levels::{CustomerLevel, CustomerLevels, LEVELS_MAX},
     moved_customer::{CustomerOrigin, ImportedDetails, MovedCustomer},
     past_order::{

@@ -20,6 +20,7 @@ use agora_domain::{
 };
 use http::{HeaderMap, header::AUTHORIZATION};
 
+use super::guest_accounts::GuestAccounts;
 use crate::{
     request::fingerprint::{fingerprint, truncated},
     response::problem::{ApiResult, Code, Problem},
@@ -111,9 +112,7 @@ pub struct Caller {
     pub permissions: Permissions,
     /// The only account whose data the client may use. `None` for no such restriction.
     pub account: Option<AccountId>,
-    /// The account of the guests with a customer's verified address. The customer may use its orders,
-    /// and nothing else of it.
-    pub guest_account: Option<AccountId>,
+    pub guests: GuestAccounts,
     /// False if [`crate::access::contact_data`] is masked for the client.
     pub sees_contacts: bool,
     /// True for staff, and for a customer whose password one of them may know.
@@ -131,7 +130,7 @@ impl Caller {
             principal,
             permissions: Permissions::NONE,
             account: Some(account),
-            guest_account: None,
+            guests: GuestAccounts::NONE,
             sees_contacts: true,
             may_be_staff: false,
             credential: Credential::Permanent,

@@ -9,7 +9,7 @@ use std::time::Duration;
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
     AccountId, OrderId, Uid,
-    buyers::{Customer, Registration},
+    buyers::Customer,
     document::DocumentId,
     id::PrefixedId,
     people::{ApiKey, Credential, Permissions, Role, Staff},
@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use crate::{
     access::{
         auth::{Access, Bearer, Caller, Principal, check_key, unauthenticated, unknown_key},
+        guest_accounts::GuestAccounts,
         permissions::AccessRules,
         person::{Person, person_of},
     },
@@ -123,13 +124,8 @@ pub(super) fn staff_caller(session: Uid, (id, staff): &(Uid, Staff)) -> Caller {
 
 pub(super) fn customer_caller(view: &ReadView, session: Uid, (id, customer): &(Uid, Customer)) -> ApiResult<Caller> {
     let (credential, may_be_staff) = (Credential::CustomerSession(session), customer.password_reset.is_some());
-    let guest_account = match customer.email.as_ref().filter(|_| customer.email_verified) {
-        Some(email) => {
-            view.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id))
-        }
-        None => None,
-    };
-    Ok(Caller { guest_account, may_be_staff, credential, ..Caller::buyer(Principal::Customer(AccountId(*id))) })
+    let guests = GuestAccounts::of(view, customer)?;
+    Ok(Caller { guests, may_be_staff, credential, ..Caller::buyer(Principal::Customer(AccountId(*id))) })
 }
 
 /// # Errors

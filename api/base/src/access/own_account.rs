@@ -40,7 +40,7 @@ impl Call {
 
     /// Whether the client has the rights of the guest who has placed an order of this account.
     pub fn is_guest_of(&self, order: OrderId, account: AccountId) -> bool {
-        self.principal() == Principal::GuestOrder(order) || self.caller.guest_account == Some(account)
+        self.principal() == Principal::GuestOrder(order) || self.caller.guests.has(order, account)
     }
 
     /// Reads the account to which a key or a member of staff is to be restricted.

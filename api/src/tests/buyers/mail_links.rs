@@ -241,6 +241,61 @@ async fn the_socket_of_a_verified_customer_has_the_orders_placed_as_a_guest() {
     assert!(frames.iter().any(|frame| frame["data"]["order_no"] == later), "{frames:?}");
 }
 
+/// Pays for an order of a guest, and waits for its message in the inbox.
+async fn paid_guest_order(bench: &Bench, sku: &str) -> String {
+    let order = guest_order(bench, sku).await;
+    bench.write(post(&format!("/api/v2/orders/{order}/pay"), json!({"provider": "mock"}))).await.expect(200);
+    let sent = format!("/api/v2/notifications?scene=order.paid&medium=INBOX&order_no={order}");
+    bench.until(&sent, |page| page["data"][0].is_object()).await;
+    order
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_address_keeps_the_guest_orders_so_far_with_their_messages() {
+    let served = serve(Mailbox::config()).await;
+    let bench = &served.bench;
+    let (mut inboxes, tea) = set_up(bench).await;
+    let kept = paid_guest_order(bench, &tea).await;
+    let (ada, _) = Shopper::customer(bench, ADA).await;
+    let inbox = || get("/api/v2/me/notifications");
+    assert_eq!(ada.send(inbox()).await.expect(200)["data"], json!([]));
+    ada.send(confirm("verify-email", &inboxes.token(ADA, "#verify=").await)).await.expect(200);
+    let messages = ada.send(inbox()).await.expect(200)["data"].clone();
+    assert_eq!(messages[0]["order_no"], kept);
+    assert!(!text(&messages[0]["link"]).contains('#'));
+
+    ada.send(move_to(NEW)).await.expect(202);
+    let changed = ada.send(confirm("customer/email", &inboxes.token(NEW, "#change=").await)).await.expect(200);
+    let token = text(&changed["access_token"]);
+    let missed = paid_guest_order(bench, &tea).await;
+    assert_eq!(orders_of(bench, &token).await, json!([kept]));
+    for (order, status) in [(&kept, 200), (&missed, 404)] {
+        bench.send(with(get(&format!("/api/v2/orders/{order}")), &token)).await.expect(status);
+    }
+    assert_eq!(bench.send(with(inbox(), &token)).await.expect(200)["data"], messages);
+    let unread = bench.send(with(get("/api/v2/me/notifications/unread"), &token)).await.expect(200);
+    assert_eq!(unread["unread"], messages.as_array().unwrap().len());
+
+    let ticket = bench.write(with(post("/api/v2/ws/ticket", json!({})), &token)).await.expect(200);
+    let path = format!("/api/v2/ws?ticket={}&resume_after=1", text(&ticket["ticket"]));
+    let mut socket = Client::connect(served.address, &path, None).await.unwrap();
+    let mut frames = socket.until(|frame| frame["data"]["order_no"] == kept).await;
+    let later = guest_order(bench, &tea).await;
+    bench.write(post(&format!("/api/v2/orders/{kept}/ship"), json!({}))).await.expect(200);
+    frames.extend(socket.until(|frame| frame["data"]["status"] == "SHIPPED").await);
+    assert!(frames.iter().all(|frame| frame["data"]["order_no"] != missed && frame["data"]["order_no"] != later));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_address_that_was_never_verified_leaves_no_guest_orders() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    guest_order(&bench, &tea).await;
+    let (stranger, _) = Shopper::customer(&bench, ADA).await;
+    stranger.send(move_to(NEW)).await.expect(202);
+    let changed = stranger.send(confirm("customer/email", &inboxes.token(NEW, "#change=").await)).await.expect(200);
+    assert_eq!(orders_of(&bench, &text(&changed["access_token"])).await, json!([]));
+}
+
 /// vendure #1699: an address alone must not show its orders.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stranger_who_has_registered_an_address_never_gets_its_orders() {
@@ -308,6 +363,9 @@ async fn staff_are_invited_and_reset_their_passwords() {
     bench.send(auth("login", json!({"email": ADA, "password": ""}))).await.expect(401);
 
     let token = inboxes.token(ADA, "/console/#/password?token=").await;
+    bench.write(change("/api/v2/settings", json!({"name": "Tea House"})).header("if-match", "*")).await.expect(200);
+    let checked = bench.send(auth("password-reset/check", json!({"token": token}))).await.expect(200);
+    assert_eq!(checked["shop_name"], "Tea House");
     bench.send(choose(RESET, &token)).await.expect(410);
     assert_eq!(bench.send(choose("password-reset", &token)).await.expect(200)["staff"]["id"], made["id"]);
     bench.send(choose("password-reset", &token)).await.expect(410);

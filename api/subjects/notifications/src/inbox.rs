@@ -98,10 +98,16 @@ pub fn schemas() -> Value {
 /// A member of staff who is restricted to one account sees nothing of the whole shop.
 fn lists_of(caller: Caller) -> Vec<ListKey> {
     if let Principal::Customer(account) = caller.principal {
-        return vec![Notification::customer_inbox(account)];
+        return caller.guests.accounts().chain([account]).map(Notification::customer_inbox).collect();
     }
     let allowed = Permission::ALL.into_iter().filter(|one| caller.account.is_none() && caller.permissions.has(*one));
     allowed.map(Notification::staff_inbox).collect()
+}
+
+/// The inbox of a former address also has messages about the orders of its next owner.
+fn is_own(call: &Call, message: &Notification) -> bool {
+    let Some(account) = message.customer_id else { return true };
+    call.caller.may_use(account) || message.order_id.is_some_and(|order| call.is_guest_of(order, account))
 }
 
 fn read_index(call: &Call, view: &ReadView) -> ApiResult<u64> {
@@ -111,14 +117,24 @@ fn read_index(call: &Call, view: &ReadView) -> ApiResult<u64> {
 
 fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<Value>> {
     let message: Notification = document.read()?;
+    if !is_own(call, &message) {
+        return Ok(None);
+    }
     let is_chosen = matches!(call.caller.principal, Principal::Staff(_)) && call.headers.contains_key(ACCEPT_LANGUAGE);
     let language = match is_chosen.then_some(call.language) {
         Some(Language::Chinese) => ShopLanguage::Chinese,
         Some(Language::English) => ShopLanguage::English,
-        None => language_of(&call.api, view, &message)?,
+        None => {
+            let customer_id = message.customer_id.and(call.caller.account);
+            language_of(&call.api, view, &Notification { customer_id, ..message.clone() })?
+        }
     };
     let Some(mut variables) = facts(&call.api, view, &message, language)? else { return Ok(None) };
-    let link = variables.link.take();
+    let mut link = variables.link.take();
+    // The link of a guest ends in the order's token, which would outlast the session.
+    if let Some(link) = link.as_mut().filter(|_| message.customer_id.is_some()) {
+        link.truncate(link.find('#').unwrap_or(link.len()));
+    }
     let rendered = templates::render(&call.api, view, message.scene, Medium::Inbox, language, &variables)?;
     Ok(Some(json!({
         "id": DocumentId::<Notification>::from(document.id),
@@ -144,10 +160,8 @@ async fn unread(call: Call) -> ApiResult<Reply> {
     for list in lists_of(call.caller) {
         for id in view.document_ids::<Notification>(list, None, true).take(UNREAD_MAX - unread) {
             // Nothing changes a message in an inbox, so its index is that of its arrival.
-            if view.document(id?)?.is_none_or(|document| document.index <= read) {
-                break;
-            }
-            unread += 1;
+            let Some(document) = view.document(id?)?.filter(|document| document.index > read) else { break };
+            unread += usize::from(is_own(&call, &document.read()?));
         }
     }
     let body = json!({"unread": unread, "as_of_index": view.index()});

@@ -181,7 +181,7 @@ impl Call {
 
     /// Call it after [`Self::check_order`], which brings the order into this node's rows.
     fn acts_as_guest(&self, order: OrderId) -> ApiResult<bool> {
-        if self.caller.guest_account.is_none() {
+        if self.caller.guests.accounts().next().is_none() {
             return Ok(self.principal() == Principal::GuestOrder(order));
         }
         Ok(self.api.shop.read_local()?.order(order)?.is_some_and(|found| self.is_guest_of(order, found.account)))

@@ -303,7 +303,9 @@ fn route(clients: &Mutex<LiveClients>, view: &ReadView, items: &[FeedItem], hint
     let mut joint: BTreeMap<(u64, LiveTopic), Vec<LiveNotice>> = BTreeMap::new();
     for ((index, topic), notices) in &due {
         for wider in clients.listeners.including(*topic) {
-            joint.entry((*index, wider)).or_default().extend_from_slice(notices);
+            for notice in notices.iter().filter(|notice| wider.takes(*topic, notice)) {
+                joint.entry((*index, wider)).or_default().push(notice.clone());
+            }
         }
     }
     for ((index, topic), notices) in due.into_iter().chain(joint) {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agora_api_base::access::auth::Caller;
+use agora_api_base::access::{auth::Caller, guest_accounts::GuestAccounts};
 use agora_domain::{AccountId, OrderId};
 use tokio::sync::mpsc::{self, error::TrySendError};
 
@@ -15,16 +15,23 @@ pub const QUEUE_ENTRIES_MAX: usize = 256;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LiveTopic {
     Account(AccountId),
-    /// A customer's account, and that of the guests with the customer's verified address.
-    Accounts([AccountId; 2]),
+    /// A customer's account, and the orders that the customer has placed as a guest.
+    Accounts(AccountId, GuestAccounts),
     Order(OrderId),
     Hints,
 }
 
 impl LiveTopic {
     fn parts(self) -> impl Iterator<Item = Self> {
-        let accounts = if let Self::Accounts(both) = self { Some(both) } else { None };
+        let accounts = if let Self::Accounts(own, guests) = self { Some(guests.accounts().chain([own])) } else { None };
         accounts.into_iter().flatten().map(Self::Account)
+    }
+
+    /// Whether a notice of one of its parts is for this topic. A former address may have a new owner.
+    pub fn takes(self, part: Self, notice: &LiveNotice) -> bool {
+        let (Self::Accounts(own, guests), Self::Account(account)) = (self, part) else { return true };
+        [own, guests.present].contains(&account)
+            || matches!(notice, LiveNotice::Order(notice) if guests.has(notice.order, account))
     }
 }
 
@@ -41,7 +48,7 @@ pub struct LiveListener {
 #[derive(Default)]
 pub struct LiveListeners {
     by_topic: HashMap<LiveTopic, BTreeMap<u64, LiveListener>>,
-    /// The topics of two accounts that have listeners, by the topic of each account.
+    /// The topics of several accounts that have listeners, by the topic of each account.
     joint: HashMap<LiveTopic, BTreeSet<LiveTopic>>,
     /// Number of listeners that were removed because their queue was full.
     pub overflowed: u64,

@@ -36,7 +36,11 @@ pub async fn missed(view: &ReadView, topic: LiveTopic, after: u64) -> Result<(Ve
     let (orders, mut has_more) = match topic {
         _ if after == view.index() => (Vec::new(), false),
         LiveTopic::Account(account) => newest_orders(view, &[account])?,
-        LiveTopic::Accounts(both) => newest_orders(view, &both)?,
+        LiveTopic::Accounts(own, guests) => {
+            let (mut orders, has_more) = newest_orders(view, &guests.accounts().chain([own]).collect::<Vec<_>>())?;
+            orders.retain(|order| order.account == own || guests.has(order.id, order.account));
+            (orders, has_more)
+        }
         LiveTopic::Order(order) => (view.order(order)?.into_iter().collect(), false),
         LiveTopic::Hints => (Vec::new(), false),
     };

@@ -143,8 +143,8 @@ fn orders(query: &Query<'_>, caller: Caller) -> ApiResult<LiveMode> {
     if !matches!(caller.principal, Principal::Customer(_)) {
         require(caller, Permission::OrdersRead)?;
     }
-    if let (None, Some(own), Some(guest)) = (account, caller.account, caller.guest_account) {
-        return Ok(LiveMode::Own(LiveTopic::Accounts([own, guest])));
+    if let (None, Some(own), Some(_)) = (account, caller.account, caller.guests.accounts().next()) {
+        return Ok(LiveMode::Own(LiveTopic::Accounts(own, caller.guests)));
     }
     match account.or(caller.account) {
         Some(account) if caller.may_use(account) => Ok(LiveMode::Own(LiveTopic::Account(account))),

@@ -70,7 +70,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let keys = match (query.order_no()?, call.principal(), call.caller.account) {
         (Some(order), ..) | (None, Principal::GuestOrder(order), _) => vec![Aftersale::of_order(order)],
         (.., Some(customer)) => {
-            [customer].into_iter().chain(call.caller.guest_account).map(Aftersale::of_customer).collect()
+            [customer].into_iter().chain(call.caller.guests.accounts()).map(Aftersale::of_customer).collect()
         }
         _ if only_overdue => vec![Aftersale::with_status(CaseStatus::InTransit)],
         _ if only_unpaid => vec![Aftersale::with_status(CaseStatus::Inspected)],

@@ -4,7 +4,7 @@ use agora_actors::{FeedItem, ReadView};
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     Uid,
-    buyers::{Customer, Registration},
+    buyers::Customer,
     calls::CallAttempts,
     document::DocumentId,
     messages::{Medium, MessageRecipient, Notification, NotificationChannel, NotificationStatus, Scene},
@@ -61,11 +61,12 @@ pub(super) fn deliveries(
     Ok(all)
 }
 
-/// A guest has no inbox. A reminder would be there before its time.
+/// A guest's inbox is read by the customer who verifies the address, also later. A reminder would be
+/// there before its time.
 fn has_inbox(view: &ReadView, message: &Notification) -> ApiResult<bool> {
     let Some(account) = message.customer_id else { return Ok(true) };
     let registration = view.content::<Customer>(account.0)?.and_then(|customer| customer.registration);
-    Ok(registration == Some(Registration::Registered) && message.scene != Scene::OrderReminder)
+    Ok(registration.is_some() && message.scene != Scene::OrderReminder)
 }
 
 fn is_reachable(view: &ReadView, message: &Notification) -> ApiResult<bool> {

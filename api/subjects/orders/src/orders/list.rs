@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
-    access::auth::Caller,
+    access::{auth::Caller, guest_accounts::GuestAccounts},
     endpoint::Call,
     request::{
         cursor::{Cursor, now_s},
@@ -266,6 +266,10 @@ pub fn expands_customer(call: &Call, query: &Query<'_>) -> ApiResult<bool> {
     Ok(is_asked.unwrap_or(false) && call.caller.permissions.has(Permission::CustomersRead))
 }
 
+fn for_guest(query: &OrderQuery, (account, end): (AccountId, u128)) -> OrderQuery {
+    OrderQuery { account: Some(account), ids: query.ids.start..query.ids.end.min(end), ..query.clone() }
+}
+
 pub async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let (limit, is_counted, expands_customer) = (query.limit()?, is_counted(&query)?, expands_customer(&call, &query)?);
@@ -277,9 +281,10 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let (index, staleness) = (rows.index(), rows.staleness());
     let after = cursor.map(|cursor| OrderId(Uid(cursor.after)));
     let mut found = selection.find(&call, &rows, after, limit).await?;
-    let guest = call.caller.guest_account.filter(|_| query.given("user_id").is_none());
-    if guest.is_some() {
-        let query = OrderQuery { account: guest, ..selection.query.clone() };
+    let has_guests = query.given("user_id").or(query.given("customer_id")).is_none();
+    let guests = if has_guests { call.caller.guests } else { GuestAccounts::NONE };
+    for guest in guests.with_ends() {
+        let query = for_guest(&selection.query, guest);
         let of_guest = Arc::new(Selection { query, ..Selection::clone(&selection) });
         found.merge(of_guest.find(&call, &rows, after, limit).await?, selection.newest_first, limit);
     }
@@ -293,8 +298,8 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
                 .map(|text| tables.order_text(text, selection.has_names, selection.sees_contacts));
             let query = OrderQuery { text, ..selection.query.clone() };
             let mut count = tables.orders.count_matches(&query);
-            if guest.is_some() {
-                count.value += tables.orders.count_matches(&OrderQuery { account: guest, ..query }).value;
+            for guest in guests.with_ends() {
+                count.value += tables.orders.count_matches(&for_guest(&query, guest)).value;
             }
             count
         });

@@ -8,6 +8,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{
         auth::Access,
+        guest_accounts::kept_guest,
         identity::read,
         mail_links::{LinkPurpose, holder_of},
         person::session_ended,
@@ -162,7 +163,8 @@ async fn request_change(mut call: Call) -> ApiResult<Reply> {
 async fn change(mut call: Call) -> ApiResult<Reply> {
     let (view, document, customer) = own_link(&mut call, LinkPurpose::NewAddress).await?;
     check_not_disabled(&view, customer.new_email.as_deref().unwrap_or_default())?;
-    let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail)];
+    let kept = kept_guest(&view, &customer)?;
+    let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail { kept })];
     if let Some(mails) = Mails::available(&call.api, &view)? {
         let notice = mails.to_customer(Scene::EmailChanged, &customer);
         requests.push(Notification { detail: customer.new_email, ..notice }.create());

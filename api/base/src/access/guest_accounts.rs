@@ -1,0 +1,66 @@
+//! The orders that a customer has placed as a guest. They belong to the guests' accounts, of which the
+//! customer may use nothing else.
+
+use agora_actors::{OrderFilter, ReadView};
+use agora_domain::{
+    AccountId, OrderId, Uid,
+    buyers::{Customer, FORMER_GUESTS_MAX, FormerGuest, Registration},
+    time::Timestamp,
+};
+
+use crate::response::problem::ApiResult;
+
+/// Unused places have [`AccountId::NOBODY`]. It is small, because each request copies it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct GuestAccounts {
+    /// That of the verified address, with all its orders.
+    pub present: AccountId,
+    former: [AccountId; FORMER_GUESTS_MAX],
+    last_order_ms: [i64; FORMER_GUESTS_MAX],
+}
+
+impl GuestAccounts {
+    pub const NONE: Self = Self {
+        present: AccountId::NOBODY,
+        former: [AccountId::NOBODY; FORMER_GUESTS_MAX],
+        last_order_ms: [0; FORMER_GUESTS_MAX],
+    };
+
+    pub(super) fn of(view: &ReadView, customer: &Customer) -> ApiResult<Self> {
+        let present = present_guest(view, customer)?.unwrap_or(AccountId::NOBODY);
+        let mut all = Self { present, ..Self::NONE };
+        let former = customer.former_guests.iter().filter(|guest| guest.account_id != present);
+        for (at, guest) in former.take(FORMER_GUESTS_MAX).enumerate() {
+            (all.former[at], all.last_order_ms[at]) = (guest.account_id, guest.last_order_at.ms());
+        }
+        Ok(all)
+    }
+
+    /// Returns each account with the id before which its orders are the customer's.
+    pub fn with_ends(self) -> impl Iterator<Item = (AccountId, u128)> {
+        let former = self.former.into_iter().zip(self.last_order_ms.map(|ms| Uid::new(ms + 1, 0, 0).0));
+        [(self.present, u128::MAX)].into_iter().chain(former).filter(|(account, _)| *account != AccountId::NOBODY)
+    }
+
+    pub fn accounts(self) -> impl Iterator<Item = AccountId> {
+        self.with_ends().map(|(account, _)| account)
+    }
+
+    /// Whether an order of this account is the customer's.
+    pub fn has(self, order: OrderId, account: AccountId) -> bool {
+        self.with_ends().any(|(guest, end)| guest == account && order.0.0 < end)
+    }
+}
+
+fn present_guest(view: &ReadView, customer: &Customer) -> ApiResult<Option<AccountId>> {
+    let Some(email) = customer.email.as_ref().filter(|_| customer.email_verified) else { return Ok(None) };
+    Ok(view.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id)))
+}
+
+/// Returns what a customer keeps of the present address when it changes.
+pub fn kept_guest(view: &ReadView, customer: &Customer) -> ApiResult<Option<FormerGuest>> {
+    let Some(account_id) = present_guest(view, customer)? else { return Ok(None) };
+    let (newest, _) = view.orders(OrderFilter { account: Some(account_id), status: None }, None, true, 1)?;
+    let last_order_at = newest.items.first().map(|order| Timestamp::clamped(order.id.0.time_ms()));
+    Ok(last_order_at.map(|last_order_at| FormerGuest { account_id, last_order_at }))
+}
