@@ -5,6 +5,7 @@ import { ago } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
+import { useStuckMessages } from '../lib/stuck-messages.js';
 import { html, useEffect, useState } from '../lib/ui.js';
 import { Item } from './overlay.js';
 import { Empty, Fault, Loading } from './state.js';
@@ -17,6 +18,7 @@ const MESSAGES_SHOWN = 30;
 /** @param {{ tasks?: import('../types').Tasks }} props */
 function Problems({ tasks }) {
   const { data: stopped } = useResource(may('payments:read') && '/lanes/dead-letters');
+  const stuck = useStuckMessages();
   const [disputes, low, calls] = [tasks?.reversals_to_review, tasks?.low_stock, stopped?.data.length];
   const rows = [
     [
@@ -27,6 +29,12 @@ function Problems({ tasks }) {
     ],
     [low, t('variant low in stock|variants low in stock', { n: low }), 'boxes', href('/stock', { low: 1 })],
     [calls, t('stopped provider call|stopped provider calls', { n: calls }), 'globe', href('/lanes')],
+    [
+      stuck.length,
+      t('message waiting to be sent|messages waiting to be sent', { n: stuck.length }),
+      'circle-alert',
+      href('/notifications/channels'),
+    ],
   ].filter(([count, , , to]) => count && to);
   return (
     rows.length > 0 && html`

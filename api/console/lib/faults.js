@@ -177,9 +177,11 @@ export const isKnown = message => messages.some(([pattern]) => pattern.test(mess
 /**
  * Returns why the shop rejected a request, with the values that it compared. Nothing if the general
  * message of the code says it all.
- * @param {{ code?: string, details?: any }} body
+ * @param {{ code?: string, detail?: string, details?: any }} body
  */
-export function rejection({ code, details = {} }) {
+export function rejection({ code, detail, details = {} }) {
+  if (detail === 'the order no longer waits for this payment')
+    return t('This payment is no longer due, so the buyer isn’t asked for it again.');
   if (code === 'QUANTITY_EXCEEDED' && 'reserved' in details)
     return t('More units are reserved than you counted. Cancel or move their orders first.');
   if (code === 'DUPLICATE_OPTIONS')

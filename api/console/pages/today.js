@@ -199,6 +199,8 @@ function FirstSteps() {
   const { data: orders } = useResource('/orders', LATEST);
   const isNew = orders?.data.length === 0 && may('catalog:write');
   const { data: products } = useResource(isNew && '/products', { status_in: 'ACTIVE', limit: 1 });
+  /** @type {import('../types').NotificationChannel[] | undefined} */
+  const channels = useResource(isNew && may('notifications:read') && '/notification-channels').data?.data;
   if (!isNew || !products) return null;
   const steps = [
     { done: products.data.length > 0, icon: 'tag', label: t('Add your first product and publish it'), to: href('/products/new') },
@@ -206,6 +208,12 @@ function FirstSteps() {
     { icon: 'credit-card', label: t('Choose how buyers pay'), to: href('/settings/checkout') },
     { icon: 'truck', label: t('Set your shipping fees'), to: href('/settings/shipping') },
     { icon: 'percent', label: t('Enter your tax rates'), to: href('/settings/tax') },
+    {
+      done: channels?.some(one => one.service === 'SMTP' && one.status === 'ACTIVE' && !one.paused),
+      icon: 'bell',
+      label: t('Set up e-mail, so that buyers get confirmations'),
+      to: href('/notifications/channels'),
+    },
     { icon: 'users', label: t('Give your colleagues access'), to: href('/staff') },
     { icon: 'store', label: t('View the shop'), to: '/' },
   ];

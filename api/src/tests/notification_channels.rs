@@ -68,6 +68,15 @@ async fn a_channel_is_created_tested_changed_and_deleted_without_showing_its_sec
     bench.send(get(&path)).await.expect(404);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_test_message_has_the_language_of_the_shop() {
+    let (bench, mut mailbox) = (Bench::with(Mailbox::config()).await, Mailbox::start());
+    bench.write(change("/api/v2/settings", json!({"name": "Tee", "language": "de"}))).await.expect(200);
+    bench.send(check(&path_of(&mailbox.connect(&bench).await))).await.expect(200);
+    let mail = mailbox.next_mail().await;
+    assert_eq!((mail.subject.as_str(), mail.text.trim()), ("Tee: Testnachricht", "Dieser Kanal funktioniert."));
+}
+
 /// PostHog #82238 and keycloak #49242: another host received the stored password.
 #[tokio::test(flavor = "multi_thread")]
 async fn another_destination_needs_the_secrets_again() {

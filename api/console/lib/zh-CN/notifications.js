@@ -85,7 +85,9 @@ export default {
   'Its link no longer works, its subject is gone, or you may not read what it is about.':
     '其链接已失效、相关记录已不存在，或您无权查看相关内容。',
   'Reply of the service': '服务商回执',
-  'A new message goes to the recipient’s current address.': '将向接收人当前的地址发送一条新消息。',
+  'A new message goes to the address that the account has now. For a guest, it goes to the address of the order.':
+    '新消息将发送到账户当前的地址；游客则发送到下单时填写的地址。',
+  'A new message goes to the same recipient.': '将向同一接收人发送一条新消息。',
   'Add a field': '添加字段',
   'Name of the field': '字段名',
   'Its text': '字段内容',
@@ -183,6 +185,10 @@ export default {
   'To buyers': '发给买家',
   'About accounts': '账号相关',
   'Inbox on the site': '站内信',
+  'Messages are waiting': '有消息积压',
+  '{n} message couldn’t be sent yet.|{n} messages couldn’t be sent yet.': '{n} 条消息尚未发出。',
+  '{n} message waits for a channel in use.|{n} messages wait for a channel in use.': '{n} 条消息正在等待可用的渠道。',
+  'A message is skipped after 24 hours.': '消息超过 24 小时将不再发送。',
   'Not sent yet': '待发送',
   'Message sent': '已发送',
   'Not accepted': '被拒收',

@@ -762,6 +762,7 @@ export default {
   'The wallet has only {amount}': '余额仅有 {amount}',
   'Backorders wait for a variant. Ship or cancel them before you remove it.':
     '有缺货订单在等待某个规格。请先发货或取消订单，再移除该规格。',
+  'This payment is no longer due, so the buyer isn’t asked for it again.': '这笔款项已无需支付，不会再向买家催款。',
   'Publish the product first': '请先发布商品',
   'The price has more decimals than its currency.': '价格的小数位数超过了该币种的精度。',
   'Each value of an option needs its own SKU.': '每个规格值都需要单独的 SKU。',

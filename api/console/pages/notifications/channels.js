@@ -2,7 +2,9 @@
 
 import { send } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
+import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
+import { lastError, useStuckMessages } from '../../lib/stuck-messages.js';
 import { html, useState } from '../../lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
 import { Badge } from '../../components/basic.js';
@@ -16,7 +18,7 @@ import { CHANNELS, MessagesPage, useChannels } from './frame.js';
 import { Parameters, parametersOf } from './parameters.js';
 import { hasRecipients, messageServices } from './services.js';
 import { TestDialog } from './test-dialog.js';
-import { scenesByAudience } from './words.js';
+import { failureText, scenesByAudience } from './words.js';
 
 /** @typedef {import('./frame.js').Channel} Channel */
 
@@ -197,9 +199,14 @@ function ChannelCard({ channel, rival }) {
   const service = messageServices()[channel.service];
   const isActive = channel.status === 'ACTIVE';
   const lacksStaff = service.audiences.length > 1 && !staff.length && scenes.some(scene => scene in scenesByAudience().STAFF);
+  // A mail server or a gateway also sends the messages of the one that it replaces.
+  const stuck = useStuckMessages().filter(
+    one => isActive && (hasRecipients(channel.medium) ? one.medium === channel.medium : one.channel_id === channel.id),
+  );
+  const [error, hasTrouble] = [lastError(stuck), paused || stuck.length > 0];
   const badge = isActive ? html`
-    <${Badge} tone=${paused ? 'warn' : 'good'} glyph=${paused ? 'alert' : 'full'}>
-      ${paused ? t('Paused') : t('In use')}
+    <${Badge} tone=${hasTrouble ? 'warn' : 'good'} glyph=${hasTrouble ? 'alert' : 'full'}>
+      ${paused ? t('Paused') : hasTrouble ? t('Messages are waiting') : t('In use')}
     <//>
   ` : html`
     <${Badge} of="DISABLED" />
@@ -208,6 +215,16 @@ function ChannelCard({ channel, rival }) {
     <${Card} title=${name} note=${name !== service.name && service.name} end=${badge}>
       <div class="stack">
         ${paused && html`<${Banner} tone="warn" text=${t('The channel is paused, because the shop was restored from a backup.')} />`}
+        ${stuck.length > 0 && html`
+          <${Banner}
+            tone="warn"
+            text=${`${t('{n} message couldn’t be sent yet.|{n} messages couldn’t be sent yet.', { n: stuck.length })} ${error ? failureText(error) : ''}`}
+            detail=${error}>
+            <a class="nowrap" href=${href('/notifications', { status: 'PENDING' })}>
+              ${t('Message log')}
+            </a>
+          <//>
+        `}
         ${channel.keys_status === 'UNREADABLE' && html`
           <${Banner} tone="bad" text=${t('This cluster can’t decrypt the keys, as happens after a restore. Enter them again.')} />
         `}

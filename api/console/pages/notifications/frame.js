@@ -4,6 +4,7 @@ import { useList, useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
+import { useStuckMessages } from '../../lib/stuck-messages.js';
 import { html } from '../../lib/ui.js';
 import { Page, Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
@@ -20,7 +21,9 @@ export function useChannels() {
 
 /** @param {{ path: string, actions?: any, children: any }} props `path` is that of the API. */
 export function MessagesPage({ path, actions, children }) {
-  const active = useChannels().channels?.filter(one => one.status === 'ACTIVE') ?? [];
+  const { channels } = useChannels();
+  const active = channels?.filter(one => one.status === 'ACTIVE') ?? [];
+  const held = useStuckMessages().filter(message => channels && !active.some(one => one.medium === message.medium));
   const settings = useResource(may('settings:read') && '/settings').data;
   const tabs = [
     ['/notifications', t('Message log')],
@@ -38,6 +41,13 @@ export function MessagesPage({ path, actions, children }) {
             ${t('Settings')}
           </a>
         <//>
+      `}
+      ${held.length > 0 && html`
+        <${Banner}
+          tone="bad"
+          text=${t('{n} message waits for a channel in use.|{n} messages wait for a channel in use.', { n: held.length })}
+          detail=${t('A message is skipped after 24 hours.')}
+        />
       `}
       ${path !== CHANNELS && active.some(one => one.paused) && html`
         <${Banner} tone="warn" text=${t('The channel is paused, because the shop was restored from a backup.')}>

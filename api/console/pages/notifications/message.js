@@ -94,7 +94,11 @@ export default function MessagePage({ id }) {
       ${isAsking && html`
         <${FormDialog}
           title=${t('Send again')}
-          note=${t('A new message goes to the recipient’s current address.')}
+          note=${
+            customer_id
+              ? t('A new message goes to the address that the account has now. For a guest, it goes to the address of the order.')
+              : t('A new message goes to the same recipient.')
+          }
           verb=${t('Send again')}
           done=${t('Queued again')}
           write=${async () => go(`/notifications/${(await send('POST', `${path}/resend`, {})).id}`)}

@@ -6,6 +6,7 @@ import { t } from '../../lib/i18n.js';
 import { TO_SHIP, UNPAID } from '../../lib/orders.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
+import { lastError, useStuckMessages } from '../../lib/stuck-messages.js';
 import { html, useEffect, useState } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
 import { withoutRefunds } from './overlap.js';
@@ -170,6 +171,7 @@ function useLosses() {
 /** @param {{ of: import('../../types').Tasks }} props */
 export function Tasks({ of }) {
   const { tasks, failed, matchedDay } = useMoneyTasks(of);
+  const stuck = useStuckMessages();
   const { data: warnings } = useResource('/warnings');
   const noFees = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES');
   const noAddress = warnings?.data.some((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_PUBLIC_URL');
@@ -247,6 +249,19 @@ export function Tasks({ of }) {
           <a href=${href('/settings')}>
             <${Icon} name="circle-alert" />
             <span class="strong warn">${t('E-mails have no links: enter the shop’s public address')}</span>
+            <${Icon} name="chevron-right" size="s" />
+          </a>
+        </li>
+      `}
+      ${stuck.length > 0 && html`
+        <li>
+          <a href=${href('/notifications/channels')}>
+            <${Icon} name="circle-alert" />
+            <b>${number(stuck.length)}</b>
+            <span class="two-lines">
+              <span class="strong bad">${t('message waiting to be sent|messages waiting to be sent', { n: stuck.length })}</span>
+              ${lastError(stuck) && html`<small class="dim cut">${lastError(stuck)}</small>`}
+            </span>
             <${Icon} name="chevron-right" size="s" />
           </a>
         </li>

@@ -10,7 +10,7 @@ use agora_domain::{
     AccountId, Command,
     calls::FAILURES_MAX,
     id::PrefixedId,
-    messages::{Addressee, Audience, Notification, Scene},
+    messages::{Addressee, Audience, Medium, Notification, Scene},
 };
 
 use super::{
@@ -163,10 +163,56 @@ async fn an_abandoned_payment_causes_no_message_and_a_completed_one_a_single_mai
 async fn a_bank_transfer_gets_its_details_and_its_cancellation_is_announced() {
     let shop = Announcing::start().await;
     let order_no = shop.buy_as_guest("bank_transfer", "en").await;
+    shop.mail(&order_no, "order.bank_details").await;
     shop.step(&order_no, "cancel", json!({})).await;
     shop.mail(&order_no, "order.cancelled").await;
     assert!(text(&shop.mail(&order_no, "order.bank_details").await["content"]["text"]).contains("IBAN DE02 1203"));
     assert_eq!(shop.scenes(&order_no).await, ["order.bank_details", "order.cancelled", "order.new"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_message_asks_for_money_that_is_not_due() {
+    let shop = Announcing::start().await;
+    for (step, body) in [("cancel", json!({})), ("confirm-payment", json!({"provider": "bank_transfer"}))] {
+        let order_no = shop.buy_as_guest("bank_transfer", "en").await;
+        let mail = shop.mail(&order_no, "order.bank_details").await;
+        let resend = || post(&format!("{LOG}/{}/resend", text(&mail["id"])), json!({}));
+        shop.bench.write(resend()).await.expect(201);
+        shop.sent(&format!("order_no={order_no}&scene=order.bank_details"), 2).await;
+        let reminders = format!("{LOG}?order_no={order_no}&scene=order.reminder");
+        shop.bench.until(&reminders, |page| column(&page["data"], "status") == json!(["PENDING"])).await;
+
+        shop.step(&order_no, step, body).await;
+        let refusal = shop.bench.write(resend()).await.problem(409, "INVALID_TRANSITION");
+        assert_eq!(refusal["detail"], "the order no longer waits for this payment");
+        assert_eq!(shop.bench.send(get(&reminders)).await.expect(200)["data"], json!([]));
+
+        let (lineage, now_ms) = (shop.bench.state.lineage().unwrap(), shop.bench.state.shop.wall_ms());
+        let late = Notification {
+            order_id: agora_domain::OrderId::parse_number_or_id(&order_no).ok(),
+            order_version: Some(1),
+            address: Some("ada@example.com".to_owned()),
+            ..Notification::new(Scene::OrderBankDetails, Medium::Email, lineage, now_ms)
+        };
+        shop.store(&late).await;
+        let dropped = format!("{LOG}?order_no={order_no}&status=DROPPED");
+        shop.bench.until(&dropped, |page| column(&page["data"], "result") == json!([refusal["detail"]])).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mails_name_the_shops_own_delivery_and_the_reason_of_a_refund() {
+    let shop = Announcing::start().await;
+    let order_no = shop.buy_as_guest("mock", "de").await;
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
+    let parcel = json!({"order_no": order_no, "carrier": "manual", "lines": [{"line_id": 1, "quantity": 2}]});
+    shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+    let refund = json!({"order_no": order_no, "all": true, "reason": "Die Dose war verbeult"});
+    shop.bench.write(post("/api/v2/refunds", refund)).await.expect(201);
+    for (scene, words) in [("order.shipped", ": Lieferung durch den Shop"), ("refund.succeeded", "war verbeult")] {
+        let content = text(&shop.mail(&order_no, scene).await["content"]["text"]);
+        assert!(content.contains(words), "{content}");
+    }
 }
 
 /// aimeos-laravel #274: a mail listed goods that were not shipped. woocommerce #9589: a resent refund

@@ -10,9 +10,9 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     fulfilment::{CarrierCode, Shipment, TrackingNo},
     id::PrefixedId,
-    messages::{Audience, Notification, OpsProblem, Scene},
-    order::{Cause, PaymentMethod},
-    payments::{Reconciliation, Refund, Reversal},
+    messages::{Audience, Notification, NotificationChannel, NotificationStatus, OpsProblem, Scene},
+    order::Cause,
+    payments::{Reconciliation, Refund, RefundCause, Reversal},
     pricing::Bill,
     shop::ShopLanguage,
     stock::StockAlert,
@@ -20,6 +20,7 @@ use agora_domain::{
 };
 
 use crate::{
+    demands::{awaits_transfer, can_demand},
     recipients::{customer_of, staff_of},
     restock,
     templates::{MessageLine, MessageOrder, MessageParcel, Variables, default_text},
@@ -33,7 +34,10 @@ pub fn facts(
     language: ShopLanguage,
 ) -> ApiResult<Option<Variables>> {
     let order = message.order_id.map_or(Ok(None), |id| view.order(id))?;
-    let order = order.map(|order| order.at_version(message.order_version.unwrap_or(u64::MAX)));
+    // A message that is yet to be sent asks only for what is due now.
+    let is_present = can_demand(message.scene) && message.status == NotificationStatus::Pending;
+    let version = message.order_version.filter(|_| !is_present);
+    let order = order.map(|order| order.at_version(version.unwrap_or(u64::MAX)));
     let customer = customer_of(view, message)?;
     let mut facts = Variables::default();
     if let Some(account) = message.customer_id.or(order.as_ref().map(|order| order.account)) {
@@ -56,6 +60,7 @@ pub fn facts(
     if message.scene.audience() == Audience::Mailbox {
         facts.email = customer.and_then(|customer| customer.email).unwrap_or_default();
         if let Some(staff) = staff_of(view, message)? {
+            facts.role = (message.scene == Scene::Invitation).then_some(staff.role);
             (facts.name, facts.email) = (staff.name, staff.email);
         }
     }
@@ -76,7 +81,7 @@ pub fn facts(
             order.map(|order| Variables { parcel: Some(parcel(&order, shipment, language)), ..facts })
         }
         Scene::RefundSucceeded => {
-            about::<Refund>(view, message)?.map(|refund| Variables { amount: Some(refund.amount), ..facts })
+            about::<Refund>(view, message)?.map(|refund| with_refund(refund, order.as_ref(), facts))
         }
         Scene::AftersaleUpdated => about::<Aftersale>(view, message)?.and_then(|case| with_case(message, &case, facts)),
         Scene::StockLow => about::<StockAlert>(view, message)?.map(|alert| Variables {
@@ -157,10 +162,28 @@ fn discounts(bill: &Bill) -> Vec<(String, Money)> {
 
 fn with_payment(api: &ApiState, order: &Order, mut facts: Variables) -> ApiResult<Variables> {
     (facts.amount, facts.deadline_ms) = (order.amount_due(), order.pay_until_ms());
-    if facts.amount.is_some() && order.payment_method() == Some(PaymentMethod::BankTransfer) {
+    if awaits_transfer(order) {
         facts.bank_details.clone_from(&api.shop.rules()?.checkout.bank_details);
     }
     Ok(facts)
+}
+
+/// Staff write the reason of a refund or of removed units for the buyer, but not that of a cancelled order.
+fn with_refund(refund: Refund, order: Option<&Order>, facts: Variables) -> Variables {
+    let is_for_buyer = match refund.cause {
+        RefundCause::Request => true,
+        RefundCause::Cancellation => order.is_some_and(|order| !order.status().is_cancelled()),
+        RefundCause::Surplus | RefundCause::External | RefundCause::Chargeback => false,
+    };
+    Variables { amount: Some(refund.amount), note: if is_for_buyer { refund.reason } else { String::new() }, ..facts }
+}
+
+/// Returns `None` for a carrier that has only the name that staff have entered.
+fn carrier_name(carrier: &CarrierCode, language: ShopLanguage) -> Option<String> {
+    if carrier.as_str() == "manual" {
+        return Some(default_text(language, "words", "own_delivery").to_owned());
+    }
+    carrier.known().map(|_| carrier.name(language == ShopLanguage::Chinese).to_owned())
 }
 
 /// An order that was shipped as a whole may have no shipment.
@@ -168,16 +191,18 @@ fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> 
     let Some(Shipment { lines, tracking, .. }) = shipment else {
         let details = order.shipping(order.steps.len()).cloned().unwrap_or_default();
         let contents = order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect();
-        let parsed = details.carrier.parse::<CarrierCode>().ok().zip(details.tracking_no.parse::<TrackingNo>().ok());
+        let code = details.carrier.parse::<CarrierCode>().ok();
+        let carrier = code.as_ref().and_then(|code| carrier_name(code, language)).unwrap_or(details.carrier);
+        let parsed = code.zip(details.tracking_no.parse::<TrackingNo>().ok());
         let tracking_url = parsed.and_then(|(carrier, number)| carrier.tracking_url(&number));
-        return MessageParcel { carrier: details.carrier, tracking_no: details.tracking_no, tracking_url, contents };
+        return MessageParcel { carrier, tracking_no: details.tracking_no, tracking_url, contents };
     };
     let contents = lines.iter().filter_map(|units| {
         let line = order.lines.get((units.line_id as usize).checked_sub(1)?)?;
         Some((line.name.clone(), units.quantity))
     });
     MessageParcel {
-        carrier: tracking.carrier.name(language == ShopLanguage::Chinese).to_owned(),
+        carrier: carrier_name(&tracking.carrier, language).unwrap_or_else(|| tracking.carrier.as_str().to_owned()),
         tracking_url: tracking.tracking_no.as_ref().and_then(|number| tracking.carrier.tracking_url(number)),
         tracking_no: tracking.tracking_no.map(|number| number.as_str().to_owned()).unwrap_or_default(),
         contents: contents.collect(),
@@ -229,7 +254,8 @@ fn alert(view: &ReadView, message: &Notification, problem: OpsProblem, language:
             (["A webhook was disabled", "Webhook 已停用"], format!("/webhooks/{id}"), Some(id))
         }
         OpsProblem::ChannelFailing => {
-            (["Messages cannot be sent", "消息无法发送"], "/notifications".to_owned(), Some(id))
+            let name = about::<NotificationChannel>(view, message)?.map(|channel| channel.name);
+            (["Messages cannot be sent", "消息无法发送"], "/notifications".to_owned(), name)
         }
     };
     Ok(Variables {

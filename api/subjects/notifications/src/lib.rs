@@ -5,6 +5,7 @@
 //! buyers request.
 
 pub mod channels;
+mod demands;
 mod facts;
 mod inbox;
 mod jobs;

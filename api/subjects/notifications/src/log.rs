@@ -31,6 +31,7 @@ use http::Method;
 use serde_json::{Value, json};
 
 use crate::{
+    demands::{NOT_DUE, can_demand, is_needless},
     facts::facts,
     recipients::{address_of, channel_of, language_of},
     templates::{self, RenderedMessage},
@@ -141,6 +142,12 @@ fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notificati
     }))
 }
 
+/// Whether it is a planned reminder that will be removed instead of sent.
+fn is_void_reminder(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    let is_planned = message.status == NotificationStatus::Pending && message.resend_of.is_none();
+    Ok(message.scene == Scene::OrderReminder && is_planned && is_needless(view, message, call.api.shop.wall_ms())?)
+}
+
 async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let status = query.read_choice("status", &NotificationStatus::ALL, NotificationStatus::as_str)?;
@@ -160,7 +167,8 @@ async fn list(call: Call) -> ApiResult<Reply> {
     sorted_page::<Notification, Value>(&call, key, true, |view, document| {
         let message: Notification = document.read()?;
         let is_wanted = lists.iter().flatten().all(|key| document.keys.contains(key))
-            && medium.is_none_or(|medium| medium == message.medium);
+            && medium.is_none_or(|medium| medium == message.medium)
+            && !is_void_reminder(&call, view, &message)?;
         is_wanted.then(|| shown(&call, view, document, &message)).transpose()
     })
     .await
@@ -241,7 +249,12 @@ async fn resend(mut call: Call) -> ApiResult<Reply> {
         return Err(refused("no active channel carries this message"));
     };
     let now_ms = call.api.shop.wall_ms();
+    if is_needless(&view, &original, now_ms)? && !call.is_retry(&view)? {
+        return Err(refused(NOT_DUE));
+    }
+    let order = original.order_id.filter(|_| can_demand(original.scene)).map_or(Ok(None), |id| view.order(id))?;
     let copy = Notification {
+        order_version: order.map(|order| order.steps.len() as u64).or(original.order_version),
         status: NotificationStatus::Pending,
         channel_id: Some(channel_id),
         address: original.address.clone().filter(|_| original.customer_id.is_none()),

@@ -29,6 +29,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::{Audience, ChannelAction, ChannelService, Medium, NotificationChannel, Scene},
     people::Permission,
+    shop::ShopLanguage,
 };
 use http::Method;
 use serde::Serialize;
@@ -46,6 +47,15 @@ const CHECK: &str = "/api/v2/notification-channels/{notification_channel_id}/che
 const RESUME: &str = "/api/v2/notification-channels/{notification_channel_id}/resume";
 /// Maximum time for a test message.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+/// The subject and the text of a test message, in the order of [`ShopLanguage::ALL`].
+const TEST_TEXTS: [(&str, &str); 6] = [
+    ("Test message", "This channel works."),
+    ("测试消息", "此渠道工作正常。"),
+    ("Testnachricht", "Dieser Kanal funktioniert."),
+    ("Message de test", "Ce canal fonctionne."),
+    ("Mensaje de prueba", "Este canal funciona."),
+    ("テストメッセージ", "このチャネルは正常に動作しています。"),
+];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -297,7 +307,8 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
             settings_in(&view, &call.api.shop)?.name.unwrap_or_else(|| "Agora".to_owned()),
         )
     };
-    let message = test_message(&channel, given, shop_name, call.api.new_trace())?;
+    let language = call.api.shop.rules()?.languages.own;
+    let message = test_message(&channel, given, shop_name, language, call.api.new_trace())?;
     match timeout(CHECK_TIMEOUT, send(&call.api, &channel, &message)).await {
         Ok(Ok(receipt)) => Ok(Reply::json(Success::Ok, &json!({"accepted": true, "receipt": receipt}))),
         Ok(Err(failure)) => Err(Problem::new(Code::ProviderError, failure.to_string())),
@@ -312,6 +323,7 @@ fn test_message(
     channel: &NotificationChannel,
     given: ChannelTestMessage,
     shop_name: String,
+    language: ShopLanguage,
     unique: u128,
 ) -> ApiResult<OutgoingMessage> {
     let mut check = Check::default();
@@ -326,11 +338,12 @@ fn test_message(
             format_args!("is required: this service sends no free text"),
         );
     }
+    let (subject, words) = TEST_TEXTS[language as usize];
     let message = OutgoingMessage {
         recipient: to.and_then(|text| recipient(&mut check, "/recipient", channel.medium, &text)).unwrap_or_default(),
         id: format!("test_{unique:032x}"),
-        subject: format!("{shop_name}: test message / 测试消息"),
-        text: "This channel works.\n此渠道工作正常。".to_owned(),
+        subject: format!("{shop_name}: {subject}"),
+        text: words.to_owned(),
         sender_name: shop_name,
         html: None,
         template_id: given.template_id,

@@ -21,6 +21,7 @@ use agora_domain::{
 use super::{occasions::OVERDUE_MS, unpaid_orders::AnnouncedOrders};
 use crate::{
     channels::{self, SEND_TIMEOUT},
+    demands::{NOT_DUE, is_needless},
     facts::facts,
     recipients::{address_of, channel_of, is_robot, language_of},
     restock, templates,
@@ -86,9 +87,9 @@ enum SendPlan {
 impl MessageSender {
     fn plan(&self, view: &ReadView, id: Uid, message: &Notification, now_ms: i64) -> ApiResult<SendPlan> {
         let dropped = |reason: &str| Ok(SendPlan::Skip(NotificationAction::Dropped { reason: reason.into() }.on(id)));
-        if message.scene == Scene::OrderReminder && !needs_reminder(view, message, now_ms)? {
-            if message.resend_of.is_some() {
-                return dropped("the order no longer waits for a payment");
+        if is_needless(view, message, now_ms)? {
+            if message.scene != Scene::OrderReminder || message.resend_of.is_some() {
+                return dropped(NOT_DUE);
             }
             // Most orders are paid in time, and their reminders would fill the log.
             let (kind, operation) = (Notification::KIND.number, DocumentOperation::Remove);
@@ -229,12 +230,4 @@ fn failure(id: Uid, error: String, now_ms: i64) -> Command {
 fn has_become_overdue(message: &Notification, now_ms: i64) -> bool {
     let overdue_ms = message.send_at.ms() + OVERDUE_MS;
     overdue_ms <= now_ms && message.calls.next_at.is_some_and(|at| at.ms() < overdue_ms)
-}
-
-/// Money that is on its way postpones the expiry, and its buyer needs no reminder.
-fn needs_reminder(view: &ReadView, message: &Notification, now_ms: i64) -> ApiResult<bool> {
-    let order = message.order_id.map_or(Ok(None), |id| view.order(id))?;
-    Ok(order.is_some_and(|order| {
-        order.pay_until_ms().is_some_and(|until_ms| until_ms > now_ms) && order.expires_ms() == order.expire_ms
-    }))
 }

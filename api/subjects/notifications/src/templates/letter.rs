@@ -10,6 +10,7 @@ use super::{
     variables::{MessageOrder, MessageParcel},
     wording::{Wording, one_line},
 };
+use crate::demands::can_demand;
 
 /// Maximum number of listed lines of an order or a parcel. Gmail cuts off long messages.
 const LINES_MAX: usize = 50;
@@ -60,8 +61,11 @@ impl Letter {
     pub fn new(scene: Scene, body: &str, wording: &Wording<'_>) -> Self {
         let (facts, link) = (wording.facts, wording.link());
         let mut blocks = written_blocks(body, wording);
-        if matches!(scene, Scene::OrderConfirmed | Scene::OrderBankDetails | Scene::OrderReminder) {
+        if can_demand(scene) {
             blocks.extend(bank_panel(wording));
+        }
+        if facts.role.is_some() {
+            blocks.push(LetterBlock::Paragraph(wording.filled(wording.word("team"))));
         }
         if let Some(url) = link.clone() {
             blocks.push(LetterBlock::Button { label: default_text(wording.language, scene.as_str(), "button"), url });

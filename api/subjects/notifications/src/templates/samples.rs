@@ -74,5 +74,6 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         available: Some(3),
         title: text("title"),
         email: "buyer@example.com".to_owned(),
+        role: None,
     }
 }

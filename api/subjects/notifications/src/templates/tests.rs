@@ -7,6 +7,7 @@ use agora_domain::{
     Money,
     aftersales::CaseStatus,
     messages::{Audience, Medium, NotificationTemplate, Scene, TemplateText, scene_variables},
+    people::Role,
     pricing::CheckedRule,
     shop::ShopLanguage::{self, Chinese, English, German},
 };
@@ -196,4 +197,12 @@ fn values_for_wechat_fit_their_fields() {
     for (field, value) in [("phrase1", "paid"), ("number1", "1,5"), ("date1", "soon"), ("thing1", ""), ("a1", "b")] {
         assert!(unmet_rule(field, value).is_some(), "{field}");
     }
+}
+
+#[test]
+fn an_invitation_names_its_time_and_to_staff_the_team_and_the_role() {
+    let invitation = |role| default_mail(Scene::Invitation, English, |facts| facts.role = role).text;
+    assert_has(&invitation(Some(Role::Warehouse)), &["the team of Tom & Ann's. Your role: Warehouse.", "for 7 days"]);
+    assert!(!invitation(None).contains("team"));
+    assert!(Role::ALL.iter().all(|role| FILES[0].contains_key(&("roles", role.as_str()))));
 }

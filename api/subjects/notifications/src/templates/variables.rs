@@ -1,6 +1,6 @@
 //! The facts of one message. They are typed, so that each language writes them in its own format.
 
-use agora_domain::{Money, address::Address, aftersales::CaseStatus};
+use agora_domain::{Money, address::Address, aftersales::CaseStatus, people::Role};
 
 /// A fact that a scene does not have keeps its default. Texts are plain, never escaped.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +34,8 @@ pub struct Variables {
     pub title: String,
     /// The account's e-mail address; when that changes, the new one.
     pub email: String,
+    /// The role of an invited member of staff.
+    pub role: Option<Role>,
 }
 
 #[derive(Clone, Debug)]

@@ -117,6 +117,7 @@ impl Wording<'_> {
                 let status = if status == CaseStatus::ReplacementReserved { CaseStatus::Approved } else { status };
                 default_text(self.language, "statuses", status.as_str()).to_owned()
             }),
+            "role" => facts.role.map(|role| default_text(self.language, "roles", role.as_str()).to_owned()),
             "product" => Some(facts.product.clone()),
             "sku" => Some(facts.sku.clone()),
             "available" => facts.available.map(|units| units.to_string()),
