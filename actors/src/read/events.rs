@@ -7,7 +7,12 @@
 use std::{cmp::Reverse, collections::BTreeSet, ops::Bound};
 
 use agora_apply::{audit::AuditList, schema};
-use agora_domain::{AccountId, Change, Kind, OrderId, SkuId, Uid, document::Document, fact::Fact};
+use agora_domain::{
+    AccountId, Change, Kind, OrderId, SkuId, Uid,
+    annotation::{AnnotatedKind, Annotation},
+    document::Document,
+    fact::Fact,
+};
 use agora_storage::{Keyspace, Result, key};
 
 use super::{FeedItem, OrderFilter, PAGE_MAX, ReadView, SCAN_MAX, place};
@@ -21,7 +26,7 @@ const JUMPS_MAX: usize = 2_000;
 type EntrySpan = (u64, u64);
 
 pub struct EventLookup<'a> {
-    /// The id of an order, a SKU, an account or a document.
+    /// The id of an order, a SKU, an account or a document. The events of its annotation count as its own.
     pub object: Option<Uid>,
     /// The oldest log index.
     pub first_index: u64,
@@ -44,6 +49,8 @@ struct ObjectTrail {
     steps: BTreeSet<u64>,
     movements: Option<SkuId>,
     list: Option<AuditList>,
+    /// The id of its annotation. One that a passed-on order brings has no list, but is in the first step.
+    annotation: Option<Uid>,
     /// Entries that may have events which none of the other fields leads to.
     unlisted: Option<EntrySpan>,
 }
@@ -68,11 +75,13 @@ impl ReadView {
     /// Storage errors.
     pub fn latest_events(&self, lookup: &EventLookup<'_>) -> Result<FoundEvents> {
         let trail = match lookup.object {
-            Some(id) => self.trail_of(id)?,
+            Some(id) => ObjectTrail { annotation: self.annotation_id_of(id)?, ..self.trail_of(id)? },
             None => ObjectTrail { unlisted: Some((0, u64::MAX)), ..ObjectTrail::default() },
         };
-        let is_wanted =
-            |fact: &Fact| lookup.object.is_none_or(|id| object_of(&fact.change) == Some(id)) && (lookup.matches)(fact);
+        let is_own = |id: Uid| lookup.object == Some(id) || trail.annotation == Some(id);
+        let is_wanted = |fact: &Fact| {
+            (lookup.object.is_none() || object_of(&fact.change).is_some_and(is_own)) && (lookup.matches)(fact)
+        };
         let (mut items, mut until, mut read) = (Vec::new(), lookup.until, 0);
         for _ in 0..JUMPS_MAX {
             let span = self.latest_span(&trail, until.0)?.filter(|(_, last)| *last >= lookup.first_index);
@@ -111,7 +120,7 @@ impl ReadView {
     /// Returns the newest entries of a trail, up to the entry `until`.
     fn latest_span(&self, trail: &ObjectTrail, until: u64) -> Result<Option<EntrySpan>> {
         let mut latest = trail.steps.range(..=until).next_back().copied();
-        if let Some(list) = trail.list {
+        for list in trail.list.into_iter().chain(trail.annotation.map(AuditList::Object)) {
             latest = latest.max(self.end_of(list, (until, u32::MAX), true)?.map(|(index, _)| index));
         }
         if let Some(sku) = trail.movements {
@@ -121,6 +130,15 @@ impl ReadView {
         let unlisted = trail.unlisted.map(|(first, last)| (first, last.min(until)));
         let spans = [latest.map(|index| (index, index)), unlisted.filter(|(first, last)| first <= last)];
         Ok(spans.into_iter().flatten().max_by_key(|(first, last)| (*last, Reverse(*first))))
+    }
+
+    fn annotation_id_of(&self, object: Uid) -> Result<Option<Uid>> {
+        for id in AnnotatedKind::ALL.map(|kind| kind.annotation_id(object)) {
+            if self.document::<Annotation>(id.into())?.is_some() {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
     }
 
     fn trail_of(&self, id: Uid) -> Result<ObjectTrail> {

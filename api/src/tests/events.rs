@@ -167,6 +167,11 @@ async fn filters_take_aliases_and_prefixes_and_reject_names_that_select_nothing(
     let aliased = types_of(&feed(&bench, "types=order.created,inventory.deducted").await);
     assert_eq!(aliased, ["order.order.created", "order.order.created", "inventory.stock.deducted"]);
 
+    let short = feed(&bench, "type=order.paid,order.cancelled").await;
+    assert_eq!(types_of(&short), ["order.order.cancelled", "order.order.paid"]);
+    assert_eq!(found(&bench, "types=order.paid,order.cancelled").await, short);
+    bench.send(get("/api/v2/events?type=order.paid&types=order.*")).await.problem(400, "VALIDATION_FAILED");
+
     // xmidt-org/tr1d1um#230: overlapping patterns must not repeat an event.
     let mut of_orders = feed(&bench, "").await;
     of_orders.retain(|event| event["aggregate"] == "order");
@@ -229,7 +234,7 @@ fn patterns_omit_bookkeeping_and_no_filter_matches_a_cursor() {
     assert!(matches("*", "order.order.paid") && matches("buyers.*", "buyers.customer.created"));
     assert!(!matches("*", "shop.feed_cursor.changed") && !matches("shop.*", "shop.feed_cursor.changed"));
     for name in ["shop.feed_cursor.changed", "shop.feed_cursor.*"] {
-        assert!(TypeFilter::parse([name]).is_err(), "{name}");
+        assert!(TypeFilter::parse([name]).unwrap_err().starts_with("filters never select"), "{name}");
     }
 }
 
@@ -296,6 +301,19 @@ async fn all_events_of_an_object_are_found_also_those_without_a_row_in_the_audit
     let query = format!("object={}&type=order.order.paid", text(&placed["order_no"]));
     assert_eq!(types_of(&found(&bench, &query).await), ["order.order.paid"]);
     assert!(found(&bench, "object=ord_01m7vzb9ad0000000100000006").await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_events_of_an_order_include_those_of_its_annotation() {
+    let bench = Bench::without_jobs().await;
+    let (sku, account) = (bench.sku("A", 300, 9).await, bench.account(0).await);
+    let mut request = order(&account, &[(&sku, 1)]);
+    request["external_id"] = json!("SO-1");
+    let number = text(&bench.write(post("/api/v2/orders", request)).await.expect(201)["order_no"]);
+    let path = format!("/api/v2/orders/{number}");
+    bench.write(ask(Method::PATCH, &path).json(&json!({"external_id": "SO-2"}))).await.expect(200);
+    let events = found(&bench, &format!("object={number}")).await;
+    assert_eq!((events.len(), &events), (3, &feed(&bench, "types=order.*,shop.annotation.*").await));
 }
 
 /// allegro/allegro-api#5576 and coinbase/coinbase-commerce-python#12: events could not be selected by time.

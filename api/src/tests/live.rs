@@ -213,6 +213,27 @@ async fn the_status_socket_sends_the_statuses_of_one_account() {
     shop.served.bench.send(get("/ws/state")).await.problem(400, "VALIDATION_FAILED");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn sockets_take_customer_id_and_reject_the_parameters_of_another_mode() {
+    let shop = LiveShop::open(ApiConfig::default()).await;
+    let (_, own) = shop.customer().await;
+    let state = shop.connect(&format!("/ws/state?token={SHOP_KEY}&customer_id={own}")).await.unwrap();
+    let orders = shop.socket(SHOP_KEY, &format!("mode=orders&types=&customer_id={own}")).await;
+    shop.place().await;
+    let order_no = shop.place_for(&own).await;
+    for mut client in [state, orders] {
+        assert_eq!(client.frame().await["data"]["order_no"], order_no);
+    }
+    for query in [
+        "mode=orders&types=order.*".to_owned(),
+        format!("mode=events&customer_id={own}"),
+        format!("mode=hints&user_id={own}"),
+        format!("mode=orders&customer_id={own}&user_id={}", shop.account),
+    ] {
+        assert_eq!(shop.try_socket(SHOP_KEY, &query).await.unwrap_err(), 400, "{query}");
+    }
+}
+
 /// wildware-uk/agent-dashboard #7: a client that returns gets what it has missed, or one notice.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_follows_one_order_and_resumes_without_a_gap() {
@@ -237,8 +258,11 @@ async fn a_guest_follows_one_order_and_resumes_without_a_gap() {
     let mut back = shop.socket(&token, &format!("resume_after={before}&lineage={LINEAGE}")).await;
     let repeated = back.until(|frame| frame["data"]["status"] == "SHIPPED").await;
     assert_eq!(statuses(&repeated), ["PAID", "SHIPPED"]);
-    for query in [format!("resume_after={before}&lineage={:032x}", 8), format!("resume_after={}", u64::MAX)] {
-        let gap = shop.socket(&token, &query).await.frame().await;
+    for (after, lineage) in [(before, format!("{:032x}", 8)), (u64::MAX, LINEAGE.to_owned())] {
+        let mut lost = shop.try_socket(&token, &format!("resume_after={after}&lineage={lineage}")).await.unwrap();
+        assert_eq!(lost.frame().await, json!({"event": "ready", "resume_after": after, "lineage": lineage}));
+        let gap = lost.frame().await;
+        assert_eq!(gap["lineage"], LINEAGE);
         assert_eq!((&gap["event"], &gap["use"]), (&json!("gap"), &json!("/changes")));
     }
     for query in ["mode=hints", "mode=events"] {

@@ -94,6 +94,21 @@ impl<'a> Query<'a> {
         self.get(name).filter(|value| !value.trim().is_empty())
     }
 
+    /// Returns the name under which a parameter with two names was sent.
+    ///
+    /// # Errors
+    /// 400 if the two have different values.
+    pub fn name_among(&self, name: &'static str, other: &'static str) -> ApiResult<&'static str> {
+        match (self.given(name), self.given(other)) {
+            (Some(value), Some(other_value)) if value != other_value => {
+                let message = format!("{name} differs from {other}, which means the same: send only one of them");
+                Err(Problem::invalid(FieldError::parameter(name, "INVALID", message)))
+            }
+            (None, Some(_)) => Ok(other),
+            (Some(_), _) | (None, None) => Ok(name),
+        }
+    }
+
     /// Parses the value of a parameter like [`Self::read`], except that an empty one counts as
     /// missing.
     ///

@@ -42,7 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                  until there are events. With a filter, a page may be empty before the end of the feed: \
                  continue from `next_after`. With `Accept: text/event-stream`, they are sent as Server-Sent Events.",
             )
-            .reads(&["after", "limit", "wait", "types", "actor", "readable_only", "lineage"])
+            .reads(&["after", "limit", "wait", "types", "type", "actor", "readable_only", "lineage"])
             .describes(parameter)
             .gives("Changes"),
     ]
@@ -63,6 +63,7 @@ fn parameter(name: &str) -> Option<Value> {
         ),
         "wait" => parameters::wait("0s", "Time to wait for an event, if there is none."),
         "types" => parameters::like("order.order.paid", TYPES_TEXT),
+        "type" => parameters::like("order.order.paid", "Another name for `types`."),
         "actor" => actor_schema(),
         "readable_only" => parameters::with_default(
             about(schema::boolean(), "Omits the events whose data the client may not read, as a webhook does."),

@@ -26,8 +26,8 @@ use crate::{
     pages::{TYPES_TEXT, from_hex, types},
 };
 
-const FILTERS: [&str; 7] = ["type", "object", "actor", "trace_id", "created_gte", "created_lt", "created_lte"];
-const PARAMETERS: [&str; 9] = parameters::joined(&FILTERS, &["limit", "cursor"]);
+const FILTERS: [&str; 8] = ["type", "types", "object", "actor", "trace_id", "created_gte", "created_lt", "created_lte"];
+const PARAMETERS: [&str; 10] = parameters::joined(&FILTERS, &["limit", "cursor"]);
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -51,6 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "type" => parameters::like("order.order.paid", TYPES_TEXT),
+        "types" => parameters::like("order.order.paid", "Another name for `type`."),
         "object" => about(string(), "The `aggregate_id` of an order, SKU, account or document, or an order number."),
         "actor" => actor_schema(),
         "trace_id" => about(hex(32), "The `X-Trace-Id` of a request. In a busy shop, add the time of the request."),
@@ -79,7 +80,7 @@ fn is_hidden(call: &Call, rows: &ReadView, id: Uid) -> ApiResult<bool> {
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
-    let (limit, types, actor) = (query.limit()?, types(&query, "type")?, query.actor()?);
+    let (limit, types, actor) = (query.limit()?, types(&query)?, query.actor()?);
     let object = query.read_given("object", "an id such as sku_01…, or an order number", object_id)?;
     let trace = query.read_given("trace_id", "32 hex digits, as in X-Trace-Id", |text| from_hex(text.trim()))?;
     let name = format!("events {:?}", FILTERS.map(|name| query.given(name)));

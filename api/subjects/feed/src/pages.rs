@@ -105,7 +105,7 @@ pub fn wanted(call: &Call) -> ApiResult<Wanted> {
         after: after.unwrap_or(0),
         limit: limit.unwrap_or(EVENTS_DEFAULT),
         wait: wait.unwrap_or_default(),
-        types: types(&query, "types")?,
+        types: types(&query)?,
         actor: query.actor()?,
         is_readable_only: query.read("readable_only", "true or false", |text| text.parse().ok())?.unwrap_or(false),
         lineage: lineage.flatten(),
@@ -114,8 +114,9 @@ pub fn wanted(call: &Call) -> ApiResult<Wanted> {
     })
 }
 
-/// Parses a parameter that lists event types. An empty one counts as missing.
-pub fn types(query: &Query<'_>, name: &'static str) -> ApiResult<Option<TypeFilter>> {
+/// Parses the parameter `types`, or its other name `type`. An empty one counts as missing.
+pub fn types(query: &Query<'_>) -> ApiResult<Option<TypeFilter>> {
+    let name = query.name_among("types", "type")?;
     let names: Vec<_> = query.get(name).into_iter().flat_map(|list| list.split(',')).collect();
     let names: Vec<_> = names.into_iter().map(str::trim).filter(|name| !name.is_empty()).collect();
     let filter = (!names.is_empty()).then(|| TypeFilter::parse(names)).transpose();

@@ -22,7 +22,7 @@ use agora_api_base::{
 use agora_domain::document::KINDS;
 use serde_json::{Map, Value, json};
 
-use crate::events::{ALIASES, DATA_VERSION, all_types, without_alias};
+use crate::events::{DATA_VERSION, aliases, all_types, without_alias};
 
 const LIST_PATH: &str = "/api/v2/schemas/events";
 /// The beginning of a reference in the OpenAPI document.
@@ -84,7 +84,7 @@ async fn list_types(_: Call) -> ApiResult<Reply> {
     let mut types: Vec<_> = all_types().collect();
     types.sort_by(|one, other| one.name.cmp(&other.name));
     let describe = types.iter().map(|one| {
-        let aliases: Vec<_> = ALIASES.iter().filter(|(_, name)| *name == one.name).map(|(alias, _)| alias).collect();
+        let aliases: Vec<_> = aliases().filter(|(_, name)| *name == one.name).map(|(alias, _)| alias).collect();
         json!({
             "type": one.name,
             "version": DATA_VERSION,

@@ -24,7 +24,7 @@ impl TypeFilter {
     /// # Errors
     /// A message for the client: there are too many names, or one of them selects nothing.
     pub fn parse(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, String> {
-        let known: Vec<_> = all_types().filter(|one| one.aggregate != FeedCursor::KIND.name).collect();
+        let (cursors, known): (Vec<_>, Vec<_>) = all_types().partition(|one| one.aggregate == FeedCursor::KIND.name);
         let mut filter = Self::default();
         for (count, name) in names.into_iter().enumerate() {
             if count == NAMES_MAX {
@@ -36,6 +36,9 @@ impl TypeFilter {
             }
             let selected = select(&known, name.as_ref());
             if selected.is_empty() {
+                if !select(&cursors, name.as_ref()).is_empty() {
+                    return Err("filters never select shop.feed_cursor.*: read /changes without a filter".to_owned());
+                }
                 let all: Vec<&str> = known.iter().map(|one| &*one.name).collect();
                 let (name, all) = (name.as_ref(), all.join(", "));
                 return Err(format!("{name:.80} is no event type; use *, a prefix such as order.*, or some of: {all}"));
@@ -58,7 +61,8 @@ impl TypeFilter {
 
 fn select<'a>(known: &'a [KnownEventType], name: &str) -> Vec<&'a KnownEventType> {
     let Some(prefix) = name.strip_suffix('*').filter(|prefix| prefix.is_empty() || prefix.ends_with('.')) else {
-        return known.iter().filter(|one| one.name == without_alias(name)).collect();
+        let full = without_alias(name);
+        return known.iter().filter(|one| one.name == full).collect();
     };
     let (bookkeeping, others): (Vec<_>, Vec<_>) =
         known.iter().filter(|one| one.name.starts_with(prefix)).partition(|one| one.is_bookkeeping());

@@ -13,16 +13,12 @@ use agora_domain::{
 /// The version of the format of `data`. New optional fields do not raise it.
 pub const DATA_VERSION: u32 = 1;
 
-/// Selects the event of an order for each of its payments. Most have the type in [`ALIASES`]. The
+/// Selects the event of an order for each of its payments. Most have the type in [`aliases`]. The
 /// documents of payments would not do, because a wallet, a transfer or cash need none.
 pub const PAYMENTS_ALIAS: &str = "payment.confirmed";
 
-/// Other names of types, which filters accept.
-pub const ALIASES: [(&str, &str); 3] = [
-    ("order.created", "order.order.created"),
-    ("inventory.deducted", "inventory.stock.deducted"),
-    (PAYMENTS_ALIAS, "order.order.paid"),
-];
+const ALIASES: [(&str, &str); 2] =
+    [("inventory.deducted", "inventory.stock.deducted"), (PAYMENTS_ALIAS, "order.order.paid")];
 
 /// The aggregates that only record how the shop does its work.
 const BOOKKEEPING: &[&str] = &[
@@ -95,9 +91,14 @@ pub fn all_types() -> impl Iterator<Item = KnownEventType> {
     fixed.map(|(name, aggregate)| KnownEventType { name: name.into(), aggregate }).chain(of_documents)
 }
 
+/// Returns the other names that filters accept, each with its type. `order.paid` is `order.order.paid`.
+pub fn aliases() -> impl Iterator<Item = (&'static str, &'static str)> {
+    order_event_types().filter_map(|full| Some((full.strip_prefix("order.")?, full))).chain(ALIASES)
+}
+
 /// Returns the type that an alias stands for, and any other name unchanged.
 pub fn without_alias(name: &str) -> &str {
-    ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, full)| *full)
+    aliases().find(|(alias, _)| *alias == name).map_or(name, |(_, full)| full)
 }
 
 /// Returns the type of an event without building its data.

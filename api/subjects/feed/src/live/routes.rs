@@ -11,7 +11,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{cursor::now_s, parameters, query::Query},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
         schema::{about, count, hex, id, object, one_of, string},
     },
@@ -46,7 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     let of_statuses = |path: &'static str, operation: &'static str| {
         Endpoint::get(path, Access::SignIn, operation, open_for_statuses)
             .about("Opens a WebSocket that sends `order_status_updated` for each new status of the client's orders.")
-            .reads(&["token", "user_id", "resume_after", "lineage"])
+            .reads(&["token", "customer_id", "user_id", "resume_after", "lineage"])
             .describes(parameter)
             .may_fail_with(&[Code::Forbidden, Code::NotFound])
     };
@@ -61,7 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("SocketTicket"),
         Endpoint::get("/api/v2/ws", Access::SignIn, "openSocket", open)
             .about("Opens a WebSocket that sends changes of orders, hints for lists, or whole events.")
-            .reads(&["ticket", "mode", "types", "user_id", "resume_after", "lineage"])
+            .reads(&["ticket", "mode", "types", "customer_id", "user_id", "resume_after", "lineage"])
             .describes(parameter)
             .may_fail_with(&[Code::Forbidden, Code::NotFound]),
         of_statuses("/api/v2/ws/state", "openStatusSocket"),
@@ -75,7 +75,7 @@ fn parameter(name: &str) -> Option<Value> {
         "token" => about(string(), "An access token, an order's token or a key, unless `Authorization` has it."),
         "mode" => about(one_of(&MODES), "Default: `orders` for clients of one account, otherwise `events`."),
         "types" => parameters::like("order.*", "Types or patterns of hints and events, separated by commas."),
-        "user_id" => about(id(AccountId::PREFIX), "Selects the orders of one account."),
+        "customer_id" | "user_id" => about(id(AccountId::PREFIX), "Selects the orders of one account."),
         "resume_after" => about(count(), "The `resume_after` of the last frame that the client has received."),
         "lineage" => about(hex(32), "The `lineage` of the previous socket. After a restore, `gap` is sent."),
         _ => return None,
@@ -94,7 +94,7 @@ async fn create_ticket(call: Call) -> ApiResult<Reply> {
 async fn open(mut call: Call) -> ApiResult<Reply> {
     let upgrade = socket::handshake(&mut call).await?;
     let query = call.query()?;
-    let (from, filter) = (resume_point(&query)?, types(&query, "types")?);
+    let (from, filter) = (resume_point(&query)?, types(&query)?);
     let mode = query.read("mode", "orders, hints or events", |text| MODES.into_iter().find(|mode| *mode == text))?;
     let ticket = query.get("ticket").ok_or_else(|| unauthenticated("add a ticket from POST /api/v2/ws/ticket"))?;
     let caller = tickets::redeem(&call.api, ticket).await?;
@@ -111,6 +111,13 @@ async fn open(mut call: Call) -> ApiResult<Reply> {
             LiveMode::Events(filter()?)
         }
     };
+    let (unused, modes): (&[&'static str], _) = match mode {
+        LiveMode::Own(_) | LiveMode::AllOrders => (&["types"], "the modes hints and events"),
+        LiveMode::Hints(_) | LiveMode::Events(_) => (&["customer_id", "user_id"], "the mode orders"),
+    };
+    if let Some(name) = unused.iter().copied().find(|name| query.given(name).is_some()) {
+        return Err(Problem::invalid(FieldError::parameter(name, "INVALID", format!("{name} is only for {modes}"))));
+    }
     Ok(socket::accept(upgrade, LiveSession::open(&call, caller, mode)?, from))
 }
 
@@ -136,7 +143,8 @@ async fn open_for_statuses(mut call: Call) -> ApiResult<Reply> {
 
 /// Returns the orders that the client wants and may read.
 fn orders(query: &Query<'_>, caller: Caller) -> ApiResult<LiveMode> {
-    let account = query.read_given("user_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
+    let name = query.name_among("customer_id", "user_id")?;
+    let account = query.read_given(name, "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
     if let Principal::GuestOrder(order) = caller.principal {
         return Ok(LiveMode::Own(LiveTopic::Order(order)));
     }

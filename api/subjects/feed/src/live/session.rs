@@ -85,8 +85,15 @@ impl LiveSession {
             None => Vec::new(),
         };
         if !self.is_status_only {
-            let after = from.map_or(self.after, |from| from.after.min(self.after));
-            frames.insert(0, json!({"event": "ready", "resume_after": after, "lineage": Text(Trace(self.lineage))}));
+            let (after, lineage) = match from {
+                // A client that resumes from `ready` must get the gap again.
+                Some(from) if frames.last().is_some_and(|frame| frame["event"] == "gap") => {
+                    (from.after, from.lineage.unwrap_or(self.lineage))
+                }
+                Some(from) => (from.after.min(self.after), self.lineage),
+                None => (self.after, self.lineage),
+            };
+            frames.insert(0, json!({"event": "ready", "resume_after": after, "lineage": Text(Trace(lineage))}));
         }
         Ok(frames)
     }
