@@ -51,6 +51,9 @@ async fn all_six_resources_are_created_with_an_external_id_and_found_by_it() {
         }
         if [ORDERS, "/api/v2/shipments", "/api/v2/refunds"].contains(&list) {
             let path = format!("{list}/{}", text(&created["id"]));
+            let stale = bench.write(patch(&path, 99, json!({"metadata": {"b": "2"}}))).await;
+            let version = stale.problem(412, "VERSION_MISMATCH")["details"]["current_version"].as_u64().unwrap();
+            bench.write(patch(&path, version, json!({"metadata": {"a": "0"}}))).await.expect(200);
             let changed = bench.write(ask(Method::PATCH, &path).json(&json!({"metadata": {"a": "1"}}))).await;
             assert_eq!(changed.expect(200)["metadata"], json!({"a": "1", "list": list}));
             assert_eq!(changed.json()["id"], created["id"]);
@@ -71,6 +74,13 @@ async fn all_six_resources_are_created_with_an_external_id_and_found_by_it() {
     assert_eq!(kinds, ["order", "customer", "product", "sku"]);
     // medusajs/medusa#5831: filters by own data return something else than was asked for.
     bench.send(get("/api/v2/orders?external_id=X-1&status=PAID")).await.problem(400, "VALIDATION_FAILED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_annotation_of_a_sku_rejects_a_version_that_it_would_not_compare() {
+    let bench = Bench::start().await;
+    let path = format!("{}/annotation", sku_path(&bench, "TEA").await);
+    bench.write(patch(&path, 99, json!({"external_id": "X"}))).await.problem(400, "VALIDATION_FAILED");
 }
 
 /// epam/cloud-pipeline#1613: a duplicate external id shows an error of the database.
@@ -265,7 +275,8 @@ async fn a_created_customer_signs_in_and_neither_sees_nor_sets_annotations() {
     let customer = bench.write(post(CUSTOMERS, new.clone())).await.expect(201);
     assert_eq!((&customer["tags"], &customer["imported"]), (&json!(["trade"]), &Value::Null));
     let refused = bench.write(post(CUSTOMERS, new)).await.problem(409, "DUPLICATE_EXTERNAL_ID");
-    assert_eq!(refused["details"]["existing_id"], customer["id"]);
+    assert_eq!(refused["details"], json!({"existing_id": customer["id"]}));
+    assert!(!refused.to_string().contains("registered:"), "{refused}");
     let (account, own) = (text(&customer["id"]), json!({"external_id": "SO-1", "metadata": {"risk": "high"}}));
     let placed = bench.write(order_with(&account, &sku, own.clone())).await.expect(201);
     let path = format!("{ORDERS}/{}", text(&placed["order_no"]));

@@ -5,11 +5,11 @@ use agora_domain::{
     AccountId, Command, OrderId, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
     catalogue::Product,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
     fulfilment::Shipment,
     payments::Refund,
 };
-use http::Method;
+use http::{Method, header::IF_MATCH};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -20,9 +20,14 @@ use super::{
 use crate::{
     access::{auth::Access, identity},
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, fields::present, headers::Reading},
+    request::{
+        body::parse,
+        check::Check,
+        fields::present,
+        headers::{self, Expected, Reading},
+    },
     response::{
-        problem::{ApiResult, Problem, Success, WasApplied},
+        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
         reply::Reply,
     },
 };
@@ -35,6 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 .needs(resource.write_permission)
                 .about("Changes its external id, or some keys of its metadata.")
                 .takes("AnnotationPatch")
+                .may_fail_with(&[Code::VersionMismatch])
                 .gives(schema)
         };
         let get = Endpoint::get(path, Access::Shop, reading, move |call: Call| read(call, resource))
@@ -71,7 +77,12 @@ async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResu
     }
     let change = fields::read(&mut check, "", kind, external_id, metadata);
     let change = check.done(Some(change))?;
-    find(&identity::read(&call.api, Consistency::Linearizable, None).await?, kind, object)?;
+    let before = identity::read(&call.api, Consistency::Linearizable, None).await?;
+    find(&before, kind, object)?;
+    if call.headers.contains_key(IF_MATCH) && !call.is_retry(&before)? {
+        check_version(&before, kind, object, &headers::if_match(&call.headers)?)?;
+    }
+    drop(before);
     let written = call.write(command(object, change)).await?;
     let rows = identity::read(&call.api, Consistency::Local, Some(written.index)).await;
     // The change was applied, so an error must not claim otherwise.
@@ -79,6 +90,29 @@ async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResu
         .and_then(|rows| find(&rows, kind, object))
         .map_err(|problem| Box::new(Problem { applied: WasApplied::Unknown, ..*problem }))?;
     Ok(Reply::json(Success::Ok, &annotation).written(written.index, written.replayed))
+}
+
+/// The change leaves the object's version alone, so it commutes with one that follows this check.
+fn check_version(rows: &ReadView, kind: AnnotatedKind, object: Uid, expected: &Expected) -> ApiResult<()> {
+    if *expected == Expected::Any {
+        return Ok(());
+    }
+    let current = match kind {
+        AnnotatedKind::Order => rows.order(OrderId(object))?.map_or(0, |order| order.version()),
+        AnnotatedKind::Shipment => rows.document::<Shipment>(object.into())?.map_or(0, |document| document.version),
+        AnnotatedKind::Refund => rows.document::<Refund>(object.into())?.map_or(0, |document| document.version),
+        AnnotatedKind::Customer | AnnotatedKind::Product | AnnotatedKind::Sku => {
+            let message = format!("to compare a version, send these fields in the PATCH of the {}", kind.as_str());
+            return Err(Problem::invalid(FieldError::header("If-Match", "INVALID", message)));
+        }
+    };
+    let expected = expected.choose(current);
+    if expected == current {
+        return Ok(());
+    }
+    let detail = format!("expected version {expected}, current version {current}: read the resource again");
+    let details = json!({"expected_version": expected, "current_version": current});
+    Err(Box::new(Problem::from(&CodedRefusal::new(RefusalCode::VersionMismatch, detail, &details))))
 }
 
 fn command(object: Uid, change: AnnotationChange) -> Command {

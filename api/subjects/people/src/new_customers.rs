@@ -88,15 +88,16 @@ fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Optio
     check.done(Some((customer, password)))
 }
 
-/// Names the owner of a taken e-mail address by the id that the endpoints of customers accept.
+/// Names the owner of a taken e-mail address by the id that the endpoints of customers accept, and omits
+/// the internal code of the address.
 fn with_account_id(mut problem: Box<Problem>) -> Box<Problem> {
     if problem.code == Code::DuplicateExternalId
         && let Some(Details::Coded(details)) = problem.details.as_deref_mut()
         && let Some(owner) = details["existing_id"].as_str().and_then(|id| id.strip_prefix(Customer::KIND.id_prefix))
     {
         let owner = format!("{}{owner}", AccountId::PREFIX);
-        problem.detail = format!("the e-mail address is already used by {owner}").into();
-        details["existing_id"] = owner.into();
+        problem.detail = format!("this e-mail address is already registered, by {owner}").into();
+        *details = json!({"existing_id": owner});
     }
     problem
 }
