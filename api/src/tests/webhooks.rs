@@ -10,6 +10,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     feed_cursor::FeedCursor,
     id::PrefixedId,
+    time::Timestamp,
     webhooks::{ParkedDelivery, Webhook},
 };
 use axum::response::{IntoResponse, Response};
@@ -270,6 +271,56 @@ async fn new_types_are_stored_with_a_position_after_the_skipped_events_and_befor
     let changed = bench.write(change(&path, json!({"types": [SKUS]}))).await.expect(200);
     let open = unanswered.answer(StatusCode::NO_CONTENT);
     assert_eq!(changed["start_index"], open["index"].as_u64().unwrap() - 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_does_not_move_the_start_past_the_stored_previous_event() {
+    let (bench, mut inbox) = start().await;
+    let (path, made) = subscribe(&bench, &inbox, "inventory.stock.received").await;
+    let sku = bench.sku("A", 300, 0).await;
+    for quantity in 1..=2 {
+        bench.receive(&[(&sku, quantity)]).await.expect(200);
+    }
+    let (delivered, _unanswered) = (inbox.accept().await, inbox.next().await);
+    bench.write(change(&path, json!({"name": "ERP"}))).await.expect(200);
+    let id = FeedCursor::id_of(&format!("{}:previous", text(&made["id"])));
+    let previous = bench.state.shop.read_local().unwrap().content::<FeedCursor>(id).unwrap();
+    assert_eq!(previous.map(|cursor| cursor.after), delivered["index"].as_u64());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_parked_delivery_is_settled_when_its_redelivery_is_answered() {
+    let (bench, mut inbox) = start().await;
+    bench.sku("A", 300, 0).await;
+    let (_, made) = subscribe(&bench, &inbox, SKUS).await;
+    let feed = bench.send(get(&format!("/api/v2/changes?types={SKUS}"))).await.expect(200);
+    // A worker loads parked deliveries only when it starts, so a copy of the webhook is stored with one.
+    let original = DocumentId::<Webhook>::parse_prefixed(&text(&made["id"])).unwrap();
+    let webhook = bench.state.shop.read_local().unwrap().document(original).unwrap().unwrap().body.to_string();
+    let (copy, delivery) = (Uid(1 << 100), Uid(1 << 101));
+    let parked = json!({
+        "webhook_id": DocumentId::<Webhook>::from(copy), "status": "PARKED", "events": [{"id": feed["data"][0]["id"]}],
+        "attempts": 3, "last_error": "status 500",
+        "next_attempt_at": Timestamp::clamped(bench.state.shop.wall_ms() + 3_600_000),
+    });
+    let both = [(Webhook::KIND.number, copy, webhook), (ParkedDelivery::KIND.number, delivery, parked.to_string())];
+    let both = both.map(|(kind, id, body)| DocumentRequest {
+        kind,
+        id: Some(id),
+        if_version: None,
+        operation: DocumentOperation::Put(body),
+    });
+    let request = write_once(&bench.state, Command::Documents(both.into()));
+    bench.state.shop.submit(request, Instant::now() + PATIENCE).await.unwrap();
+    // Both workers run once this event has arrived twice.
+    bench.sku("B", 300, 0).await;
+    inbox.accept().await;
+    inbox.accept().await;
+
+    let one = format!("/api/v2/webhook-deliveries/{}", DocumentId::<ParkedDelivery>::from(delivery));
+    let (got, _) = tokio::join!(bench.send(action(&one, "redeliver")), inbox.accept());
+    assert_eq!(got.expect(200)["result"], "SUCCEEDED");
+    bench.send(get(&one)).await.problem(404, "NOT_FOUND");
 }
 
 #[tokio::test(flavor = "multi_thread")]

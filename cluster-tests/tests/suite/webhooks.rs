@@ -127,8 +127,17 @@ async fn every_event_arrives_in_order_while_leaders_and_receivers_fail() {
     assert!(hanging.missed() > 0, "the receiver that hangs was never called");
 
     let attempts = Call::get(&format!("/webhooks/{}/deliveries?result=SUCCEEDED", ids[0]));
-    let attempts = read(&client, cluster.follower().await, &attempts).await;
-    assert_eq!(attempts["data"][0]["response"]["status"], 200, "{attempts}");
+    // A late election empties the leader's list of attempts, so each round causes a new delivery.
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    loop {
+        place(&client, 0, &account, &[(&skus[0], 1)]).await;
+        wait_until("a new delivery", || receivers.collect()).await;
+        let page = read(&client, cluster.follower().await, &attempts).await;
+        if page["data"][0]["response"]["status"] == 200 {
+            break;
+        }
+        assert!(Instant::now() < deadline, "a follower shows no attempt: {page}");
+    }
 
     // Its failures would go on.
     let remove = Call::delete(&format!("/webhooks/{}", text(&stuck, "id"))).header("if-match", "*");

@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
     parts::Part,
@@ -27,7 +28,10 @@ use agora_domain::{
 };
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use tokio::{sync::Notify, time::Instant};
+use tokio::{
+    sync::Notify,
+    time::{Instant, timeout_at},
+};
 
 use crate::{
     attempt::{WebhookAttempt, WebhookAttemptResult},
@@ -52,6 +56,8 @@ pub struct RunningWebhooks {
     pub schedules: Mutex<BTreeMap<Uid, Arc<SharedSchedule>>>,
     /// Newest first.
     pub attempts: Mutex<BTreeMap<Uid, VecDeque<WebhookAttempt>>>,
+    /// Tells the job that a request waits for the progress to be stored.
+    pub store_wanted: Notify,
     succeeded: AtomicU64,
     failed: AtomicU64,
     pub dead: AtomicU64,
@@ -92,12 +98,16 @@ pub enum BoardQuery {
     /// Adds an attempt that a person has made, and returns it with its number. `delivered` is the parked
     /// event that it has delivered.
     Record { attempt: Box<WebhookAttempt>, delivered: Option<(DocumentId<ParkedDelivery>, EventId)> },
+    /// Lets the job store the progress now.
+    Store,
 }
 
 #[derive(Serialize, Deserialize)]
 pub struct BoardReply {
     pub attempts: Vec<WebhookAttempt>,
     pub progress: Option<WebhookProgress>,
+    /// Log index of the last event that was handled, or 0.
+    pub previous_index: u64,
 }
 
 impl RunningWebhooks {
@@ -115,6 +125,7 @@ impl RunningWebhooks {
 
     fn answer(&self, webhook: Uid, query: BoardQuery, now: i64) -> BoardReply {
         let shared = self.schedules.lock().get(&webhook).cloned();
+        let is_store = matches!(query, BoardQuery::Store);
         let attempts = match query {
             BoardQuery::Attempts { before, result, limit } => {
                 let all = self.attempts.lock();
@@ -129,12 +140,20 @@ impl RunningWebhooks {
                 if let Some((shared, (delivery, event))) = shared.as_ref().zip(delivered) {
                     shared.schedule.lock().redelivered(delivery.uid(), event);
                     shared.changed.notify_one();
+                    self.store_wanted.notify_one();
                 }
                 let number = self.record(webhook, (*attempt).clone());
                 vec![WebhookAttempt { number, ..*attempt }]
             }
+            BoardQuery::Store => Vec::new(),
         };
-        BoardReply { attempts, progress: shared.map(|shared| shared.schedule.lock().progress(now)) }
+        let schedule = shared.as_ref().map(|shared| shared.schedule.lock());
+        let progress = schedule.as_ref().map(|schedule| schedule.progress(now));
+        let previous_index = schedule.map_or(0, |schedule| schedule.previous_index());
+        if is_store {
+            self.store_wanted.notify_one();
+        }
+        BoardReply { attempts, progress, previous_index }
     }
 }
 
@@ -159,6 +178,21 @@ pub async fn ask_leader(api: &ApiState, webhook: DocumentId<Webhook>, query: Boa
     let request = serde_json::to_vec(&(webhook, query)).map_err(Problem::storage)?;
     let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
     serde_json::from_slice(&api.shop.ask_leader(SERVICE, &request, deadline).await?).map_err(Problem::storage)
+}
+
+/// Waits until this node has what the leader's job was asked to store. Returns false if that takes too long.
+pub async fn wait_stored(api: &ApiState, is_stored: impl Fn(&ReadView) -> ApiResult<bool>) -> ApiResult<bool> {
+    let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
+    let mut applied = api.shop.feed_wake();
+    while Instant::now() < deadline {
+        if is_stored(&api.shop.read_local()?)? {
+            return Ok(true);
+        }
+        if !matches!(timeout_at(deadline, applied.changed()).await, Ok(Ok(()))) {
+            break;
+        }
+    }
+    Ok(false)
 }
 
 pub fn feed_positions(api: &ApiState) -> Vec<(String, u64)> {

@@ -41,7 +41,7 @@ use tokio::time::Instant;
 use crate::{
     access::find,
     attempt::{WebhookAttempt, WebhookAttemptResult},
-    board::{BoardQuery, ask_leader},
+    board::{BoardQuery, ask_leader, wait_stored},
     sender::WebhookSender,
     subscription::{WebhookSubscription, id_of},
 };
@@ -285,10 +285,19 @@ async fn redeliver(mut call: Call) -> ApiResult<Reply> {
     let (attempt, _) = sender.send(message).await;
     let delivered = attempt.error.is_none().then_some((id, event.id));
     let reply = recorded(&call, delivery.webhook_id, attempt, delivered).await;
-    // Only the leader's job changes a delivery that is parked.
-    if delivered.is_some() && delivery.status == ParkedStatus::Dead {
+    if delivered.is_none() {
+        return Ok(reply);
+    }
+    if delivery.status == ParkedStatus::Dead {
         call.deadline = Instant::now() + Duration::from_millis(call.api.config.request_timeout_ms);
         documents::write_unkeyed::<ParkedDelivery>(&call, Some(id.uid()), None, DocumentOperation::Remove).await?;
+    } else {
+        // Only the leader's job changes a delivery that is parked. The attempt is shown even if it is late.
+        wait_stored(&call.api, |view| {
+            let stored = view.content::<ParkedDelivery>(id.uid())?;
+            Ok(stored.is_none_or(|stored| stored.events.first().is_none_or(|first| first.id != event.id)))
+        })
+        .await?;
     }
     Ok(reply)
 }

@@ -38,7 +38,8 @@ use serde_json::{Value, json};
 
 use crate::{
     access::find,
-    board::{BoardQuery, WebhookBoard, ask_leader},
+    board::{BoardQuery, WebhookBoard, ask_leader, wait_stored},
+    jobs::stored_previous_index,
 };
 
 const PATH: &str = "/api/v2/webhooks";
@@ -326,9 +327,12 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     }
     check.done(Some(()))?;
     let write = WebhookWrite::begin(&call, id).await?;
-    let query = BoardQuery::Attempts { before: 0, result: None, limit: 0 };
-    let progress = ask_leader(&call.api, id, query).await?.progress;
-    let delivered_index = progress.map_or(0, |progress| progress.delivered_index);
+    let reply = ask_leader(&call.api, id, BoardQuery::Store).await?;
+    // A new leader continues after `start_index`, but takes `previous_id` from the cursors.
+    if !wait_stored(&call.api, |view| Ok(stored_previous_index(view, id.uid())? >= reply.previous_index)).await? {
+        return Err(Problem::new(Code::Overloaded, "the position of the webhook is not stored yet: try again"));
+    }
+    let delivered_index = reply.progress.map_or(0, |progress| progress.delivered_index);
     let change = WebhookChange { name, url, types, status, delivered_index, by: call.principal().public_name() };
     shown(&write.perform(&call, &sent, Some(&expected), WebhookAction::Change(change)).await?)
 }

@@ -25,11 +25,12 @@ use tokio::{
     time::{Instant, sleep},
 };
 
+pub use self::rows::stored_previous_index;
 use crate::board::{self, RunningWebhooks, SharedSchedule, WebhookBoard};
 
 /// Interval between checks for webhooks that were created through other nodes.
 const LIST_INTERVAL: Duration = Duration::from_secs(1);
-/// Minimum interval between writes of the progress.
+/// Minimum interval between writes of the progress, unless a request waits for one.
 const STORE_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of workers. Concurrent requests can exceed the shop's limit by a few.
 const WORKERS_MAX: usize = 200;
@@ -65,12 +66,13 @@ async fn run(api: &ApiState) -> ApiResult<()> {
                 workers.spawn(async move { (id, work(&api, id).await) });
             }
         }
-        tokio::select! {
+        let is_wanted = tokio::select! {
             biased;
-            () = board.created.notified() => {}
-            () = sleep(LIST_INTERVAL) => {}
-        }
-        if stored_at.elapsed() < STORE_INTERVAL {
+            () = board.running.store_wanted.notified() => true,
+            () = board.created.notified() => false,
+            () = sleep(LIST_INTERVAL) => false,
+        };
+        if !is_wanted && stored_at.elapsed() < STORE_INTERVAL {
             continue;
         }
         // Workers begin again only here, between two writes, so that they load what was stored.

@@ -54,6 +54,11 @@ fn cursor(view: &ReadView, webhook: Uid, suffix: &str) -> ApiResult<Option<u64>>
     Ok(view.content::<FeedCursor>(FeedCursor::id_of(&consumer(webhook, suffix)))?.map(|cursor| cursor.after))
 }
 
+/// Returns the log index of the event that a new leader would send as `previous_id`, or 0.
+pub fn stored_previous_index(view: &ReadView, webhook: Uid) -> ApiResult<u64> {
+    Ok(cursor(view, webhook, LIVE_CURSORS[1])?.unwrap_or(0))
+}
+
 /// Returns the last selected event of the entry that a cursor names.
 fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>) -> ApiResult<Option<EventId>> {
     let Some(before) = index.and_then(|index| index.checked_sub(1)) else { return Ok(None) };

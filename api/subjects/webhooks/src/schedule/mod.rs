@@ -441,6 +441,11 @@ impl DeliverySchedule {
         }
     }
 
+    /// Returns the log index of the last new event before all open ones, or 0.
+    pub fn previous_index(&self) -> u64 {
+        self.sources.get(&LIVE).map_or(0, |live| live.mark().previous)
+    }
+
     pub fn note_stored(&mut self) {
         self.unstored_after = None;
     }
