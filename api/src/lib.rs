@@ -44,5 +44,5 @@ pub use agora_media::{
     store::{MediaDirectory, MediaStore},
     worker::{PictureProgram, decode_picture},
 };
-pub use resources::{router, start};
+pub use resources::{invented_event, router, start};
 pub use serve::serve;

@@ -58,6 +58,11 @@ fn schemas() -> Value {
     descriptions::with_common_fields(warnings::declare(integrators::declare(schemas)))
 }
 
+/// Returns an event of a type that is invented from its schema, or `None` if the type is unknown.
+pub fn invented_event(event_type: &str, now_ms: i64) -> Option<Value> {
+    agora_api_feed::event_schemas::samples::sample_event(event_type, &schemas(), now_ms)
+}
+
 pub fn document() -> Value {
     agora_api_reference::complete(openapi::document(&endpoints(), &schemas()), SUBJECTS)
 }

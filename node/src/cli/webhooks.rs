@@ -9,7 +9,7 @@ use super::ClusterAccess;
 pub enum WebhooksCommand {
     /// Send new events to your server as a webhook would, until Ctrl-C. The shop need not reach it
     Listen(ListenArgs),
-    /// Send one test event: a copy of the latest event of a type
+    /// Send one test event: a copy of the latest event of a type, or else an invented one
     Test(TestEventArgs),
 }
 
@@ -34,7 +34,7 @@ pub struct ListenArgs {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("receiver").required(true).args(["forward", "webhook"])))]
 pub struct TestEventArgs {
-    /// Full name of an event type, such as order.order.paid
+    /// An event type or its alias, such as order.order.paid
     #[arg(value_name = "TYPE", value_parser = name)]
     pub event_type: String,
     /// Send it from this machine to an address, signed with the secret of `agora webhooks listen`

@@ -81,11 +81,15 @@ async fn test(args: &TestEventArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns a copy of the latest event of a type as a test, or else one without data.
-async fn test_event(client: &Client, event_type: &str) -> anyhow::Result<Value> {
+/// Returns a copy of the latest event of a type as a test, or else an invented one.
+async fn test_event(client: &Client, name: &str) -> anyhow::Result<Value> {
     let types = client.get("/api/v2/schemas/events").await?.body;
-    let is_known = output::list(&types, "data").iter().any(|known| known["type"] == event_type);
-    ensure!(is_known, "{event_type} is not the full name of an event type: see /api/v2/schemas/events");
+    let is_named =
+        |known: &&Value| known["type"] == name || output::list(known, "aliases").iter().any(|alias| alias == name);
+    let event_type = output::list(&types, "data").iter().find(is_named).and_then(|known| known["type"].as_str());
+    let event_type = event_type.with_context(|| {
+        format!("{name} is not the full name of an event type, nor an alias: see /api/v2/schemas/events")
+    })?;
     let latest = client.get(&format!("/api/v2/events?type={event_type}&limit=1")).await?.body;
     let index = latest["data"][0]["index"].as_u64();
     let filter = format!("types={event_type}");
@@ -94,8 +98,12 @@ async fn test_event(client: &Client, event_type: &str) -> anyhow::Result<Value> 
     let mut event = if index.is_some() {
         follower.next_entry().await?.pop().context("the node has sent no event")?
     } else {
-        let now = format!("{:.3}", jiff::Timestamp::now());
-        json!({"type": event_type, "timestamp": now, "lineage": follower.lineage, "data": {}})
+        let now = jiff::Timestamp::now();
+        let mut event = agora_api::invented_event(event_type, now.as_millisecond())
+            .with_context(|| format!("the shop has no event {event_type}, and this release cannot invent one"))?;
+        event["timestamp"] = format!("{now:.3}").into();
+        event["lineage"] = follower.lineage.as_str().into();
+        event
     };
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|error| anyhow::anyhow!("cannot make an id: {error}"))?;

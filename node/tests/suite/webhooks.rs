@@ -94,11 +94,17 @@ fn listen_forwards_signed_events_across_a_restart_and_test_repeats_one() {
     assert_eq!((&attempts[1]["result"], &attempts[2]["response"]["status"]), (&json!("FAILED"), &json!(200)));
     assert!(listen.stop(Signal::INT).success());
 
-    for (event_type, data, code) in [(CREATED, &first["data"], 0), ("order.order.paid", &json!({}), 1)] {
-        let sent = webhooks(&machine, &["test", event_type, "--forward", &address]).output().unwrap();
+    for (name, event_type, field, value, code) in [
+        (CREATED, CREATED, "/data", &first["data"], 0),
+        ("order.created", "order.order.created", "/data/lines/0/total/amount", &json!(4_900), 1),
+    ] {
+        let sent = webhooks(&machine, &["test", name, "--forward", &address]).output().unwrap();
         assert_eq!(sent.status.code(), Some(code), "{}", String::from_utf8_lossy(&sent.stderr));
         let event = verified(&requests, &secret);
-        assert_eq!((&event["type"], &event["data"], &event["test"]), (&json!(event_type), data, &json!(true)));
+        assert_eq!(
+            (&event["type"], event.pointer(field), &event["test"]),
+            (&json!(event_type), Some(value), &json!(true))
+        );
     }
 
     for (words, code, message) in [
