@@ -1,7 +1,7 @@
 //! `agora bench live`: places and pays orders while their buyers listen on the followers.
 //!
-//! A frame's delay counts from the log time of its entry, which the leader sets before the commit. So
-//! this program and the nodes need the same clock.
+//! A frame's delay counts from the log time of its entry, which can be a few milliseconds ahead of this
+//! program's clock. So one further buyer measures from the start of its request, which needs no other clock.
 
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
@@ -9,10 +9,10 @@ use agora_raft::NetStream;
 use anyhow::{Context, ensure};
 use futures_util::StreamExt;
 use jiff::Timestamp;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::{
-    task::JoinSet,
-    time::{sleep, timeout},
+    task::{JoinHandle, JoinSet, spawn_local},
+    time::{Instant, sleep, timeout},
 };
 use tokio_tungstenite::{WebSocketStream, client_async_with_config, tungstenite::protocol::WebSocketConfig};
 
@@ -34,6 +34,8 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BUFFER_BYTES: usize = 2_048;
 /// Time after the last order in which late frames are still counted.
 const LATE_FRAMES: Duration = Duration::from_secs(1);
+/// Pause between the orders of the buyer that measures from its requests.
+const PROBE_PAUSE: Duration = Duration::from_millis(100);
 
 type BuyerSocket = WebSocketStream<Box<dyn NetStream>>;
 
@@ -41,6 +43,9 @@ pub struct OpenSockets {
     /// One task for each socket, which ends with it.
     readers: JoinSet<()>,
     delays: Rc<RefCell<Histogram>>,
+    /// Returns only if it fails.
+    probe: JoinHandle<anyhow::Result<()>>,
+    probe_delays: Rc<RefCell<Histogram>>,
     /// Memory of all nodes before and after the sockets were opened, in bytes.
     memory: [Option<u64>; 2],
 }
@@ -64,7 +69,12 @@ pub async fn prepare(args: &LiveArgs, ground: &Ground) -> anyhow::Result<(Prepar
         let socket = socket.with_context(|| format!("cannot open socket {} on {node}", number + 1))?;
         readers.spawn_local(listen(socket, Rc::clone(&delays)));
     }
-    let sockets = OpenSockets { readers, delays, memory: [before, memory(ground)] };
+    let (memory, account) = ([before, memory(ground)], baskets[0].account(0));
+    let socket = open(&shop, &format!("{}-ticket", ground.run), &followers[0], &account).await?;
+    let order = json!({"user_id": account, "items": [{"sku_id": baskets[0].id(0), "quantity": 1}]});
+    let probe_delays = Rc::new(RefCell::new(Histogram::default()));
+    let probe = spawn_local(probe(shop, format!("{}-probe", ground.run), order, socket, Rc::clone(&probe_delays)));
+    let sockets = OpenSockets { readers, delays, probe, probe_delays, memory };
     Ok((pay::paying(baskets, args.load.rate.or(Some(RATE_DEFAULT))), sockets))
 }
 
@@ -91,6 +101,25 @@ async fn listen(mut socket: BuyerSocket, delays: Rc<RefCell<Histogram>>) {
     }
 }
 
+/// Places orders, and records the time from the start of each request until its frame.
+async fn probe(
+    shop: Client,
+    key: String,
+    order: Value,
+    mut socket: BuyerSocket,
+    delays: Rc<RefCell<Histogram>>,
+) -> anyhow::Result<()> {
+    for number in 0_u64.. {
+        sleep(PROBE_PAUSE).await;
+        let start = Instant::now();
+        let placed = shop.post("/api/v2/orders", &format!("{key}-{number}"), &order).await?;
+        let order_no = placed.body["order_no"].as_str().context("a response without an order number")?;
+        while !socket.next().await.context("the node has closed the socket")??.to_text()?.contains(order_no) {}
+        delays.borrow_mut().record(u64::try_from(start.elapsed().as_micros())?);
+    }
+    Ok(())
+}
+
 /// Returns the resident memory of all nodes in bytes, if this program has started them.
 fn memory(ground: &Ground) -> Option<u64> {
     let pids = &ground.cluster.pids;
@@ -100,12 +129,17 @@ fn memory(ground: &Ground) -> Option<u64> {
 impl OpenSockets {
     /// Returns the lines for the report, after the load. It also measures stock alerts, in the benchmark's own cluster.
     pub async fn remarks(mut self, ground: &Ground) -> anyhow::Result<Vec<(String, String)>> {
+        self.probe.abort();
+        if let Ok(result) = self.probe.await {
+            result.context("cannot measure from a request to its frame")?;
+        }
         sleep(LATE_FRAMES).await;
         let opened = self.readers.len();
         let closed = std::iter::from_fn(|| self.readers.try_join_next()).count();
         let mut remarks = vec![
             ("sockets".to_owned(), format!("{opened}, of which {closed} were closed")),
             ("commit to client".to_owned(), self.delays.borrow().summary()),
+            ("request to client".to_owned(), self.probe_delays.borrow().summary()),
         ];
         if let [Some(without), Some(with)] = self.memory.map(|bytes| bytes.map(|bytes| bytes as f64 / 1e6)) {
             let line =
