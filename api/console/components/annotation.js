@@ -11,8 +11,8 @@ export function Annotation({ of }) {
   if (pairs.length === 0) return null;
   return html`
     <${Card} title=${t('Data of other systems')}>
-      <div style=${{ overflowWrap: 'anywhere' }}>
-        <${Pairs} end of=${pairs} />
+      <div class="annotation">
+        <${Pairs} of=${pairs} />
       </div>
     <//>
   `;

@@ -224,7 +224,7 @@ function FirstSteps() {
           <li key=${icon}>
             <a href=${to}>
               <${Icon} name=${done ? 'circle-check' : icon} />
-              <span class="cut">${label}</span>
+              <span>${label}</span>
               <${Icon} name="chevron-right" size="s" />
             </a>
           </li>
