@@ -567,7 +567,7 @@ pub const KEYS: &[Key] = &[
     key("notifications", "aliyun_url", Rule::Text { default: ALIYUN_SMS_URL }, "Address of Aliyun's SMS service."),
     key(
         "notifications",
-        "wechat_url",
+        "mini_program_url",
         Rule::Text { default: WECHAT_MESSAGES_URL },
         "Address of WeChat's API for mini programs.",
     ),

@@ -11,7 +11,7 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
     let [wechat, alipay, stripe] =
         ["wechat_url", "alipay_url", "stripe_url"].map(|name| origin(reader, "payments", name));
     let [sf, kuaidi100] = ["sf_url", "kuaidi100_url"].map(|name| origin(reader, "carriers", name));
-    let [aliyun, messages] = ["aliyun_url", "wechat_url"].map(|name| origin(reader, "notifications", name));
+    let [aliyun, messages] = ["aliyun_url", "mini_program_url"].map(|name| origin(reader, "notifications", name));
     let client = outbound(reader, folder)?;
     Some(ServiceUrls {
         wechat: wechat?,
