@@ -36,8 +36,9 @@ fn other_checkers_read_ids_versions_indexes_and_digests() {
                 let is_end = |rest: &str| !rest.starts_with(|next: char| next.is_alphanumeric() || "_(".contains(next));
                 line.match_indices(**word).any(|(at, _)| is_end(&line[at + word.len()..]))
             });
-            // The data of a notification says to whom it goes, and contains no amount.
-            let word = word.filter(|word| (name.as_str(), **word) != ("c15_notifications.rs", ".data"));
+            // These two compare the data of events as a whole, or read to whom a notification goes.
+            let is_of_messages = ["c14_webhooks.rs", "c15_notifications.rs"].contains(&name.as_str());
+            let word = word.filter(|word| !(is_of_messages && **word == ".data"));
             assert!(word.is_none(), "{name} reads {word:?}: {line}");
         }
     }
