@@ -70,6 +70,9 @@ const causes = () => ({
     'The file has no combinations, so each product becomes a draft with one variant. Import products with combinations as a table of your own, with one row for each.',
   ),
   NEGATIVE_STOCK: t('Stock cannot be negative.'),
+  NET_PRICES: t(
+    'The prices are without tax, so all products become drafts. If your prices include tax, add it to prices and sale prices. Then publish the products.',
+  ),
   NOTHING_TO_SHIP: t('The order has nothing left to ship.'),
   NOT_SUPPORTED: t('This kind of row or value cannot be imported.'),
   NULL_CELL: t('Here and below, such a cell counts as empty.'),
@@ -96,8 +99,12 @@ const causes = () => ({
   STOCK_ELSEWHERE: t(
     'The SKU has received units at another location, so these are not booked. Transfer them, or import a table with SKU, location and stock.',
   ),
+  STORE_VIEW_PRICE: t('This store view has another price. Only customers of the level with its name get it.'),
   TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
   TEXT_TOO_LONG: t('The text is too long.'),
+  TIER_PRICES: t(
+    'These tier prices are left out. Import Magento’s export “Advanced Pricing”, or add them to a price list.',
+  ),
   TOO_MANY_CELLS: t('The row has more cells than the header. Put texts with the delimiter in quotation marks.'),
   TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
   TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),
@@ -141,6 +148,7 @@ const OF_MANY_ROWS = [
   'FILE_LEFT_OUT',
   'LIST_PAUSED',
   'MISSING_VARIANTS',
+  'NET_PRICES',
   'PRICE_CONDITION',
   'ROUNDED_BY_FORMAT',
   'SHEET_JOINED',
@@ -163,6 +171,8 @@ const WITH_EFFECT = [
   'ORDER_CONTINUED',
   'POLICY_DIFFERS',
   'STOCK_ELSEWHERE',
+  'STORE_VIEW_PRICE',
+  'TIER_PRICES',
   'UNCOUNTED_STOCK',
   'ZERO_PRICE',
 ];

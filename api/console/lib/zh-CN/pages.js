@@ -832,6 +832,12 @@ export default {
   'Here and below, such a cell counts as empty.': '此处及以下的此类单元格均视为空。',
   'Here and below, an item without a number and a date belongs to the order above it.':
     '此处及以下没有订单号和日期的商品行，均归入其上方的订单。',
+  'The prices are without tax, so all products become drafts. If your prices include tax, add it to prices and sale prices. Then publish the products.':
+    '这些价格不含税，因此所有商品都将成为草稿。如果店铺价格含税，请先为价格和促销价加上税额，然后再上架商品。',
+  'This store view has another price. Only customers of the level with its name get it.':
+    '此商店视图的价格不同。只有同名等级的客户适用该价格。',
+  'These tier prices are left out. Import Magento’s export “Advanced Pricing”, or add them to a price list.':
+    '这些阶梯价不会导入。请导入 Magento 的“Advanced Pricing”导出文件，或将它们添加到价目表。',
   'The column is not imported. The prices apply at once, to all quantities and customers.':
     '此列不导入。价格将立即生效，适用于所有数量和所有客户。',
   'The SKU becomes free of charge. Leave the cell empty to keep its price.': '该 SKU 将变为免费。如需保留原价，请将单元格留空。',

@@ -13,10 +13,14 @@ use crate::{
         ImportedPrice, ImportedProduct, ImportedStock, ImportedVariant, PriceTag, PriceTerms, UNTAXED_CLASS,
         Visibility, yes_or_no,
     },
-    problem::ProblemCode,
+    escape::shorten,
+    problem::{ProblemCode, VALUE_CHARS_SHOWN},
     shelf::{Shelf, Skipped, split_list},
     table::{CellPlace, Cells, ColumnIndex, Columns},
 };
+
+/// Maximum number of characters that a warning repeats of the tier prices of a SKU.
+const TIERS_CHARS_SHOWN: usize = 500;
 
 /// What a file of Magento contains.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,6 +72,8 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
         pictures: [columns.take(&["base_image"]), columns.take(&["additional_images"])],
         tier: [columns.take(&["tier_price_customer_group"]), columns.take(&["tier_price_qty"])],
         tier_type: columns.take(&["tier_price_value_type"]),
+        packed_tiers: columns.peek(&["tier_prices"]),
+        base_prices: HashMap::new(),
         products: Vec::new(),
         parents: HashMap::new(),
     }))
@@ -103,6 +109,9 @@ struct Magento {
     pictures: [Option<ColumnIndex>; 2],
     tier: [Option<ColumnIndex>; 2],
     tier_type: Option<ColumnIndex>,
+    packed_tiers: Option<ColumnIndex>,
+    /// Price and special price of each SKU outside the store views.
+    base_prices: HashMap<String, [Option<PriceTag>; 2]>,
     products: Vec<ImportedProduct>,
     /// The configurable product of each variant, by SKU, with the variant's options.
     parents: HashMap<String, (usize, Vec<String>)>,
@@ -201,6 +210,7 @@ impl Magento {
         let (sku_code, price) = (code?, price?);
         let dates = self.special_dates.map(|column| cells.text(column));
         let sale = shelf.sale(cells, self.special_price, dates, price);
+        self.base_prices.insert(sku_code.clone(), [Some(price), sale.as_ref().map(|sale| sale.price)]);
         let on_hand = shelf.stock(cells, self.quantity);
         // The file does not contain the settings. By default Magento counts stock and has no backorders.
         let [counts_by_default, refuses_by_default] =
@@ -228,7 +238,7 @@ impl Magento {
         Ok(())
     }
 
-    fn price_row(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
+    fn price_row(&mut self, cells: &Cells<'_>, shelf: &mut Shelf) {
         let sku_code = shelf.code(cells, self.sku);
         if cells.text(self.tier_type).eq_ignore_ascii_case("discount") {
             let message = "a discount in percent is not a price: it is left out";
@@ -255,13 +265,54 @@ impl Magento {
         // The special price of a store view can be lower than the price of all views.
         let dates = self.special_dates.map(|column| cells.text(column));
         let usual = price.unwrap_or(PriceTag(Money::new(i64::MAX, Currency::CNY)));
-        if let Some(sale) = shelf.sale(cells, self.special_price, dates, usual) {
+        let sale = shelf.sale(cells, self.special_price, dates, usual);
+        let prices = [price, sale.as_ref().map(|sale| sale.price)];
+        if let Some(sale) = sale {
             let special = listed(sale.price);
             let list = special.list.clone().or(Some("special_price".to_owned()));
             let terms = PriceTerms { from: sale.from, until: sale.until, is_sale: true, ..special.terms.clone() };
             shelf.catalogue.prices.push(ImportedPrice { list, terms, ..special });
         }
         shelf.catalogue.prices.extend(price.map(listed));
+        if quantity.is_empty() && view.is_empty() {
+            self.base_prices.insert(sku_code, prices);
+        } else if quantity.is_empty() {
+            self.compare_view(cells, &sku_code, prices, shelf);
+        }
+    }
+
+    /// Warns if the price or the special price of a store view is not that of an earlier row for all views.
+    fn compare_view(&self, cells: &Cells<'_>, sku_code: &str, prices: [Option<PriceTag>; 2], shelf: &mut Shelf) {
+        let base = self.base_prices.get(sku_code).copied().unwrap_or_default();
+        let differences: Vec<String> = ["price", "special price"]
+            .into_iter()
+            .zip(prices.into_iter().zip(base))
+            .filter(|(_, (own, base))| own != base)
+            .filter_map(|(name, (own, _))| own.map(|PriceTag(own)| format!("the {name} {own}")))
+            .collect();
+        if !differences.is_empty() {
+            let place = cells.place(self.view);
+            let message = format!(
+                "{sku_code} has {} in the store view {}. Only customers of the level with that name get this: to \
+                 charge it to everybody, write it in the row without a store view",
+                differences.join(" and "),
+                shorten(place.value, VALUE_CHARS_SHOWN),
+            );
+            shelf.problems.keep(&place, ProblemCode::StoreViewPrice, message);
+        }
+    }
+
+    fn report_packed_tiers(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
+        let place = cells.place(self.packed_tiers);
+        if !place.value.is_empty() {
+            let message = format!(
+                "the tier prices of {} are left out: import Magento's export Advanced Pricing, or add them to a \
+                 price list. They are {}",
+                shorten(cells.text(self.sku), VALUE_CHARS_SHOWN),
+                shorten(place.value, TIERS_CHARS_SHOWN).replace(',', ", ").replace('|', "; "),
+            );
+            shelf.problems.change(&place, ProblemCode::TierPrices, message);
+        }
     }
 
     fn stock_row(&self, cells: &Cells<'_>, shelf: &mut Shelf) {
@@ -301,6 +352,7 @@ impl RowReader for Magento {
             shelf.problems.skip(&cells.place(self.sku), ProblemCode::MissingSku, "the row has no SKU");
             return;
         }
+        self.report_packed_tiers(cells, shelf);
         match (self.kind, cells.text(self.type_)) {
             (Content::Stock, _) => self.stock_row(cells, shelf),
             (Content::Prices, _) => self.price_row(cells, shelf),

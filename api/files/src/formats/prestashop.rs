@@ -1,9 +1,8 @@
 //! The two tables of products of `PrestaShop`, with column names in English: the export of its list, and
 //! the layout of its own import, which export modules write. Either can be paired with the table of combinations.
 //!
-//! All products become drafts, because their combinations or their tax may be missing. The column `Status`
-//! of the list could not be read anyway: `PrestaShop` 1.7 writes 1 there for a product that is sold out, not for
-//! one that is active.
+//! Products become drafts if their combinations or their tax may be missing. The column `Status` of the list
+//! is never read: `PrestaShop` 1.7 writes 1 there for a product that is sold out, not for one that is active.
 
 use agora_domain::{Currency, Money, money::AMOUNT_MINOR_MAX};
 
@@ -15,7 +14,7 @@ use super::{
 };
 use crate::{
     amount::{parse_decimal, separate_currency, sign_fits},
-    catalogue::{ImportedProduct, ImportedVariant, PriceTag, SalePrice},
+    catalogue::{ImportedProduct, ImportedVariant, PriceTag, SalePrice, Visibility},
     escape::unescape_code,
     problem::ProblemCode,
     shelf::{AmountUnit, Shelf, Skipped, list},
@@ -44,7 +43,13 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
     let combinations = Combinations::take(columns);
     // Impacts on prices are without tax, and no table has the rate.
     let gross = if combinations.is_some() && columns.has_any(&NET) { None } else { columns.take(&GROSS) };
+    let is_complete = gross.is_some() && combinations.is_some();
+    let [active, orderable, visibility] = ["active (0/1)", "available for order (0 = no, 1 = yes)", "visibility"]
+        .map(|name| if is_complete { columns.take(&[name]) } else { None });
     let platform = PrestaShop {
+        active,
+        orderable,
+        visibility,
         combinations,
         is_list: is_list(columns),
         is_gross: gross.is_some(),
@@ -64,6 +69,9 @@ pub fn recognise(columns: &mut Columns) -> Option<Box<dyn RowReader>> {
 }
 
 struct PrestaShop {
+    active: Option<ColumnIndex>,
+    orderable: Option<ColumnIndex>,
+    visibility: Option<ColumnIndex>,
     combinations: Option<Combinations>,
     /// Whether it is the export of the list, which has one category and one picture.
     is_list: bool,
@@ -126,16 +134,26 @@ impl Platform for PrestaShop {
             seen.note(&head.place(self.category), message, shelf);
         }
         product.tags = list(head, self.tags);
+        if shelf.flag(head, self.active) == Some(true)
+            && shelf.flag(head, self.orderable) != Some(false)
+            && head.text(self.visibility) != "none"
+        {
+            product.status = Visibility::Active;
+        }
         if self.combinations.is_none() {
             let message = "the file has no combinations, so each product becomes a draft with one variant. If some \
                            have combinations, import one ZIP file with this table and that of the combinations";
             seen.note_as(ProblemCode::MissingVariants, &head.place(self.title), message, shelf);
         }
-        let message = match self.is_gross {
-            true => "the prices with tax are used: for those without tax, assign the columns yourself",
-            false => "the prices are without tax: check that those of the shop are too",
-        };
-        seen.note(&head.place(self.price), message, shelf);
+        if self.is_gross {
+            let message = "the prices with tax are used: for those without tax, assign the columns yourself";
+            seen.note(&head.place(self.price), message, shelf);
+        } else {
+            let message = "the prices are without tax, so active products become drafts too, or buyers could pay too \
+                           little. If the prices of your shop include tax, add it to prices and sale prices. Then \
+                           publish the products";
+            seen.note_as(ProblemCode::NetPrices, &head.place(self.price), message, shelf);
+        }
         let base = FinePrice::read(head, self.price, shelf)?;
         base.note_rounding(&head.place(self.price), shelf, seen);
         let discount = self.discounts.read(head, (!self.is_gross).then_some(base.millionths), shelf, seen);

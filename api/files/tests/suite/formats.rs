@@ -137,7 +137,7 @@ CUP,,simple,Default Category/Home,Cup,2,\"Catalog, Search\",5,cup,,0,,
 ";
     let file = read_bytes(table.as_bytes(), &answers("USD")).unwrap();
     let products = ["Tee (ACTIVE): TEE-S [S] 10.00 USD x12; TEE-M [M] 12.50 USD x3", "Cup (DRAFT): CUP [] 5.00 USD x0"];
-    check(&file, "magento_products", &products, &[]);
+    check(&file, "magento_products", &products, &[(5, ProblemCode::StoreViewPrice)]);
     let tee = &file.catalogue.products[0];
     assert_eq!(
         (tee.options.as_slice(), tee.categories.as_slice()),
@@ -145,6 +145,29 @@ CUP,,simple,Default Category/Home,Cup,2,\"Catalog, Search\",5,cup,,0,,
     );
     assert_eq!(file.catalogue.prices[0].list.as_deref(), Some("de_de"));
     assert_eq!(read("sku,source_code,status,quantity\nCUP,default,1,99\n").catalogue.stock[0].quantity, 99);
+}
+
+#[test]
+fn magento_prices_that_not_everybody_gets_are_named() {
+    let table = "\
+sku,store_view_code,product_type,name,price,special_price,tier_prices
+BAG,,simple,Bag,120,56,\"qty=5,price=51|qty=15,price=3\"
+BAG,de_de,simple,,98,69,
+BAG,en_us,simple,,120,56,
+BAG,fr_fr,simple,Sac,,,
+BAG,it_it,simple,,,50,
+";
+    let file = read_bytes(table.as_bytes(), &answers("USD")).unwrap();
+    let problems = [(2, ProblemCode::TierPrices), (3, ProblemCode::StoreViewPrice), (6, ProblemCode::StoreViewPrice)];
+    check(&file, "magento_products", &["Bag (ACTIVE): BAG [] 120.00 USD x?"], &problems);
+    let parts = [
+        "They are qty=5, price=51; qty=15, price=3",
+        "BAG has the price 98.00 USD and the special price 69.00 USD in the store view de_de.",
+        "BAG has the special price 50.00 USD in the store view it_it.",
+    ];
+    for (problem, part) in file.problems.kept.iter().zip(parts) {
+        assert!(problem.message.contains(part), "{}", problem.message);
+    }
 }
 
 #[test]

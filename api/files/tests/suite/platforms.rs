@@ -200,7 +200,7 @@ fn the_import_layout_of_prestashop_says_that_combinations_are_missing() {
     );
     assert_eq!(variants(&file), ["MUG [] 1190 30"]);
     assert_eq!(file.catalogue.products[0].categories, ["Home", "Gifts"]);
-    assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NotSupported)]);
+    assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NetPrices)]);
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn prestashop_combinations_are_read_with_their_products() {
         codes(&file),
         [
             (1, ProblemCode::SheetJoined),
-            (2, ProblemCode::NotSupported),
+            (2, ProblemCode::NetPrices),
             (2, ProblemCode::AmountTooPrecise),
             (4, ProblemCode::SheetJoined),
             (6, ProblemCode::OrphanRow),

@@ -1,7 +1,7 @@
 //! Promise: the products of `PrestaShop` keep their discounts, and all their combinations arrive.
 //! Numbers such as #12321 are reports in prestashop/prestashop.
 
-use agora_files::{ProblemCode as Code, ReadFile};
+use agora_files::{ProblemCode as Code, ReadFile, Visibility};
 
 use crate::{
     containers::archive,
@@ -37,6 +37,21 @@ fn cap_and_hat(combinations: &str) -> ReadFile {
 fn problems_in(file: &ReadFile, name: &str) -> Vec<(u64, Code)> {
     let found = file.problems.kept.iter().filter(|problem| problem.column.starts_with(name));
     found.map(|problem| (problem.row, problem.code)).collect()
+}
+
+#[test]
+fn products_are_active_only_with_their_tax_and_their_combinations() {
+    let statuses = |file: &ReadFile| -> Vec<bool> {
+        file.catalogue.products.iter().map(|product| product.status == Visibility::Active).collect()
+    };
+    let rows = "1;1;A;A;10;1;both\n2;0;B;B;10;1;both\n3;1;C;C;10;0;both\n4;1;D;D;10;1;none";
+    let columns = |price: &str| format!("{price};Available for order (0 = No, 1 = Yes);Visibility");
+    let with = |price: &str| paired(&table(&columns(price), rows), "1;Size:select:0;S:0;S;0;1;");
+    assert_eq!(statuses(&with("Price tax included")), [true, false, false, false]);
+    assert_eq!(statuses(&alone(&columns("Price tax included"), rows)), [false; 4]);
+    let net = with(NET);
+    assert_eq!(statuses(&net), [false; 4]);
+    assert_eq!(problems_in(&net, NET), [(2, Code::NetPrices)]);
 }
 
 /// #30859, #12867
