@@ -146,7 +146,9 @@ export function Shell({ children }) {
             <${Mark} />
             <span>
               <b>Agora</b>
-              <small class="cut" title=${shop}>${shop !== 'Agora' && shop}</small>
+              <small class="cut" title=${shop}>
+                ${shop !== 'Agora' && shop}
+              </small>
             </span>
           </a>
           <${Menu}

@@ -102,9 +102,7 @@ const causes = () => ({
   STORE_VIEW_PRICE: t('This store view has another price. Only customers of the level with its name get it.'),
   TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
   TEXT_TOO_LONG: t('The text is too long.'),
-  TIER_PRICES: t(
-    'These tier prices are left out. Import Magento’s export “Advanced Pricing”, or add them to a price list.',
-  ),
+  TIER_PRICES: t('These tier prices are left out. Import Magento’s export “Advanced Pricing”, or add them to a price list.'),
   TOO_MANY_CELLS: t('The row has more cells than the header. Put texts with the delimiter in quotation marks.'),
   TOO_MANY_PRICES: t('The file has too many special prices. Split it.'),
   TOO_MANY_VALUES: t('The product has too many categories, tags, pictures or options.'),

@@ -29,10 +29,6 @@ async fn a_credit_above_the_limit_waits_for_a_second_person_and_counts_once() {
     bench.write(with(review(&waiting, "approve"), &finance)).await.problem(403, "FOUR_EYES_REQUIRED");
     let listed = bench.send(get(&format!("{CREDITS}?status_in=REQUESTED"))).await.expect(200);
     assert_eq!((&listed["data"][0]["id"], &listed["data"][0]["account_name"]), (&waiting["id"], &json!("Ada")));
-    let read = bench.send(get(&format!("{CREDITS}/{}", text(&waiting["id"])))).await.expect(200);
-    for shown in [&waiting, &listed["data"][0], &read] {
-        assert_eq!(shown["customer_id"], json!(account));
-    }
 
     for (reader, count) in [(finance.clone(), json!(1)), (bench.signed_in_as("WAREHOUSE").await, Value::Null)] {
         let tasks = bench.send(with(get("/api/v2/reports/tasks"), &reader)).await.expect(200);

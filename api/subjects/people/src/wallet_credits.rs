@@ -1,6 +1,6 @@
 //! `/wallet-credits`: credits to wallets that need approval. `POST /wallets/{id}/adjust` creates them.
 
-use agora_actors::{Consistency, Written};
+use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity},
     documents::{self, DocumentView, json_text, path_id},
@@ -8,7 +8,6 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse_or_empty},
         check::Check,
-        headers::{self, Reading},
         parameters,
     },
     response::{
@@ -16,12 +15,10 @@ use agora_api_base::{
         problem::{ApiResult, Success},
         reply::Reply,
         schema::{body, id, object, of, one_of, or_null, string, text},
-        text::Text,
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
-    AccountId, Document,
     command::TEXT_CHARS_MAX,
     document::{DocumentOperation, ListKey},
     id::PrefixedId,
@@ -45,7 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["status_in", "limit", "cursor"])
             .describes(parameter)
             .gives("WalletCreditPage"),
-        Endpoint::get("/api/v2/wallet-credits/{wallet_credit_id}", Access::Shop, "getWalletCredit", one)
+        documents::read::<WalletCredit>("/api/v2/wallet-credits/{wallet_credit_id}", "getWalletCredit")
             .needs(Permission::CustomersRead)
             .about("Returns a credit to a wallet that has needed approval.")
             .gives("WalletCredit"),
@@ -69,7 +66,6 @@ pub fn schemas() -> Value {
         "CreditRejection": body([("reason?", text(TEXT_CHARS_MAX))]),
         "WalletCredit": documents::schema::<WalletCredit>(object([
             ("account_id", id("acc_")),
-            ("customer_id", id("acc_")),
             ("account_name?", string()),
             ("amount", of("Money")),
             ("reason", string()),
@@ -83,50 +79,19 @@ pub fn schemas() -> Value {
 }
 
 #[derive(Serialize)]
-struct CreditView {
-    #[serde(flatten)]
-    document: DocumentView<WalletCredit>,
-    customer_id: Text<AccountId>,
-}
-
-impl CreditView {
-    fn new(document: &Document, log_index: u64) -> ApiResult<Self> {
-        let credit: WalletCredit = document.read()?;
-        let customer_id = Text(credit.account_id);
-        Ok(Self { document: DocumentView::with(credit, document, log_index), customer_id })
-    }
-}
-
-#[derive(Serialize)]
 struct ListedCredit {
     #[serde(flatten)]
-    credit: CreditView,
+    credit: DocumentView<WalletCredit>,
     account_name: String,
-}
-
-pub fn show_written(written: &Written, document: &Document, success: Success) -> ApiResult<Reply> {
-    let reply = Reply::json(success, &CreditView::new(document, written.index)?);
-    Ok(reply.version(document.version).written(written.index, written.replayed))
-}
-
-async fn one(call: Call) -> ApiResult<Reply> {
-    let id = path_id::<WalletCredit>(&call)?;
-    let view = call.view(Reading::One).await?;
-    let document = documents::find(&view, id)?;
-    let reply = if headers::has_already(&call.headers, document.version) {
-        Reply::not_modified(document.version)
-    } else {
-        Reply::json(Success::Ok, &CreditView::new(&document, document.index)?).version(document.version)
-    };
-    Ok(reply.read(view.index(), view.staleness()))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let statuses = call.query()?.read_choices("status_in", &CreditStatus::ALL, CreditStatus::as_str)?;
     let keys = if statuses.is_empty() { vec![ListKey::ALL] } else { statuses.iter().map(|one| one.list()).collect() };
     documents::merged_page::<WalletCredit, _>(&call, &keys, true, |view, document| {
-        let credit = CreditView::new(document, document.index)?;
-        let account_name = view.customer_name(credit.customer_id.0)?;
+        let credit: WalletCredit = document.read()?;
+        let account_name = view.customer_name(credit.account_id)?;
+        let credit = DocumentView::with(credit, document, document.index);
         Ok(Some(ListedCredit { credit, account_name: account_name.unwrap_or_default() }))
     })
     .await
@@ -159,5 +124,5 @@ async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditRevie
         }
     }
     let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&review))).await?;
-    show_written(&written, written_document(&written)?, Success::Ok)
+    documents::show_written::<WalletCredit>(&written, written_document(&written)?, Success::Ok)
 }

@@ -2,6 +2,7 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
+    documents::show_written,
     endpoint::{Call, Endpoint, odd_answer},
     request::{
         body::parse,
@@ -64,7 +65,6 @@ pub fn schemas() -> Value {
         ]),
         "Wallet": object([
             ("account_id", id("acc_")),
-            ("customer_id", id("acc_")),
             ("balance", maybe_money.clone()),
             ("held", maybe_money.clone()),
             ("available", maybe_money),
@@ -124,7 +124,6 @@ pub fn wallets(account: &Account) -> Vec<WalletView> {
 #[derive(Debug, Serialize)]
 pub struct AccountWalletView {
     account_id: Text<AccountId>,
-    customer_id: Text<AccountId>,
     /// `balance`, `held` and `available` are those of the requested or adjusted currency, or of the
     /// only wallet.
     balance: Option<MoneyView>,
@@ -147,7 +146,6 @@ impl AccountWalletView {
         };
         Self {
             account_id: Text(account.id),
-            customer_id: Text(account.id),
             balance: top.map(|wallet| wallet.balance),
             held: top.map(|wallet| wallet.held),
             available: top.map(|wallet| wallet.available),
@@ -199,7 +197,7 @@ async fn adjust(mut call: Call) -> ApiResult<Reply> {
     let written = call.write(command).await?;
     if let Answer::Document(credit) = &written.answer {
         let location = format!("{}/{}", wallet_credits::PATH, DocumentId::<WalletCredit>::from(credit.id));
-        return Ok(wallet_credits::show_written(&written, credit, Success::Accepted)?.at(location));
+        return Ok(show_written::<WalletCredit>(&written, credit, Success::Accepted)?.at(location));
     }
     let Answer::Account(account) = &written.answer else { return Err(odd_answer(&written)) };
     let reply = Reply::json(Success::Ok, &AccountWalletView::new(account, Some(currency), written.index));

@@ -41,7 +41,6 @@ pub fn schemas() -> Value {
             ("token?", string()),
             ("status", one_of(&["OPEN", "MERGED", "CHECKED_OUT"])),
             ("user_id", or_null(id("acc_"))),
-            ("customer_id", or_null(id("acc_"))),
             ("email", or_null(string())),
             ("version", count()),
             ("expires_at", time()),
@@ -90,7 +89,6 @@ struct CartView<'a> {
     token: Option<String>,
     status: CartStatus,
     user_id: Option<Text<AccountId>>,
-    customer_id: Option<Text<AccountId>>,
     email: Option<String>,
     version: u64,
     expires_at: Timestamp,
@@ -155,7 +153,6 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
             .then(|| call.api.tokens.carts.token(id)),
         user_id: cart.account().map(Text),
-        customer_id: cart.account().map(Text),
         order_token: order.map(|order| call.api.tokens.orders.token(order.0)),
         lines: cart.lines.iter().map(|line| show_line(call, view, &priced, line)).collect::<ApiResult<_>>()?,
         quote: priced.quote.as_ref().map(|quote| QuoteView::of(quote, view.index())),

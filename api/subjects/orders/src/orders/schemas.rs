@@ -39,7 +39,6 @@ pub fn schemas() -> Value {
             ("id", id("ord_")),
             ("order_no", id("")),
             ("user_id", id("acc_")),
-            ("customer_id", id("acc_")),
             ("email?", json!({"type": "string", "description": "The buyer's present address, when staff or a program read the order. Masked like other contact data."})),
             // Present if it was requested with `expand=customer`.
             ("customer?", of("OrderCustomer")),

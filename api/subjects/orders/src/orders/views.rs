@@ -32,7 +32,6 @@ pub struct OrderView<'a> {
     id: Text<OrderId>,
     order_no: Text<Uid>,
     user_id: Text<AccountId>,
-    customer_id: Text<AccountId>,
     #[serde(skip_serializing_if = "Option::is_none")]
     email: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -164,7 +163,6 @@ impl<'a> OrderView<'a> {
             id: Text(order.id),
             order_no: Text(order.id.0),
             user_id: Text(order.account),
-            customer_id: Text(order.account),
             email: None,
             customer: None,
             status: status.as_str(),
@@ -215,6 +213,7 @@ impl<'a> OrderView<'a> {
     }
 
     /// Adds the buyer's present e-mail address, as far as staff or a program may see it.
+    /// Only reads have it: a repeated write gets its first response, also from a node of release 0.7.
     ///
     /// # Errors
     /// Storage errors.
@@ -305,8 +304,7 @@ mod tests {
             json,
             concat!(
                 r#"{"id":"ord_00000000000000000000000002","order_no":"00000000000000000000000002","#,
-                r#""user_id":"acc_00000000000000000000000003","customer_id":"acc_00000000000000000000000003","#,
-                r#""status":"PAID","status_text":"待发货","#,
+                r#""user_id":"acc_00000000000000000000000003","status":"PAID","status_text":"待发货","#,
                 r#""payment_status":"PAID","fulfilment_status":"UNFULFILLED","refund_status":"NONE","#,
                 r#""allowed_transitions":["SHIPPED","CANCELLED"],"payment_provider":"balance","#,
                 r#""expire_time":"1970-01-01T00:15:00.001Z","#,
