@@ -44,6 +44,14 @@ async fn members_change_while_orders_run() {
 
     let crowd = Crowd::enter(&client, &account, &sku, 8, Duration::from_millis(5));
     crowd.wait_accepted(50, Duration::from_secs(60)).await;
+    // A log is purged only after its rows are synced, which can take a while.
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    for node in 1..=3 {
+        while cluster.metric(&client, node, "agora_raft_purged_index").await < 1.0 {
+            assert!(Instant::now() < deadline, "the log of node {node} is not purged");
+            crowd.wait_accepted(50, Duration::from_secs(60)).await;
+        }
+    }
 
     cluster.prepare_joiner(4);
     cluster.start_node(4);
