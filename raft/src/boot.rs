@@ -39,7 +39,7 @@ use crate::rows_cell::RowsCell;
 use crate::snapshot::{Making, Sender, Template, pull};
 use crate::status::Status;
 use crate::supervisor;
-use crate::transport::hello::PeerKey;
+use crate::transport::keys::PeerKeys;
 use crate::transport::link::Links;
 use crate::transport::network::Network;
 use crate::transport::server::Server;
@@ -154,8 +154,9 @@ pub(crate) async fn boot<A: Apply>(
     let seen = Arc::new(SeenSoFar { apply: OnceLock::new(), pulse: pulse.clone() });
     let is_first_member = matches!(boot, Boot::Create { .. });
     let gate = Arc::new(NodeGate { who: who.clone(), log: log.clone(), seen: seen.clone(), is_first_member });
-    let key = PeerKey::new(&config.peer_secret);
-    let links = Arc::new(Links::new(world.clone(), key.clone(), gate.clone(), counters.clone(), addresses));
+    let keys = PeerKeys::default();
+    keys.set([config.peer_secret].into_iter().chain(config.next_peer_secret));
+    let links = Arc::new(Links::new(world.clone(), keys.clone(), gate.clone(), counters.clone(), addresses));
     let template = Arc::new(Template {
         who: who.clone(),
         disk: world.disk.clone(),
@@ -262,7 +263,7 @@ pub(crate) async fn boot<A: Apply>(
     core.publish_status();
     let server = Arc::new(Server {
         world,
-        key,
+        keys,
         gate,
         raft: raft.clone(),
         local: Arc::new(LocalNode::new(core.clone())),

@@ -67,6 +67,8 @@ pub struct RaftConfig {
     /// Secret shared by all nodes of the cluster; both ends of each connection prove that they know
     /// it.
     pub peer_secret: [u8; 32],
+    /// A second secret that is accepted, and tried if a peer rejects the first.
+    pub next_peer_secret: Option<[u8; 32]>,
     /// Version of the program; reported to the other nodes.
     pub version: String,
     /// Other members named in the configuration file, read at every start. They tell where to
@@ -134,6 +136,7 @@ impl Default for RaftConfig {
             listen: "127.0.0.1:0".to_owned(),
             http_advertise: String::new(),
             peer_secret: [0; 32],
+            next_peer_secret: None,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             seeds: Vec::new(),
             heartbeat_ms: 100,

@@ -252,6 +252,11 @@ impl<A: Apply> RaftNode<A> {
         }
     }
 
+    /// Replaces the secrets that admit peers. Connections that were made with another one close.
+    pub fn set_peer_secrets(&self, secrets: &[[u8; 32]]) {
+        self.core().links.keys.set(secrets.iter().copied());
+    }
+
     /// Stops the node properly: transfers leadership, completes pending transactions and syncs the
     /// rows. Safe to repeat.
     pub async fn shutdown(&self) {

@@ -118,7 +118,7 @@ impl HandshakeError {
 }
 
 /// The key derived from the shared secret. Both sides prove that they know it.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct PeerKey([u8; 32]);
 
 impl PeerKey {
@@ -181,21 +181,21 @@ pub(crate) async fn dial(
     .await
 }
 
-/// Performs the listener's side of the handshake. Returns the dialler's `Hello`.
+/// Performs the listener's side of the handshake. Returns the dialler's `Hello` and its key.
 pub(crate) async fn answer(
     stream: &mut Box<dyn NetStream>,
-    key: &PeerKey,
+    keys: &[PeerKey],
     random: &dyn Random,
     gate: &dyn PeerGate,
-) -> Result<Hello, HandshakeError> {
+) -> Result<(Hello, PeerKey), HandshakeError> {
     with_deadline(async {
         let own = challenge(random);
         let theirs = read_opening(stream).await?;
         write_opening(stream, &own).await?;
         let (message, mac) = read_message(stream).await?;
-        if key.mac("dial", &theirs, &own, &message) != mac {
+        let Some(key) = keys.iter().find(|key| key.mac("dial", &theirs, &own, &message) == mac) else {
             return Err(HandshakeError::Stranger("the other side does not know the secret"));
-        }
+        };
         let hello: Hello =
             codec::decode(&message).map_err(|_| HandshakeError::Stranger("the other side's hello cannot be read"))?;
         let admitted = gate.admit(&hello);
@@ -211,7 +211,7 @@ pub(crate) async fn answer(
             return Err(HandshakeError::Stranger("the other side does not know the secret"));
         }
         match codec::decode(&verdict) {
-            Ok(HelloVerdict::Admitted) => Ok(hello),
+            Ok(HelloVerdict::Admitted) => Ok((hello, key.clone())),
             Ok(HelloVerdict::Refused(reason)) => {
                 gate.refused_by(hello.node, &reason);
                 Err(HandshakeError::Refused(format!("node {} does not let this one in: {reason}", hello.node)))
@@ -338,16 +338,17 @@ mod tests {
         let (one, two) = tokio::io::duplex(1 << 16);
         let (mut one, mut two): (Box<dyn NetStream>, Box<dyn NetStream>) = (Box::new(one), Box::new(two));
         let key = PeerKey::new(&[1; 32]);
+        let accepted = [PeerKey::new(&[2; 32]), key.clone()];
         let (dialled, answered) = tokio::join!(
             async {
                 let dialled = dial(&mut one, &key, &Fixed, &dialler, 2, Lane::Append).await;
                 drop(one);
                 dialled
             },
-            answer(&mut two, &key, &Fixed, &listener)
+            answer(&mut two, &accepted, &Fixed, &listener)
         );
         let told = |ended: Result<Hello, HandshakeError>| ended.map(|hello| hello.node).map_err(|why| why.to_string());
-        (told(dialled), told(answered))
+        (told(dialled), told(answered.map(|(hello, _)| hello)))
     }
 
     #[tokio::test]

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 use super::frame::{Body, FRAME_BYTES_MAX, Frame, FrameReader, WRITE_BYTES_MAX, WriteQueue};
 use super::hello::{HandshakeError, PeerGate, PeerKey, RefusalLog, dial};
+use super::keys::PeerKeys;
 use super::wire::kind;
 use super::{CONNECT_TIMEOUT, Lane, REDIAL_AFTER, SHARED_LANES, WRITE_TIMEOUT};
 use crate::addresses::Addresses;
@@ -158,6 +159,17 @@ impl Drop for Link {
     }
 }
 
+async fn close_after(event: impl Future<Output = ()>, state: Arc<LinkState>) {
+    let closing = state.closing.notified();
+    if !state.closed.load(Ordering::Acquire) {
+        tokio::select! {
+            biased;
+            () = closing => {}
+            () = event => state.close(),
+        }
+    }
+}
+
 async fn run_writer(
     mut stream: WriteHalf<Box<dyn NetStream>>,
     mut waiting: mpsc::Receiver<Frame>,
@@ -235,7 +247,7 @@ async fn run_reader(stream: ReadHalf<Box<dyn NetStream>>, state: Arc<LinkState>)
 /// The addresses of the peers, and the open connections to them.
 pub(crate) struct Links {
     world: World,
-    key: PeerKey,
+    pub(crate) keys: PeerKeys,
     gate: Arc<dyn PeerGate>,
     counters: Arc<Counters>,
     refusals: RefusalLog,
@@ -258,12 +270,12 @@ struct LaneState {
 impl Links {
     pub(crate) fn new(
         world: World,
-        key: PeerKey,
+        keys: PeerKeys,
         gate: Arc<dyn PeerGate>,
         counters: Arc<Counters>,
         addresses: Addresses,
     ) -> Links {
-        Links { world, key, gate, counters, refusals: RefusalLog::default(), peers: Mutex::default(), addresses }
+        Links { world, keys, gate, counters, refusals: RefusalLog::default(), peers: Mutex::default(), addresses }
     }
 
     /// Sets the replicated address of a peer.
@@ -321,8 +333,9 @@ impl Links {
         }
         let addr = peer.addr.lock().clone();
         match self.connect(node, &addr, lane).await {
-            Ok(stream) => {
+            Ok((stream, key)) => {
                 let link = Arc::new(Link::start(stream, self.counters.clone()));
+                tokio::spawn(close_after(self.keys.clone().removal_of(key), link.state.clone()));
                 state.failed_at = None;
                 state.link = Some(link.clone());
                 Ok(link)
@@ -340,11 +353,19 @@ impl Links {
         let peer = self.peers.lock().get(&node).cloned();
         let Some(peer) = peer else { return Err(LinkError::NotSent(format!("no address of node {node} is known"))) };
         let addr = peer.addr.lock().clone();
-        self.connect(node, &addr, lane).await.map_err(|error| LinkError::NotSent(error.to_string()))
+        self.connect(node, &addr, lane)
+            .await
+            .map(|(stream, _)| stream)
+            .map_err(|error| LinkError::NotSent(error.to_string()))
     }
 
     /// Connects to the next possible address of a peer; `addr` is the replicated one.
-    async fn connect(&self, node: u64, addr: &str, lane: Lane) -> Result<Box<dyn NetStream>, HandshakeError> {
+    async fn connect(
+        &self,
+        node: u64,
+        addr: &str,
+        lane: Lane,
+    ) -> Result<(Box<dyn NetStream>, PeerKey), HandshakeError> {
         let addr = self.addresses.next(node, addr);
         let stream = self.connect_at(node, &addr, lane).await?;
         self.addresses.reached(node, addr);
@@ -357,13 +378,21 @@ impl Links {
         node: u64,
         addr: &str,
         lane: Lane,
-    ) -> Result<Box<dyn NetStream>, HandshakeError> {
+    ) -> Result<(Box<dyn NetStream>, PeerKey), HandshakeError> {
         let source = format!("node {node} at {addr}");
         let dialled = async {
-            let dialled = tokio::time::timeout(CONNECT_TIMEOUT, self.world.net.connect(addr)).await;
-            let mut stream = dialled.map_err(|_| HandshakeError::Timeout)??;
-            dial(&mut stream, &self.key, &*self.world.random, &*self.gate, node, lane).await?;
-            Ok::<_, HandshakeError>(stream)
+            let mut failure = HandshakeError::Stranger("this node has no secret");
+            for key in self.keys.all() {
+                let dialled = tokio::time::timeout(CONNECT_TIMEOUT, self.world.net.connect(addr)).await;
+                let mut stream = dialled.map_err(|_| HandshakeError::Timeout)??;
+                match dial(&mut stream, &key, &*self.world.random, &*self.gate, node, lane).await {
+                    Ok(_) => return Ok((stream, key)),
+                    // A listener closes the connection if it does not accept the key.
+                    Err(error @ HandshakeError::Io(_)) => failure = error,
+                    Err(error) => return Err(error),
+                }
+            }
+            Err(failure)
         };
         match dialled.await {
             Ok(stream) => {

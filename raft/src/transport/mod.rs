@@ -14,6 +14,7 @@
 
 pub(crate) mod frame;
 pub(crate) mod hello;
+pub(crate) mod keys;
 pub(crate) mod link;
 pub(crate) mod network;
 pub(crate) mod peers;

@@ -20,7 +20,8 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::frame::{Body, FRAME_BYTES_MAX, Frame, FrameReader, WRITE_BYTES_MAX, WriteQueue};
-use super::hello::{HandshakeError, Hello, PeerGate, PeerKey, RefusalLog, answer};
+use super::hello::{HandshakeError, Hello, PeerGate, RefusalLog, answer};
+use super::keys::PeerKeys;
 use super::wire::{
     self, AppendAnswer, AskVote, Barrier, Manage, Managed, Ping, Reached, ReadIndex, TransferRequest, Voted, kind,
 };
@@ -69,7 +70,7 @@ pub(crate) trait Local: Send + Sync + 'static {
 /// Everything the server needs.
 pub(crate) struct Server {
     pub(crate) world: World,
-    pub(crate) key: PeerKey,
+    pub(crate) keys: PeerKeys,
     pub(crate) gate: Arc<dyn PeerGate>,
     pub(crate) raft: Raft<TypeConfig, EngineMachine>,
     pub(crate) local: Arc<dyn Local>,
@@ -105,8 +106,9 @@ impl Server {
             let (refusals, connections) = (refusals.clone(), connections.clone());
             serving.spawn(async move {
                 let mut stream = stream;
-                let hello = match answer(&mut stream, &server.key, &*server.world.random, &*server.gate).await {
-                    Ok(hello) => hello,
+                let keys = server.keys.clone();
+                let (hello, key) = match answer(&mut stream, &keys.all(), &*server.world.random, &*server.gate).await {
+                    Ok(admitted) => admitted,
                     // Peers may close their connections early while this node starts. That is not a
                     // rejection.
                     Err(HandshakeError::Io(error)) => {
@@ -129,6 +131,7 @@ impl Server {
                 tokio::select! {
                     () = server.serve(stream, hello, connections) => {}
                     () = place.given_up() => {}
+                    () = keys.removal_of(key) => {}
                 }
             });
         }
