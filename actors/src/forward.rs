@@ -176,7 +176,7 @@ pub(crate) async fn forward(
 
 /// Requests the state of the lanes from the leader. Returns `None` if it does not reply with one.
 pub(crate) async fn lanes_of(node: &ShopNode, leader: u64, deadline: Instant) -> Option<Vec<LaneStatus>> {
-    let reply = node.raft.call(leader, Bytes::from_static(LANES_REQUEST), deadline).await.ok()?;
+    let reply = call_twice(node, leader, Bytes::from_static(LANES_REQUEST), deadline).await?;
     codec::decode(&reply).ok()?
 }
 
@@ -185,8 +185,15 @@ pub(crate) async fn query(node: &ShopNode, leader: u64, message: Vec<u8>, deadli
     if leader == node.id {
         return answer_query(node, &message);
     }
-    let reply = node.raft.call(leader, Bytes::from(message), deadline).await.ok()?;
-    codec::decode(&reply).ok()?
+    codec::decode(&call_twice(node, leader, Bytes::from(message), deadline).await?).ok()?
+}
+
+/// Repeats a failed query once, because a change of the key closes the connections of healthy nodes.
+async fn call_twice(node: &ShopNode, peer: u64, request: Bytes, deadline: Instant) -> Option<Bytes> {
+    match node.raft.call(peer, request.clone(), deadline).await {
+        Err(_) if Instant::now() < deadline => node.raft.call(peer, request, deadline).await.ok(),
+        reply => reply.ok(),
+    }
 }
 
 fn answer_query(node: &ShopNode, message: &[u8]) -> Option<Vec<u8>> {

@@ -211,7 +211,7 @@ impl Shop {
         })
     }
 
-    /// Lets this node answer [`Self::ask_leader`] under a name.
+    /// Lets this node answer [`Self::ask_leader`] and [`Self::ask_member`] under a name.
     pub fn serve_as_leader(&self, name: &'static str, service: LeaderService) {
         self.inner.node.services.add(name, service);
     }
@@ -231,6 +231,18 @@ impl Shop {
             let leader = self.leader().ok_or(ReadError::NoLeader)?;
             query(&self.inner.node, leader, message, deadline).await.ok_or(ReadError::NoLeader)
         })
+    }
+
+    /// Returns the reply of a service on any member, or `None` without one. Do not call it below
+    /// feature level 8.
+    pub fn ask_member(
+        &self,
+        member: u64,
+        name: &str,
+        request: &[u8],
+        deadline: Instant,
+    ) -> BoxFuture<'_, Option<Vec<u8>>> {
+        Box::pin(query(&self.inner.node, member, LeaderServices::message(name, request), deadline))
     }
 
     /// Returns the current values of all counters and gauges.

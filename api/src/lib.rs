@@ -27,9 +27,12 @@ pub use agora_api_base::{
         limits::{AddressRange, LimitsConfig},
         tokens::readable_password,
     },
-    config::{ApiConfig, BackupConfig, FirstOwner, MediaConfig, NotificationsConfig, ServiceUrls},
+    config::{
+        ApiConfig, BackupConfig, ConfiguredKeys, FirstOwner, MediaConfig, NotificationsConfig, ReadKeys, ServiceUrls,
+    },
     cors::{is_origin, is_secure_origin},
     https::{Expiry, HANDSHAKE, Https},
+    keyring::Keyring,
     response::time::time_zone_name,
     state::ApiState,
 };

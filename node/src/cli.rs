@@ -8,6 +8,7 @@ mod cluster;
 mod demo;
 mod export;
 mod import;
+mod keys;
 mod upgrade;
 mod webhooks;
 
@@ -21,6 +22,7 @@ pub use self::cluster::ClusterCommand;
 pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
+pub use self::keys::KeysCommand;
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
 
@@ -49,6 +51,9 @@ pub enum CliCommand {
     /// Show the state of a cluster and change its members
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Change the keys of a running cluster
+    #[command(subcommand)]
+    Keys(KeysCommand),
     /// Import products, stock and prices from a file of another shop or a spreadsheet
     Import(Box<ImportArgs>),
     /// Write products, stock, prices, orders or customers to a file for spreadsheets and other shops

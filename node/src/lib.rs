@@ -21,6 +21,7 @@ mod export;
 mod fleet;
 mod import;
 mod init;
+mod keys;
 mod limits;
 mod logs;
 mod media;
@@ -63,6 +64,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Certificate(args) => certificate::run(&args),
         CliCommand::Dev(args) => on_one_thread(dev::run(&args)),
         CliCommand::Cluster(command) => on_one_thread(admin::cluster(&command)),
+        CliCommand::Keys(command) => on_one_thread(keys::run(&command)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),

@@ -46,6 +46,7 @@ pub enum ProviderStatus {
 impl<S: ExternalService> DocumentBody for ExternalAccount<S> {
     const KIND: DocumentKind = S::ACCOUNT_KIND;
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];
     type Action = NoAction;
 
     /// The active account claims the name of its provider, so there is at most one.

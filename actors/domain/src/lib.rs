@@ -34,6 +34,7 @@ pub mod fulfilment;
 pub mod id;
 pub mod invoices;
 mod json_text;
+pub mod keyring;
 pub mod ledger;
 mod lengths;
 pub mod markdown;

@@ -174,6 +174,15 @@ impl ReadView {
         content.transpose().map_err(|error| Error::corrupt(error.to_string()))
     }
 
+    /// Returns the content that the log entry `index` has given a document, if it has written it.
+    ///
+    /// # Errors
+    /// Storage errors, and a content that cannot be parsed.
+    pub fn content_written_at<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
+        let content = self.content_at(id, index, u64::MAX, &mut 0)?.map(|body| parse_body(id, &body));
+        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+    }
+
     fn body_as_of(&self, kind: u16, id: Uid, index: u64) -> Result<Option<Arc<str>>> {
         let list = AuditList::Object(id);
         let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));

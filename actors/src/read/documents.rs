@@ -44,6 +44,17 @@ impl ReadView {
         content.transpose().map_err(|error| Error::corrupt(error.to_string()))
     }
 
+    /// Returns the only document of a kind, or a page of those in [`ListKey::ALL`].
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn page_of_kind(&self, kind: &DocumentKind, after: Option<Uid>, limit: usize) -> Result<RowPage<Document>> {
+        match self.document_of_kind(kind.number, kind.only_id())? {
+            Some(only) => Ok(RowPage { items: vec![only], more: false }),
+            None => self.page_of_list(DocumentList { kind: kind.number, key: ListKey::ALL }, after, limit),
+        }
+    }
+
     /// Returns the present name of a customer, or `None` if there is no such account.
     ///
     /// # Errors

@@ -14,7 +14,19 @@ use agora_storage::backup::BackupTarget;
 use crate::{
     access::limits::LimitsConfig,
     https::{Expiry, Https},
+    keyring::Keyring,
 };
+
+/// The keys in a node's configuration. Each list has the key, and then its successor if there is one.
+#[derive(Clone)]
+pub struct ConfiguredKeys {
+    pub shop: Vec<String>,
+    pub admin: Vec<String>,
+    pub peer: Vec<String>,
+}
+
+/// Reads the configuration again, which may block. An error contains no secret.
+pub type ReadKeys = Arc<dyn Fn() -> Result<ConfiguredKeys, String> + Send + Sync>;
 
 #[derive(Clone)]
 pub struct ApiConfig {
@@ -22,9 +34,12 @@ pub struct ApiConfig {
     pub shop_key: String,
     /// Bearer key for cluster administration and metrics.
     pub admin_key: String,
-    /// A secret that only the nodes of the cluster know. It makes the tokens of sessions, and
-    /// encrypts the keys of payment providers.
-    pub node_secret: String,
+    /// A second key of the shop, while clients change to it.
+    pub next_shop_key: Option<String>,
+    pub next_admin_key: Option<String>,
+    pub keyring: Keyring,
+    /// `None` if the keys of the configuration cannot change while the node runs.
+    pub read_keys: Option<ReadKeys>,
     /// The member of staff who can sign in while the shop has none.
     pub first_owner: Option<FirstOwner>,
     /// Origins of pages that may use the API from a browser, such as `https://shop.example`.
@@ -88,7 +103,10 @@ impl Default for ApiConfig {
         Self {
             shop_key: String::new(),
             admin_key: String::new(),
-            node_secret: String::new(),
+            next_shop_key: None,
+            next_admin_key: None,
+            keyring: Keyring::of(""),
+            read_keys: None,
             first_owner: None,
             cors_origins: Vec::new(),
             body_bytes_max: 1_024 * 1_024,

@@ -6,6 +6,7 @@
 
 mod call;
 mod inner;
+mod key_change;
 mod steps;
 
 use std::{future::Future, sync::Arc};

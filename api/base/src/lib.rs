@@ -11,6 +11,7 @@ pub mod endpoint;
 mod http_metrics;
 pub mod https;
 pub mod integrators;
+pub mod keyring;
 pub mod parts;
 pub mod prometheus;
 pub mod request;

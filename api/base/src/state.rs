@@ -10,6 +10,7 @@ use std::{
 };
 
 use agora_actors::Shop;
+use agora_domain::AUDIT_LEVEL;
 use agora_raft::Status;
 use agora_views::{Follower, ShopTables};
 use http::Method;
@@ -72,10 +73,12 @@ impl ApiState {
         // Trace ids only have to be unique; no decision depends on them.
         let born = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_nanos());
         let seed = [node.to_le_bytes().as_slice(), &born.to_le_bytes(), config.admin_key.as_bytes()].concat();
+        let both = |key: &String, next: &Option<String>| [key].into_iter().chain(next).cloned().collect::<Vec<_>>();
+        let (shop_keys, journal) = (both(&config.shop_key, &config.next_shop_key), shop.cluster().journal().clone());
         Self(Arc::new(ApiParts {
-            keys: Keys::new(&config.shop_key, &config.admin_key),
-            tokens: TokenKeys::new(&config.node_secret),
-            cursors: CursorKey::new(&config.shop_key),
+            keys: Keys::new(&shop_keys, &both(&config.admin_key, &config.next_admin_key)),
+            tokens: TokenKeys::new(&config.keyring),
+            cursors: CursorKey::new(&config.keyring, &shop_keys, move || journal.feature_level() >= AUDIT_LEVEL),
             bodies: BodyBudget::default(),
             metrics: HttpMetrics::new(config.polls_max),
             limits: RequestLimits::new(config.limits.clone()),

@@ -316,7 +316,7 @@ async fn a_socket_is_closed_after_three_pings_without_an_answer() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ticket_works_once_for_half_a_minute_in_its_own_shop() {
     let shop = LiveShop::open(ApiConfig::default()).await;
-    let elsewhere = Bench::with(ApiConfig { node_secret: "another".to_owned(), ..ApiConfig::default() }).await;
+    let elsewhere = Bench::with(ApiConfig { keyring: crate::Keyring::of("another"), ..ApiConfig::default() }).await;
     let (state, guest) = (&shop.served.bench.state, Caller::buyer(Principal::GuestOrder(OrderId(Uid(1)))));
     let used = tickets::issue(state, guest, now_s()).unwrap();
     shop.connect(&format!("/api/v2/ws?ticket={used}")).await.unwrap();

@@ -29,6 +29,7 @@ mod guards;
 mod imports;
 mod integrators;
 mod invoices;
+mod keys;
 mod lanes;
 mod limits;
 mod links;

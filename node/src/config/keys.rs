@@ -70,7 +70,11 @@ pub const SECTIONS: &[(&str, &str)] = &[
         "Certificates in PEM files, relative to this one; `agora init --tls` makes them. Without a certificate, a port \
          does not use TLS. Changed files are read within seconds.",
     ),
-    ("keys", "Secrets. `agora init` makes strong ones; this file should be readable by the service alone."),
+    (
+        "keys",
+        "Secrets. `agora init` makes strong ones; this file should be readable by the service alone. Every secret in \
+         this file can also be { file = \"path\" } or { command = [\"program\", \"argument\"] }.",
+    ),
     ("owner", "Who can sign in to the console of a new shop. The same in the files of all nodes."),
     (
         "shop",
@@ -256,6 +260,9 @@ pub const KEYS: &[Key] = &[
         Rule::Secret,
         "What nodes prove to each other, 64 hex digits, the same in all files. Environment: AGORA_PEER_SECRET.",
     ),
+    key("keys", "next_shop", Rule::OptionalSecret, "A second shop key. Environment: AGORA_NEXT_SHOP_KEY."),
+    key("keys", "next_admin", Rule::OptionalSecret, "A second admin key. Environment: AGORA_NEXT_ADMIN_KEY."),
+    key("keys", "next_peer", Rule::OptionalSecret, "For `agora keys install`. Environment: AGORA_NEXT_PEER_SECRET."),
     key(
         "owner",
         "email",
@@ -265,7 +272,7 @@ pub const KEYS: &[Key] = &[
     key(
         "owner",
         "password_hash",
-        Rule::Text { default: "" },
+        Rule::OptionalSecret,
         "Hash of the first owner's password, as `agora init` writes it.",
     ),
     key("shop", "name", Rule::Text { default: "Agora" }, "Name of the shop, as customers see it."),
@@ -635,6 +642,7 @@ pub fn setting(text: &str) -> Result<Setting, String> {
             .map(|is_on| (key.section, key.name, is_on.into()))
             .map_err(|_| format!("{section}.{name} is {value:?}: give true or false")),
         Rule::Choice { .. } | Rule::Text { .. } => Ok((key.section, key.name, value.into())),
+        Rule::OptionalSecret if section == "owner" => Ok((key.section, key.name, value.into())),
         Rule::NumberGiven { .. } | Rule::TextGiven | Rule::Secret | Rule::OptionalSecret => {
             Err(format!("{section}.{name} cannot be changed with --set"))
         }

@@ -3,7 +3,7 @@
 //! A node can be started with any [`Config`]. All problems of a file are reported together, so that
 //! they can be corrected in one go. An unknown key is a problem, and its message names the most
 //! similar known key. A value that is valid but probably a mistake causes a warning. Secrets may
-//! come from the environment instead of the file.
+//! come from the environment, another file or a command.
 
 pub mod keys;
 mod level;
@@ -12,6 +12,7 @@ mod media;
 mod reader;
 mod services;
 mod shop;
+mod sources;
 mod tls;
 pub mod write;
 
@@ -75,6 +76,8 @@ pub enum LogFormat {
 /// A valid configuration. Times are in milliseconds, sizes in bytes.
 #[derive(Clone, Debug)]
 pub struct Config {
+    /// The file from which it was read.
+    pub path: PathBuf,
     /// This node's id, from 1.
     pub node_id: u64,
     /// Directory for everything that this node stores. It is relative to the working directory, not
@@ -97,6 +100,7 @@ pub struct Config {
     pub admin_key: Secret,
     /// Secret with which nodes authenticate each other.
     pub peer_secret: [u8; 32],
+    pub next_keys: NextKeys,
     pub tls: TlsSettings,
     /// Who can sign in while the shop has no staff.
     pub first_owner: Option<FirstOwner>,
@@ -119,6 +123,14 @@ pub struct Config {
     pub has_secrets: bool,
     /// Warnings about valid values that are probably mistakes, for the log.
     pub warnings: Vec<String>,
+}
+
+/// The keys that are valid beside the others during a change.
+#[derive(Clone, Debug)]
+pub struct NextKeys {
+    pub shop: Option<Secret>,
+    pub admin: Option<Secret>,
+    pub peer: Option<[u8; 32]>,
 }
 
 /// Section `[http]`.
@@ -251,7 +263,7 @@ impl Config {
         let refused = |problems| ConfigError { path: path.to_owned(), problems };
         let table: toml::Table =
             text.parse().map_err(|error: toml::de::Error| refused(vec![not_toml(text, &error)]))?;
-        let mut reader = ConfigReader::new(&table);
+        let mut reader = ConfigReader::new(&table, path.parent().unwrap_or(Path::new("")));
         let config = validate(path, &mut reader, env);
         reader.refuse_unknown();
         let problems = reader.into_problems();
@@ -312,7 +324,14 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     }
     let shop_key = bearer_key(reader, "shop", "AGORA_SHOP_KEY", env);
     let admin_key = bearer_key(reader, "admin", "AGORA_ADMIN_KEY", env);
-    let peer_secret = peer_secret(reader, env);
+    let [peer_secret, next_peer] = [("peer", "AGORA_PEER_SECRET"), ("next_peer", "AGORA_NEXT_PEER_SECRET")]
+        .map(|(name, variable)| peer_secret(reader, name, variable, env));
+    let next_keys = NextKeys {
+        shop: bearer_key(reader, "next_shop", "AGORA_NEXT_SHOP_KEY", env),
+        admin: bearer_key(reader, "next_admin", "AGORA_NEXT_ADMIN_KEY", env),
+        peer: next_peer.filter(|next| Some(*next) != peer_secret),
+    };
+    check_next_keys(reader, &next_keys, [&shop_key, &admin_key], peer_secret);
     if shop_key.is_some() && shop_key == admin_key {
         reader.problem("keys.shop and keys.admin are equal: give each its own, `agora init` makes strong ones");
     }
@@ -351,11 +370,12 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
-    let has_secrets = ["shop", "admin", "peer"].iter().any(|name| reader.holds_secret("keys", name))
-        || reader.holds_secret("media", "secret");
+    let has_secrets =
+        keys::names("keys").any(|name| reader.holds_secret("keys", name)) || reader.holds_secret("media", "secret");
     let data_dir = folder.join(data_dir?);
     let backup_dir = backup_dir.map(|dir| if dir.is_empty() { data_dir.join("snapshots") } else { folder.join(dir) });
     Some(Config {
+        path: path.to_owned(),
         node_id: node_id?,
         data_dir,
         worker_threads: worker_threads?,
@@ -367,6 +387,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         shop_key: shop_key?,
         admin_key: admin_key?,
         peer_secret: peer_secret?,
+        next_keys,
         tls: tls?,
         first_owner: first_owner?,
         shop: shop?,
@@ -523,13 +544,36 @@ fn bearer_key(
 ) -> Option<Secret> {
     let (from, text) = secret(reader, name, variable, env)?;
     if let Some(weakness) = weakness(&text) {
-        reader.problem(format!("{from} {weakness}: run `agora init` to make a strong one"));
+        reader.problem(format!("{from} {weakness}: run `{}` to make a strong one", generator_of(name)));
         return None;
     }
     Some(Secret(text))
 }
 
-/// Returns the source of a secret, for messages, and the secret.
+/// Records a problem for a new key that is also a key of another kind.
+fn check_next_keys(
+    reader: &mut ConfigReader<'_>,
+    next: &NextKeys,
+    [shop, admin]: [&Option<Secret>; 2],
+    peer: Option<[u8; 32]>,
+) {
+    let bytes = |key: &Option<Secret>| {
+        key.as_ref().map(|key| from_hex(&key.0).map_or_else(|| key.0.clone().into_bytes(), Vec::from))
+    };
+    let kinds = [
+        ("shop", [shop, &next.shop].map(bytes)),
+        ("admin", [admin, &next.admin].map(bytes)),
+        ("peer", [peer, next.peer].map(|key| key.map(Vec::from))),
+    ];
+    for (name, [_, new]) in &kinds {
+        if new.is_some() && kinds.iter().any(|(other, keys)| other != name && keys.contains(new)) {
+            reader
+                .problem(format!("keys.next_{name} is also a key of another kind: run `agora keys generate` for each"));
+        }
+    }
+}
+
+/// Returns the source of a secret, for messages, and the secret. An optional one may be absent.
 fn secret(
     reader: &mut ConfigReader<'_>,
     name: &str,
@@ -541,8 +585,12 @@ fn secret(
             reader.skip("keys", name);
             Some((format!("{variable} (environment)"), text))
         }
-        None => reader.text("keys", name).map(|text| (format!("keys.{name}"), text)),
+        None => reader.text("keys", name).filter(|text| !text.is_empty()).map(|text| (format!("keys.{name}"), text)),
     }
+}
+
+fn generator_of(name: &str) -> &'static str {
+    if name.starts_with("next_") { "agora keys generate" } else { "agora init" }
 }
 
 /// Returns the reason why a bearer key is too weak or invalid.
@@ -561,15 +609,21 @@ fn weakness(text: &str) -> Option<String> {
     (distinct < KEY_DISTINCT_MIN).then(|| format!("has {distinct} different characters, {KEY_DISTINCT_MIN} are needed"))
 }
 
-fn peer_secret(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> Option<[u8; 32]> {
-    let (from, text) = secret(reader, "peer", "AGORA_PEER_SECRET", env)?;
+fn peer_secret(
+    reader: &mut ConfigReader<'_>,
+    name: &str,
+    variable: &str,
+    env: &dyn Fn(&str) -> Option<String>,
+) -> Option<[u8; 32]> {
+    let (from, text) = secret(reader, name, variable, env)?;
     if text == PLACEHOLDER {
         reader.problem(format!("{from} is still the placeholder: run `agora init` to make a strong one"));
         return None;
     }
     let bytes = from_hex(&text).filter(|bytes| bytes.iter().collect::<BTreeSet<_>>().len() >= KEY_DISTINCT_MIN);
     if bytes.is_none() {
-        reader.problem(format!("{from} is not 64 random hex digits: run `agora init` to make a strong one"));
+        reader
+            .problem(format!("{from} is not 64 random hex digits: run `{}` to make a strong one", generator_of(name)));
     }
     bytes
 }

@@ -1,8 +1,11 @@
 //! Reads the values of a parsed file according to the table of keys, and records all problems.
 
+use std::path::Path;
+
 use super::{
     PLACEHOLDER,
     keys::{self, Key, Rule},
+    sources,
 };
 
 /// Maximum number of recorded problems, and of warnings. A file with more is not a configuration.
@@ -11,13 +14,15 @@ const PROBLEMS_MAX: usize = 100;
 /// A parsed file and its problems. Reading an invalid value records a problem and returns `None`.
 pub struct ConfigReader<'a> {
     table: &'a toml::Table,
+    /// The directory of the file.
+    folder: &'a Path,
     problems: Vec<String>,
     warnings: Vec<String>,
 }
 
 impl<'a> ConfigReader<'a> {
-    pub fn new(table: &'a toml::Table) -> ConfigReader<'a> {
-        ConfigReader { table, problems: Vec::new(), warnings: Vec::new() }
+    pub fn new(table: &'a toml::Table, folder: &'a Path) -> ConfigReader<'a> {
+        ConfigReader { table, folder, problems: Vec::new(), warnings: Vec::new() }
     }
 
     pub fn problem(&mut self, problem: impl Into<String>) {
@@ -80,7 +85,7 @@ impl<'a> ConfigReader<'a> {
     /// Checks the type of a value that the environment overrides, so that it may be absent or empty
     /// here.
     pub fn skip(&mut self, section: &str, name: &str) {
-        if let Some(value) = self.value(section, name).filter(|value| value.as_str() != Some("")) {
+        if let Some(value) = self.value(section, name).filter(|value| value.as_str() != Some("") && !value.is_table()) {
             self.check_text(known(section, name), &format!("{section}.{name}"), Some(value));
         }
     }
@@ -196,8 +201,10 @@ impl<'a> ConfigReader<'a> {
             }
             return default.map(str::to_owned);
         };
-        let Some(text) = value.as_str() else {
-            let is_secret = matches!(key.rule, Rule::Secret | Rule::OptionalSecret);
+        let is_secret = matches!(key.rule, Rule::Secret | Rule::OptionalSecret);
+        let fetched = value.as_table().filter(|_| is_secret).map(|source| sources::fetch(source, self.folder));
+        let fetched = fetched.transpose().map_err(|error| self.problem(format!("{shown}: {error}"))).ok()?;
+        let Some(text) = fetched.as_deref().or(value.as_str()) else {
             let got = if is_secret { "not text" } else { &value.to_string() };
             self.problem(format!("{shown} is {got}: give text in quotes"));
             return None;

@@ -279,6 +279,7 @@ fn secrets_are_noticed_only_where_the_file_holds_them() {
     let env = |name: &str| match name {
         "AGORA_SHOP_KEY" => Some(STRONG_A.to_owned()),
         "AGORA_ADMIN_KEY" => Some(STRONG_B.to_owned()),
+        _ if name.starts_with("AGORA_NEXT_") => None,
         _ => Some((0..32).map(|byte: u8| format!("{byte:02x}")).collect()),
     };
     let has_secrets = |text: &str| Config::parse(Path::new("n1.toml"), text, &env).unwrap().has_secrets;

@@ -102,7 +102,8 @@ pub struct Withdrawal {
     pub channel: WithdrawalChannel,
     /// Masked. `None` for a channel without a payee.
     pub account: Option<PayeeAccount>,
-    /// [`PayeeAccount::into_fields`], encrypted by `KeyVault`. Equal accounts have equal texts.
+    /// [`PayeeAccount::into_fields`], encrypted by `KeyVault`. The account of the last payout
+    /// has the same text as there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encrypted_account: Option<String>,
     pub payee_check: Option<PayeeCheck>,
@@ -331,6 +332,7 @@ impl DocumentBody for Withdrawal {
         additions: &[],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_account", "action"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_account"];
     type Action = WithdrawalAction;
 
     fn creation_verb(&self) -> &'static str {

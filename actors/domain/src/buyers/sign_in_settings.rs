@@ -69,6 +69,7 @@ impl DocumentBody for SignInSettings {
         additions: &[],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

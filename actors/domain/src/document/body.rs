@@ -118,6 +118,9 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     /// Names of the fields that responses and the change feed never contain, such as the hash of a
     /// password.
     const SECRETS: &'static [&'static str] = &[];
+    /// JSON pointers to the fields whose texts `KeyVault` has encrypted. After a change of the key,
+    /// the leader finds their documents in [`ListKey::ALL`] and rewrites them with the verb `changed`.
+    const ENCRYPTED: &'static [&'static str] = &[];
     /// Maximum size of the content as JSON, in bytes.
     const BYTES_MAX: usize = BODY_BYTES_MAX;
     /// Whether the document is removed at its due time, instead of being processed.

@@ -28,6 +28,7 @@ use crate::{
     fulfilment::{CarrierAccount, Shipment, ShippingReport},
     id::Uid,
     invoices::{Invoice, InvoiceCounter, InvoiceSettings, OrderBilling},
+    keyring::KeyringState,
     media::MediaFile,
     messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate, RestockRequest},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
@@ -141,6 +142,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Sink>(),
     DocumentRules::of::<ReportExport>(),
     DocumentRules::of::<SkuCost>(),
+    DocumentRules::of::<KeyringState>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.
@@ -148,6 +150,8 @@ pub struct DocumentRules {
     pub kind: DocumentKind,
     /// [`DocumentBody::SECRETS`]
     pub secrets: &'static [&'static str],
+    /// [`DocumentBody::ENCRYPTED`]
+    pub encrypted: &'static [&'static str],
     pub(super) decide: DecideDocument,
     links: fn(&str) -> Result<DocumentLinks, serde_json::Error>,
     referrers: fn(Uid) -> Vec<DocumentList>,
@@ -171,6 +175,7 @@ impl DocumentRules {
         Self {
             kind: T::KIND,
             secrets: T::SECRETS,
+            encrypted: T::ENCRYPTED,
             decide: decide::decide::<T>,
             links: links::<T>,
             referrers: T::referrers,
@@ -270,6 +275,20 @@ mod tests {
         // Prefixes of the other ids.
         for taken in ["sku_", "ord_", "acc_", "clm_"] {
             assert!(!seen.contains(taken), "{taken} is not free");
+        }
+    }
+
+    #[test]
+    fn encrypted_fields_are_declared_and_can_be_rewritten() {
+        for rules in KINDS {
+            let kind = rules.kind.name;
+            let declared: Vec<_> = rules.encrypted.iter().filter_map(|pointer| pointer.split('/').nth(1)).collect();
+            for name in rules.field_names().unwrap_or(rules.secrets) {
+                let is_encrypted = name.starts_with("encrypted_") || name.starts_with("sealed_");
+                assert!(!is_encrypted || declared.contains(name), "add /{name} to ENCRYPTED of {kind}");
+            }
+            assert!(declared.iter().all(|name| rules.secrets.contains(name)), "{kind} shows an encrypted field");
+            assert!(declared.is_empty() || rules.kind.event_verbs.contains(&"changed"), "{kind} lacks a verb");
         }
     }
 

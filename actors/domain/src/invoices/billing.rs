@@ -59,6 +59,14 @@ pub struct BillingDetails {
     pub fapiao: Option<FapiaoTitle>,
 }
 
+impl BillingDetails {
+    /// Returns the fields that commands and documents have only encrypted.
+    pub fn numbers(&mut self) -> impl Iterator<Item = &mut Option<String>> {
+        let of_title = self.fapiao.iter_mut().flat_map(|title| [&mut title.tax_no, &mut title.bank_account]);
+        of_title.chain([&mut self.vat_id])
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OrderBilling {
@@ -101,9 +109,13 @@ impl DocumentBody for OrderBilling {
     };
     /// Responses add them for the clients that may see addresses.
     const SECRETS: &'static [&'static str] = &["details"];
+    const ENCRYPTED: &'static [&'static str] =
+        &["/details/vat_id", "/details/fapiao/tax_no", "/details/fapiao/bank_account"];
     type Action = NoAction;
 
     fn list_keys(&self) -> Vec<ListKey> {
-        Vec::from_iter(self.details.fapiao.as_ref().map(|_| Self::fapiao_requests(self.fapiao_no.is_some())))
+        let requests = self.details.fapiao.as_ref().map(|_| Self::fapiao_requests(self.fapiao_no.is_some()));
+        let has_numbers = self.details.vat_id.is_some() || requests.is_some();
+        requests.into_iter().chain(has_numbers.then_some(ListKey::ALL)).collect()
     }
 }

@@ -174,7 +174,7 @@ impl DocumentBody for Invoice {
         name: "invoice",
         id_prefix: "inv_",
         event_prefix: "billing.invoice",
-        event_verbs: &["issued", "credited"],
+        event_verbs: &["issued", "credited", "changed"],
         read_permission: Permission::PaymentsRead,
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
@@ -182,6 +182,7 @@ impl DocumentBody for Invoice {
     };
     /// Responses add it for the clients that may see addresses.
     const SECRETS: &'static [&'static str] = &["buyer"];
+    const ENCRYPTED: &'static [&'static str] = &["/buyer/vat_id"];
     type Action = NoAction;
 
     fn creation_verb(&self) -> &'static str {

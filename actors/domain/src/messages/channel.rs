@@ -148,6 +148,7 @@ impl DocumentBody for NotificationChannel {
         additions: &[],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];
     type Action = ChannelAction;
 
     fn perform(self, action: ChannelAction) -> Result<(Self, &'static str), CodedRefusal> {

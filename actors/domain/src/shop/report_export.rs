@@ -58,6 +58,7 @@ impl DocumentBody for ReportExport {
         additions: &[],
     };
     const SECRETS: &'static [&'static str] = &["secret"];
+    const ENCRYPTED: &'static [&'static str] = &["/secret"];
     type Action = ReportExportAction;
 
     fn initial() -> Option<Self> {

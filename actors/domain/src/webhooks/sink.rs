@@ -206,6 +206,7 @@ impl DocumentBody for Sink {
         additions: &[],
     };
     const SECRETS: &'static [&'static str] = &["secret"];
+    const ENCRYPTED: &'static [&'static str] = &["/secret"];
     type Action = SinkAction;
 
     fn perform(mut self, action: SinkAction) -> Result<(Self, &'static str), CodedRefusal> {

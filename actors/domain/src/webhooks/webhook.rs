@@ -163,6 +163,7 @@ impl DocumentBody for Webhook {
         additions: &[],
     };
     const SECRETS: &'static [&'static str] = &["sealed_secret", "sealed_previous_secret"];
+    const ENCRYPTED: &'static [&'static str] = &["/sealed_secret", "/sealed_previous_secret"];
     type Action = WebhookAction;
 
     fn perform(mut self, action: WebhookAction) -> Result<(Self, &'static str), CodedRefusal> {

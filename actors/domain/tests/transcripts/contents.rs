@@ -20,6 +20,7 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment, ShippingReport},
     invoices::{Invoice, InvoiceCounter, InvoiceSettings, OrderBilling},
+    keyring::KeyringState,
     media::MediaFile,
     messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate, RestockRequest},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
@@ -214,6 +215,9 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","amount":{"amount":900,"currency":"CNY"},"reason":"Bonus","status":"REJECTED","requested_by":"shop","reviewed_by":"shop","rejection":"Too much"}"#,
         ]),
         check::<OrderNumbering>(&[r#"{"prefix":"TEA","start_at":5000,"prefixes":["T","TEA"]}"#]),
+        check::<KeyringState>(&[
+            r#"{"cipher":"SM4_GCM","keys":[{"key_id":"0a1b","status":"RETIRED","since":"2026-11-21T08:00:00.000Z","since_index":7}],"wrapped_keys":{"0a1b":"AAAA"}}"#,
+        ]),
         check::<PayoutGuard>(&[
             r#"{"lineage":"00000000000000000000000000000007","resumed_by":"shop","note":"Compared"}"#,
         ]),

@@ -7,11 +7,11 @@
 //! recognizes them. Customers and guests have tokens for the endpoints that are open to them.
 //! Only health probes, signing in, signed callbacks and creating a cart work without any of these.
 //!
-//! Keys are compared as keyed hashes in constant time, so that the response time reveals neither
+//! Keys are compared as hashes in constant time, so that the response time reveals neither
 //! their bytes nor their length. A missing or unknown key gives 401, and one without the permission
 //! gives 403.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, sync::Arc};
 
 use agora_domain::{
     AccountId, KeyRef, OrderId, Uid,
@@ -19,9 +19,11 @@ use agora_domain::{
     people::{Actor, ApiKey, Credential, Permissions, Role, Staff},
 };
 use http::{HeaderMap, header::AUTHORIZATION};
+use parking_lot::RwLock;
 
 use super::guest_accounts::GuestAccounts;
 use crate::{
+    keyring::key_id,
     request::fingerprint::{fingerprint, truncated},
     response::problem::{ApiResult, Code, Problem},
 };
@@ -120,6 +122,8 @@ pub struct Caller {
     /// Whether reports show the client only a part of the sales, see `Call::report_scope`.
     pub has_report_scope: bool,
     pub credential: Credential,
+    /// Tells the keys of the configuration apart, so that a socket ends with its key. 0 for others.
+    pub key_mark: u32,
 }
 
 impl Caller {
@@ -137,6 +141,7 @@ impl Caller {
             may_be_staff: false,
             has_report_scope: false,
             credential: Credential::Permanent,
+            key_mark: 0,
         }
     }
 
@@ -174,29 +179,47 @@ impl Caller {
 /// What a client has sent to identify itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bearer<'a> {
-    /// One of the two keys in the configuration.
+    /// One of the keys in the configuration.
     Key(Caller),
     /// An access token, the key of a program, or neither.
     Token(&'a str),
 }
 
-/// Hashes of both keys. The keys themselves are not stored.
-pub struct Keys {
-    salt: [u8; 32],
-    shop: blake3::Hash,
-    admin: blake3::Hash,
+/// Hashes of the bearer keys of the configuration. The keys themselves are not stored. Clones share them.
+#[derive(Clone)]
+pub struct Keys(Arc<RwLock<Vec<BearerKey>>>);
+
+struct BearerKey {
+    hash: blake3::Hash,
+    id: String,
+    caller: Caller,
 }
 
 impl Keys {
-    pub fn new(shop: &str, admin: &str) -> Self {
-        let mut both = blake3::Hasher::new_derive_key("agora-api 2026 bearer keys");
-        both.update(&(shop.len() as u64).to_le_bytes()).update(shop.as_bytes()).update(admin.as_bytes());
-        let salt = *both.finalize().as_bytes();
-        Self {
-            shop: blake3::keyed_hash(&salt, shop.as_bytes()),
-            admin: blake3::keyed_hash(&salt, admin.as_bytes()),
-            salt,
-        }
+    pub fn new(shop: &[String], admin: &[String]) -> Self {
+        let keys = Self(Arc::default());
+        keys.replace(shop, admin);
+        keys
+    }
+
+    pub fn replace(&self, shop: &[String], admin: &[String]) {
+        let entry = |key: &String, principal| {
+            let (hash, id) = (blake3::hash(key.as_bytes()), key_id(key));
+            let key_mark = Uid::hash_of(id.as_bytes()).0 as u32;
+            BearerKey { hash, id, caller: Caller { key_mark, ..Caller::with_key(principal) } }
+        };
+        let admin = admin.iter().map(|key| entry(key, Principal::Admin));
+        *self.0.write() = shop.iter().map(|key| entry(key, Principal::Shop)).chain(admin).collect();
+    }
+
+    pub fn ids_of(&self, principal: Principal) -> Vec<String> {
+        self.0.read().iter().filter(|key| key.caller.principal == principal).map(|key| key.id.clone()).collect()
+    }
+
+    /// Returns the client with this [`Caller::key_mark`], if its key is still one of the shop.
+    pub(super) fn shop_caller(&self, key_mark: u32) -> Option<Caller> {
+        let caller = Caller { key_mark, ..Caller::with_key(Principal::Shop) };
+        self.0.read().iter().any(|key| key.caller == caller).then_some(caller)
     }
 
     /// Returns what follows `Bearer` in the request's header.
@@ -214,13 +237,11 @@ impl Keys {
             return Err(unauthenticated("the authorization header must have the form `bearer <key>`"));
         }
         let key = bytes[7..].trim_ascii();
-        let given = blake3::keyed_hash(&self.salt, key);
-        // Both comparisons are always made, each in constant time (as `blake3::Hash` guarantees).
-        let (is_shop, is_admin) = (given == self.shop, given == self.admin);
-        match (is_shop, is_admin) {
-            (true, _) => Ok(Bearer::Key(Caller::with_key(Principal::Shop))),
-            (_, true) => Ok(Bearer::Key(Caller::with_key(Principal::Admin))),
-            _ => std::str::from_utf8(key).map(Bearer::Token).map_err(|_| unknown_key()),
+        let given = blake3::hash(key);
+        // Each comparison takes constant time, as `blake3::Hash` guarantees.
+        match self.0.read().iter().find(|known| known.hash == given) {
+            Some(known) => Ok(Bearer::Key(known.caller)),
+            None => std::str::from_utf8(key).map(Bearer::Token).map_err(|_| unknown_key()),
         }
     }
 }
@@ -282,7 +303,7 @@ mod tests {
 
     #[test]
     fn only_the_two_keys_are_known() {
-        let keys = Keys::new("shop-key", "admin-key");
+        let keys = Keys::new(&["shop-key".into()], &["admin-key".into()]);
         for (values, expected) in [
             (&["Bearer shop-key"][..], Ok(Bearer::Key(Caller::with_key(Principal::Shop)))),
             (&["bearer  admin-key "], Ok(Bearer::Key(Caller::with_key(Principal::Admin)))),
@@ -297,14 +318,17 @@ mod tests {
             (&["Bearer 密钥"], Ok(Bearer::Token("密钥"))),
         ] {
             let headers = headers(values);
-            let got = keys.bearer(&headers).map_err(|problem| problem.code);
+            let got = keys.bearer(&headers).map_err(|problem| problem.code).map(|bearer| match bearer {
+                Bearer::Key(caller) => Bearer::Key(Caller { key_mark: 0, ..caller }),
+                token @ Bearer::Token(_) => token,
+            });
             assert_eq!(got, expected, "{values:?}");
         }
     }
 
     #[test]
     fn each_key_opens_its_own_doors_only() {
-        let keys = Keys::new("shop-key", "admin-key");
+        let keys = Keys::new(&["shop-key".into()], &["admin-key".into()]);
         let admit = |access, key| {
             let headers = headers(&[key]);
             let Bearer::Key(caller) = keys.bearer(&headers).unwrap() else { panic!("{key} is unknown") };

@@ -149,7 +149,7 @@ impl CodeMasks {
     /// Makes a customer's masks distinct, so that a page can tell which code of a cart is rejected.
     fn tagged(&self, mask: String, code: &str) -> String {
         let Some(api) = &self.tagger else { return mask };
-        let [high, low, ..] = api.tokens.secret("mask", Uid::hash_of(code.as_bytes()).0);
+        let [high, low, ..] = api.tokens.mark("mask", Uid::hash_of(code.as_bytes()).0);
         format!("{mask}{high:02X}{low:02X}")
     }
 

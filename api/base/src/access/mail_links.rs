@@ -16,7 +16,7 @@ use agora_domain::{
 };
 
 use crate::{
-    access::tokens::TokenKeys,
+    keyring::RingKey,
     request::seal::{number, open, seal},
     response::problem::{ApiResult, Code, Problem},
     shared::settings::settings_in,
@@ -28,6 +28,8 @@ pub const RESET_MS: i64 = 30 * 60 * 1_000;
 /// The `detail` of an `order.link` that leads to the list of a guest's orders.
 pub const ALL_ORDERS: &str = "ALL_ORDERS";
 const INVITATION_MS: i64 = 7 * DAY_MS;
+/// Maximum number of messages that are searched for a person's request to reset the password.
+const RESETS_MAX: usize = 1_000;
 const TOKEN_BYTES: usize = 16 + 16 + 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,9 +45,16 @@ pub trait LinkHolder: DocumentBody {
     /// Returns what must stay the same for a link to work, or `None` if there can be no such link. It
     /// begins with the purpose.
     fn link_state(&self, purpose: LinkPurpose) -> Option<String>;
+
+    /// Whether the person can be invited to set a first password.
+    fn lacks_password(&self) -> bool;
 }
 
 impl LinkHolder for Staff {
+    fn lacks_password(&self) -> bool {
+        self.needs_password
+    }
+
     fn link_state(&self, purpose: LinkPurpose) -> Option<String> {
         (purpose == LinkPurpose::Password && self.status == StaffStatus::Active)
             .then(|| format!("staff-password {} {}", self.email, self.sign_in_epoch))
@@ -53,6 +62,10 @@ impl LinkHolder for Staff {
 }
 
 impl LinkHolder for Customer {
+    fn lacks_password(&self) -> bool {
+        self.needs_password()
+    }
+
     fn link_state(&self, purpose: LinkPurpose) -> Option<String> {
         // A customer with an identity can add a first address.
         let email = self.email.as_deref().or((purpose == LinkPurpose::NewAddress).then_some(""));
@@ -75,28 +88,29 @@ struct LinkToken {
 }
 
 impl LinkToken {
-    fn text(self, keys: &TokenKeys) -> String {
+    fn text(self, key: &RingKey) -> String {
         let bytes = [&self.person.0.to_be_bytes()[..], &self.mark.to_be_bytes(), &self.expires_ms.to_be_bytes()];
-        seal(&keys.secret("mail links", 0), bytes.concat())
+        seal(&key.secret("mail links", 0), bytes.concat())
     }
 
     /// Returns `None` for an expired token, and for any other text.
-    fn read(keys: &TokenKeys, text: &str, now_ms: i64) -> Option<Self> {
-        let bytes = open(&keys.secret("mail links", 0), text).filter(|bytes| bytes.len() == TOKEN_BYTES)?;
+    fn read(key: &RingKey, text: &str, now_ms: i64) -> Option<Self> {
+        let bytes = open(&key.secret("mail links", 0), text).filter(|bytes| bytes.len() == TOKEN_BYTES)?;
         let expires_ms = i64::try_from(number::<8>(&bytes, 32)).ok().filter(|expires_ms| now_ms < *expires_ms)?;
         Some(Self { person: Uid(number::<16>(&bytes, 0)), mark: number::<16>(&bytes, 16), expires_ms })
     }
 }
 
 /// The lineage is part of the mark, because a restore brings back states whose links were used.
-fn mark(api: &ApiState, holder: &impl LinkHolder, purpose: LinkPurpose) -> Option<u128> {
+fn mark(api: &ApiState, key: &RingKey, holder: &impl LinkHolder, purpose: LinkPurpose) -> Option<u128> {
     let state = format!("mail link:{}", holder.link_state(purpose)?);
-    Some(number::<16>(&api.tokens.secret(&state, api.lineage()?), 0))
+    Some(number::<16>(&key.secret(&state, api.lineage()?), 0))
 }
 
 fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPurpose, for_ms: i64) -> Option<String> {
-    let (mark, expires_ms) = (mark(api, holder, purpose)?, api.shop.wall_ms() + for_ms);
-    Some(LinkToken { person, mark, expires_ms }.text(&api.tokens))
+    let keys = api.config.keyring.keys();
+    let (mark, expires_ms) = (mark(api, keys.in_use(), holder, purpose)?, api.shop.wall_ms() + for_ms);
+    Some(LinkToken { person, mark, expires_ms }.text(keys.in_use()))
 }
 
 /// Returns the path and the fragment of the link in a message of a scene of
@@ -170,10 +184,52 @@ pub fn holder_of<P: LinkHolder>(
     text: &str,
 ) -> ApiResult<(Document, P)> {
     let expired = || Problem::new(Code::LinkExpired, "the link has expired or was already used: request a new one");
-    let token = LinkToken::read(&api.tokens, text, api.shop.wall_ms()).ok_or_else(expired)?;
-    let document = view.document::<P>(token.person.into())?.ok_or_else(expired)?;
-    let holder: P = document.read()?;
-    if mark(api, &holder, purpose) == Some(token.mark) { Ok((document, holder)) } else { Err(expired()) }
+    let check = |key: &RingKey, token: LinkToken| -> ApiResult<(Document, P)> {
+        let document = view.document::<P>(token.person.into())?.ok_or_else(expired)?;
+        let holder: P = document.read()?;
+        let is_valid = mark(api, key, &holder, purpose) == Some(token.mark)
+            && key.covers(document.created_ms)
+            && may_be_genuine(view, key, token, purpose, holder.lacks_password())?;
+        if is_valid { Ok((document, holder)) } else { Err(expired()) }
+    };
+    api.config
+        .keyring
+        .verify(|key| Some(check(key, LinkToken::read(key, text, api.shop.wall_ms())?)))
+        .ok_or_else(expired)?
+}
+
+/// Whether the shop can have made a link before its key was retired. A thief of the key must not be
+/// able to replace a password, so a reset also needs its message.
+fn may_be_genuine(
+    view: &ReadView,
+    key: &RingKey,
+    token: LinkToken,
+    purpose: LinkPurpose,
+    lacks_password: bool,
+) -> ApiResult<bool> {
+    if key.retired_index().is_none() {
+        return Ok(true);
+    }
+    if purpose != LinkPurpose::Password {
+        return Ok(key.covers(token.expires_ms - DAY_MS));
+    }
+    if lacks_password {
+        return Ok(key.covers(token.expires_ms - INVITATION_MS));
+    }
+    let sent_ms = token.expires_ms - RESET_MS;
+    for id in
+        view.document_ids::<Notification>(Notification::of_scene(Scene::PasswordReset), None, true).take(RESETS_MAX)
+    {
+        let id = id?.uid();
+        if key.covers(sent_ms.max(id.time_ms()))
+            && sent_ms - id.time_ms() < DAY_MS
+            && let Some(message) = view.content::<Notification>(id)?
+            && message.staff_id.map(PrefixedId::uid).or(message.customer_id.map(|id| id.0)) == Some(token.person)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Whether the shop can send e-mails with links.
@@ -204,14 +260,16 @@ fn mails_scene(api: &ApiState, view: &ReadView, scene: Scene) -> ApiResult<bool>
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{access::tokens::TokenKeys, keyring::Keyring};
 
     #[test]
     fn a_token_expires_and_belongs_to_one_cluster() {
-        let (keys, token) = (TokenKeys::new("a"), LinkToken { person: Uid(7), mark: u128::MAX, expires_ms: RESET_MS });
+        let [keys, other] = ["a", "b"].map(|secret| Keyring::of(secret).keys().in_use().clone());
+        let token = LinkToken { person: Uid(7), mark: u128::MAX, expires_ms: RESET_MS };
         let text = token.text(&keys);
         assert_eq!(LinkToken::read(&keys, &text, RESET_MS - 1), Some(token));
         assert_eq!(LinkToken::read(&keys, &text, RESET_MS), None);
-        assert_eq!(LinkToken::read(&TokenKeys::new("b"), &text, 0), None);
-        assert_eq!(LinkToken::read(&keys, &keys.browser_text(7, 7, 1), 0), None);
+        assert_eq!(LinkToken::read(&other, &text, 0), None);
+        assert_eq!(LinkToken::read(&keys, &TokenKeys::new(&Keyring::of("a")).browser_text(7, 7, 1), 0), None);
     }
 }

@@ -9,8 +9,12 @@ use agora_domain::{
 };
 
 use crate::{
-    access::{auth::unauthenticated, tokens::Audience},
+    access::{
+        auth::unauthenticated,
+        tokens::{Audience, RefreshToken},
+    },
     response::problem::{ApiResult, Problem},
+    state::ApiState,
 };
 
 /// A kind of documents whose owners sign in. Their code identifies them.
@@ -92,6 +96,32 @@ pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)
     let person: P = view.content(id)?.ok_or_else(session_ended)?;
     let is_current = state.status == SessionStatus::Active && state.sign_in_epoch == person.sign_in_epoch();
     if is_current && person.may_sign_in() { Ok((id, person)) } else { Err(session_ended()) }
+}
+
+/// Returns a refresh token, or `None` for any other text. That of a retired key must be of a
+/// generation that its session had reached by then.
+///
+/// # Errors
+/// 500 and 503 when the rows cannot be read.
+pub fn read_refresh_token(api: &ApiState, audience: Audience, text: &str) -> ApiResult<Option<RefreshToken>> {
+    let Some((token, retired_index)) = api.tokens.of(audience).refresh(text) else { return Ok(None) };
+    let Some(index) = retired_index else { return Ok(Some(token)) };
+    let view = api.shop.read_local()?;
+    let is_genuine = match audience {
+        Audience::Staff => was_issued_by::<Session>(&view, token, index)?,
+        Audience::Customers => was_issued_by::<CustomerSession>(&view, token, index)?,
+    };
+    Ok(is_genuine.then_some(token))
+}
+
+fn was_issued_by<S: SessionDocument>(view: &ReadView, token: RefreshToken, index: u64) -> ApiResult<bool> {
+    let Some(session) = view.document::<S>(token.session.into())? else { return Ok(false) };
+    if session.index <= index {
+        return Ok(true);
+    }
+    // Two tabs may send the same token, and an older one must still reveal that it was copied.
+    let then = view.content_written_at::<S>(token.session, token.index.min(index))?;
+    Ok(then.is_some_and(|session| session.into_parts().1.generation == token.generation))
 }
 
 pub fn session_ended() -> Box<Problem> {

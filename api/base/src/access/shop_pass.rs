@@ -19,7 +19,7 @@ use crate::{
 pub const PASS_COOKIE_START: &str = "agora_pass=";
 
 pub fn password_hash(api: &ApiState, password: &str) -> blake3::Hash {
-    api.tokens.secret(&format!("password of the shop:{password}"), 0).into()
+    api.tokens.mark(&format!("password of the shop:{password}"), 0).into()
 }
 
 /// Compares in constant time.
@@ -28,19 +28,20 @@ pub fn is_password(api: &ApiState, opening: &OpeningSettings, given: &str) -> bo
     stored == Some(password_hash(api, given))
 }
 
-fn key(api: &ApiState, opening: &OpeningSettings) -> [u8; 32] {
+fn purpose(opening: &OpeningSettings) -> String {
     let hash = opening.password_hash.as_deref().unwrap_or_default();
-    api.tokens.secret(&format!("pass:{}:{hash}", opening.mode as u8), 0)
+    format!("pass:{}:{hash}", opening.mode as u8)
 }
 
 /// Returns a pass. `expires_s` is in seconds since the Unix epoch.
 pub fn issue(api: &ApiState, opening: &OpeningSettings, expires_s: u64) -> String {
-    seal(&key(api, opening), expires_s.to_be_bytes().into())
+    seal(&api.tokens.secret(&purpose(opening), 0), expires_s.to_be_bytes().into())
 }
 
 /// Returns the seconds for which a pass is still valid, or `None` for any other text.
 pub fn remaining_s(api: &ApiState, opening: &OpeningSettings, pass: &str) -> Option<u64> {
-    let expires_s = u64::from_be_bytes(open(&key(api, opening), pass)?.try_into().ok()?);
+    let bytes = api.config.keyring.verify(|key| open(&key.secret(&purpose(opening), 0), pass))?;
+    let expires_s = u64::from_be_bytes(bytes.try_into().ok()?);
     expires_s.checked_sub(now_s())
 }
 

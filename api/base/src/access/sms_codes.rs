@@ -3,11 +3,11 @@
 use agora_actors::ReadView;
 use agora_domain::{Document, Uid, buyers::SmsChallenge, messages::Notification};
 
-use crate::{request::seal::number, response::problem::ApiResult, state::ApiState};
+use crate::{keyring::RingKey, request::seal::number, response::problem::ApiResult, state::ApiState};
 
 /// The hash has a key, because anybody can try all numbers.
 pub fn number_hash(api: &ApiState, phone: &str) -> String {
-    Uid::hash_of(&api.tokens.secret(&format!("sms number:{phone}"), 0)).to_string()
+    Uid::hash_of(&api.tokens.mark(&format!("sms number:{phone}"), 0)).to_string()
 }
 
 /// # Errors
@@ -19,14 +19,14 @@ pub fn challenge_of(api: &ApiState, view: &ReadView, phone: &str) -> ApiResult<O
 }
 
 /// Returns six digits. They depend on the lineage, because a restore brings back used challenges.
-pub fn sms_code(api: &ApiState, challenge: &SmsChallenge) -> Option<String> {
-    let secret = api.tokens.secret(&format!("sms code:{}", challenge.nonce), api.lineage()?);
+pub fn sms_code(api: &ApiState, key: &RingKey, challenge: &SmsChallenge) -> Option<String> {
+    let secret = key.secret(&format!("sms code:{}", challenge.nonce), api.lineage()?);
     Some(format!("{:06}", number::<16>(&secret, 0) % 1_000_000))
 }
 
 /// Returns the token that only the client which has requested a code receives.
-pub fn challenge_token(api: &ApiState, nonce: &str) -> String {
-    Uid::hash_of(&api.tokens.secret(&format!("sms challenge:{nonce}"), 0)).to_string()
+pub fn challenge_token(key: &RingKey, nonce: &str) -> String {
+    Uid::hash_of(&key.secret(&format!("sms challenge:{nonce}"), 0)).to_string()
 }
 
 /// Returns the code of a message of the scene `auth.code`, or `None` if it no longer works.
@@ -37,5 +37,8 @@ pub fn code_in(api: &ApiState, view: &ReadView, message: &Notification) -> ApiRe
     let found = challenge_of(api, view, message.address.as_deref().unwrap_or_default())?;
     let is_current =
         |one: &SmsChallenge| message.detail.as_ref() == Some(&one.nonce) && one.is_open(api.shop.wall_ms(), true);
-    Ok(found.map(|(_, challenge)| challenge).filter(is_current).and_then(|challenge| sms_code(api, &challenge)))
+    Ok(found
+        .map(|(_, challenge)| challenge)
+        .filter(is_current)
+        .and_then(|challenge| sms_code(api, api.config.keyring.keys().in_use(), &challenge)))
 }

@@ -32,6 +32,7 @@ use crate::{
 /// Lifetime of a ticket, in seconds.
 pub const TICKET_S: u64 = 30;
 const PREFIX: &str = "wt_";
+const PURPOSE: &str = "socket tickets";
 /// The kind and the id of the holder, the expiry, and a number that is never repeated.
 const TICKET_BYTES: usize = 1 + 16 + 8 + 16;
 /// Maximum number of used tickets that are remembered. Beyond it, the oldest are forgotten early.
@@ -72,7 +73,7 @@ pub fn issue(api: &ApiState, caller: Caller, now_s: u64) -> ApiResult<String> {
     let (kind, id) = holder_of(caller)?;
     let (expires_s, serial) = (now_s + TICKET_S, api.new_trace());
     let bytes = [&[kind][..], &id.0.to_be_bytes(), &expires_s.to_be_bytes(), &serial.to_be_bytes()].concat();
-    Ok(format!("{PREFIX}{}", seal::seal(&key(api), bytes)))
+    Ok(format!("{PREFIX}{}", seal::seal(&api.tokens.secret(PURPOSE, 0), bytes)))
 }
 
 /// Uses a ticket, and returns its client with the rights that it has now.
@@ -80,7 +81,7 @@ pub fn issue(api: &ApiState, caller: Caller, now_s: u64) -> ApiResult<String> {
 /// # Errors
 /// 401 if the ticket or its session is not valid, 503 if this node's rows are not current.
 pub async fn redeem(api: &ApiState, ticket: &str) -> ApiResult<Caller> {
-    let bytes = ticket.strip_prefix(PREFIX).and_then(|sealed| seal::open(&key(api), sealed));
+    let bytes = ticket.strip_prefix(PREFIX).and_then(|sealed| api.tokens.open(PURPOSE, sealed));
     let bytes = bytes.filter(|bytes| bytes.len() == TICKET_BYTES);
     let bytes = bytes.ok_or_else(|| unauthenticated("the ticket is not one of this shop"))?;
     let (expires_s, now_s) = (number::<8>(&bytes, 17) as u64, now_s());
@@ -91,20 +92,16 @@ pub async fn redeem(api: &ApiState, ticket: &str) -> ApiResult<Caller> {
         return Err(unauthenticated("the ticket was already used: request a new one"));
     }
     let view = read(api, Consistency::Linearizable, None).await?;
-    caller_of(&view, bytes[0], Uid(number::<16>(&bytes, 1)))
+    caller_of(api, &view, bytes[0], Uid(number::<16>(&bytes, 1)))
 }
 
 /// Checks that a client has the same rights as at its admission.
 ///
 /// # Errors
 /// 401 if its session has ended, its role has changed, or its key was deleted or has expired.
-pub fn recheck(view: &ReadView, caller: Caller) -> ApiResult<()> {
+pub fn recheck(api: &ApiState, view: &ReadView, caller: Caller) -> ApiResult<()> {
     let (kind, id) = holder_of(caller)?;
-    if caller_of(view, kind, id)? == caller { Ok(()) } else { Err(session_ended()) }
-}
-
-fn key(api: &ApiState) -> [u8; 32] {
-    api.tokens.secret("socket tickets", 0)
+    if caller_of(api, view, kind, id)? == caller { Ok(()) } else { Err(session_ended()) }
 }
 
 fn holder_of(caller: Caller) -> ApiResult<(u8, Uid)> {
@@ -112,15 +109,15 @@ fn holder_of(caller: Caller) -> ApiResult<(u8, Uid)> {
         (Credential::Key(id), _) => Ok((API_KEY, id)),
         (Credential::StaffSession { id, .. } | Credential::ScopedSession { id, .. }, _) => Ok((STAFF_SESSION, id)),
         (Credential::CustomerSession(id), _) => Ok((CUSTOMER_SESSION, id)),
-        (Credential::Permanent, Principal::Shop) => Ok((SHOP_KEY, Uid(0))),
+        (Credential::Permanent, Principal::Shop) => Ok((SHOP_KEY, Uid(caller.key_mark.into()))),
         (Credential::Permanent, Principal::GuestOrder(order)) => Ok((GUEST_ORDER, order.0)),
         (Credential::Permanent, _) => Err(Problem::new(Code::Forbidden, "this key or token opens no socket")),
     }
 }
 
-fn caller_of(view: &ReadView, kind: u8, id: Uid) -> ApiResult<Caller> {
+fn caller_of(api: &ApiState, view: &ReadView, kind: u8, id: Uid) -> ApiResult<Caller> {
     match kind {
-        SHOP_KEY => Ok(Caller::with_key(Principal::Shop)),
+        SHOP_KEY => api.keys.shop_caller(id.0 as u32).ok_or_else(unknown_key),
         API_KEY => program_caller(id, &view.content::<ApiKey>(id)?.ok_or_else(unknown_key)?),
         STAFF_SESSION => Ok(staff_caller(id, &person_of(view, id)?)),
         CUSTOMER_SESSION => customer_caller(view, id, &person_of(view, id)?),

@@ -4,12 +4,17 @@
 //! [`agora_domain::people::Session`]. Both are sealed with a key that only the nodes know, so no
 //! node has to store them. They contain the log index at which their session was written: a node
 //! that has not applied it yet waits for it instead of rejecting the token.
+//!
+//! A retired key may have been stolen, so its tokens are valid only for what is older than its retirement.
 
 use agora_domain::{OrderId, Uid, time::DAY_MS};
 
-use crate::request::{
-    cursor::now_ms,
-    seal::{number, open, seal},
+use crate::{
+    keyring::{KeyUse, Keyring},
+    request::{
+        cursor::now_ms,
+        seal::{number, open, seal},
+    },
 };
 
 /// Lifetime of an access token, in seconds.
@@ -50,18 +55,22 @@ pub enum Audience {
 /// Makes the tokens that give a guest access to one cart or one order, whose ids can be guessed.
 pub struct GuestKey {
     prefix: &'static str,
-    key: [u8; 32],
+    keyring: Keyring,
+    key: KeyUse,
 }
 
 impl GuestKey {
     pub fn token(&self, id: Uid) -> String {
-        format!("{}{}", self.prefix, seal(&self.key, id.0.to_be_bytes().into()))
+        format!("{}{}", self.prefix, seal(self.keyring.keys().in_use().derived(self.key), id.0.to_be_bytes().into()))
     }
 
     /// Returns the id in a token, or `None` for any other text.
     pub fn open(&self, text: &str) -> Option<Uid> {
-        let bytes = open(&self.key, text.strip_prefix(self.prefix)?)?;
-        Some(Uid(u128::from_be_bytes(bytes.try_into().ok()?)))
+        let sealed = text.strip_prefix(self.prefix)?;
+        self.keyring.verify(|key| {
+            let id = Uid(u128::from_be_bytes(open(key.derived(self.key), sealed)?.try_into().ok()?));
+            key.covers(id.time_ms()).then_some(id)
+        })
     }
 }
 
@@ -73,8 +82,9 @@ pub fn pay_token_is_valid(order: OrderId) -> bool {
 /// Makes the tokens of one [`Audience`].
 pub struct SessionKeys {
     access_prefix: &'static str,
-    access: [u8; 32],
-    refresh: [u8; 32],
+    keyring: Keyring,
+    access: KeyUse,
+    refresh: KeyUse,
 }
 
 impl SessionKeys {
@@ -84,16 +94,21 @@ impl SessionKeys {
         bytes.extend_from_slice(&token.session.0.to_be_bytes());
         bytes.extend_from_slice(&token.index.to_be_bytes());
         bytes.extend_from_slice(&token.expires_s.to_be_bytes());
-        format!("{}{}", self.access_prefix, seal(&self.access, bytes))
+        format!("{}{}", self.access_prefix, seal(self.keyring.keys().in_use().derived(self.access), bytes))
     }
 
     /// Returns an access token, which may have expired, or `None` for any other text.
     pub fn access(&self, text: &str) -> Option<AccessToken> {
-        let bytes = open(&self.access, text.strip_prefix(self.access_prefix)?)?;
-        (bytes.len() == ACCESS_BYTES && bytes[0] == VERSION).then(|| AccessToken {
-            session: Uid(number::<16>(&bytes, 1)),
-            index: number::<8>(&bytes, 17) as u64,
-            expires_s: number::<8>(&bytes, 25) as u64,
+        let sealed = text.strip_prefix(self.access_prefix)?;
+        self.keyring.verify(|key| {
+            let bytes = open(key.derived(self.access), sealed)?;
+            let token = (bytes.len() == ACCESS_BYTES && bytes[0] == VERSION).then(|| AccessToken {
+                session: Uid(number::<16>(&bytes, 1)),
+                index: number::<8>(&bytes, 17) as u64,
+                expires_s: number::<8>(&bytes, 25) as u64,
+            })?;
+            let issued_ms = i64::try_from(token.expires_s.saturating_sub(ACCESS_TOKEN_S)).ok()?.saturating_mul(1_000);
+            key.covers(issued_ms.max(token.session.time_ms())).then_some(token)
         })
     }
 
@@ -103,17 +118,19 @@ impl SessionKeys {
         bytes.extend_from_slice(&token.session.0.to_be_bytes());
         bytes.extend_from_slice(&token.index.to_be_bytes());
         bytes.extend_from_slice(&token.generation.to_be_bytes());
-        seal(&self.refresh, bytes)
+        seal(self.keyring.keys().in_use().derived(self.refresh), bytes)
     }
 
-    /// Returns a refresh token, or `None` for any other text.
-    pub fn refresh(&self, text: &str) -> Option<RefreshToken> {
-        let bytes = open(&self.refresh, text)?;
-        (bytes.len() == REFRESH_BYTES && bytes[0] == VERSION).then(|| RefreshToken {
+    /// Returns a refresh token, and the log index at which its key was retired.
+    pub(super) fn refresh(&self, text: &str) -> Option<(RefreshToken, Option<u64>)> {
+        let (bytes, retired) =
+            self.keyring.verify(|key| Some((open(key.derived(self.refresh), text)?, key.retired_index())))?;
+        let token = (bytes.len() == REFRESH_BYTES && bytes[0] == VERSION).then(|| RefreshToken {
             session: Uid(number::<16>(&bytes, 1)),
             index: number::<8>(&bytes, 17) as u64,
             generation: number::<4>(&bytes, 25) as u32,
-        })
+        })?;
+        Some((token, retired))
     }
 }
 
@@ -125,30 +142,21 @@ pub struct TokenKeys {
     pub orders: GuestKey,
     /// Tokens that only read and pay an order, see [`pay_token_is_valid`].
     pub payers: GuestKey,
-    browsers: [u8; 32],
-    secrets: [u8; 32],
+    keyring: Keyring,
 }
 
 impl TokenKeys {
-    /// Derives the keys from a secret that only the nodes know.
-    pub fn new(node_secret: &str) -> Self {
-        let derive = |context| blake3::derive_key(context, node_secret.as_bytes());
+    pub fn new(keyring: &Keyring) -> Self {
+        let sessions =
+            |access_prefix, access, refresh| SessionKeys { access_prefix, keyring: keyring.clone(), access, refresh };
+        let guests = |prefix, key| GuestKey { prefix, keyring: keyring.clone(), key };
         Self {
-            staff: SessionKeys {
-                access_prefix: "at_",
-                access: derive("agora-api 2026 access tokens"),
-                refresh: derive("agora-api 2026 refresh tokens"),
-            },
-            customers: SessionKeys {
-                access_prefix: "cu_",
-                access: derive("agora-api 2026 access tokens of customers"),
-                refresh: derive("agora-api 2026 refresh tokens of customers"),
-            },
-            carts: GuestKey { prefix: "ct_", key: derive("agora-api 2026 cart tokens") },
-            orders: GuestKey { prefix: "ot_", key: derive("agora-api 2026 order tokens") },
-            payers: GuestKey { prefix: "pt_", key: derive("agora-api 2026 pay tokens") },
-            browsers: derive("agora-api 2026 known browsers"),
-            secrets: derive("agora-api 2026 generated secrets"),
+            staff: sessions("at_", KeyUse::StaffAccess, KeyUse::StaffRefresh),
+            customers: sessions("cu_", KeyUse::CustomerAccess, KeyUse::CustomerRefresh),
+            carts: guests("ct_", KeyUse::Carts),
+            orders: guests("ot_", KeyUse::Orders),
+            payers: guests("pt_", KeyUse::Payers),
+            keyring: keyring.clone(),
         }
     }
 
@@ -161,14 +169,14 @@ impl TokenKeys {
 
     /// Returns a number for an account with its current password, from which neither can be told.
     pub fn account_mark(&self, code: &str, password_hash: &str) -> u128 {
-        number::<16>(&self.secret(&format!("account:{password_hash}:{code}"), 0), 0)
+        number::<16>(&self.mark(&format!("account:{password_hash}:{code}"), 0), 0)
     }
 
     /// Returns the token which shows that a browser has signed in to an account. `browser` tells it
     /// from others, and `expires_s` is in seconds since the Unix epoch.
     pub fn browser_text(&self, account_mark: u128, browser: u128, expires_s: u64) -> String {
         seal(
-            &self.browsers,
+            self.keyring.keys().in_use().derived(KeyUse::Browsers),
             [&account_mark.to_be_bytes()[..], &browser.to_be_bytes(), &expires_s.to_be_bytes()].concat(),
         )
     }
@@ -176,17 +184,29 @@ impl TokenKeys {
     /// Returns the number of the browser in a token, or `None` for a token of another account, an
     /// expired one, and any other text.
     pub fn browser(&self, text: &str, account_mark: u128, now_s: u64) -> Option<u128> {
-        let bytes = open(&self.browsers, text).filter(|bytes| bytes.len() == BROWSER_BYTES)?;
+        let bytes = self.keyring.verify(|key| {
+            let bytes = open(key.derived(KeyUse::Browsers), text).filter(|bytes| bytes.len() == BROWSER_BYTES)?;
+            // The number of a browser is the id of a session.
+            key.covers(Uid(number::<16>(&bytes, 16)).time_ms()).then_some(bytes)
+        })?;
         let is_valid = number::<16>(&bytes, 0) == account_mark && number::<8>(&bytes, 32) > now_s.into();
         is_valid.then(|| number::<16>(&bytes, 16))
     }
 
-    /// Returns a secret for the request with this idempotency key. A retry gets the same one, so
-    /// that it is the same request and has the same response.
-    pub fn secret(&self, purpose: &str, key_hash: u128) -> [u8; 32] {
-        let mut hasher = blake3::Hasher::new_keyed(&self.secrets);
-        hasher.update(&key_hash.to_be_bytes()).update(purpose.as_bytes());
-        *hasher.finalize().as_bytes()
+    /// Returns a secret of the key in use. It changes with that key, so nothing stored may depend on it.
+    pub fn secret(&self, purpose: &str, number: u128) -> [u8; 32] {
+        self.keyring.keys().in_use().secret(purpose, number)
+    }
+
+    /// Opens a short-lived text that was sealed with `secret(purpose, 0)` of a key that is not retired.
+    pub fn open(&self, purpose: &str, text: &str) -> Option<Vec<u8>> {
+        self.keyring.verify(|key| open(&key.secret(purpose, 0), text).filter(|_| key.retired_index().is_none()))
+    }
+
+    /// Returns a keyed hash that survives every change of the keyring. It must not give access,
+    /// because its key may have been stolen.
+    pub fn mark(&self, purpose: &str, number: u128) -> [u8; 32] {
+        self.keyring.keys().first.secret(purpose, number)
     }
 }
 
@@ -209,14 +229,14 @@ mod tests {
 
     #[test]
     fn tokens_are_valid_on_all_nodes_of_a_cluster_and_no_others() {
-        let (keys, other) = (TokenKeys::new("a").staff, TokenKeys::new("b").staff);
+        let (keys, other) = (TokenKeys::new(&Keyring::of("a")).staff, TokenKeys::new(&Keyring::of("b")).staff);
         let access = AccessToken { session: Uid(u128::MAX - 7), index: 120_331, expires_s: 1_763_600_000 };
         let text = keys.access_text(access);
         assert_eq!(keys.access(&text), Some(access));
         assert_eq!(other.access(&text), None);
         let refresh = RefreshToken { session: Uid(7), index: u64::MAX, generation: 3 };
         let text = keys.refresh_text(refresh);
-        assert_eq!(keys.refresh(&text), Some(refresh));
+        assert_eq!(keys.refresh(&text), Some((refresh, None)));
         assert_eq!((other.refresh(&text), keys.access(&format!("at_{text}"))), (None, None));
         // A JSON Web Token without a signature, and other texts.
         for wrong in ["", "at_", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJvd25lciJ9.", "at_eyJhbGciOiJub25lIn0"] {
@@ -226,7 +246,7 @@ mod tests {
 
     #[test]
     fn a_token_cannot_be_renamed_into_one_of_another_kind() {
-        let keys = TokenKeys::new("a");
+        let keys = TokenKeys::new(&Keyring::of("a"));
         let customer = keys.customers.access_text(AccessToken { session: Uid(7), index: 1, expires_s: 1 });
         assert_eq!(keys.staff.access(&customer.replacen("cu_", "at_", 1)), None);
         let cart = keys.carts.token(Uid(7));
@@ -235,7 +255,7 @@ mod tests {
 
     #[test]
     fn a_retry_gets_the_same_password_and_nobody_else_does() {
-        let keys = TokenKeys::new("a");
+        let keys = TokenKeys::new(&Keyring::of("a"));
         let password = readable_password(&keys.secret("password", 1));
         assert_eq!(password, readable_password(&keys.secret("password", 1)));
         assert_ne!(password, readable_password(&keys.secret("password", 2)));

@@ -1,6 +1,10 @@
 //! A request as its handler sees it: the caller, the parameters and the body, and its reads and writes.
 
-use std::{net::IpAddr, sync::Arc, time::Duration};
+use std::{
+    net::IpAddr,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use agora_actors::{Consistency, ReadView, WriteError, WriteRequest, Written};
 use agora_domain::{
@@ -33,6 +37,10 @@ use crate::{
     response::problem::{ApiResult, Code, Problem, WasApplied},
     state::ApiState,
 };
+
+/// An extension of a request that may be handled twice. It receives a copy of the body.
+#[derive(Default)]
+pub(super) struct KeptBody(pub OnceLock<Bytes>);
 
 /// One request that is being handled.
 pub struct Call {
@@ -187,7 +195,11 @@ impl Call {
         let length = body.size_hint().exact();
         let timeout = Duration::from_millis(self.api.config.body_timeout_ms);
         let bytes = body::receive(body, length, self.api.config.body_bytes_max, timeout, &self.api.bodies).await?;
-        body::plain(bytes)
+        let bytes = body::plain(bytes)?;
+        if let Some(kept) = self.extensions.get::<Arc<KeptBody>>() {
+            kept.0.get_or_init(|| bytes.clone());
+        }
+        Ok(bytes)
     }
 
     /// Receives the body like [`Self::body`], and keeps it for the handler.
@@ -295,12 +307,13 @@ impl Call {
         Ok(key_hash(self.principal(), self.endpoint.method.as_str(), self.endpoint.path, key))
     }
 
-    /// Returns a secret that belongs to the idempotency key of this request, and to `subject`.
+    /// Returns a secret that belongs to the idempotency key of this request, and to `subject`. A
+    /// retry across a change of the keyring gets the same one if the fingerprint depends on it.
     ///
     /// # Errors
     /// 400 when the idempotency key is missing or invalid.
     pub fn secret(&self, purpose: &str, subject: &str) -> ApiResult<[u8; 32]> {
-        Ok(self.api.tokens.secret(&format!("{purpose}:{subject}"), self.key_hash()?))
+        Ok(self.api.config.keyring.choice().0.secret(&format!("{purpose}:{subject}"), self.key_hash()?))
     }
 
     /// Submits a command for a request without an idempotency key. If it is repeated, it has another

@@ -187,7 +187,9 @@ async fn run(
         batch_annotations: Vec::new(),
     };
     let (deadline, requester) = (call.deadline, call.requester);
-    let mut result = if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {
+    let mut result = if endpoint.is_keyed && !is_dry_run && api.config.keyring.is_changing(|| api.shop.wall_ms()) {
+        Box::pin(super::key_change::handle(call)).await
+    } else if caller.credential == Credential::Permanent || endpoint.is_keyed && !is_dry_run {
         (endpoint.handler)(call).await
     } else {
         Box::pin(handle_revocable(api, endpoint, call)).await

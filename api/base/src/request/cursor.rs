@@ -3,12 +3,13 @@
 //!
 //! Bytes: version (1), hash of the list and its filters (8), sort key (16), log index of the page
 //! (8), creation time in seconds (8), and in some lists a rank (8). Numbers are big-endian.
-//! [`crate::request::seal`] makes the text. The key is derived from the shop's key, so a cursor is valid
-//! on every node.
+//! [`crate::request::seal`] makes the text. A cursor gives no access, so its key comes from the first
+//! key of the keyring and survives every change. Release 0.7 derives it from the shop's key.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::{
+    keyring::{KeyUse, Keyring},
     request::seal::{self, number},
     response::problem::{ApiResult, Code, FieldError, Problem},
 };
@@ -30,7 +31,11 @@ pub fn now_ms() -> i64 {
 }
 
 /// The key that authenticates cursors.
-pub struct CursorKey([u8; 32]);
+pub struct CursorKey {
+    keyring: Keyring,
+    of_shop_keys: Vec<[u8; 32]>,
+    is_upgraded: Box<dyn Fn() -> bool + Send + Sync>,
+}
 
 /// The position after a page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,9 +48,19 @@ pub struct Cursor {
 }
 
 impl CursorKey {
-    /// Derives the key from the shop's key.
-    pub fn new(shop_key: &str) -> Self {
-        Self(blake3::derive_key("agora-api 2026 page cursors", shop_key.as_bytes()))
+    /// `is_upgraded` returns false while a node of release 0.7 may receive a cursor.
+    pub fn new(
+        keyring: &Keyring,
+        shop_keys: &[String],
+        is_upgraded: impl Fn() -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let of_shop_keys =
+            shop_keys.iter().map(|key| blake3::derive_key("agora-api 2026 page cursors", key.as_bytes()));
+        Self { keyring: keyring.clone(), of_shop_keys: of_shop_keys.collect(), is_upgraded: Box::new(is_upgraded) }
+    }
+
+    fn lasting(&self) -> [u8; 32] {
+        *self.keyring.keys().first.derived(KeyUse::Cursors)
     }
 
     /// Encodes a cursor as text. `list` identifies the list and its filters.
@@ -63,7 +78,7 @@ impl CursorKey {
         bytes.extend_from_slice(&cursor.index.to_be_bytes());
         bytes.extend_from_slice(&now_s.to_be_bytes());
         bytes.extend(rank.into_iter().flat_map(i64::to_be_bytes));
-        seal::seal(&self.0, bytes)
+        seal::seal(&if (self.is_upgraded)() { self.lasting() } else { self.of_shop_keys[0] }, bytes)
     }
 
     /// Decodes the text of a cursor.
@@ -79,7 +94,10 @@ impl CursorKey {
     /// # Errors
     /// Those of [`Self::open`].
     pub fn open_ranked(&self, list: &str, text: &str, now_s: u64) -> ApiResult<(Cursor, Option<i64>)> {
-        let body = seal::open(&self.0, text)
+        let body = [self.lasting()]
+            .iter()
+            .chain(&self.of_shop_keys)
+            .find_map(|key| seal::open(key, text))
             .filter(|body| [BODY_BYTES, BODY_BYTES + RANK_BYTES].contains(&body.len()))
             .filter(|body| body[0] == VERSION && body[1..9] == list_hash(list))
             .ok_or_else(|| {
@@ -113,9 +131,13 @@ mod tests {
 
     const NOW: u64 = 1_763_600_000;
 
+    fn key_of(shop_key: &str) -> CursorKey {
+        CursorKey::new(&Keyring::of("peer"), &[shop_key.to_owned()], || false)
+    }
+
     #[test]
     fn a_cursor_reads_back() {
-        let key = CursorKey::new("shop");
+        let key = key_of("shop");
         for after in [0, 1, u128::MAX, 0x0123_4567_89ab_cdef_0011_2233_4455_6677] {
             let cursor = Cursor { after, index: 120_331 };
             let text = key.seal("orders", cursor, NOW);
@@ -125,7 +147,7 @@ mod tests {
 
     #[test]
     fn a_rank_reads_back() {
-        let (key, cursor) = (CursorKey::new("shop"), Cursor { after: 7, index: 9 });
+        let (key, cursor) = (key_of("shop"), Cursor { after: 7, index: 9 });
         for rank in [None, Some(i64::MIN), Some(0), Some(i64::MAX)] {
             let text = key.seal_ranked("products", cursor, rank, NOW);
             assert_eq!(key.open_ranked("products", &text, NOW).map_err(|problem| problem.code), Ok((cursor, rank)));
@@ -134,7 +156,7 @@ mod tests {
 
     #[test]
     fn a_changed_cursor_is_refused_whichever_bit_was_changed() {
-        let key = CursorKey::new("shop");
+        let key = key_of("shop");
         let text = key.seal("orders", Cursor { after: 7, index: 9 }, NOW);
         let bytes = URL_SAFE_NO_PAD.decode(&text).unwrap();
         for bit in 0..bytes.len() * 8 {
@@ -150,11 +172,11 @@ mod tests {
 
     #[test]
     fn a_cursor_of_another_list_another_shop_or_another_day_is_refused() {
-        let key = CursorKey::new("shop");
+        let key = key_of("shop");
         let text = key.seal("orders", Cursor { after: 7, index: 9 }, NOW);
         let code = |list, key: &CursorKey, text: &str, now| key.open(list, text, now).unwrap_err().code;
         assert_eq!(code("skus", &key, &text, NOW), Code::ValidationFailed);
-        assert_eq!(code("orders", &CursorKey::new("other"), &text, NOW), Code::ValidationFailed);
+        assert_eq!(code("orders", &key_of("other"), &text, NOW), Code::ValidationFailed);
         assert_eq!(code("orders", &key, &text, NOW + CURSOR_TTL_S + 1), Code::CursorExpired);
         for text in ["", "=", "%%%", "元"] {
             assert_eq!(code("orders", &key, text, NOW), Code::ValidationFailed, "{text}");

@@ -18,6 +18,8 @@ use crate::{
         fields::Object,
     },
     response::problem::ApiResult,
+    state::ApiState,
+    vault::KeyVault,
 };
 
 /// The schema `NewBillingDetails`.
@@ -57,11 +59,23 @@ pub fn take_billing(body: Bytes) -> ApiResult<(Bytes, Option<BillingDetails>)> {
 }
 
 /// Returns the command that also stores billing data with the order that `command` places.
-pub fn billed(command: Command, details: Option<BillingDetails>) -> Command {
+pub fn billed(api: &ApiState, command: Command, details: Option<BillingDetails>) -> Command {
     match details {
-        Some(details) => Command::Billed { command: Box::new(command), details: Box::new(details) },
+        Some(details) => Command::Billed { command: Box::new(command), details: Box::new(concealed(api, details)) },
         None => command,
     }
+}
+
+/// Returns billing data with its tax numbers and bank account encrypted, as it is stored.
+pub fn concealed(api: &ApiState, mut details: BillingDetails) -> BillingDetails {
+    details.numbers().for_each(|field| KeyVault::new(&api.config.keyring).conceal(field));
+    details
+}
+
+/// Returns stored billing data as people read it.
+pub fn revealed(api: &ApiState, mut details: BillingDetails) -> BillingDetails {
+    details.numbers().for_each(|field| KeyVault::new(&api.config.keyring).reveal(field));
+    details
 }
 
 /// People type these fields, so blanks at the ends are removed, and an empty one counts as absent.

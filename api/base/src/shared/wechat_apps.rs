@@ -43,7 +43,7 @@ impl Part for WechatAppClients {
     fn new(config: &ApiConfig) -> Self {
         let (wechat_url, client) = (config.services.wechat_messages.clone(), config.services.client.clone());
         Self {
-            vault: KeyVault::new(&config.node_secret),
+            vault: KeyVault::new(&config.keyring),
             network: MessageNetwork { wechat_url, client, ..MessageNetwork::default() },
             clients: Mutex::default(),
         }
@@ -98,8 +98,12 @@ pub fn openid_proof(api: &ApiState, app_id: &str, openid: &str) -> String {
 
 /// Returns the app id and the openid of a proof, or `None` for an expired one and any other text.
 pub fn proven_openid(api: &ApiState, proof: &str) -> Option<(String, String)> {
-    let text = String::from_utf8(open(&api.tokens.secret(PROOF_PURPOSE, 0), proof)?).ok()?;
-    let (expires_s, rest) = text.split_once(' ')?;
-    let (app_id, openid) = rest.split_once(' ')?;
-    (api.shop.wall_ms() / 1_000 < expires_s.parse::<i64>().ok()?).then(|| (app_id.to_owned(), openid.to_owned()))
+    api.config.keyring.verify(|key| {
+        let text = String::from_utf8(open(&key.secret(PROOF_PURPOSE, 0), proof)?).ok()?;
+        let (expires_s, rest) = text.split_once(' ')?;
+        let (app_id, openid) = rest.split_once(' ')?;
+        let expires_ms = expires_s.parse::<i64>().ok()?.saturating_mul(1_000);
+        let is_valid = api.shop.wall_ms() < expires_ms && key.covers(expires_ms - OPENID_PROOF_S * 1_000);
+        is_valid.then(|| (app_id.to_owned(), openid.to_owned()))
+    })
 }

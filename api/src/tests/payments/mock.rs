@@ -170,7 +170,7 @@ async fn callbacks_of_the_mock_are_verified_like_real_ones() {
         "currency": "CNY", "paid_ms": now_ms,
     });
     let body = event.to_string();
-    let sign = |at_ms, body: &str| bench.state.part::<ProviderRegistry>().mock.sign("1", at_ms, body.into());
+    let sign = |at_ms, body: &str| bench.state.part::<ProviderRegistry>().mock().sign("1", at_ms, body.into());
     for (callback, status) in [
         (MockCallback { body: format!("{event:#}").into(), ..sign(now_ms, &body) }, 401),
         (MockCallback { headers: HeaderMap::new(), ..sign(now_ms, &body) }, 401),

@@ -4,6 +4,7 @@ mod addresses;
 pub mod backups;
 mod cluster;
 pub mod health;
+mod keys;
 mod upgrade;
 
 use agora_api_base::{
@@ -13,7 +14,12 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject {
+    start: keys::start,
+    write_metrics: keys::write_metrics,
+    chapter: CHAPTER,
+    ..Subject::new(endpoints, schemas)
+};
 
 const CHAPTER: Chapter = Chapter {
     title: "Operation",
@@ -24,12 +30,25 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [cluster::endpoints(), addresses::endpoints(), backups::endpoints(), upgrade::endpoints(), health::endpoints()]
-        .concat()
+    [
+        cluster::endpoints(),
+        addresses::endpoints(),
+        backups::endpoints(),
+        upgrade::endpoints(),
+        keys::endpoints(),
+        health::endpoints(),
+    ]
+    .concat()
 }
 
 fn schemas() -> Value {
-    let schemas =
-        union([cluster::schemas(), addresses::schemas(), backups::schemas(), upgrade::schemas(), health::schemas()]);
+    let schemas = union([
+        cluster::schemas(),
+        addresses::schemas(),
+        backups::schemas(),
+        upgrade::schemas(),
+        keys::schemas(),
+        health::schemas(),
+    ]);
     described(schemas, include_str!("descriptions.txt"))
 }

@@ -149,7 +149,7 @@ impl GraphSocket {
     /// Returns this node's rows, if the client still has the rights of its ticket in them.
     fn checked_view(&self) -> ApiResult<Arc<ReadView>> {
         let view = self.call.api.shop.read_local()?;
-        tickets::recheck(&view, self.call.caller)?;
+        tickets::recheck(&self.call.api, &view, self.call.caller)?;
         Ok(Arc::new(view))
     }
 

@@ -16,7 +16,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, one_of},
     },
-    shared::billing::BillingBody,
+    shared::billing::{BillingBody, concealed, revealed},
 };
 use agora_domain::{
     Command, Document, Order,
@@ -101,9 +101,7 @@ fn gross_minor(order: &Order) -> i64 {
 fn stored_view(call: &Call, billing: &OrderBilling) -> Value {
     let mut body = json!(billing);
     body["order_no"] = billing.order_id.number().into();
-    if !sees_buyers(call) {
-        body["details"] = Value::Null;
-    }
+    body["details"] = json!(sees_buyers(call).then(|| revealed(&call.api, billing.details.clone())));
     body
 }
 
@@ -125,7 +123,7 @@ fn full_view(call: &Call, view: &ReadView, billing: &OrderBilling) -> ApiResult<
 async fn read(call: Call) -> ApiResult<Reply> {
     let id = call.order_in_path()?;
     let view = call.view(Reading::One).await?;
-    let (billing, version) = billing_of(&view, &own_order(&call, &view, id)?)?;
+    let (billing, version) = billing_of(&call.api, &view, &own_order(&call, &view, id)?)?;
     let mut body = full_view(&call, &view, &billing)?;
     body["version"] = version.into();
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
@@ -152,7 +150,7 @@ async fn change(
     let id = call.order_in_path()?;
     let view = identity::read(&call.api, Consistency::Linearizable, None).await?;
     let order = own_order(call, &view, id)?;
-    let (mut billing, version) = billing_of(&view, &order)?;
+    let (mut billing, version) = billing_of(&call.api, &view, &order)?;
     let version = if call.headers.contains_key(IF_MATCH) { if_match(&call.headers)?.choose(version) } else { version };
     if !call.is_retry(&view)? {
         edit(&view, &order, &mut billing)?;
@@ -167,6 +165,7 @@ async fn change(
 
 async fn put(mut call: Call) -> ApiResult<Reply> {
     let details = parse::<BillingBody>(&call.body().await?)?.checked("")?;
+    let details = concealed(&call.api, details);
     change(&call, json_text(&details), move |view, order, billing| {
         let printed = |details: &BillingDetails| BillingDetails { fapiao: None, ..details.clone() };
         if printed(&details) != printed(&billing.details)

@@ -12,6 +12,7 @@ use agora_api_base::{
         problem::ApiResult,
         reply::Reply,
     },
+    shared::billing::revealed,
 };
 use agora_domain::{
     Currency, Money, OrderStatus,
@@ -28,6 +29,7 @@ use crate::{
     access::{check_sees_buyers, sees_buyers},
     billing::{self, fapiao_list, is_due, only_due},
     invoices::{self, InvoiceFonts, InvoiceSelection},
+    issuer::readable,
 };
 
 const RATE_COLUMNS: &[TableColumn] = &[
@@ -117,7 +119,8 @@ async fn export_pdfs(call: Call) -> ApiResult<Reply> {
     let (selection, api) = (InvoiceSelection::read(&call)?, call.api.clone());
     let rows = call.view(Reading::Many).await?;
     download_file(&call, rows, "invoices.zip".to_owned(), "application/zip", move |rows, output| {
-        invoice_archive(selected(rows, &selection), &api.part::<InvoiceFonts>().0, output)
+        let invoices = selected(rows, &selection).map(|invoice| invoice.map(|one| readable(&api, one)));
+        invoice_archive(invoices, &api.part::<InvoiceFonts>().0, output)
     })
     .await
 }
@@ -126,10 +129,11 @@ async fn export_invoices(call: Call) -> ApiResult<Reply> {
     let format = table_format(&call.query()?)?;
     let (selection, has_buyers) = (InvoiceSelection::read(&call)?, sees_buyers(&call));
     let rows = call.view(Reading::Many).await?;
+    let api = call.api.clone();
     download(&call, rows, "invoices", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Invoices", &[INVOICE_COLUMNS, RATE_COLUMNS].concat())?;
         for invoice in selected(rows, &selection) {
-            let invoice = invoice?;
+            let invoice = readable(&api, invoice?);
             let of_buyer = |text: Option<String>| text.filter(|_| has_buyers).unwrap_or_default();
             let cells = [
                 invoice.number,
@@ -177,6 +181,7 @@ async fn export_requests(call: Call) -> ApiResult<Reply> {
     let (format, has_buyers) = (table_format(&call.query()?)?, sees_buyers(&call));
     let (key, only_due) = (fapiao_list(&call)?, only_due(&call)?);
     let rows = call.view(Reading::Many).await?;
+    let api = call.api.clone();
     download(&call, rows, "fapiao-requests", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "发票申请", FAPIAO_COLUMNS)?;
         for id in rows.document_ids::<OrderBilling>(key, None, false) {
@@ -185,7 +190,7 @@ async fn export_requests(call: Call) -> ApiResult<Reply> {
             let Some(billing) = billing else { continue };
             let order = rows.order(billing.order_id).map_err(io::Error::other)?;
             let order = order.filter(|order| !only_due || is_due(&billing, order));
-            let (Some(order), Some(title)) = (order, billing.details.fapiao) else { continue };
+            let (Some(order), Some(title)) = (order, revealed(&api, billing.details).fapiao) else { continue };
             let shown = |text: Option<String>| text.filter(|_| has_buyers).unwrap_or_default();
             let cells = [
                 rows.short_number(order.id).map_err(io::Error::other)?,

@@ -21,7 +21,7 @@ use agora_api_base::{
         schema::{about, one_of},
         time::ShopZone,
     },
-    shared::billing::BillingField,
+    shared::billing::{BillingField, concealed},
 };
 use agora_domain::{
     Command, Document, OrderId,
@@ -36,7 +36,7 @@ use serde_json::{Value, json};
 
 use crate::{
     access::{check_sees_buyers, own_order, sees_buyers},
-    issuer::{InvoiceIssuer, billing_of, check_fapiao_title, contents, documents_of, refused},
+    issuer::{InvoiceIssuer, billing_of, check_fapiao_title, contents, documents_of, readable, refused},
 };
 
 const INVOICES: &str = "/api/v2/invoices";
@@ -118,6 +118,7 @@ impl InvoiceSelection {
 
 fn shown(call: &Call, view: &ReadView, document: &Document, invoice: Invoice) -> ApiResult<Value> {
     let cancellation = view.latest::<Invoice>(Invoice::cancelling(&invoice.number))?;
+    let invoice = readable(&call.api, invoice);
     let (buyer, order_no) = (json!(invoice.buyer), invoice.order_id.number());
     let mut body = json!(DocumentView::with(invoice, document, document.index));
     body["order_no"] = order_no.into();
@@ -165,7 +166,7 @@ async fn print(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let (_, invoice) = own_invoice(&call, &view, id)?;
     let (api, name) = (call.api.clone(), invoice_file_name(&invoice));
-    let render = move || invoice_pdf(&invoice, &api.part::<InvoiceFonts>().0);
+    let render = move || invoice_pdf(&readable(&api, invoice), &api.part::<InvoiceFonts>().0);
     let pdf = tokio::task::spawn_blocking(render).await.map_err(Problem::storage)?;
     Ok(Reply::stream(pdf.into(), "application/pdf").saved_as(name).read(view.index(), view.staleness()))
 }
@@ -193,7 +194,8 @@ async fn issue(mut call: Call) -> ApiResult<Reply> {
 
 async fn correct(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Invoice>(&call)?;
-    let details = parse_or_empty::<BillingField>(&call.body().await?)?.checked()?;
+    let details =
+        parse_or_empty::<BillingField>(&call.body().await?)?.checked()?.map(|given| concealed(&call.api, given));
     let (_, invoice) = own_invoice(&call, &identity::read(&call.api, Consistency::Linearizable, None).await?, id)?;
     write(&call, invoice.order_id, Some(&invoice.number), details.as_ref()).await
 }
@@ -251,7 +253,7 @@ fn decide(
     if !issuer.settings.enabled && valid_invoice(&papers).is_none() {
         return Err(refused(&invoice_refusal("DISABLED", "invoices are turned off: enable them in /config/invoices")));
     }
-    let (mut billing, version) = billing_of(view, &order)?;
+    let (mut billing, version) = billing_of(&call.api, view, &order)?;
     let mut has_new_title = false;
     if let Some(given) = given {
         let fapiao = given.fapiao.clone().or_else(|| billing.details.fapiao.clone());

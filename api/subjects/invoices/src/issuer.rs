@@ -13,6 +13,7 @@ use agora_api_base::{
     },
     shared::settings::settings_in,
     state::ApiState,
+    vault::KeyVault,
 };
 use agora_domain::{
     Document, Order, OrderId,
@@ -70,12 +71,15 @@ pub fn put_counter(counter: &InvoiceCounter, version: u64) -> DocumentRequest {
 
 /// Returns the billing data of an order and its version, which is 0 if none is stored. A replacement
 /// then has that of its original, without the request for a fapiao. Goods are exchanged only a few times.
-pub fn billing_of(view: &ReadView, order: &Order) -> ApiResult<(OrderBilling, u64)> {
+/// Its numbers are encrypted as a request would encrypt them now.
+pub fn billing_of(api: &ApiState, view: &ReadView, order: &Order) -> ApiResult<(OrderBilling, u64)> {
     if let Some(document) = view.document::<OrderBilling>(order.id.0.into())? {
-        return Ok((document.read()?, document.version));
+        let mut billing: OrderBilling = document.read()?;
+        billing.details.numbers().for_each(|field| KeyVault::new(&api.config.keyring).renew(field));
+        return Ok((billing, document.version));
     }
     let details = match order.replaces().map_or(Ok(None), |exchange| view.order(exchange.order))? {
-        Some(original) => BillingDetails { fapiao: None, ..billing_of(view, &original)?.0.details },
+        Some(original) => BillingDetails { fapiao: None, ..billing_of(api, view, &original)?.0.details },
         None => BillingDetails::default(),
     };
     Ok((OrderBilling::new(order.id, details), 0))
@@ -91,8 +95,15 @@ pub fn contents(documents: &[Document]) -> ApiResult<Vec<Invoice>> {
     Ok(documents.iter().map(Document::read::<Invoice>).collect::<Result<Vec<_>, _>>()?)
 }
 
+/// Returns a stored invoice with the buyer's VAT id decrypted.
+pub fn readable(api: &ApiState, mut invoice: Invoice) -> Invoice {
+    KeyVault::new(&api.config.keyring).reveal(&mut invoice.buyer.vat_id);
+    invoice
+}
+
 pub struct InvoiceIssuer<'a> {
     view: &'a ReadView,
+    vault: KeyVault,
     pub settings: InvoiceSettings,
     stored: InvoiceCounter,
     counter: InvoiceCounter,
@@ -117,6 +128,7 @@ impl<'a> InvoiceIssuer<'a> {
         counter.continue_in(lineage);
         Ok(Self {
             view,
+            vault: KeyVault::new(&api.config.keyring),
             settings: invoice_settings(view)?,
             stored,
             counter,
@@ -141,10 +153,13 @@ impl<'a> InvoiceIssuer<'a> {
     pub fn add(
         &mut self,
         order: &Order,
-        papers: Vec<Invoice>,
+        mut papers: Vec<Invoice>,
         (billing, billing_version): (OrderBilling, u64),
         decide: impl FnOnce(&mut OrderInvoicing<'_>) -> Result<(), CodedRefusal>,
     ) -> ApiResult<()> {
+        for paper in &mut papers {
+            self.vault.renew(&mut paper.buyer.vat_id);
+        }
         let (known, mut counter) = (papers.len(), self.counter.clone());
         let language = self.view.content::<Customer>(order.account.0)?.and_then(|customer| customer.language);
         let day_of = |at_ms: i64| self.zone.written(at_ms, DAY_PATTERN);

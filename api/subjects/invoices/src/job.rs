@@ -139,7 +139,7 @@ fn next_batch(api: &ApiState, orders: &[OrderId], after: u64) -> ApiResult<(Vec<
     let after = issuer.enabled_after(after);
     while handled < orders.len() && issuer.requests.len() < BATCH_MAX && issuer.paper_bytes < BATCH_BYTES_MAX {
         let order = orders[handled];
-        match follow(&mut issuer, &view, order, after) {
+        match follow(api, &mut issuer, &view, order, after) {
             // It would fail again, and keep all later orders from being invoiced.
             Err(problem) if problem.code == Code::LimitExceeded => {
                 tracing::error!(%order, error = %problem.detail, "cannot invoice an order; skipping it");
@@ -154,7 +154,7 @@ fn next_batch(api: &ApiState, orders: &[OrderId], after: u64) -> ApiResult<(Vec<
 }
 
 /// Returns false if the order needs further documents after those that were added.
-fn follow(issuer: &mut InvoiceIssuer<'_>, view: &ReadView, id: OrderId, after: u64) -> ApiResult<bool> {
+fn follow(api: &ApiState, issuer: &mut InvoiceIssuer<'_>, view: &ReadView, id: OrderId, after: u64) -> ApiResult<bool> {
     let papers = contents(&documents_of(view, id)?)?;
     if papers.is_empty() && (!issuer.settings.enabled || issuer.settings.issue_when == InvoiceTrigger::Manual) {
         return Ok(true);
@@ -165,7 +165,7 @@ fn follow(issuer: &mut InvoiceIssuer<'_>, view: &ReadView, id: OrderId, after: u
         return Ok(true);
     }
     let mut is_complete = true;
-    issuer.add(&order, papers, billing_of(view, &order)?, |invoicing| {
+    issuer.add(&order, papers, billing_of(api, view, &order)?, |invoicing| {
         is_complete = invoicing.follow(due_version, ORDER_BATCH_MAX);
         Ok(())
     })?;

@@ -77,7 +77,7 @@ impl Mails {
         for number in 0..MAILS_MAX {
             // The feed shows codes, so they must not reveal an address.
             let name = format!("mail:{} {} {number} {subject}", mail.scene.as_str(), self.now_ms / RESET_MS);
-            let code = Uid::hash_of(&self.api.tokens.secret(&name, self.lineage)).to_string();
+            let code = Uid::hash_of(&self.api.tokens.mark(&name, self.lineage)).to_string();
             if view.document_by_code::<Notification>(&code)?.is_some() {
                 continue;
             }

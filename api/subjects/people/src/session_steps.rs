@@ -10,7 +10,7 @@ use agora_api_base::{
     access::{
         auth::unauthenticated,
         identity::{read, read_session},
-        person::{Person, person_of, session_ended},
+        person::{Person, person_of, read_refresh_token, session_ended},
         tokens::{ACCESS_TOKEN_S, AccessToken, Audience, RefreshToken},
     },
     documents::{json_text, write_unkeyed},
@@ -244,7 +244,7 @@ pub fn cookie_value<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
 async fn refresh_token(call: &mut Call, audience: Audience) -> ApiResult<RefreshToken> {
     let Nothing {} = parse::<Nothing>(&call.body().await?)?;
     let text = cookie_value(call, cookie_place(audience).0);
-    let token = text.and_then(|text| call.api.tokens.of(audience).refresh(text));
+    let token = read_refresh_token(&call.api, audience, text.unwrap_or_default())?;
     token.ok_or_else(|| unauthenticated("there is no session: sign in"))
 }
 

@@ -284,7 +284,8 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 
 /// Sends one invitation for each idempotency key, besides another write under that key.
 async fn invite(call: &Call, mails: &Mails, id: Uid, staff: &Staff) -> ApiResult<Written> {
-    let key = KeyRef { hash: Uid::hash_of(&call.secret("invitation", "")?).0, fingerprint: id.0 };
+    let key =
+        KeyRef { hash: Uid::hash_of(&call.api.tokens.mark("invitation:", call.key_hash()?)).0, fingerprint: id.0 };
     let mail = mails.to(Scene::Invitation, Addressee::Staff(id), &staff.email);
     call.write_under(key, Command::Document(mail.create())).await
 }

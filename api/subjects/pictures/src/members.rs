@@ -70,13 +70,12 @@ pub fn others(api: &ApiState) -> Vec<OtherMember> {
     let mut members = api.status().members;
     members.retain(|member| member.id != api.node && !member.http_addr.is_empty());
     members.sort_by_key(|member| !member.is_reached());
-    let links = PhotoLinks::of(api);
     let other = |member: MemberStatus| OtherMember {
         id: member.id,
         address: member.http_addr,
         https: api.config.https.clone(),
         net: Arc::clone(&api.config.net),
-        links,
+        links: PhotoLinks::of(api),
     };
     members.into_iter().map(other).collect()
 }

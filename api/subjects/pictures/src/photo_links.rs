@@ -3,6 +3,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    keyring::{Keyring, RingKey},
     request::seal::{number, open, seal},
     response::problem::ApiResult,
     state::ApiState,
@@ -10,22 +11,22 @@ use agora_api_base::{
 use agora_domain::{AccountId, Uid, media::MediaFile};
 
 /// Makes and checks the links.
-#[derive(Clone, Copy)]
-pub struct PhotoLinks([u8; 32]);
+#[derive(Clone)]
+pub struct PhotoLinks(Keyring);
 
 impl PhotoLinks {
     pub fn of(api: &ApiState) -> Self {
-        Self(api.tokens.secret("photo links", 0))
+        Self(api.config.keyring.clone())
     }
 
-    fn key(&self, hash: &str) -> [u8; 32] {
-        *blake3::keyed_hash(&self.0, hash.as_bytes()).as_bytes()
+    fn key(of: &RingKey, hash: &str) -> [u8; 32] {
+        *blake3::keyed_hash(&of.secret("photo links", 0), hash.as_bytes()).as_bytes()
     }
 
     /// Returns the path and query of a photo. With a `buyer`, it works only for that buyer's photos.
     pub fn link(&self, hash: &str, buyer: Option<AccountId>) -> String {
         let reader = buyer.map(|buyer| buyer.0.0.to_be_bytes().to_vec()).unwrap_or_default();
-        format!("/media/{hash}?token={}", seal(&self.key(hash), reader))
+        format!("/media/{hash}?token={}", seal(&Self::key(self.0.keys().in_use(), hash), reader))
     }
 
     /// Whether a request with this query may load a file.
@@ -38,7 +39,8 @@ impl PhotoLinks {
             return Ok(true);
         }
         let token = query.split('&').find_map(|pair| pair.strip_prefix("token="));
-        let Some(reader) = token.and_then(|token| open(&self.key(&file.hash), token)) else { return Ok(false) };
+        let check = |key: &RingKey| open(&Self::key(key, &file.hash), token?).filter(|_| key.covers(order.0.time_ms()));
+        let Some(reader) = self.0.verify(check) else { return Ok(false) };
         if reader.is_empty() {
             return Ok(true);
         }

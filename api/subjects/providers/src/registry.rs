@@ -5,6 +5,7 @@ use std::{any::Any, collections::BTreeMap, sync::Arc};
 use agora_actors::ReadView;
 use agora_api_base::{
     config::{ApiConfig, ServiceUrls},
+    keyring::{KeyUse, Keyring},
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
     vault::KeyVault,
@@ -26,7 +27,7 @@ use crate::families::ServiceFamily;
 const CLIENTS_MAX: usize = 64;
 
 pub struct ProviderRegistry {
-    pub mock: Arc<MockProvider>,
+    keyring: Keyring,
     pub(super) vault: KeyVault,
     urls: ServiceUrls,
     clients: Mutex<BTreeMap<Uid, CachedClient>>,
@@ -40,10 +41,9 @@ struct CachedClient {
 
 impl Part for ProviderRegistry {
     fn new(config: &ApiConfig) -> Self {
-        let mock_secret = blake3::derive_key("agora-api 2026 mock provider", config.node_secret.as_bytes());
         Self {
-            mock: Arc::new(MockProvider::new(&mock_secret)),
-            vault: KeyVault::new(&config.node_secret),
+            keyring: config.keyring.clone(),
+            vault: KeyVault::new(&config.keyring),
             urls: config.services.clone(),
             clients: Mutex::default(),
         }
@@ -51,6 +51,10 @@ impl Part for ProviderRegistry {
 }
 
 impl ProviderRegistry {
+    pub fn mock(&self) -> MockProvider {
+        MockProvider::new(self.keyring.keys().in_use().derived(KeyUse::MockProvider))
+    }
+
     /// Returns the client for an account, also a disabled one. The mock has no account.
     ///
     /// # Errors
@@ -62,7 +66,7 @@ impl ProviderRegistry {
         account: Option<Uid>,
     ) -> ApiResult<Arc<dyn PaymentProvider>> {
         let id = match (method, account) {
-            (PaymentMethod::Mock, _) => return Ok(Arc::clone(&self.mock) as _),
+            (PaymentMethod::Mock, _) => return Ok(Arc::new(self.mock())),
             (_, Some(id)) => DocumentId::from(id),
             (_, None) => return Err(Problem::not_found(ProviderAccount::KIND.name, method.as_str())),
         };

@@ -98,7 +98,7 @@ pub async fn read_facts<R: Send + 'static>(
 /// So has each agent, because a token of the staff can select by what an agent may not know.
 fn cell_key(call: &Call) -> [u8; 32] {
     let owner = if call.caller.is_buyer() { call.principal().name() } else { "".into() };
-    call.api.tokens.secret(&format!("report cells{owner}"), call.api.lineage().unwrap_or(0))
+    call.api.tokens.mark(&format!("report cells{owner}"), call.api.lineage().unwrap_or(0))
 }
 
 /// Returns the cell of a token. It has no scope: that of the caller is added to every reading.

@@ -75,8 +75,7 @@ pub struct WebhookBoard {
 impl Part for WebhookBoard {
     fn new(config: &ApiConfig) -> Self {
         let rules = TargetRules { private_networks: config.webhooks_reach_private_networks, section: "webhooks" };
-        let (client, vault) =
-            (TargetClient::outbound(rules, &config.services.client), KeyVault::new(&config.node_secret));
+        let (client, vault) = (TargetClient::outbound(rules, &config.services.client), KeyVault::new(&config.keyring));
         Self { rules, client, vault, running: Arc::default(), created: Notify::new() }
     }
 }

@@ -204,8 +204,11 @@ pub async fn latest(call: &Call) -> ApiResult<(ReadView, String)> {
     Ok((view, Trace(lineage).to_string()))
 }
 
-fn with_secret(written: &Written, secret: String, success: Success) -> ApiResult<Reply> {
+fn with_secret(call: &Call, written: &Written, success: Success) -> ApiResult<Reply> {
     let document = written_document(written)?;
+    // A retry after a change of the keyring has generated another secret than the stored one.
+    let secret = call.api.part::<WebhookBoard>().unseal(&document.read::<Webhook>()?.sealed_secret);
+    let secret = secret.ok_or_else(|| Problem::storage("cannot read the secret of the webhook: rotate it"))?;
     let view = WebhookWithSecret { webhook: DocumentView::new(document, written.index)?, secret };
     Ok(Reply::json(success, &view).version(document.version).written(written.index, written.replayed))
 }
@@ -247,7 +250,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let written = call.write_under(call.key_of_content(&sent)?, Command::Document(request)).await?;
     board.created.notify_one();
     let location = format!("{PATH}/{}", DocumentId::<Webhook>::from(written_document(&written)?.id));
-    Ok(with_secret(&written, secret, Success::Created)?.at(location))
+    Ok(with_secret(&call, &written, Success::Created)?.at(location))
 }
 
 async fn list_all(call: Call) -> ApiResult<Reply> {
@@ -348,7 +351,7 @@ async fn rotate(mut call: Call) -> ApiResult<Reply> {
         sealed_secret: call.api.part::<WebhookBoard>().seal(&secret),
         previous_expires_at: Timestamp::clamped(call.api.shop.wall_ms() + ROTATION_MS),
     };
-    with_secret(&write.perform(&call, &[], None, action).await?, secret, Success::Ok)
+    with_secret(&call, &write.perform(&call, &[], None, action).await?, Success::Ok)
 }
 
 async fn resume(mut call: Call) -> ApiResult<Reply> {

@@ -118,6 +118,8 @@ pub enum Code {
     ConfigChangeInProgress,
     /// Some members do not support the new feature level.
     UpgradeBlocked,
+    /// A step of a change of keys is not safe yet.
+    KeyChangeBlocked,
     /// The request needs an e-mail, and the shop cannot send any.
     MailUnavailable,
     /// The link of an e-mail has expired, was used, or is none.
@@ -159,7 +161,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 83] = [
+    pub const ALL: [Self; 84] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -223,6 +225,7 @@ impl Code {
         Self::NodeIdReused,
         Self::ConfigChangeInProgress,
         Self::UpgradeBlocked,
+        Self::KeyChangeBlocked,
         Self::MailUnavailable,
         Self::LinkExpired,
         Self::SignInUnavailable,
@@ -369,6 +372,7 @@ impl Code {
                 (409, "CONFIG_CHANGE_IN_PROGRESS", "Another membership change is in progress", "成员变更正在进行")
             }
             Self::UpgradeBlocked => (409, "UPGRADE_BLOCKED", "The upgrade cannot be finished yet", "升级尚不能完成"),
+            Self::KeyChangeBlocked => (409, "KEY_CHANGE_BLOCKED", "The keys cannot be changed yet", "密钥尚不能更换"),
             Self::MailUnavailable => (409, "MAIL_UNAVAILABLE", "The shop cannot send e-mail", "店铺无法发送电子邮件"),
             Self::LinkExpired => (410, "LINK_EXPIRED", "The link has expired or was used", "链接已过期或已被使用"),
             Self::SignInUnavailable => {

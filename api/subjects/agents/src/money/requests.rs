@@ -301,7 +301,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         (None, Principal::Customer(_)) => own_agent(&call, &view)?,
         (None, _) => return Err(Problem::invalid(FieldError::body("/agent_id", "REQUIRED", "is required"))),
     };
-    let vault = KeyVault::new(&call.api.config.node_secret);
+    let vault = KeyVault::new(&call.api.config.keyring);
     if let Some(id) = wanted.same_account_as {
         wanted.account = earlier_account(&view, &vault, id, (agent_id, wanted.channel))?;
     }
@@ -317,11 +317,17 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     } else {
         (None, channel.is_manual().then_some(wanted.account))
     };
+    // The flow compares texts, and that of the last payout may still have an earlier key.
+    let last = view.latest::<Withdrawal>(Withdrawal::paid_payees_of(agent_id.uid()))?;
+    let encrypted = account.as_ref().map(encrypt);
+    let same = last
+        .and_then(|(_, last)| last.encrypted_account)
+        .filter(|text| encrypted.is_some() && vault.renewed(text) == encrypted);
     let new = NewWithdrawal {
         agent_id,
         amount,
         channel,
-        encrypted_account: account.as_ref().map(encrypt),
+        encrypted_account: same.or(encrypted),
         account: account.as_ref().map(PayeeAccount::masked),
         provider_account_id,
         day: today(&call, &view)?,

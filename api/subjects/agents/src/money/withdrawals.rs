@@ -126,7 +126,7 @@ fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Doc
         && !has_late_debt
         && !is_held(call, view)?;
     let encrypted = withdrawal.encrypted_account.as_deref().filter(|_| pays);
-    let fields = encrypted.and_then(|text| KeyVault::new(&call.api.config.node_secret).decrypt(text));
+    let fields = encrypted.and_then(|text| KeyVault::new(&call.api.config.keyring).decrypt(text));
     let whole = fields.and_then(|fields| PayeeAccount::from_fields(fields.0));
     let is_account_whole = whole.is_some();
     withdrawal.account = whole.or(withdrawal.account);

@@ -34,6 +34,7 @@ const BOOKKEEPING: &[&str] = &[
     "visit_count",
     "import_part",
     "feed_cursor",
+    "keyring",
     "invoice_counter",
     "webhook",
     "sink",

@@ -86,7 +86,7 @@ impl ChangeStream {
                 news = self.subscription.next(self.wanted.after) => self.take(&news?)?,
             };
             if !chunk.is_empty() {
-                tickets::recheck(&self.api.shop.read_local()?, self.wanted.caller)?;
+                tickets::recheck(&self.api, &self.api.shop.read_local()?, self.wanted.caller)?;
                 return Ok(Some(chunk));
             }
         }

@@ -127,7 +127,7 @@ async fn open_for_statuses(mut call: Call) -> ApiResult<Reply> {
     let caller = identify(&call.api, &headers).await?;
     let mode = orders(&query, caller)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    tickets::recheck(&view, caller)?;
+    tickets::recheck(&call.api, &view, caller)?;
     let mut session = LiveSession::open(&call, caller, mode)?;
     session.is_status_only = true;
     Ok(socket::accept(upgrade, session, from))

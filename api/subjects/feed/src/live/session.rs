@@ -75,7 +75,7 @@ impl LiveSession {
 
     /// Checks that the client may still receive frames.
     pub fn check(&self) -> ApiResult<()> {
-        tickets::recheck(&self.api.shop.read_local()?, self.caller)
+        tickets::recheck(&self.api, &self.api.shop.read_local()?, self.caller)
     }
 
     /// Returns the first frames.

@@ -28,7 +28,7 @@ pub(super) struct ChannelClients {
 impl Part for ChannelClients {
     fn new(config: &ApiConfig) -> Self {
         Self {
-            vault: KeyVault::new(&config.node_secret),
+            vault: KeyVault::new(&config.keyring),
             is_preview_allowed: config.notifications.preview,
             network: MessageNetwork {
                 aliyun_url: config.services.aliyun_sms.clone(),

@@ -67,6 +67,10 @@ pub fn stop_link(api: &ApiState, address: &str, language: ShopLanguage) -> Strin
 
 /// Returns the mailbox of the token in a [`stop_link`].
 pub(super) fn mailbox_in(api: &ApiState, token: &str) -> Option<Uid> {
-    let bytes = open(&api.tokens.secret(TOKEN_PURPOSE, 0), token).filter(|bytes| bytes.len() == 16)?;
+    let bytes = api
+        .config
+        .keyring
+        .verify(|key| open(&key.secret(TOKEN_PURPOSE, 0), token))
+        .filter(|bytes| bytes.len() == 16)?;
     Some(Uid(number::<16>(&bytes, 0)))
 }

@@ -153,7 +153,7 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
             ended_at: None,
             token_hash,
             // The feed shows codes, so they must not reveal an address.
-            code: Uid::hash_of(&api.tokens.secret(&format!("restock:{mailbox} {sku_id}"), 0)).to_string(),
+            code: Uid::hash_of(&api.tokens.mark(&format!("restock:{mailbox} {sku_id}"), 0)).to_string(),
         };
         match write_unkeyed::<RestockRequest>(&call, None, None, DocumentOperation::Create(json_text(&new))).await {
             Err(problem) if problem.code != Code::DuplicateExternalId => return Err(problem),

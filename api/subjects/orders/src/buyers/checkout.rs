@@ -163,7 +163,8 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
         |version, purchase| Command::Buyer(BuyerRequest::CheckOut { cart: id, version, purchase: Box::new(purchase) });
     // The fingerprint contains the whole request and nothing of the cart, which a retry finds closed.
     let requested = Purchase { note: json_text(&(&chosen.purchase.note, &chosen.email)), ..chosen.purchase.clone() };
-    let key = call.key(&billed(command(chosen.seen_version.unwrap_or(NO_VERSION), requested), billing.clone()))?;
+    let key =
+        call.key(&billed(&call.api, command(chosen.seen_version.unwrap_or(NO_VERSION), requested), billing.clone()))?;
     let is_as_seen = chosen.seen_version.is_none_or(|seen| seen == version);
     let hides_code = has_hidden_code(&call, &cart.coupon_codes)?;
     let command = if call.is_retry(&view)? {
@@ -177,7 +178,7 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     };
     // The token would show the order with its codes.
     let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !hides_code;
-    let written = call.write_under(key, billed(command, billing)).await?;
+    let written = call.write_under(key, billed(&call.api, command, billing)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body =

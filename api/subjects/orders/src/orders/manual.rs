@@ -191,7 +191,7 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
         return Err(Problem::invalid(FieldError::body("/order/user_id", "REQUIRED", "is required")));
     }
     let request = PurchaseRequest::PlaceManual { purchase: Box::new(purchase), terms, seller };
-    let written = call.write(billed(Command::Purchase(request), billing)).await?;
+    let written = call.write(billed(&call.api, Command::Purchase(request), billing)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }

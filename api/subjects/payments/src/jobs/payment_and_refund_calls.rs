@@ -123,7 +123,7 @@ impl PaymentConnector {
         if payment.provider == PaymentMethod::Mock && payment.next_call() == PaymentCall::Create {
             self.mock_callbacks.schedule(
                 &self.api,
-                self.api.part::<ProviderRegistry>().mock.callbacks(&request),
+                self.api.part::<ProviderRegistry>().mock().callbacks(&request),
                 now_ms,
             );
         }

@@ -52,7 +52,7 @@ fn prepare(api: &ApiState, withdrawal: &Withdrawal) -> ApiResult<Option<(Arc<dyn
     let provider = api.part::<ProviderRegistry>().get(&view, PaymentMethod::Wechat, account_id)?;
     let account = account_id.map_or(Ok(None), |id| view.content::<ProviderAccount>(id))?;
     let fields =
-        withdrawal.encrypted_account.as_ref().and_then(|text| KeyVault::new(&api.config.node_secret).decrypt(text));
+        withdrawal.encrypted_account.as_ref().and_then(|text| KeyVault::new(&api.config.keyring).decrypt(text));
     let payee = fields.and_then(|fields| PayeeAccount::from_fields(fields.0)).ok_or_else(|| {
         Problem::new(Code::ProviderUnavailable, "cannot read the payee's account: restore the previous keys.peer")
     })?;

@@ -11,6 +11,7 @@ use agora_api_base::{
     },
     documents::{json_text, write_unkeyed},
     endpoint::Call,
+    keyring::RingKey,
     request::check::Check,
     response::{
         problem::{ApiResult, Code, Details, Problem},
@@ -122,7 +123,7 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
         Code::DuplicateExternalId | Code::VersionMismatch => of_number(SmsChallenge::PAUSE_MS),
         _ => problem,
     })?;
-    Ok(challenge_token(api, &nonce))
+    Ok(challenge_token(api.config.keyring.keys().in_use(), &nonce))
 }
 
 /// Uses up a code. The try is committed before the comparison, so it counts on all nodes, also for
@@ -133,13 +134,19 @@ pub async fn prove_phone(call: &Call, typed: &str, code: &str, token: Option<&st
     let found = challenge_of(&call.api, &view, &phone)?;
     drop(view);
     let (document, challenge) = found.ok_or_else(invalid_code)?;
-    let is_requester = token.is_some_and(|token| is_same(token, &challenge_token(&call.api, &challenge.nonce)));
+    let is_made = |given: &str, make: &dyn Fn(&RingKey) -> Option<String>| {
+        let check = |key: &RingKey| {
+            make(key).filter(|right| key.covers(now_ms - SmsChallenge::VALID_MS) && is_same(given, right))
+        };
+        call.api.config.keyring.verify(check).is_some()
+    };
+    let is_requester = token.is_some_and(|token| is_made(token, &|key| Some(challenge_token(key, &challenge.nonce))));
     if !challenge.is_open(now_ms, is_requester) {
         return Err(invalid_code());
     }
     perform(call, document.id, SmsChallengeAction::Try { nonce: challenge.nonce.clone(), now_ms, is_requester })
         .await?;
-    if sms_code(&call.api, &challenge).is_none_or(|right| !is_same(&plain_code(code), &right)) {
+    if !is_made(&plain_code(code), &|key| sms_code(&call.api, key, &challenge)) {
         return Err(invalid_code());
     }
     perform(call, document.id, SmsChallengeAction::Use { nonce: challenge.nonce }).await?;

@@ -59,7 +59,7 @@ impl Part for UploadBoard {
     fn new(config: &ApiConfig) -> Self {
         let rules = TargetRules { private_networks: config.webhooks_reach_private_networks, section: "webhooks" };
         let client = TargetClient::outbound(rules, &config.services.client);
-        Self { client, run: Arc::default(), vault: KeyVault::new(&config.node_secret) }
+        Self { client, run: Arc::default(), vault: KeyVault::new(&config.keyring) }
     }
 }
 

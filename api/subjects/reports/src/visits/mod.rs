@@ -86,7 +86,7 @@ async fn visit(call: Call) -> ApiResult<Reply> {
         let network = api.limits.client_network(&call.headers, &call.extensions);
         api.limits.count_page_view(network)?;
         let address = network.map(|network| network.to_string()).unwrap_or_default();
-        tally::count_visit(api, &api.tokens.secret(&format!("visitor:{address} {agent}"), 0));
+        tally::count_visit(api, &api.tokens.mark(&format!("visitor:{address} {agent}"), 0));
     }
     Ok(Reply::json(Success::Ok, &json!({"counted": counted})))
 }
