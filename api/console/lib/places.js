@@ -105,6 +105,7 @@ const SETTINGS = [
   { path: '/sinks', label: 'Sinks', icon: 'database', needs: 'webhooks:read', isTechnical: true },
   { path: '/parquet', label: 'Parquet files', icon: 'download', needs: 'reports:read', isTechnical: true, isUnscoped: true },
   { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
+  { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },
   { path: '/lanes', label: 'Provider calls', icon: 'globe', needs: 'payments:read', isTechnical: true },
   { path: '/changes', label: 'Change feed', icon: 'list-filter', needs: 'changes:read', keys: 'g f', isTechnical: true },

@@ -46,6 +46,27 @@ export async function cluster(tour) {
   await tour.call('verifyBackup');
   await tour.call('deleteBackup');
   await tour.call('finishUpgrade');
+  await tour.call('reloadKeys');
+  const keyring = await tour.call('chooseCipher', { cipher: 'AES_GCM' });
+  const [old, fresh] = [keyring.keys[0].key_id, '5c1e07a9b3d2'];
+  /** @type {(first: string, second: string, peer_keys: string[], next_step: string | null) => object} */
+  const withKeys = (first, second, peer_keys, next_step) => ({
+    ...keyring,
+    keys: [
+      { key_id: old, status: first },
+      { key_id: fresh, status: second },
+    ],
+    nodes: keyring.nodes.map((/** @type {object} */ node) => ({
+      ...node,
+      peer_keys,
+      key_in_use: first === 'IN_USE' ? old : fresh,
+    })),
+    next_step,
+  });
+  tour.describe('installKey', { response: withKeys('IN_USE', 'INSTALLED', [old, fresh], `run \`agora keys use ${fresh}\``) });
+  const used = withKeys('REPLACED', 'IN_USE', [fresh], `run \`agora keys retire ${old}\``);
+  tour.describe('useKey', { body: { key_id: fresh }, response: used });
+  tour.describe('retireKey', { body: { key_id: old }, response: withKeys('RETIRED', 'IN_USE', [fresh], null) });
   await tour.call('correctAddress', { peer: last.peer, http: last.http });
   await tour.call('transferLeader', { to: next.id });
 

@@ -96,6 +96,7 @@ export default {
   Customers: '顾客',
   Messages: '消息',
   'E-mails have no links: enter the shop’s public address': '邮件中没有链接：请填写店铺的公开地址',
+  Keyring: '密钥环',
   Cluster: '集群',
   'Change feed': '变更流',
   Sinks: '数据输出',
