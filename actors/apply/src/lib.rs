@@ -11,6 +11,7 @@
 
 pub mod answer;
 pub mod audit;
+pub mod chain_check;
 pub mod feed;
 mod indexes;
 mod ledger_history;

@@ -1,0 +1,138 @@
+//! Verifies the audit chain: calculates the hash of each entry of the feed again, and compares it
+//! with the hash that the next entry has stored. The state header has that of the last entry.
+
+use std::ops::Bound;
+
+use agora_domain::fact::EntryFact;
+use agora_storage::{Error, Keyspace, Result, StateHeader, codec, key, meta, rows::RowView};
+
+use crate::{feed, schema};
+
+/// Approximate maximum number of rows that one step reads. An entry is always read as a whole.
+const STEP_ROWS_MAX: usize = 1_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ChainReport {
+    /// Number of entries before the first changed one, or of all.
+    pub entries: u64,
+    /// Head of the chain after these entries.
+    pub head: [u8; 32],
+    pub first_changed: Option<ChangedEntry>,
+}
+
+/// An entry that does not fit into the chain. Missing entries cannot be told from a change of the
+/// one before them, so that one is named. If the oldest are missing, the first remaining one is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ChangedEntry {
+    pub index: u64,
+    /// Log time as stored. `None` if the entry's first row is missing or unreadable.
+    pub time_ms: Option<i64>,
+}
+
+/// Verifies the whole chain without a pause.
+///
+/// # Errors
+/// Storage errors. A changed entry is no error.
+pub fn verify_chain(view: &dyn RowView) -> Result<ChainReport> {
+    let mut check = ChainCheck::default();
+    loop {
+        if let Some(report) = check.step(view)? {
+            return Ok(report);
+        }
+    }
+}
+
+/// A verification in short steps, all of which must get the same view.
+#[derive(Default)]
+pub struct ChainCheck {
+    /// Index from which entries are still unread.
+    next_index: u64,
+    /// Head after the entries that were read.
+    head: [u8; 32],
+    /// Covers the entries before `last`.
+    confirmed: ChainReport,
+    /// The entry that was read last. Only its successor can confirm it.
+    last: Option<ChangedEntry>,
+}
+
+impl ChainCheck {
+    /// Verifies some more entries. The last step returns the report.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn step(&mut self, view: &dyn RowView) -> Result<Option<ChainReport>> {
+        let entries = read_entries(view, self.next_index, STEP_ROWS_MAX)?;
+        if entries.is_empty() {
+            if stored_head(view, self.next_index)? != Some(self.head) {
+                return Ok(Some(self.broken_at(self.last.unwrap_or(ChangedEntry { index: 0, time_ms: None }))));
+            }
+            self.confirm_last();
+            return Ok(Some(self.confirmed.clone()));
+        }
+        for entry in entries {
+            let this = ChangedEntry { index: entry.index, time_ms: entry.fact.as_ref().map(|fact| fact.time_ms) };
+            self.next_index = entry.index.saturating_add(1);
+            let Some(fact) = &entry.fact else {
+                self.confirm_last();
+                return Ok(Some(self.broken_at(this)));
+            };
+            let linked = EntryFact { prev_head: self.head, ..fact.clone() };
+            let head = feed::chain(&linked, entry.index, entry.rows.iter().map(Vec::as_slice));
+            if fact.prev_head != self.head {
+                // If the chain continues from the calculated head, only this entry's copy of it
+                // was changed.
+                if stored_head(view, self.next_index)? == Some(head) {
+                    self.confirm_last();
+                }
+                return Ok(Some(self.broken_at(self.last.unwrap_or(this))));
+            }
+            self.confirm_last();
+            (self.head, self.last) = (head, Some(this));
+        }
+        Ok(None)
+    }
+
+    fn confirm_last(&mut self) {
+        self.confirmed.entries += u64::from(self.last.take().is_some());
+        self.confirmed.head = self.head;
+    }
+
+    fn broken_at(&self, entry: ChangedEntry) -> ChainReport {
+        ChainReport { first_changed: Some(entry), ..self.confirmed.clone() }
+    }
+}
+
+struct FeedEntry {
+    index: u64,
+    /// `None` if the row with sub 0 is missing or unreadable.
+    fact: Option<EntryFact>,
+    /// The other rows, as stored.
+    rows: Vec<Vec<u8>>,
+}
+
+/// Reads whole entries from `first_index`, until they have `rows_max` rows.
+fn read_entries(view: &dyn RowView, first_index: u64, rows_max: usize) -> Result<Vec<FeedEntry>> {
+    let (from, mut entries) = (key::feed(first_index, 0), Vec::<FeedEntry>::new());
+    for (count, row) in view.scan(Keyspace::Feed, Bound::Included(&from), Bound::Unbounded, false).enumerate() {
+        let (row_key, value) = row?;
+        let (index, sub) = key::parse_feed(&row_key).ok_or_else(|| Error::corrupt("a feed row without a place"))?;
+        match entries.last_mut() {
+            Some(entry) if entry.index == index => entry.rows.push(value),
+            _ if count >= rows_max => break,
+            _ => {
+                let fact = if sub == 0 { schema::decode(&value).ok() } else { None };
+                entries.push(FeedEntry { index, fact, rows: Vec::new() });
+            }
+        }
+    }
+    Ok(entries)
+}
+
+/// Returns the stored head of the chain before `index`, or `None` if it is unreadable.
+fn stored_head(view: &dyn RowView, index: u64) -> Result<Option<[u8; 32]>> {
+    if let Some(entry) = read_entries(view, index, 1)?.pop() {
+        return Ok(entry.fact.map(|fact| fact.prev_head));
+    }
+    let state = view.get(Keyspace::Meta, meta::STATE)?.map(|bytes| codec::decode::<StateHeader>(&bytes));
+    Ok(Some(state.transpose()?.unwrap_or_default().chain_head))
+}
