@@ -68,6 +68,7 @@ pub mod metrics;
 mod network;
 mod node;
 mod order_counter;
+mod paced_checks;
 mod payment_counts;
 mod quote;
 pub mod read;

@@ -30,6 +30,7 @@ mod agent_money;
 mod agents;
 mod at_sale;
 mod audit;
+mod books;
 mod case_review;
 mod documents;
 mod entities;
@@ -55,7 +56,9 @@ mod worth;
 
 pub use aftersales::CaseError;
 pub use agora_apply::audit::AuditSubject;
+pub use agora_apply::chain_check::ChainReport;
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
+pub use books::BooksScan;
 pub use entities::StoredEntity;
 pub use events::{EventLookup, FoundEvents};
 pub use ledger::PlacedPosting;

@@ -64,8 +64,8 @@ impl StockScan<'_> {
         let mut books = StockBooks::default();
         self.movements(&mut books).await?;
         self.orders(&mut books).await?;
-        let reservations = self.documents(Reservation::HELD, &mut books, add_reservation).await?;
-        let transfers = self.documents(Transfer::OPEN, &mut books, add_transfer).await?;
+        let reservations = self.documents(Reservation::HELD, &mut books, StockBooks::add_reservation).await?;
+        let transfers = self.documents(Transfer::OPEN, &mut books, StockBooks::add_transfer).await?;
         let earlier_repairs = self.documents(CheckStatus::Repaired.list(), &mut (), |(), _: StockCheck| {}).await?;
         self.skus(&mut books).await?;
         let mut result = books.finish();
@@ -138,14 +138,4 @@ impl StockScan<'_> {
             page.items.iter().for_each(|sku| books.add_row(sku));
         }
     }
-}
-
-fn add_reservation(books: &mut StockBooks, reservation: Reservation) {
-    books.add_held(StockFigure::Reserved, reservation.reserved_at().iter().copied());
-}
-
-fn add_transfer(books: &mut StockBooks, transfer: Transfer) {
-    books.add_held(StockFigure::Reserved, transfer.reserved_at());
-    books.add_held(StockFigure::Incoming, transfer.incoming());
-    books.add_held(StockFigure::InTransit, transfer.in_transit());
 }

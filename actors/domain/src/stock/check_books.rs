@@ -3,7 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::check::{CheckResult, FigureSource, StockDifference, StockFigure};
+use super::{
+    check::{CheckResult, FigureSource, StockDifference, StockFigure},
+    reservation::Reservation,
+    transfer::Transfer,
+};
 use crate::{
     id::SkuId,
     sku::{LocatedUnits, LocationId, MoveKind, Sku, SkuEvent},
@@ -59,6 +63,16 @@ impl StockBooks {
             let at = (figure != StockFigure::InTransit).then_some(units.location_id);
             *self.held.entry(units.sku_id).or_default().entry((at, figure)).or_default() += i64::from(units.quantity);
         }
+    }
+
+    pub fn add_reservation(&mut self, reservation: Reservation) {
+        self.add_held(StockFigure::Reserved, reservation.reserved_at().iter().copied());
+    }
+
+    pub fn add_transfer(&mut self, transfer: Transfer) {
+        self.add_held(StockFigure::Reserved, transfer.reserved_at());
+        self.add_held(StockFigure::Incoming, transfer.incoming());
+        self.add_held(StockFigure::InTransit, transfer.in_transit());
     }
 
     pub fn add_row(&mut self, sku: &Sku) {

@@ -1,0 +1,114 @@
+//! One check of the books, and its result.
+
+use serde::{Deserialize, Serialize};
+
+use super::difference::BooksDifference;
+use crate::{
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey},
+    people::{AuditTopic, Permission},
+};
+
+/// Maximum number of listed differences of one area, so that one fault does not hide the others.
+const LISTED_PER_AREA_MAX: usize = 20;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum BooksStatus {
+    #[default]
+    Running,
+    Matched,
+    Differences,
+    /// Some rows could not be read.
+    Failed,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BooksCounts {
+    pub orders: u64,
+    pub skus: u64,
+    pub payments: u64,
+    pub refunds: u64,
+    pub coupons: u64,
+    pub commissions: u64,
+    pub ledger_accounts: u64,
+    pub audit_entries: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BooksResult {
+    /// Log index of the state that was checked.
+    pub as_of_index: u64,
+    pub checked: BooksCounts,
+    /// Includes the differences that are not listed.
+    pub difference_count: u64,
+    pub differences: Vec<BooksDifference>,
+}
+
+impl BooksResult {
+    pub fn add(&mut self, difference: BooksDifference) {
+        self.difference_count += 1;
+        if self.differences.iter().filter(|listed| listed.area == difference.area).count() < LISTED_PER_AREA_MAX {
+            self.differences.push(difference);
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BooksCheck {
+    pub status: BooksStatus,
+    /// `None` for the nightly check.
+    pub started_by: Option<String>,
+    pub result: Option<BooksResult>,
+    pub error: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BooksOutcome {
+    Finished(BooksResult),
+    Failed(String),
+}
+
+impl BooksCheck {
+    pub const RUNNING: ListKey = ListKey { list: 1, value: 0 };
+    /// The checks that have a result.
+    pub const FINISHED: ListKey = ListKey { list: 2, value: 0 };
+}
+
+impl DocumentBody for BooksCheck {
+    const KIND: DocumentKind = DocumentKind {
+        number: 113,
+        name: "books_check",
+        id_prefix: "bkc_",
+        event_prefix: "payment.books_check",
+        event_verbs: &["created", "matched", "differed", "failed"],
+        read_permission: Permission::PaymentsRead,
+        audit_topic: AuditTopic::Money,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    type Action = BooksOutcome;
+
+    fn perform(self, outcome: BooksOutcome) -> Result<(Self, &'static str), CodedRefusal> {
+        Ok(match outcome {
+            BooksOutcome::Finished(result) if result.difference_count == 0 => {
+                (Self { status: BooksStatus::Matched, result: Some(result), ..self }, "matched")
+            }
+            BooksOutcome::Finished(result) => {
+                (Self { status: BooksStatus::Differences, result: Some(result), ..self }, "differed")
+            }
+            BooksOutcome::Failed(error) => (Self { status: BooksStatus::Failed, error: Some(error), ..self }, "failed"),
+        })
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        match self.status {
+            BooksStatus::Running => vec![ListKey::ALL, Self::RUNNING],
+            BooksStatus::Matched | BooksStatus::Differences => vec![ListKey::ALL, Self::FINISHED],
+            BooksStatus::Failed => vec![ListKey::ALL],
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Compares the ledger with orders and wallets.
+//!
+//! Sales are summed from the lines of orders, not by `Settlement`, whose postings are to be checked.
+
+use agora_domain::{
+    Account, AccountId, Currency, Money, Order, OrderStatus,
+    books::{BooksDifference, BooksRule},
+    ledger::{LedgerAccount, LedgerRow},
+    order::{Part, SaleBooking},
+    payments::{Refund, RefundCause},
+};
+use agora_storage::Result;
+
+use super::tally::{BooksSum, BooksTally};
+use crate::read::ReadView;
+
+pub(super) fn add_order(view: &ReadView, order: &Order, tally: &mut BooksTally) -> Result<()> {
+    if let Some(held) = order.held_amount() {
+        tally.add_expected(BooksSum::Held(order.account), held);
+    }
+    let Some(received_minor) = order.received_minor() else { return Ok(()) };
+    let mut credit =
+        |account, minor| tally.add_expected(BooksSum::Ledger(account), Money::new(minor, order.total.currency));
+    if let Some(owed) = order.manual_refund().filter(|_| order.status() == OrderStatus::Refunding) {
+        credit(LedgerAccount::RefundsPayable, owed.minor);
+    }
+    if !order.is_paid() && !order.status().is_cancelled() {
+        credit(LedgerAccount::CustomerDeposits, received_minor - order.refunded_minor());
+    }
+    let mut after = order.clone();
+    while after.version() > 1 && after.received_minor().is_some() {
+        let before = after.clone().at_version(after.version() - 1);
+        let SaleBooking { sold, returned, withheld } =
+            SaleBooking::of_step(&before, &after, ends_with_chargeback(view, &after)?);
+        credit(LedgerAccount::SalesRevenue, withheld.amount_minor - withheld.tax_minor);
+        credit(LedgerAccount::TaxPayable, withheld.tax_minor);
+        for (sign, shares) in [(1, sold), (-1, returned)] {
+            let Some(shares) = shares else { continue };
+            let fee_minor = shares.shipping.amount_minor - shares.shipping.tax_minor;
+            credit(LedgerAccount::SalesRevenue, sign * (shares.gross_minor() - shares.tax_minor() - fee_minor));
+            credit(LedgerAccount::ShippingIncome, sign * fee_minor);
+            credit(LedgerAccount::TaxPayable, sign * shares.tax_minor());
+        }
+        after = before;
+    }
+    Ok(())
+}
+
+fn ends_with_chargeback(view: &ReadView, order: &Order) -> Result<bool> {
+    let Some(refund) = order.parts_of(order.steps.len()).find_map(Part::as_refund) else { return Ok(false) };
+    Ok(view.content::<Refund>(refund.id)?.is_some_and(|refund| refund.cause == RefundCause::Chargeback))
+}
+
+pub(super) fn check_account(view: &ReadView, account: &Account, tally: &mut BooksTally) -> Result<()> {
+    for (&currency, wallet) in &account.wallets {
+        tally.add_found(BooksSum::Held(account.id), currency, wallet.held_minor.into());
+        let booked_minor = view.ledger_credit_minor(LedgerAccount::Wallet(account.id), currency)?;
+        compare_wallet(account.id, currency, booked_minor, wallet.balance_minor.into(), tally);
+    }
+    Ok(())
+}
+
+pub(super) fn check_row(view: &ReadView, row: &LedgerRow, tally: &mut BooksTally) -> Result<()> {
+    tally.result.checked.ledger_accounts += 1;
+    let minor = row.credit_minor - row.debit_minor;
+    tally.add_found(BooksSum::Trial, row.currency, minor);
+    let LedgerAccount::Wallet(id) = row.account else {
+        tally.add_found(BooksSum::Ledger(row.account), row.currency, minor);
+        return Ok(());
+    };
+    if !view.account(id)?.is_some_and(|account| account.wallets.contains_key(&row.currency)) {
+        compare_wallet(id, row.currency, minor, 0, tally);
+    }
+    Ok(())
+}
+
+/// Wallets are compared at once, because there may be too many for the sums in memory.
+fn compare_wallet(id: AccountId, currency: Currency, booked_minor: i128, balance_minor: i128, tally: &mut BooksTally) {
+    if booked_minor != balance_minor {
+        let difference = BooksDifference::new(BooksRule::WalletBalance, Some(id.to_string()), None);
+        tally.result.add(difference.with_figures(booked_minor, balance_minor, Some(currency)));
+    }
+}
