@@ -6,7 +6,7 @@
 //!
 //! **Invariants.** A response reports success (2xx), a definite rejection or error (4xx, and 5xx
 //! with `applied: false`), or that the outcome is unknown. Only health probes, signing in, new carts,
-//! signed callbacks, pictures, the reference, the files of the console and the pages of the storefront
+//! signed callbacks, ACME challenges, pictures, the reference, the files of the console and the pages of the storefront
 //! work without a key. Every buffer, every wait and the number of connections are bounded. Deliberately
 //! absent: any state that a node would have to share with another.
 
@@ -28,14 +28,16 @@ pub use agora_api_base::{
         tokens::readable_password,
     },
     config::{
-        ApiConfig, BackupConfig, ConfiguredKeys, FirstOwner, MediaConfig, NotificationsConfig, ReadKeys, ServiceUrls,
+        AcmeConfig, ApiConfig, BackupConfig, ConfiguredKeys, FirstOwner, MediaConfig, NotificationsConfig, ReadKeys,
+        ServiceUrls,
     },
     cors::{is_origin, is_secure_origin},
-    https::{Expiry, HANDSHAKE, Https},
+    https::{Expiry, HANDSHAKE, Https, PublicPort},
     keyring::Keyring,
     response::time::time_zone_name,
     state::ApiState,
 };
+pub use agora_api_cluster::audit_chain::chain_view;
 pub use agora_api_cluster::backups::backups_view;
 pub use agora_api_people::{
     new_shop::prepare_new_shop,

@@ -84,7 +84,9 @@ pub fn router(state: ApiState) -> axum::Router {
     let files = agora_api_pictures::router(&state)
         .merge(agora_api_console::router(&state))
         .merge(agora_api_reference::router(&state));
-    api.merge(storefront.with_error_pages(files)).merge(storefront.router())
+    api.merge(storefront.with_error_pages(files))
+        .merge(storefront.router())
+        .merge(agora_api_cluster::challenge_router(&state))
 }
 
 /// Creates the state of the API for a shop, and starts the lanes and jobs of all subjects.

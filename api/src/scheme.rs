@@ -58,7 +58,7 @@ fn host(headers: &HeaderMap) -> Option<Authority> {
 /// Returns the router for clients that speak plain HTTP although the port requires HTTPS.
 pub fn explanation(api: &ApiState) -> Router {
     let api = api.clone();
-    Router::new().fallback(move |request: Request| {
+    agora_api_cluster::challenge_router(&api).fallback(move |request: Request| {
         let api = api.clone();
         async move { explain(&api, &request) }
     })

@@ -2,6 +2,7 @@
 //!
 //! Each command is implemented in its own module. Most commands can print their result as JSON.
 
+mod audit;
 mod backup;
 mod bench;
 mod cluster;
@@ -16,6 +17,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 
+pub use self::audit::{AuditArgs, AuditCommand};
 pub use self::backup::{BackupCommand, OnlineCommand, RecoverArgs, RestoreArgs, SnapshotCommand};
 pub use self::bench::{BenchCommand, FillCommand, MeasureCommand};
 pub use self::cluster::ClusterCommand;
@@ -73,6 +75,9 @@ pub enum CliCommand {
     Snapshot(SnapshotCommand),
     /// Read all rows of a stopped node and compare them with their digest
     Verify(VerifyArgs),
+    /// Check the audit chain or the books of a node or a backup
+    #[command(subcommand)]
+    Audit(AuditCommand),
     /// Measure throughput, latency and cost of a running cluster, or of three nodes started for the
     /// benchmark
     #[command(subcommand)]

@@ -9,6 +9,7 @@
 mod access;
 mod admin;
 mod allocator;
+mod audit;
 mod backup;
 mod bench;
 mod certificate;
@@ -27,6 +28,7 @@ mod logs;
 mod media;
 mod neighbours;
 mod new_shop;
+mod opened_backup;
 mod output;
 mod recover;
 mod restore;
@@ -74,6 +76,8 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Recover(args) => recover::run(&args),
         CliCommand::Snapshot(command) => on_one_thread(backup::snapshot(&command)),
         CliCommand::Verify(args) => verify::run(&args),
+        CliCommand::Audit(command) if audit::reads_files(&command) => audit::run_on_files(&command),
+        CliCommand::Audit(command) => on_one_thread(audit::run_on_node(&command)),
         CliCommand::DecodePicture => media::decode(),
         CliCommand::Bench(BenchCommand::Fill(args)) => bench::fill::run(&args),
         CliCommand::Bench(BenchCommand::Measure(command)) => on_one_thread(bench::run(*command)),

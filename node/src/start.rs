@@ -139,7 +139,7 @@ async fn serve(
 ) -> anyhow::Result<()> {
     let (close, closed) = oneshot::channel::<()>();
     let https = tls.https.clone().map(|port| port as Arc<dyn Https>);
-    let settings = ApiConfig { https, certificates: Some(tls), ..api_config(config)? };
+    let settings = ApiConfig { https, acme: tls.acme(&config.acme), certificates: Some(tls), ..api_config(config)? };
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
     allocator::start(&shop);

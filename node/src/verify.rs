@@ -5,7 +5,7 @@
 //! entry.
 
 use agora_load::table::grouped;
-use agora_storage::{Disk, FileDisk, OpenedRows, scrub};
+use agora_storage::{Disk, FileDisk, OpenedRows, Rows, scrub};
 use anyhow::{Context, bail};
 use serde_json::json;
 
@@ -14,12 +14,17 @@ use crate::{cli::VerifyArgs, config::Config, output, start};
 /// Runs the command. An error says what was found and what to do. Scripts check the exit code.
 pub fn run(args: &VerifyArgs) -> anyhow::Result<()> {
     let config = Config::load(&args.config)?;
+    with_stopped_rows(&config, |rows| compare(args, &config, rows))
+}
+
+/// Opens the rows of a node that is not running.
+pub fn with_stopped_rows(config: &Config, read: impl FnOnce(&dyn Rows) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let place = config.data_dir.display();
     if !config.data_dir.exists() {
         bail!("{place} does not exist: name the configuration of a node that ran on this machine");
     }
     let disk =
-        FileDisk::new(&config.data_dir, start::row_options(&config)).with_context(|| format!("cannot open {place}"))?;
+        FileDisk::new(&config.data_dir, start::row_options(config)).with_context(|| format!("cannot open {place}"))?;
     let identity = disk.open_log()?.identity()?;
     let identity = identity.with_context(|| {
         format!("{place} contains no node: name the configuration of a node that ran on this machine")
@@ -30,6 +35,11 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<()> {
             bail!("the rows in {place} cannot be used ({reason}): start the node, it fetches them from another")
         }
     };
+    read(rows.as_ref())
+}
+
+fn compare(args: &VerifyArgs, config: &Config, rows: &dyn Rows) -> anyhow::Result<()> {
+    let place = config.data_dir.display();
     let report = scrub::verify(rows.view()?.as_ref()).with_context(|| {
         format!("{place}: remove the directory and let the node join anew under a new id, or stop trusting the others")
     })?;

@@ -83,7 +83,7 @@ impl OutboundClient {
         self.client.clone().filter(|_| self.has_proxy)
     }
 
-    pub(crate) fn get(&self) -> Client {
+    pub fn get(&self) -> Client {
         self.client
             .clone()
             .unwrap_or_else(|| http_client().build().expect("the configuration of the client is constant"))

@@ -3,6 +3,7 @@
 use std::{path::PathBuf, sync::Arc};
 
 use agora_connectors::OutboundClient;
+use agora_domain::shop::CertificateTerms;
 use agora_media::{
     download::DownloadRules,
     store::{MediaMemory, MediaStore},
@@ -13,7 +14,7 @@ use agora_storage::backup::BackupTarget;
 
 use crate::{
     access::limits::LimitsConfig,
-    https::{Expiry, Https},
+    https::{Expiry, Https, PublicPort},
     keyring::Keyring,
 };
 
@@ -77,6 +78,8 @@ pub struct ApiConfig {
     pub drain_timeout_ms: u64,
     /// `None` means plain HTTP, and that other nodes speak it too.
     pub https: Option<Arc<dyn Https>>,
+    /// `None` orders no public certificate.
+    pub acme: Option<AcmeConfig>,
     /// Connects to the HTTP ports of other nodes if `https` is `None`. The shop's own network may be
     /// encrypted for peers, so only the simulation uses the same one here.
     pub net: Arc<dyn Net>,
@@ -122,6 +125,7 @@ impl Default for ApiConfig {
             polls_max: 4_096,
             drain_timeout_ms: 10_000,
             https: None,
+            acme: None,
             net: Arc::new(TcpNet),
             certificates: None,
             backups: BackupConfig::default(),
@@ -149,6 +153,14 @@ pub struct ServiceUrls {
     pub aliyun_sms: String,
     pub wechat_messages: String,
     pub client: OutboundClient,
+}
+
+/// The public certificate that the cluster orders, and the port of this node that presents it.
+#[derive(Clone)]
+pub struct AcmeConfig {
+    pub terms: CertificateTerms,
+    pub email: Option<String>,
+    pub port: Arc<dyn PublicPort>,
 }
 
 /// The channels that a node allows.

@@ -1,6 +1,6 @@
 //! What the program provides for HTTPS: TLS itself, and its certificates.
 
-use std::io;
+use std::{io, ops::Range};
 
 use agora_raft::{BoxFuture, NetStream};
 use tokio::net::TcpStream;
@@ -16,6 +16,17 @@ pub trait Https: Send + Sync + 'static {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>>;
     /// Whether clients may also speak plain HTTP.
     fn accepts_plain(&self) -> bool;
+}
+
+/// Uses the certificates that the cluster orders by ACME. Chains and keys are in PEM.
+pub trait PublicPort: Send + Sync + 'static {
+    /// Returns the lifetime in seconds since the Unix epoch, or `None` if the two cannot be used.
+    fn validity(&self, chain: &str, key: &str) -> Option<Range<i64>>;
+    /// Presents a certificate to new connections for these names.
+    ///
+    /// # Errors
+    /// It cannot be used. The previous one stays.
+    fn present(&self, domains: &[String], chain: &str, key: &str) -> Result<(), String>;
 }
 
 /// The expiry of a certificate in use. The program may replace certificates at any time.

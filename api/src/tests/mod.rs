@@ -9,9 +9,11 @@ mod aftersales;
 mod agents;
 mod audit;
 mod bad_input;
+mod books;
 mod bulk_changes;
 mod buyers;
 mod carriers;
+mod certificate;
 mod console;
 mod coupons;
 mod descriptions;
@@ -302,6 +304,12 @@ impl Bench {
         let got = Got { status: parts.status.as_u16(), headers: parts.headers, body };
         self.check(&ask, &got);
         self.check_new_events();
+        if ask.method != Method::GET
+            && std::env::var_os("AGORA_CHECK_BOOKS").is_some()
+            && *self.state.shop.feed_wake().borrow() < 400
+        {
+            self.assert_books_agree();
+        }
         got
     }
 

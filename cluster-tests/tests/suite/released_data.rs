@@ -116,6 +116,14 @@ fn unpack(archive: &Path, into: &Path) {
     assert!(unpacked.expect("tar is installed").success(), "{} cannot be unpacked", archive.display());
 }
 
+/// Checks the audit chain and the books.
+fn audit(config: &Path, options: &[&str]) {
+    for check in ["verify", "books"] {
+        let run = Command::new(BINARY).args(["audit", check, "--config"]).arg(config).args(options).output();
+        assert!(run.as_ref().is_ok_and(|run| run.status.success()), "{check} {options:?}: {run:?}");
+    }
+}
+
 fn log_path(folder: &Path, node: u64) -> PathBuf {
     folder.join(format!("n{node}.log"))
 }
@@ -177,7 +185,11 @@ async fn reads_as_before(fixture: &Path) {
     cluster.finish_upgrade().await;
     complete_cases(&cluster.client).await;
     refund_all_orders(&cluster.client).await;
+    let config = cluster.folder.path().join("n2.toml");
+    audit(&config, &[]);
     assert_reports_equal_the_ledger(&cluster.client).await;
+    drop(cluster._nodes);
+    audit(&config, &["--stopped"]);
 }
 
 /// The index is fixed, so the report waits for all facts.

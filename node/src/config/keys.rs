@@ -70,6 +70,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
         "Certificates in PEM files, relative to this one; `agora init --tls` makes them. Without a certificate, a port \
          does not use TLS. Changed files are read within seconds.",
     ),
+    ("acme", "A public certificate that the cluster orders and renews. The same in the files of all nodes."),
     (
         "keys",
         "Secrets. `agora init` makes strong ones; this file should be readable by the service alone. Every secret in \
@@ -241,6 +242,20 @@ pub const KEYS: &[Key] = &[
         "peer_plain",
         PLAIN,
         "Whether nodes may also connect without TLS: only until all nodes have a certificate.",
+    ),
+    key(
+        "acme",
+        "domains",
+        Rule::Text { default: "" },
+        "Host names of the shop, separated by commas. Their ports 80 and 443 must both lead to http.listen. By \
+         giving any, you accept the terms of the authority.",
+    ),
+    key("acme", "email", Rule::Text { default: "" }, "Contact address for a new account at the authority."),
+    key(
+        "acme",
+        "directory",
+        Rule::Text { default: "https://acme-v02.api.letsencrypt.org/directory" },
+        "ACME directory of the authority, which is called as [outbound] says.",
     ),
     key(
         "keys",

@@ -5,6 +5,7 @@
 //! similar known key. A value that is valid but probably a mistake causes a warning. Secrets may
 //! come from the environment, another file or a command.
 
+mod acme;
 pub mod keys;
 mod level;
 mod limits;
@@ -22,6 +23,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+pub use acme::AcmeSettings;
 use agora_api::{FirstOwner, LimitsConfig, NotificationsConfig, ServiceUrls};
 use agora_domain::shop::GeneralSettings;
 pub use agora_load::address::{Address, BadAddress};
@@ -102,6 +104,7 @@ pub struct Config {
     pub peer_secret: [u8; 32],
     pub next_keys: NextKeys,
     pub tls: TlsSettings,
+    pub acme: AcmeSettings,
     /// Who can sign in while the shop has no staff.
     pub first_owner: Option<FirstOwner>,
     pub shop: ShopSettings,
@@ -356,6 +359,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     })();
     let folder = path.parent().unwrap_or(Path::new(""));
     let tls = tls::tls(reader, folder);
+    let acme = acme::acme(reader, tls.as_ref());
     let first_owner = first_owner(reader);
     let shop = shop::shop(reader);
     let limits = limits::limits(reader);
@@ -389,6 +393,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         peer_secret: peer_secret?,
         next_keys,
         tls: tls?,
+        acme: acme?,
         first_owner: first_owner?,
         shop: shop?,
         limits: limits?,

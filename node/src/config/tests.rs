@@ -233,6 +233,26 @@ fn a_level_that_would_silence_the_log_is_refused() {
 }
 
 #[test]
+fn names_for_acme_are_normalised_or_refused_with_advice() {
+    assert!(parse(&good()).unwrap().acme.terms.domains.is_empty());
+    let own = "[tls]\nhttp_certificate = 'a.crt'\nhttp_key = 'a.key'\n";
+    let named = format!("{}{own}[acme]\ndomains = ' WWW.shop.test., shop.test,shop.test,'\n", good());
+    assert_eq!(parse(&named).unwrap().acme.terms.domains, ["shop.test", "www.shop.test"]);
+    for (keys, advice) in [
+        ("domains = 'shop.test'", "make one with `agora certificate`"),
+        ("domains = '*.shop.test'", "list each name"),
+        ("domains = 'https://shop.test'", "without https://"),
+        ("domains = '127.0.0.1'", "give a public host name"),
+        ("domains = '茶.test'", "xn--"),
+        ("email = 'nobody'", "give one e-mail address"),
+        ("directory = 'http://127.0.0.1/dir'", "give the https:// address"),
+    ] {
+        let refusal = format!("{:?}", parse(&format!("{}[acme]\n{keys}\n", good())).unwrap_err());
+        assert!(refusal.contains(advice), "{refusal}");
+    }
+}
+
+#[test]
 fn certificates_are_complete_or_absent() {
     assert_eq!(parse(&good()).unwrap().tls, TlsSettings::default());
     let tls = |keys: &str| format!("{}[tls]\n{keys}", good());

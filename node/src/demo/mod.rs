@@ -127,6 +127,7 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     create_sink(client).await?;
     let account = customers.into_iter().next().context("there are no customers")?;
     payments::request_credit(client, &account).await?;
+    client.post("/api/v2/ledger/checks", "demo-books", &json!({})).await?;
     Ok(Demo { account, skus: goods.skus, owner: None, agent: Some(agent) })
 }
 

@@ -5,14 +5,15 @@ use std::{io, sync::Arc};
 use agora_api::Https;
 use agora_load::http_port::TlsClient;
 use agora_raft::{BoxFuture, NetStream};
-use rustls::ServerConfig;
+use rustls::{ServerConfig, server::Acceptor};
 use tokio::net::TcpStream;
-use tokio_rustls::TlsAcceptor;
+use tokio_rustls::LazyConfigAcceptor;
 
 use super::{
     client::client_of,
     files::{FileValidity, KeyedCertificate, unusable},
     peers::{PeerCertificate, PeerNet},
+    public::PublicTls,
     reload::{Certified, Reloaded},
     trust,
 };
@@ -21,6 +22,7 @@ use crate::config::{PortTls, TlsSettings};
 /// The port for clients, with the certificate in use.
 pub struct HttpTls {
     pub certificate: Arc<Reloaded<HttpsCertificate>>,
+    pub public: Arc<PublicTls>,
     /// The connections between nodes, which have read the CA as well.
     peers: Option<Arc<Reloaded<PeerCertificate>>>,
     accepts_plain: bool,
@@ -52,14 +54,25 @@ impl HttpTls {
             let client = if needs_client { Some(client_of(&settings, files.get(2))?) } else { None };
             Ok(HttpsCertificate { config: Arc::new(config), client, validity })
         })?;
-        Ok(HttpTls { certificate: Arc::new(certificate), peers, accepts_plain: port.accepts_plain })
+        Ok(HttpTls {
+            certificate: Arc::new(certificate),
+            public: Arc::default(),
+            peers,
+            accepts_plain: port.accepts_plain,
+        })
     }
 }
 
 impl Https for HttpTls {
     fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>> {
-        let accepting = TlsAcceptor::from(self.certificate.get().config.clone()).accept(stream);
-        Box::pin(async move { Ok(Box::new(accepting.await?) as Box<dyn NetStream>) })
+        let (own, public) = (self.certificate.get().config.clone(), self.public.get());
+        Box::pin(async move {
+            let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+            let public = public
+                .filter(|public| handshake.client_hello().server_name().is_some_and(|name| public.has_name(name)));
+            let config = public.map_or(own, |public| public.config.clone());
+            Ok(Box::new(handshake.into_stream(config).await?) as Box<dyn NetStream>)
+        })
     }
 
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>> {

@@ -9,17 +9,18 @@ mod client;
 mod files;
 mod http;
 mod peers;
+mod public;
 mod reload;
 mod trust;
 mod validity;
 
 use std::sync::Arc;
 
-use agora_api::Expiry;
+use agora_api::{AcmeConfig, Expiry};
 
 pub use self::{authority::Authority, client::client};
 use self::{http::HttpTls, peers::PeerNet};
-use crate::config::TlsSettings;
+use crate::config::{AcmeSettings, TlsSettings};
 
 /// The encrypted ports of a node. `None` is a port without TLS.
 pub struct NodeTls {
@@ -43,6 +44,12 @@ impl NodeTls {
         }
     }
 
+    /// Returns `None` if the node orders no public certificate.
+    pub fn acme(&self, settings: &AcmeSettings) -> Option<AcmeConfig> {
+        let port = self.https.as_ref().filter(|_| !settings.terms.domains.is_empty())?.public.clone();
+        Some(AcmeConfig { terms: settings.terms.clone(), email: settings.email.clone(), port })
+    }
+
     /// Keeps reading files that change. Must be called within a runtime.
     pub fn watch(&self) {
         self.https.iter().for_each(|port| port.certificate.watch());
@@ -55,6 +62,7 @@ impl Expiry for NodeTls {
         let mut expiries = Vec::new();
         if let Some(port) = &self.https {
             expiries.push(("http", port.certificate.get().validity.time.until_s));
+            expiries.extend(port.public.get().map(|public| ("acme", public.validity.until_s)));
         }
         if let Some(net) = &self.peers {
             let certificate = net.certificate.get();

@@ -17,6 +17,7 @@ use crate::{
         Commission, CommissionSettings, PayoutGuard, Withdrawal,
     },
     annotation::Annotation,
+    books::BooksCheck,
     buyers::{
         Cart, Customer, CustomerIdentity, CustomerLevels, CustomerNote, CustomerSession, PastOrder, SignInSettings,
         SmsChallenge, SmsCount,
@@ -37,8 +38,8 @@ use crate::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
     shop::{
-        CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, QueuePlace, Redirect, ReportExport,
-        SalesDrop, VisitCount, VisitSettings,
+        CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace,
+        Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -90,6 +91,8 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<StockAlert>(),
     DocumentRules::of::<SafetyPolicy>(),
     DocumentRules::of::<StockCheck>(),
+    DocumentRules::of::<BooksCheck>(),
+    DocumentRules::of::<PublicCertificate>(),
     DocumentRules::of::<Aftersale>(),
     DocumentRules::of::<AftersaleSettings>(),
     DocumentRules::of::<WalletCredit>(),

@@ -86,6 +86,9 @@ pub enum OpsProblem {
     SinkFailing,
     SinkDisabled,
     SalesDropped,
+    BooksDiffer,
+    BooksCheckFailed,
+    CertificateFailing,
     ReportExportFailing,
 }
 
@@ -94,6 +97,8 @@ impl OpsProblem {
     pub fn permission(self) -> Permission {
         match self {
             Self::DeadLetter | Self::ReconciliationFailed => Permission::PaymentsRead,
+            Self::BooksDiffer | Self::BooksCheckFailed => Permission::PaymentsRead,
+            Self::CertificateFailing => Permission::ClusterRead,
             Self::ImportFailed => Permission::CatalogWrite,
             Self::WebhookFailing
             | Self::WebhookDisabled

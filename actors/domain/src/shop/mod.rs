@@ -9,6 +9,7 @@ mod link;
 mod opening;
 mod order_numbers;
 mod payment_choice;
+mod public_certificate;
 mod queue_place;
 mod redirect;
 mod report_export;
@@ -29,6 +30,7 @@ pub use order_numbers::{
     FIRST_ORDER_NUMBER, NumberingChange, ORDER_NUMBER_START_MAX, ORDER_PREFIX_CHARS_MAX, OrderNumbering, bare_number,
 };
 pub use payment_choice::{MethodObstacle, PaymentCase};
+pub use public_certificate::{CertificateAction, CertificateTerms, IssuedCertificate, PublicCertificate};
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};
 pub use redirect::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect};
 pub use report_export::{ReportExport, ReportExportAction};

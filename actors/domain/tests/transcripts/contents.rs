@@ -9,6 +9,7 @@ use agora_domain::{
         Commission, CommissionSettings, PayoutGuard, Withdrawal,
     },
     annotation::Annotation,
+    books::BooksCheck,
     buyers::{
         Cart, Customer, CustomerIdentity, CustomerLevels, CustomerNote, CustomerSession, PastOrder, SignInSettings,
         SmsChallenge, SmsCount,
@@ -29,8 +30,8 @@ use agora_domain::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
     shop::{
-        CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, QueuePlace, Redirect, ReportExport,
-        SalesDrop, VisitCount, VisitSettings,
+        CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace,
+        Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -345,6 +346,12 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<StockCheck>(&[
             r#"{"status":"REPAIRED","started_by":"shop","as_of_index":90,"checked":{"skus":1,"movements":3,"orders":1,"reservations":0,"transfers":0,"skus_without_history":0},"diff_count":1,"diffs":[{"sku_id":"sku_01m7vzb9ad0000000100000006","sku_code":"TEA","location_id":"default","figure":"reserved","source":"HOLDERS","live":5,"expected":2,"repairable":true}],"earlier_repairs":0,"repair":{"note":"No order","requested_by":"shop","approved_by":"stf_01m7vzb9ad0000000100000007"}}"#,
             r#"{"status":"DIFFERENCES","started_by":"shop","as_of_index":90,"checked":{"skus":1,"movements":3,"orders":1,"reservations":0,"transfers":0,"skus_without_history":0,"agent_stocks":1,"agent_movements":2,"agent_deliveries":1},"diff_count":1,"diffs":[{"sku_id":"sku_01m7vzb9ad0000000100000006","sku_code":"TEA","location_id":null,"figure":"reserved","source":"HOLDERS","live":5,"expected":2,"repairable":false,"agent_id":"agt_01m7vzb9ad0000000100000005"}],"earlier_repairs":0,"repair":null}"#,
+        ]),
+        check::<BooksCheck>(&[
+            r#"{"status":"DIFFERENCES","started_by":"shop","result":{"as_of_index":90,"checked":{"orders":1,"skus":1,"payments":1,"refunds":0,"coupons":0,"commissions":0,"ledger_accounts":2,"audit_entries":7},"difference_count":1,"differences":[{"area":"LEDGER","rule":"REVENUE","subject":null,"related":null,"currency":"CNY","found":1,"expected":2}]},"error":null}"#,
+        ]),
+        check::<PublicCertificate>(&[
+            r#"{"issued":{"terms":{"directory":"https://ca.example/dir","domains":["shop.example"]},"valid_from":"2026-11-10T16:00:00.000Z","expires_at":"2027-02-08T16:00:00.000Z"},"chain":"pem","encrypted_keys":"AAAA","attempted":{"directory":"https://ca.example/dir","domains":["shop.example"]},"order_url":"https://ca.example/1","challenges":["a.b"],"attempts":1,"retry_at":"2027-01-10T16:00:00.000Z","last_error":"timed out","renewal_requested":false}"#,
         ]),
         check::<AgentStock>(&[
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000005","sku_id":"sku_01m7vzb9ad0000000100000006","on_hand":5,"reserved":2,"movement_count":2,"last_movement_id":"amv_01m7vzb9ad0000000100000007"}"#,

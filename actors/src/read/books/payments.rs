@@ -35,18 +35,26 @@ pub(super) fn check_payment(view: &ReadView, id: Uid, payment: &Payment, tally: 
     if !view.order(order)?.is_some_and(|order| order.receipt_sources().any(|source| source.payment == id)) {
         tally.compare(BooksRule::PaymentAmount, (&name, order), paid_to_order(payment), None);
     }
-    let mut paid_out_minor = 0;
-    for refund in view.document_ids::<Refund>(Refund::of_order(order), None, false) {
-        let refund = view.content::<Refund>(refund?.uid())?.filter(|refund| refund.status.is_granted());
-        let payouts = refund.iter().flat_map(|refund| &refund.payouts);
-        // A payment still counts a payout that the buyer's bank has returned.
-        let paid =
-            payouts.filter(|payout| payout.payment_id == Some(name) && (payout.has_succeeded() || payout.bounced));
-        paid_out_minor += paid.map(|payout| payout.amount.minor).sum::<i64>();
-    }
+    let paid_out_minor = paid_out_minor(view, name, payment)?;
     let money = |minor| Some(Money::new(minor, payment.currency));
     tally.compare(BooksRule::PaymentRefunds, (&name, order), money(payment.refunded_minor), money(paid_out_minor));
     Ok(())
+}
+
+/// Returns the sum of the payouts that a payment counts, which includes those that have bounced.
+fn paid_out_minor(view: &ReadView, id: DocumentId<Payment>, payment: &Payment) -> Result<i64> {
+    let (mut sum_minor, mut counts_surplus) = (0, payment.surplus);
+    for refund in view.document_ids::<Refund>(Refund::of_order(payment.order_id), None, false) {
+        let Some(refund) = view.content::<Refund>(refund?.uid())? else { continue };
+        for payout in refund.payouts.iter().filter(|payout| payout.payment_id == Some(id)) {
+            // Any surplus but the payment itself comes from an undone reversal, and was counted before.
+            let counts = refund.cause != RefundCause::Surplus || std::mem::take(&mut counts_surplus);
+            if counts && refund.status.is_granted() && (payout.has_succeeded() || payout.bounced) {
+                sum_minor += payout.amount.minor;
+            }
+        }
+    }
+    Ok(sum_minor)
 }
 
 pub(super) fn check_refund(view: &ReadView, id: Uid, refund: &Refund, tally: &mut BooksTally) -> Result<()> {

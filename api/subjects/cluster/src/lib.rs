@@ -1,6 +1,8 @@
 //! The endpoints for operators: members, backups, upgrades and health.
 
+mod acme;
 mod addresses;
+pub mod audit_chain;
 pub mod backups;
 mod cluster;
 pub mod health;
@@ -9,17 +11,16 @@ mod upgrade;
 
 use agora_api_base::{
     endpoint::Endpoint,
+    prometheus::MetricsPage,
     response::{descriptions::described, schema::union},
+    state::ApiState,
     subject::{Chapter, Subject},
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject {
-    start: keys::start,
-    write_metrics: keys::write_metrics,
-    chapter: CHAPTER,
-    ..Subject::new(endpoints, schemas)
-};
+pub use self::acme::challenge_router;
+
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Operation",
@@ -29,10 +30,22 @@ const CHAPTER: Chapter = Chapter {
     ],
 };
 
+fn start(api: &ApiState) {
+    keys::start(api);
+    acme::start(api);
+}
+
+fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    keys::write_metrics(api, page);
+    acme::write_metrics(api, page);
+}
+
 fn endpoints() -> Vec<Endpoint> {
     [
         cluster::endpoints(),
         addresses::endpoints(),
+        acme::endpoints(),
+        audit_chain::endpoints(),
         backups::endpoints(),
         upgrade::endpoints(),
         keys::endpoints(),
@@ -45,6 +58,8 @@ fn schemas() -> Value {
     let schemas = union([
         cluster::schemas(),
         addresses::schemas(),
+        acme::schemas(),
+        audit_chain::schemas(),
         backups::schemas(),
         upgrade::schemas(),
         keys::schemas(),

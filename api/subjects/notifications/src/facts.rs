@@ -320,6 +320,13 @@ fn alert(view: &ReadView, message: &Notification, problem: OpsProblem, language:
             format!("/reconciliations/{id}"),
             about::<Reconciliation>(view, message)?.and_then(|run| run.last_error),
         ),
+        OpsProblem::BooksDiffer => (["The books do not add up", "账目自检发现差异"], format!("/books/{id}"), None),
+        OpsProblem::BooksCheckFailed => {
+            (["The books could not be checked", "账目自检失败"], format!("/books/{id}"), None)
+        }
+        OpsProblem::CertificateFailing => {
+            (["The shop cannot get its HTTPS certificate", "无法获取 HTTPS 证书"], "/certificate".to_owned(), None)
+        }
         OpsProblem::WebhookFailing => {
             (["A webhook keeps failing", "Webhook 持续失败"], format!("/webhooks/{id}"), Some(id))
         }

@@ -39,6 +39,7 @@ fn endpoints() -> Vec<Endpoint> {
         reversals::endpoints(),
         reconciliations::endpoints(),
         ledger::endpoints(),
+        ledger::checks::endpoints(),
         ledger::receipts::endpoints(),
     ]
     .concat()
@@ -51,6 +52,7 @@ fn schemas() -> Value {
         reversals::schemas(),
         reconciliations::schemas(),
         ledger::schemas(),
+        ledger::checks::schemas(),
         ledger::receipts::schemas(),
     ]);
     described(schemas, include_str!("descriptions.txt"))
@@ -59,11 +61,13 @@ fn schemas() -> Value {
 fn start(api: &ApiState) {
     jobs::payment_and_refund_calls::start(api);
     jobs::reconciliation::start(api);
+    jobs::books_checks::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     payments::write_metrics(api, page);
     let Ok(view) = api.shop.read_local() else { return };
+    ledger::checks::write_metrics(&view, page);
     if let Ok(Backlog { differences, overdue_days }) = Backlog::of(&view) {
         page.gauge("agora_reconciliation_differences", "Open differences to the providers' records.", differences);
         page.gauge("agora_reconciliation_overdue_days", "Days whose reconciliation is overdue.", overdue_days);

@@ -180,6 +180,9 @@ fn of_document(
             Some(Notification { order_id, ..about(Scene::DisputeOpened) })
         }
         "catalog.import.failed" => alert(OpsProblem::ImportFailed, rules.id_text(id)),
+        "payment.books_check.differed" => alert(OpsProblem::BooksDiffer, rules.id_text(id)),
+        "payment.books_check.failed" => alert(OpsProblem::BooksCheckFailed, rules.id_text(id)),
+        "shop.certificate.failing" => alert(OpsProblem::CertificateFailing, rules.id_text(id)),
         "buyers.sms_count.low" => alert(OpsProblem::SmsCodesLow, rules.id_text(id)),
         "buyers.sms_count.exhausted" => alert(OpsProblem::SmsCodesExhausted, rules.id_text(id)),
         "shop.sink.failing" => alert(OpsProblem::SinkFailing, rules.id_text(id)),

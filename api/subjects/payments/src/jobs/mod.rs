@@ -1,5 +1,6 @@
-//! Work of the leader: the calls for payments and refunds, and the reconciliation.
+//! Work of the leader: the calls for payments and refunds, the reconciliation, and checks of the books.
 
+pub mod books_checks;
 mod mock_callbacks;
 pub mod payment_and_refund_calls;
 mod payout_calls;

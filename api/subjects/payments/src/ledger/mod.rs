@@ -1,6 +1,7 @@
 //! `/ledger`: the accounts of the books, their postings, and the trial balance.
 
 mod chart;
+pub mod checks;
 mod entries;
 mod export;
 pub mod receipts;

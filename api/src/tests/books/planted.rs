@@ -1,0 +1,174 @@
+//! Each rule finds a fault that is planted in a copy of a shop's rows.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
+};
+
+use agora_domain::{
+    Document, Kind,
+    books::{BooksDifference, BooksRule, BooksRule::*},
+    document::DocumentRules,
+    fact::EntryFact,
+    ledger::LedgerRow,
+};
+use agora_storage::{Keyspace, MemRows, Rows, codec, key};
+
+use super::*;
+
+/// The format of rows without an extension.
+const ROW_VERSION: u8 = 2;
+
+#[derive(Clone)]
+struct CopiedRows(BTreeMap<(Keyspace, Vec<u8>), Vec<u8>>);
+
+impl CopiedRows {
+    fn of(bench: &Bench) -> Self {
+        let (view, mut rows) = (bench.state.shop.cluster().rows().view().unwrap(), BTreeMap::new());
+        for space in [Keyspace::Meta, Keyspace::Entity, Keyspace::Index, Keyspace::Feed] {
+            let all = view.scan(space, Bound::Unbounded, Bound::Unbounded, false).map(Result::unwrap);
+            rows.extend(all.map(|(key, row)| ((space, key), row)));
+        }
+        Self(rows)
+    }
+
+    fn differences(self) -> Vec<BooksDifference> {
+        let rows = MemRows::new();
+        rows.ingest(self.0.into_iter().map(|((space, key), row)| (space, key, row)).collect()).unwrap();
+        rows.ingest_finish(1).unwrap();
+        ReadView::of(&rows).unwrap().check_books().unwrap().differences
+    }
+
+    /// Changes the entities of a kind, and removes those for which `change` returns false.
+    fn changed(&self, kind: Kind, change: impl Fn(&mut Vec<u8>) -> bool) -> Self {
+        let mut copy = self.clone();
+        copy.0.retain(|(space, key), row| *space != Keyspace::Entity || key[0] != kind as u8 || change(row));
+        copy
+    }
+
+    fn without(&self, kind: Kind) -> Self {
+        self.changed(kind, |_| false)
+    }
+
+    /// Sets a field in all documents of a kind, or removes them.
+    fn documents(&self, name: &str, field: Option<(&str, Value)>) -> Self {
+        self.changed(Kind::Document, |row| {
+            let document: Document = codec::unframe(ROW_VERSION, row).unwrap();
+            if DocumentRules::find(document.kind).unwrap().kind.name != name {
+                return true;
+            }
+            let Some((pointer, value)) = &field else { return false };
+            let mut body: Value = serde_json::from_str(&document.body).unwrap();
+            *body.pointer_mut(pointer).unwrap() = value.clone();
+            *row = codec::frame(ROW_VERSION, &Document { body: body.to_string().into(), ..document });
+            true
+        })
+    }
+
+    fn with_credit(&self, account: LedgerAccount) -> Self {
+        let (mut copy, row) = (self.clone(), LedgerRow { credit_minor: 1, ..LedgerRow::empty(account, Currency::CNY) });
+        let key = key::entity(Kind::Ledger as u8, account.row_id(Currency::CNY));
+        copy.0.insert((Keyspace::Entity, key.into()), codec::frame(ROW_VERSION, &row));
+        copy
+    }
+}
+
+/// A shop with an unpaid order that has a coupon, and an agent's order that is paid and partly refunded.
+async fn trading_shop() -> CopiedRows {
+    let bench = Bench::with_paused_clock().await;
+    bench.offer_all_methods().await;
+    let create = async |path: &str, body| bench.write(post(&format!("/api/v2/{path}"), body)).await.expect(201);
+    let (tea, buyer) = (bench.sku("TEA", 50_000, 100).await, bench.account(1_000_000).await);
+    let agent = text(&create("agents", json!({"customer_id": bench.account(0).await})).await["id"]);
+    let promotion = create("promotions", rules::promotion(json!({"needs_coupon": true}))).await;
+    create("coupons/batches", json!({"code": "NEW", "promotion_id": promotion["id"], "public": true})).await;
+    let lines = items(&[(&tea, 2)]);
+    create("orders", json!({"user_id": buyer, "items": lines, "coupon_codes": ["NEW"], "payment_provider": "balance"}))
+        .await;
+    let number =
+        create("orders", json!({"user_id": buyer, "items": lines, "agent_id": agent})).await["order_no"].take();
+    create("payments", json!({"order_no": number, "provider": "balance"})).await;
+    create("refunds", json!({"order_no": number, "lines": [{"line_id": 1, "quantity": 1}]})).await;
+    let bonus = json!({"amount": money(500), "reason": "Bonus"});
+    bench.write(post(&format!("/api/v2/agents/{agent}/adjust"), bonus)).await.expect(200);
+    CopiedRows::of(&bench)
+}
+
+#[tokio::test(start_paused = true)]
+async fn every_rule_finds_its_planted_difference() {
+    let rows = trading_shop().await;
+    let set = |kind, pointer, value: Value| rows.documents(kind, Some((pointer, value)));
+    let cases: Vec<(CopiedRows, &[BooksRule])> = vec![
+        (rows.clone(), &[]),
+        (rows.without(Kind::Sku), &[StockMovements, StockHolders]),
+        (
+            rows.without(Kind::Order),
+            &[StockHolders, PaymentAmount, RefundAmount, WalletHolds, CouponUse, CommissionAmount, Revenue],
+        ),
+        (rows.without(Kind::Account), &[WalletHolds, WalletBalance]),
+        (rows.without(Kind::Quota), &[CouponCount]),
+        (rows.without(Kind::Ledger), &[Revenue, WalletBalance, AgentLedger]),
+        (rows.documents("payment", None), &[PaymentAmount]),
+        (set("payment", "/amount_minor", json!(99_999)), &[PaymentAmount]),
+        (set("payment", "/status", json!("FAILED")), &[PaymentAmount]),
+        (set("payment", "/refunded_minor", json!(0)), &[PaymentRefunds]),
+        (rows.documents("refund", None), &[PaymentRefunds, RefundAmount]),
+        (set("refund", "/amount/currency", json!("USD")), &[RefundAmount]),
+        (set("refund", "/payouts/0/status", json!("FAILED")), &[PaymentRefunds, RefundsOwed]),
+        (rows.documents("coupon", None), &[CouponUse, CouponCount]),
+        (set("coupon", "/status", json!("AVAILABLE")), &[CouponUse]),
+        (set("coupon", "/status", json!("REDEEMED")), &[CouponUse]),
+        (rows.documents("commission", None), &[CommissionAmount, AgentLedger]),
+        (set("commission", "/voided", json!(true)), &[CommissionAmount]),
+        (set("commission", "/released_at", json!("2026-11-10T16:00:00.000Z")), &[AgentEarnings, AgentLedger]),
+        (rows.documents("balance_entry", None), &[AgentEntries]),
+        (set("agent_balance", "/withdrawing_minor", json!(1)), &[AgentEntries, AgentWithdrawals, AgentLedger]),
+        (rows.with_credit(LedgerAccount::Bank), &[TrialBalance]),
+        (rows.with_credit(LedgerAccount::ShippingIncome), &[TrialBalance, Shipping]),
+        (rows.with_credit(LedgerAccount::TaxPayable), &[TrialBalance, Tax]),
+        (rows.with_credit(LedgerAccount::CustomerDeposits), &[TrialBalance, Deposits]),
+        (rows.with_credit(LedgerAccount::RefundsPayable), &[TrialBalance, RefundsOwed]),
+    ];
+    let mut tested = BTreeSet::from([AuditChain]);
+    for (case, (planted, expected)) in cases.into_iter().enumerate() {
+        let found: BTreeSet<BooksRule> = planted.differences().iter().map(|difference| difference.rule).collect();
+        assert_eq!(Vec::from_iter(found), expected, "case {case}");
+        tested.extend(expected);
+    }
+    assert_eq!(Vec::from_iter(tested), BooksRule::ALL);
+}
+
+#[tokio::test(start_paused = true)]
+async fn any_change_of_the_feed_names_its_entry() {
+    let rows = trading_shop().await;
+    let named = |planted: CopiedRows| {
+        let [difference] = &planted.differences()[..] else { panic!("not exactly one difference") };
+        assert_eq!(difference.rule, AuditChain);
+        difference.subject.as_ref().unwrap().parse::<u64>().unwrap()
+    };
+    let mut indexes = Vec::new();
+    for (place, row) in rows.0.iter().filter(|((space, _), _)| *space == Keyspace::Feed) {
+        let (index, sub) = key::parse_feed(&place.1).unwrap();
+        let mut forgeries = vec![Some([row.as_slice(), b"!"].concat()), None];
+        if sub == 0 {
+            indexes.push(index);
+            let fact: EntryFact = codec::unframe(ROW_VERSION, row).unwrap();
+            let facts = [EntryFact { time_ms: 1, ..fact }, EntryFact { prev_head: [1; 32], ..fact }];
+            forgeries.extend(facts.map(|fact| Some(codec::frame(ROW_VERSION, &fact))));
+        }
+        for forgery in forgeries {
+            let mut planted = rows.clone();
+            planted.0.remove(place);
+            planted.0.extend(forgery.map(|row| (place.clone(), row)));
+            assert_eq!(named(planted), index, "row {sub}");
+        }
+    }
+    assert!(indexes.len() > 10);
+    for (at, index) in indexes.iter().enumerate() {
+        let mut planted = rows.clone();
+        planted
+            .0
+            .retain(|(space, row_key), _| *space != Keyspace::Feed || key::parse_feed(row_key).unwrap().0 != *index);
+        assert_eq!(named(planted), indexes[at.checked_sub(1).unwrap_or(1)], "without entry {index}");
+    }
+}

@@ -1,0 +1,59 @@
+//! ACME with an authority that is busy. `deploy/tests/acme.py` has one that issues certificates.
+
+use std::ops::Range;
+
+use agora_domain::{
+    shop::CertificateTerms,
+    time::{HOUR_MS, Timestamp},
+};
+use http::StatusCode;
+
+use super::*;
+use crate::{AcmeConfig, PublicPort};
+
+const CERTIFICATE: &str = "/api/v2/cluster/certificate";
+
+struct UnusedPort;
+
+impl PublicPort for UnusedPort {
+    fn validity(&self, _: &str, _: &str) -> Option<Range<i64>> {
+        None
+    }
+
+    fn present(&self, _: &[String], _: &str, _: &str) -> Result<(), String> {
+        Err("no certificate was issued".to_owned())
+    }
+}
+
+fn renew() -> Ask {
+    post(&format!("{CERTIFICATE}/renew"), json!({}))
+}
+
+#[tokio::test]
+async fn acme_is_off_without_domains() {
+    let bench = Bench::start().await;
+    assert_eq!(bench.send(get(CERTIFICATE)).await.expect(200)["status"], "OFF");
+    bench.send(renew()).await.problem(409, "INVALID_TRANSITION");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_busy_authority_gets_the_pause_that_it_demands() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let directory = format!("http://{}/dir", listener.local_addr().unwrap());
+    let busy = Router::new().fallback(async || (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "7200")], "slow down"));
+    tokio::spawn(axum::serve(listener, busy).into_future());
+    let terms = CertificateTerms { directory, domains: vec!["shop.test".to_owned()] };
+    let acme = Some(AcmeConfig { terms, email: None, port: Arc::new(UnusedPort) });
+    let bench = Bench::with(ApiConfig { acme, ..ApiConfig::default() }).await;
+    for attempts in 1..=3 {
+        if attempts > 1 {
+            bench.send(renew()).await.expect(202);
+        }
+        let state = bench.until(CERTIFICATE, |state| state["status"] == "FAILING").await;
+        assert!(state["attempts"] == attempts && text(&state["last_error"]).contains("slow down"), "{state}");
+        let next: Timestamp = serde_json::from_value(state["next_attempt_at"].clone()).unwrap();
+        assert!(next.ms() > bench.state.shop.wall_ms() + HOUR_MS, "{state}");
+    }
+    let feed = bench.state.shop.read_local().unwrap().feed(0, 100).unwrap();
+    assert_eq!(format!("{feed:?}").matches("shop.certificate.failing").count(), 1);
+}

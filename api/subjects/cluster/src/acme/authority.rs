@@ -1,0 +1,64 @@
+//! HTTP to the authority, through the proxy and with the CAs of `[outbound]`.
+
+use std::{
+    error::Error as _,
+    sync::{
+        Arc,
+        atomic::{AtomicU32, Ordering},
+    },
+    time::Duration,
+};
+
+use agora_connectors::OutboundClient;
+use agora_raft::BoxFuture;
+use bytes::Bytes;
+use http::{Request, Response, StatusCode, header::RETRY_AFTER};
+use http_body_util::{BodyExt, Limited};
+use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// Maximum size of a response, in bytes. A chain of this size still fits into its document.
+const RESPONSE_BYTES_MAX: usize = 32 * 1024;
+
+#[derive(Clone)]
+pub struct AcmeClient {
+    client: reqwest::Client,
+    demanded_pause_s: Arc<AtomicU32>,
+}
+
+impl AcmeClient {
+    pub fn new(outbound: &OutboundClient) -> Self {
+        Self { client: outbound.get(), demanded_pause_s: Arc::default() }
+    }
+
+    /// Returns the `Retry-After` of a busy authority, or 0.
+    pub fn demanded_pause_ms(&self) -> i64 {
+        i64::from(self.demanded_pause_s.load(Ordering::Relaxed)) * 1_000
+    }
+
+    async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<BytesResponse, Error> {
+        let (head, body) = request.into_parts();
+        let Ok(body) = body.collect().await;
+        let request = self.client.request(head.method, head.uri.to_string()).headers(head.headers);
+        let response = request.body(body.to_bytes()).timeout(REQUEST_TIMEOUT).send().await.map_err(|error| {
+            let cause = std::iter::successors(error.source(), |&cause| cause.source()).last();
+            Error::Other(format!("cannot reach {}: {}", head.uri, cause.unwrap_or(&error)).into())
+        })?;
+        let (parts, body) = Response::<reqwest::Body>::from(response).into_parts();
+        let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await.map_err(Error::Other)?.to_bytes();
+        // These say nothing about the order or the account, so they must not become an `Error::Api`.
+        if parts.status == StatusCode::TOO_MANY_REQUESTS || parts.status.is_server_error() {
+            let seconds = parts.headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+            self.demanded_pause_s.store(seconds.unwrap_or(0), Ordering::Relaxed);
+            let text = String::from_utf8_lossy(&body);
+            return Err(Error::Other(format!("{} responded {}: {text}", head.uri, parts.status).into()));
+        }
+        Ok(BytesResponse { parts, body: Box::new(body) })
+    }
+}
+
+impl HttpClient for AcmeClient {
+    fn request(&self, request: Request<BodyWrapper<Bytes>>) -> BoxFuture<'static, Result<BytesResponse, Error>> {
+        Box::pin(self.clone().send(request))
+    }
+}

@@ -1,0 +1,69 @@
+//! The document of the certificate, with its keys decrypted.
+
+use std::time::Duration;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+    },
+    endpoint::written_document,
+    response::problem::ApiResult,
+    state::ApiState,
+    vault::KeyVault,
+};
+use agora_connectors::ProviderKeys;
+use agora_domain::{
+    Command, Document,
+    document::{DocumentBody, DocumentOperation, DocumentRequest, state::version_before},
+    shop::{CertificateAction, PublicCertificate},
+};
+use tokio::time::Instant;
+
+/// The names in [`StoredCertificate::keys`].
+pub const ACCOUNT: &str = "account";
+pub const CERTIFICATE_KEY: &str = "certificate";
+pub const ORDER_KEY: &str = "order";
+
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub struct StoredCertificate {
+    pub content: PublicCertificate,
+    /// Empty if another secret has encrypted them.
+    pub keys: ProviderKeys,
+    version: u64,
+}
+
+impl StoredCertificate {
+    /// Reads this node's rows, however old they are.
+    pub fn read(api: &ApiState) -> ApiResult<Self> {
+        let id = PublicCertificate::KIND.only_id();
+        let document = ReadView::of(api.shop.cluster().rows().as_ref())?.document::<PublicCertificate>(id.into())?;
+        let content: PublicCertificate = document.as_ref().map(Document::read).transpose()?.unwrap_or_default();
+        let keys = vault(api).decrypt(&content.encrypted_keys).unwrap_or_default();
+        Ok(Self { content, keys, version: version_before(document.as_ref(), PublicCertificate::KIND.number, id) })
+    }
+
+    /// Fails if the document has changed since it was read, so a former leader overwrites nothing.
+    pub async fn write(&mut self, api: &ApiState) -> ApiResult<()> {
+        self.content.encrypted_keys = vault(api).encrypt(&self.keys);
+        let command = command(&CertificateAction::Record(Box::new(self.content.clone())), Some(self.version));
+        let written = accepted(api.shop.submit(write_once(api, command), Instant::now() + WRITE_TIMEOUT).await?)?;
+        self.version = written_document(&written)?.version;
+        Ok(())
+    }
+}
+
+pub fn content(view: &ReadView) -> ApiResult<PublicCertificate> {
+    Ok(view.content(PublicCertificate::KIND.only_id())?.unwrap_or_default())
+}
+
+pub fn command(action: &CertificateAction, if_version: Option<u64>) -> Command {
+    let (kind, operation) = (PublicCertificate::KIND, DocumentOperation::Perform(json_text(action)));
+    Command::Document(DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version, operation })
+}
+
+fn vault(api: &ApiState) -> KeyVault {
+    KeyVault::new(&api.config.keyring)
+}

@@ -1,0 +1,68 @@
+//! `/cluster/audit-chain/verify`: verifies the audit chain in the rows of the node that responds.
+
+use agora_actors::read::ChainReport;
+use agora_api_base::{
+    config::ApiConfig,
+    endpoint::{Call, Endpoint},
+    parts::Part,
+    request::body::{Nothing, parse_or_empty},
+    response::{
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{about, boolean, count, hex, object, or_null, time},
+        time::Time,
+    },
+};
+use agora_domain::people::Permission;
+use http::Method;
+use serde_json::{Value, json};
+use tokio::sync::Mutex;
+
+/// Lets one verification run at a time.
+struct ChainTurn(Mutex<()>);
+
+impl Part for ChainTurn {
+    fn new(_: &ApiConfig) -> Self {
+        Self(Mutex::new(()))
+    }
+}
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::act(Method::POST, "/api/v2/cluster/audit-chain/verify", "verifyAuditChain", verify)
+            .needs(Permission::ClusterWrite)
+            .about("Reads the whole audit chain of this node, and names the first entry that was changed.")
+            .may_take("Nothing")
+            .gives("AuditChainCheck"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let entry = object([
+        ("index", about(count(), "Its log index.")),
+        ("time", about(or_null(time()), "Its stored time; null if that is unreadable.")),
+    ]);
+    json!({"AuditChainCheck": object([
+        ("ok", about(boolean(), "Whether the whole chain is unchanged.")),
+        ("as_of_index", count()),
+        ("entries", about(count(), "The number of entries before the first changed one, or of all.")),
+        ("head", about(hex(64), "The hash of the chain after these entries.")),
+        ("first_changed", about(or_null(entry), "The first entry that was changed, or next to which entries are missing.")),
+    ])})
+}
+
+/// Returns the body of the response, also for a command that reads rows itself.
+pub fn chain_view(report: &ChainReport, index: u64) -> Value {
+    let head: String = report.head.iter().map(|byte| format!("{byte:02x}")).collect();
+    let changed = report.first_changed.map(|entry| json!({"index": entry.index, "time": entry.time_ms.map(Time)}));
+    json!({"ok": changed.is_none(), "as_of_index": index, "entries": report.entries, "head": head, "first_changed": changed})
+}
+
+async fn verify(mut call: Call) -> ApiResult<Reply> {
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    let _turn = call.api.part::<ChainTurn>().0.lock().await;
+    let view = call.api.shop.read_local()?;
+    let index = view.index();
+    let report = call.api.shop.verify_chain(view).await?;
+    Ok(Reply::json(Success::Ok, &chain_view(&report, index)))
+}

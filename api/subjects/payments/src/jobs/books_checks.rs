@@ -1,0 +1,104 @@
+//! Runs the checks of the books, and starts one every night.
+//!
+//! A running check is a document, so a new leader begins it again, and a missed night is made up for.
+
+use std::time::Duration;
+
+use agora_actors::{Job, read::PAGE_MAX};
+use agora_api_base::{
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+    },
+    response::{problem::ApiResult, time::ShopZone},
+    shared::settings::settings_in,
+    state::ApiState,
+};
+use agora_domain::{
+    AUDIT_LEVEL, Command,
+    books::{BooksCheck, BooksOutcome},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    time::HOUR_MS,
+};
+use tokio::time::{Instant, sleep, timeout_at};
+
+use crate::ledger::checks::creation;
+
+/// Time from the shop's midnight to the nightly check, in milliseconds.
+const NIGHT_MS: i64 = 3 * HOUR_MS;
+/// Interval at which the leader tests whether the nightly check is due. A new leader waits as long.
+const SCHEDULE_INTERVAL: Duration = Duration::from_secs(10 * 60);
+/// Shortest interval between two searches for requested checks.
+const SEARCH_INTERVAL: Duration = Duration::from_millis(500);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Pause after a result could not be stored, because each repetition reads all rows.
+const FAILURE_PAUSE: Duration = Duration::from_secs(60);
+
+pub fn start(api: &ApiState) {
+    let state = api.clone();
+    api.shop.start_job("books", move |job| {
+        let api = state.clone();
+        async move { run(&api, &job).await.map_err(|problem| problem.detail.to_string()) }
+    });
+}
+
+async fn run(api: &ApiState, job: &Job) -> ApiResult<()> {
+    let (mut applied, mut schedule_at) = (api.shop.feed_wake(), Instant::now() + SCHEDULE_INTERVAL);
+    loop {
+        if Instant::now() >= schedule_at {
+            schedule_at = Instant::now() + SCHEDULE_INTERVAL;
+            if is_due(api, job.log_time_ms())? {
+                write(api, creation(None)).await?;
+            }
+        }
+        finish_running(api).await?;
+        sleep(SEARCH_INTERVAL).await;
+        let _ = timeout_at(schedule_at, applied.changed()).await;
+    }
+}
+
+/// Whether no check has begun since the latest night, although the shop had data on the day before.
+fn is_due(api: &ApiState, now_ms: i64) -> ApiResult<bool> {
+    let view = api.shop.read_local()?;
+    let zone = ShopZone::named(settings_in(&view, &api.shop)?.time_zone.as_deref());
+    let midnight_ms = zone.day_start(now_ms - NIGHT_MS, 0);
+    Ok(api.shop.cluster().journal().feature_level() >= AUDIT_LEVEL
+        && view.time_at(view.feed_oldest()?)?.is_some_and(|first_ms| first_ms < midnight_ms)
+        && view.latest::<BooksCheck>(ListKey::ALL)?.is_none_or(|(id, _)| id.time_ms() < midnight_ms + NIGHT_MS))
+}
+
+/// Gives all running checks the result of one scan.
+async fn finish_running(api: &ApiState) -> ApiResult<()> {
+    let view = api.shop.read_local()?;
+    let running = view.documents::<BooksCheck>(BooksCheck::RUNNING, None, PAGE_MAX)?.items;
+    if running.is_empty() {
+        return Ok(());
+    }
+    let outcome = match api.shop.check_books(view).await {
+        Ok(result) => {
+            if let Some(first) = result.differences.first() {
+                let differences = result.difference_count;
+                tracing::error!(event = "books_differ", differences, %first, "the books differ; see /ledger/checks");
+            }
+            BooksOutcome::Finished(result)
+        }
+        Err(error) => {
+            tracing::error!(%error, "cannot read the rows for a check of the books; marking it as failed");
+            BooksOutcome::Failed(error.to_string())
+        }
+    };
+    for check in running {
+        let operation = DocumentOperation::Perform(json_text(&outcome));
+        let (id, if_version) = (Some(check.id), Some(check.version));
+        let request = DocumentRequest { kind: BooksCheck::KIND.number, id, if_version, operation };
+        if let Err(problem) = write(api, Command::Document(request)).await {
+            sleep(FAILURE_PAUSE).await;
+            return Err(problem);
+        }
+    }
+    Ok(())
+}
+
+async fn write(api: &ApiState, command: Command) -> ApiResult<()> {
+    accepted(api.shop.submit(write_once(api, command), Instant::now() + WRITE_TIMEOUT).await?).map(drop)
+}

@@ -1,0 +1,59 @@
+//! Section `[acme]`: the names for which the cluster orders a public certificate.
+
+use agora_domain::shop::CertificateTerms;
+use rustls::pki_types::DnsName;
+
+use super::{reader::ConfigReader, tls::TlsSettings};
+
+/// Maximum number of names in the certificate.
+const DOMAINS_MAX: usize = 25;
+
+/// Without domains, ACME is off.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AcmeSettings {
+    pub terms: CertificateTerms,
+    pub email: Option<String>,
+}
+
+pub fn acme(reader: &mut ConfigReader<'_>, tls: Option<&TlsSettings>) -> Option<AcmeSettings> {
+    let before = reader.problem_count();
+    let [domains, email, directory] = ["domains", "email", "directory"].map(|name| reader.text("acme", name));
+    let (domains, email, directory) = (domains?, email?.trim().to_owned(), directory?.trim().to_owned());
+    let names = domains.split(|one: char| one == ',' || one.is_whitespace()).filter(|name| !name.is_empty());
+    let mut domains: Vec<String> = names.map(|name| name.trim_end_matches('.').to_ascii_lowercase()).collect();
+    domains.sort_unstable();
+    domains.dedup();
+    for domain in &domains {
+        let advice = if domain.contains('*') {
+            "a wildcard cannot be validated over HTTP; list each name"
+        } else if !domain.is_ascii() {
+            "give the form of the name that begins with xn--"
+        } else if !domain.contains('.') || DnsName::try_from(domain.as_str()).is_err() {
+            "give a public host name such as shop.example, without https:// or a port"
+        } else {
+            continue;
+        };
+        reader.problem(format!("acme.domains contains {domain:?}: {advice}"));
+    }
+    if domains.len() > DOMAINS_MAX {
+        reader.problem(format!("acme.domains has {} names: give at most {DOMAINS_MAX}", domains.len()));
+    }
+    if !domains.is_empty() && tls.is_some_and(|tls| tls.http.is_none()) {
+        reader.problem(
+            "tls.http_certificate is empty, but acme.domains is given: nodes and commands need a certificate of \
+             their own; make one with `agora certificate`",
+        );
+    }
+    if !email.is_empty()
+        && (email.split('@').filter(|part| !part.is_empty()).count() != 2 || email.contains([' ', ':']))
+    {
+        reader.problem(format!("acme.email is {email:?}: give one e-mail address, or none"));
+    }
+    if !directory.parse::<http::Uri>().is_ok_and(|url| url.scheme_str() == Some("https")) {
+        reader.problem(format!(
+            "acme.directory is {directory:?}: give the https:// address of the authority's directory"
+        ));
+    }
+    let email = Some(email).filter(|email| !email.is_empty());
+    (reader.problem_count() == before).then_some(AcmeSettings { terms: CertificateTerms { directory, domains }, email })
+}

@@ -1,0 +1,64 @@
+//! The certificate that the cluster has ordered by ACME. Only clients that request one of its names get it.
+
+use std::{
+    ops::Range,
+    sync::{Arc, PoisonError, RwLock},
+};
+
+use agora_api::PublicPort;
+use rustls::{
+    ServerConfig,
+    pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
+};
+
+use super::{trust, validity::Validity};
+
+#[derive(Default)]
+pub struct PublicTls(RwLock<Option<Arc<PresentedCertificate>>>);
+
+pub struct PresentedCertificate {
+    domains: Vec<String>,
+    chain: String,
+    pub config: Arc<ServerConfig>,
+    pub validity: Validity,
+}
+
+impl PresentedCertificate {
+    pub fn has_name(&self, name: &str) -> bool {
+        self.domains.iter().any(|domain| domain.eq_ignore_ascii_case(name.trim_end_matches('.')))
+    }
+}
+
+impl PublicTls {
+    pub fn get(&self) -> Option<Arc<PresentedCertificate>> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+impl PublicPort for PublicTls {
+    fn validity(&self, chain: &str, key: &str) -> Option<Range<i64>> {
+        parse(chain, key).map(|(_, validity)| validity.from_s..validity.until_s)
+    }
+
+    fn present(&self, domains: &[String], chain: &str, key: &str) -> Result<(), String> {
+        if self.get().is_some_and(|present| present.chain == chain) {
+            return Ok(());
+        }
+        let (config, validity) = parse(chain, key).ok_or("the stored certificate cannot be used with its key")?;
+        let next = PresentedCertificate {
+            domains: domains.to_vec(),
+            chain: chain.to_owned(),
+            config: Arc::new(config),
+            validity,
+        };
+        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(next));
+        tracing::info!(event = "public_certificate", ?domains, "a public certificate is in use");
+        Ok(())
+    }
+}
+
+fn parse(chain: &str, key: &str) -> Option<(ServerConfig, Validity)> {
+    let chain = CertificateDer::pem_slice_iter(chain.as_bytes()).collect::<Result<Vec<_>, _>>().ok()?;
+    let validity = Validity::of(chain.first()?)?;
+    Some((trust::server(chain, PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()?).ok()?, validity))
+}
