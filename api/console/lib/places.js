@@ -93,6 +93,7 @@ const MENU = [
     { path: '/losses', label: 'Losses', icon: 'triangle-alert', needs: 'payments:read' },
     { path: '/reconciliations', label: 'Reconciliation', icon: 'clipboard-check', needs: 'payments:read' },
     { path: '/ledger', label: 'Ledger', icon: 'landmark', needs: 'payments:read' },
+    { path: '/books', label: 'Book checks', icon: 'shield-check', needs: 'payments:read' },
   ],
 ];
 
@@ -107,6 +108,7 @@ const SETTINGS = [
   { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
   { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },
+  { path: '/certificate', label: 'Certificate', icon: 'globe', needs: 'cluster:read', isTechnical: true },
   { path: '/lanes', label: 'Provider calls', icon: 'globe', needs: 'payments:read', isTechnical: true },
   { path: '/changes', label: 'Change feed', icon: 'list-filter', needs: 'changes:read', keys: 'g f', isTechnical: true },
 ];

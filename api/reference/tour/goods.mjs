@@ -90,6 +90,8 @@ export async function stock(tour) {
   ids.stock_alert_id = (await tour.until('listStockAlerts', page => page.data.length)).data[0].id;
   await tour.call('getStockAlert');
   await tour.call('acknowledgeStockAlert');
+  await tour.create('startBooksCheck', 'books_check_id');
+  await tour.until('getBooksCheck', one => one.status !== 'RUNNING');
   await tour.create('startStockCheck', 'stock_check_id');
   const check = await tour.until('getStockCheck', one => one.status !== 'RUNNING');
   const figures = { figure: 'reserved', source: 'HOLDERS', live: 3, expected: 2, repairable: true };

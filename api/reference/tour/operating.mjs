@@ -67,6 +67,7 @@ export async function cluster(tour) {
   const used = withKeys('REPLACED', 'IN_USE', [fresh], `run \`agora keys retire ${old}\``);
   tour.describe('useKey', { body: { key_id: fresh }, response: used });
   tour.describe('retireKey', { body: { key_id: old }, response: withKeys('RETIRED', 'IN_USE', [fresh], null) });
+  await tour.call('verifyAuditChain');
   await tour.call('correctAddress', { peer: last.peer, http: last.http });
   await tour.call('transferLeader', { to: next.id });
 

@@ -77,6 +77,7 @@ function statusName(status, aggregate) {
     transfer: transferStatuses,
     reservation: reservationStatuses,
     stock_check: checkStatuses,
+    books_check: checkStatuses,
     coupon: couponStates,
     notification: messageStatuses,
     payment: paymentStatuses,

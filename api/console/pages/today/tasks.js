@@ -130,7 +130,15 @@ function useMoneyTasks({ refunds_to_approve: refunds, refunds_to_pay: owed, cred
   const stopped = useTask(mayRead && '/lanes/dead-letters', {}, 'globe', stoppedLabel);
   // Those who approve withdrawals have stuck payouts as a task of their own.
   const calls = may('withdrawals:approve') ? withoutPayouts(stopped.listed) : stopped.count;
+  const books = useResource(mayRead && '/ledger/checks', { limit: 3 }).data?.data.find((/** @type {any} */ one) => one.result);
+  const differences = books?.result.difference_count || undefined;
   const tasks = [
+    {
+      count: differences,
+      label: t('difference in the books|differences in the books', { n: differences }),
+      to: href(`/books/${books?.id}`),
+      icon: 'triangle-alert',
+    },
     {
       count: refunds,
       label: t('refund to approve|refunds to approve', { n: refunds }),

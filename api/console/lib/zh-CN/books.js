@@ -1,0 +1,55 @@
+// Checks of the books, and the public certificate.
+
+export default {
+  'Entry {index} of the audit trail was changed': '审计记录第 {index} 条被改动',
+  'Stock against its movements': '库存与库存流水',
+  'Stock against orders, reservations and transfers': '库存与订单、预留和调拨',
+  'Payment against its order': '支付与其订单',
+  'Payment against its refunds': '支付与其退款',
+  'Refund against its order': '退款与其订单',
+  'Held money against unpaid orders': '冻结金额与未付款订单',
+  'Coupon against its order': '优惠券与其订单',
+  'Count of a batch against its coupons': '批次计数与其优惠券',
+  'Commission against its order': '佣金与其订单',
+  'Agent’s earnings against commissions': '代理收入与佣金',
+  'Agent’s balance against its entries': '代理余额与其明细',
+  'Withdrawn money against withdrawals': '已提金额与提现记录',
+  'Credits less debits': '贷方减借方',
+  'Revenue against orders': '销售收入与订单',
+  'Shipping income against orders': '运费收入与订单',
+  'Tax against orders': '税额与订单',
+  'Deposits against orders': '定金与订单',
+  'Money owed against open refunds': '应退金额与未完成退款',
+  'Ledger against a wallet': '总账与钱包',
+  'Ledger against an agent’s money': '总账与代理资金',
+  'Check of the books': '账目自检',
+  'Check of the books started': '账目自检已开始',
+  'Check the books': '检查账目',
+  'The books do not add up': '账目自检发现差异',
+  'The books could not be checked': '账目自检失败',
+  'Every night, the shop compares all orders with stock, payments, coupons, commissions and the ledger.':
+    '店铺每晚把所有订单与库存、支付、优惠券、佣金和总账核对。',
+  'Nightly schedule': '每晚自动',
+  'Checking the books. The shop keeps selling.': '正在检查账目，店铺照常营业。',
+  'No differences. Orders, stock, payments, coupons, commissions and the ledger agree.':
+    '没有差异。订单、库存、支付、优惠券、佣金和总账一致。',
+  'The check has changed nothing. Show this page to your operator before you correct any amount.':
+    '自检没有改动任何数据。更正金额前，请先把本页交给运维人员。',
+  'Ledger accounts': '总账科目',
+  'Entries of the audit trail': '审计记录条数',
+  'The shop orders no certificate. To turn this on, set acme.domains in the configuration of every node.':
+    '店铺未自动申请证书。如需开启，请在每个节点的配置中设置 acme.domains。',
+  'A certificate is being ordered.': '正在申请证书。',
+  'The certificate is valid, and is renewed automatically.': '证书有效，并会自动续期。',
+  'The certificate could not be ordered. Check that port 80 of each name leads to the shop.':
+    '证书申请失败。请检查每个域名的 80 端口是否指向店铺。',
+  'Renew now': '立即续期',
+  'Authorities limit how often you can order. The present certificate stays in use until the new one arrives.':
+    '颁发机构会限制申请次数。新证书签发前，继续使用当前证书。',
+  'Host names': '域名',
+  'Certificate authority': '颁发机构',
+  'Next renewal': '下次续期',
+  'Certificate issued': '证书已签发',
+  'Order of the certificate updated': '证书申请已更新',
+  'Order of the certificate keeps failing': '证书申请持续失败',
+};
