@@ -30,6 +30,8 @@ use crate::world::{Clock, Exec};
 
 /// Maximum number of checkpoints that are remembered for comparison with the other nodes.
 pub(crate) const CHECKPOINTS_MAX: usize = 16;
+/// Maximum number of entries whose digests are remembered for the archive of the log.
+pub const DIGESTS_MAX: usize = 32_768;
 
 /// The state of a node right after a checkpoint entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +48,8 @@ pub(crate) struct ApplyProgress {
     pub(crate) members: MembershipRecord,
     pub(crate) state: StateDigest,
     pub(crate) checkpoints: VecDeque<Checkpoint>,
+    /// The digests after the latest entries, beginning with that at `applied`.
+    pub(crate) digests: VecDeque<u128>,
     /// Number of entries with transactions that were applied since the last checkpoint.
     pub(crate) since_checkpoint: u64,
 }
@@ -245,6 +249,7 @@ impl<A: Apply> Worker<A> {
         progress.members = members;
         progress.state = StateDigest { chain_head: meta.state.chain_head, digest: meta.state.digest };
         progress.checkpoints.clear();
+        progress.digests = VecDeque::from([meta.state.digest]);
         drop(progress);
         self.journal.on_reset(meta.state.log_time_ms, meta.state.feature_level);
         Ok(())
@@ -303,6 +308,8 @@ impl ApplyProgress {
     ) {
         self.applied = at;
         self.state = state;
+        self.digests.truncate(DIGESTS_MAX - 1);
+        self.digests.push_front(state.digest);
         if let Some((record, bytes)) = members {
             self.members = record;
             self.membership = StoredMembershipRow { at: Some(at), bytes };

@@ -4,7 +4,7 @@
 use std::io::{self, Write};
 use std::sync::Arc;
 
-use agora_storage::backup::{self, BACKUPS_MAX, Backup, BackupTarget, backup_name};
+use agora_storage::backup::{self, Backup, BackupTarget, backup_name};
 use agora_storage::snapshot::{SnapshotHeader, SnapshotStats};
 use tokio::sync::oneshot;
 
@@ -142,18 +142,10 @@ fn write(target: &dyn BackupTarget, source: &Source, keep: usize) -> Result<(Bac
     let header = source.header();
     let name = backup_name(header);
     let existing = backup::list_backups(target)?;
-    let is_new = match existing.iter().find(|known| known.name == name) {
-        Some(Backup { header: Ok(known), .. }) if known.lineage != header.lineage => {
-            return Err(failed(format!(
-                "the directory contains backup {name} of another cluster: use a separate directory for each cluster"
-            )));
-        }
-        known => known.is_none(),
-    };
-    if is_new && existing.len() >= BACKUPS_MAX {
+    let same_name = existing.iter().find(|known| known.name == name).and_then(|known| known.header.as_ref().ok());
+    if same_name.is_some_and(|known| known.lineage != header.lineage) {
         return Err(failed(format!(
-            "the backup directory contains {} backups, at most {BACKUPS_MAX} are allowed: delete some",
-            existing.len()
+            "the directory contains backup {name} of another cluster: use a separate directory for each cluster"
         )));
     }
     let mut out = io::BufWriter::with_capacity(CHUNK_BYTES, target.create(&name)?);

@@ -28,6 +28,7 @@
 
 mod address_sync;
 mod addresses;
+mod applied_log;
 mod applier;
 mod apply;
 mod backup;
@@ -69,6 +70,8 @@ mod transport;
 mod types;
 mod world;
 
+pub use crate::applied_log::AppliedEntry;
+pub use crate::applier::DIGESTS_MAX;
 pub use crate::apply::{Applied, Apply, ApplyError, Committed, Payload, StateDigest};
 pub use crate::backup::BackupError;
 pub use crate::config::{Boot, Member, RaftConfig};

@@ -195,6 +195,13 @@ impl Batch {
         self.applied
     }
 
+    /// Returns the same rows as the batch of another index, for a restore into a new lineage.
+    #[must_use]
+    pub fn renumbered(mut self, applied: u64) -> Batch {
+        self.applied = applied;
+        self
+    }
+
     /// Returns the buffer and the changes in it, in the order in which they were made.
     pub(crate) fn into_parts(self) -> (Vec<u8>, Vec<Op>) {
         (self.bytes, self.ops)

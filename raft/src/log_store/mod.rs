@@ -366,6 +366,11 @@ impl LogHandle {
         }
     }
 
+    /// Returns the first records of a range of indexes (from 1) that are on disk.
+    pub(crate) fn stored(&self, range: std::ops::Range<u64>) -> agora_storage::Result<Vec<(u64, Bytes)>> {
+        self.shared.store.read(range, READ_BYTES_MAX)
+    }
+
     fn save_memory(&self) {
         self.shared.hand(LogTask::Hard { done: None });
     }

@@ -11,7 +11,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{BACKUPS_MAX, BackupTarget, BackupWriter, missing};
+use super::{BackupTarget, BackupWriter, missing};
 use crate::{
     dir_sync::sync_dir,
     disk::{SnapshotInfo, check_snapshot_name},
@@ -41,8 +41,7 @@ impl BackupDirectory {
         Ok(self.dir.join(name))
     }
 
-    /// Returns the accepted file names in ascending order, but only the last [`BACKUPS_MAX`] of
-    /// them. A directory that does not exist has none.
+    /// Returns the accepted file names in ascending order. A directory that does not exist has none.
     fn names(&self, wanted: impl Fn(&str) -> bool) -> Result<Vec<String>> {
         let context = || format!("list {}", self.dir.display());
         let entries = match fs::read_dir(&self.dir) {
@@ -58,7 +57,7 @@ impl BackupDirectory {
             }
         }
         names.sort_unstable();
-        Ok(names.split_off(names.len().saturating_sub(BACKUPS_MAX)))
+        Ok(names)
     }
 
     /// Removes unfinished backups of processes that were killed. Failures are logged and do not

@@ -1,7 +1,7 @@
 //! Backups: snapshot streams stored outside the row store, from which a cluster can be restored.
 //!
 //! A backup is one named stream in the format of [`crate::snapshot`], stored in a [`BackupTarget`].
-//! Nodes with a real disk use a [`BackupDirectory`]; an object store could be another target. To
+//! Nodes with a real disk use a [`BackupDirectory`]; `agora-backup` adds encryption and stores. To
 //! restore a backup, [`Successor`] builds a new node next to the old one and then replaces it.
 //!
 //! **Deliberately absent**: a catalogue. What a backup contains is in its own header, so a file
@@ -23,7 +23,7 @@ use crate::{
 
 pub use self::{directory::BackupDirectory, successor::Successor};
 
-/// Maximum number of backups in one target. One more is refused: its owner must delete some first.
+/// Maximum number of backups that a retention by count can keep.
 pub const BACKUPS_MAX: usize = 1_000;
 /// Size of the reads from a target, in bytes.
 const READ_BYTES: usize = 256 * 1024;
