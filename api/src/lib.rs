@@ -28,8 +28,8 @@ pub use agora_api_base::{
         tokens::readable_password,
     },
     config::{
-        AcmeConfig, ApiConfig, BackupConfig, ConfiguredKeys, FirstOwner, MediaConfig, NotificationsConfig, ReadKeys,
-        ServiceUrls,
+        AcmeConfig, ApiConfig, BackupConfig, BackupPlace, ConfiguredKeys, FirstOwner, MediaConfig, NotificationsConfig,
+        ReadKeys, ServiceUrls,
     },
     cors::{is_origin, is_secure_origin},
     https::{Expiry, HANDSHAKE, Https, PublicPort},
@@ -38,7 +38,7 @@ pub use agora_api_base::{
     state::ApiState,
 };
 pub use agora_api_cluster::audit_chain::chain_view;
-pub use agora_api_cluster::backups::backups_view;
+pub use agora_api_cluster::backups::{archive_before_stop, backups_view, open_library, plan_view};
 pub use agora_api_people::{
     new_shop::prepare_new_shop,
     passwords::{hash_password, is_password_hash},

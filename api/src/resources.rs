@@ -95,6 +95,9 @@ pub fn router(state: ApiState) -> axum::Router {
 /// When a key is empty or both keys are the same: a node must not start without access control.
 pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
     let state = without_jobs(shop, config);
+    if state.config.backups.is_copy {
+        return state;
+    }
     for subject in SUBJECTS {
         (subject.start)(&state);
     }

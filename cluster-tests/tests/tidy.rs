@@ -30,6 +30,11 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     ("actors/facts", "agora-facts", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     ("actors/media", "agora-media", &["agora-domain", "agora-connectors", "agora-fake-providers"]),
+    (
+        "actors/backup",
+        "agora-backup",
+        &["agora-domain", "agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-media"],
+    ),
     ("api/embed", "agora-embed", &[]),
     ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors"]),
     (
@@ -41,6 +46,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-raft",
             "agora-storage",
             "agora-actors",
+            "agora-backup",
             "agora-connectors",
             "agora-api",
             "agora-files",
@@ -115,6 +121,7 @@ const BELOW_API: &[&str] = &[
     "agora-connectors",
     "agora-brokers",
     "agora-media",
+    "agora-backup",
     "agora-embed",
     "agora-api-base",
 ];
@@ -127,6 +134,7 @@ const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-fulfilment", &["agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
     ("agora-api-imports", &["agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),
     ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
+    ("agora-api-cluster", &["agora-api-pictures"]),
     ("agora-api-graphql", &["agora-api-feed"]),
     ("agora-api-agents", &["agora-api-orders", "agora-api-providers"]),
     ("agora-api-webhooks", &["agora-api-feed"]),

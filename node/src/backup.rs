@@ -2,27 +2,23 @@
 //!
 //! [`crate::restore`] contains the restore command, which works on the files of a stopped node.
 
-use std::{
-    path::{Path, PathBuf},
-    sync::Arc,
-    time::Duration,
-};
+use std::{path::Path, time::Duration};
 
-use agora_api::{BackupConfig, backups_view};
+use agora_api::{BackupConfig, BackupPlace, backups_view, open_library};
 use agora_load::{
     client::Answer,
     table::{self, Column, figures, grouped, words},
 };
-use agora_storage::backup::{BackupDirectory, list_backups, verify_backup};
 use anyhow::{Context, bail, ensure};
 use http::Method;
 use serde_json::{Value, json};
 
 use crate::{
     access::{TIMEOUT, connect},
-    cli::{OnlineCommand, SnapshotCommand},
+    backup_texts::{drill_text, schedule_text, status_text},
+    cli::{ClusterAccess, OnlineCommand, SnapshotCommand},
     config::Config,
-    init,
+    export, init, on_one_thread, opened_backup,
     output::{list, show, text},
 };
 
@@ -31,11 +27,6 @@ use crate::{
 const BACKUP_TIMEOUT: Duration = Duration::from_secs(12 * 60 * 60);
 /// Path of the backups in the HTTP API.
 const PATH: &str = "/api/v2/cluster/backups";
-
-/// Returns the backup settings of the API from the configuration.
-pub fn settings(config: &Config) -> BackupConfig {
-    BackupConfig { target: Some(Arc::new(BackupDirectory::new(&config.backup.dir))), keep: config.backup.keep }
-}
 
 /// Returns the reason why no backup can be written to `dir`, or `None` if one can. The directory
 /// may not exist yet: the first backup creates it.
@@ -49,23 +40,32 @@ pub fn why_not_writable(dir: &Path) -> Option<String> {
     access.err().map(|error| format!("{}: {}", existing.display(), std::io::Error::from(error)))
 }
 
-/// Returns directory and name of a backup. A backup without a slash is a name in `dir`, any other
-/// is a path.
-pub fn locate(backup: &str, dir: &Path) -> anyhow::Result<(PathBuf, String)> {
-    if !backup.contains('/') {
-        return Ok((dir.to_owned(), backup.to_owned()));
+/// Runs `agora backup …`, except `restore`.
+pub fn run(command: &OnlineCommand) -> anyhow::Result<()> {
+    let config = |access: &ClusterAccess| access.config.as_deref().map(Config::load).transpose();
+    match command {
+        OnlineCommand::List { dir, offline, access } if dir.is_some() || *offline => {
+            let mut settings = opened_backup::settings(config(access)?.as_ref())?;
+            if let Some(dir) = dir {
+                ensure!(dir.is_dir(), "{} is not a directory", dir.display());
+                settings = BackupConfig { dir: Some(dir.clone()), place: BackupPlace::Directory, ..settings };
+            }
+            show(access, &local(backups_view(&open_library(&settings).list()?)), backups_text)
+        }
+        OnlineCommand::Verify { backup, access } if backup.contains('/') => {
+            let source = opened_backup::source(backup, config(access)?.as_ref())?;
+            let rows = source.verify(&|| Ok(())).with_context(|| format!("backup {backup}"))?;
+            let (name, header) = (backup.rsplit('/').next(), source.header());
+            let digest = format!("{:032x}", header.state.digest);
+            let found = json!({"name": name, "ok": true, "index": header.index, "rows": rows, "digest": digest});
+            show(access, &local(found), verified_text)
+        }
+        _ => on_one_thread(request(command)),
     }
-    let path = Path::new(backup);
-    let name = path
-        .file_name()
-        .and_then(|name| name.to_str())
-        .with_context(|| format!("{backup} is not the path of a file"))?;
-    Ok((path.parent().unwrap_or(Path::new("/")).to_owned(), name.to_owned()))
 }
 
-/// Runs `agora backup …`, except `restore`. Each node has its own backups, so the request is only
-/// sent to the first node.
-pub async fn backup(command: &OnlineCommand) -> anyhow::Result<()> {
+/// A node may have backups of its own, so requests for them are only sent to the first node.
+async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
     match command {
         OnlineCommand::Create { keep, access } => {
             let client = connect(access, BACKUP_TIMEOUT)?.patient().first_only();
@@ -73,22 +73,40 @@ pub async fn backup(command: &OnlineCommand) -> anyhow::Result<()> {
             let answer = client.post(PATH, &init::random_hex(16)?, &body).await?;
             show(access, &answer, created_text)
         }
-        OnlineCommand::List { dir: Some(dir), access } => {
-            ensure!(dir.is_dir(), "{} is not a directory", dir.display());
-            let found = list_backups(&BackupDirectory::new(dir))?;
-            show(access, &local(backups_view(&found)), backups_text)
-        }
-        OnlineCommand::List { dir: None, access } => {
+        OnlineCommand::List { access, .. } => {
             let answer = connect(access, TIMEOUT)?.first_only().get(PATH).await?;
             show(access, &answer, backups_text)
         }
-        OnlineCommand::Verify { backup, access } if backup.contains('/') => {
-            let (dir, name) = locate(backup, Path::new(""))?;
-            let (header, stats) =
-                verify_backup(&BackupDirectory::new(dir), &name).with_context(|| format!("backup {backup}"))?;
-            let digest = format!("{:032x}", header.state.digest);
-            let found = json!({"name": name, "ok": true, "index": header.index, "rows": stats.rows, "digest": digest});
-            show(access, &local(found), verified_text)
+        OnlineCommand::Status { access } => {
+            let answer = connect(access, TIMEOUT)?.patient().get("/api/v2/cluster/backup-status").await?;
+            show(access, &answer, status_text)?;
+            let is_good = list(&answer.body, "failures").is_empty() && answer.body["last_drill"]["ok"] != false;
+            ensure!(is_good, "the backups need attention");
+            Ok(())
+        }
+        OnlineCommand::Schedule { every_hours, hour, keep_days, drill_every_days, access } => {
+            let body = json!({
+                "every_hours": every_hours, "hour": hour, "keep_days": keep_days, "drill_every_days": drill_every_days,
+            });
+            let (client, path) = (connect(access, TIMEOUT)?.patient(), "/api/v2/cluster/backup-schedule");
+            let answer = match every_hours.or(*hour).or(*keep_days).or(*drill_every_days) {
+                Some(_) => client.send(Method::PUT, path, None, Some(&body)).await?.success()?,
+                None => client.get(path).await?,
+            };
+            show(access, &answer, |schedule| schedule_text(schedule) + "\n")
+        }
+        OnlineCommand::Drill { access } => {
+            let client = connect(access, BACKUP_TIMEOUT)?.patient().first_only();
+            let answer = client.post("/api/v2/cluster/backup-drills", &init::random_hex(16)?, &json!({})).await?;
+            show(access, &answer, drill_text)?;
+            ensure!(answer.body["ok"] == true, "the drill has failed");
+            Ok(())
+        }
+        OnlineCommand::Download { backup, output, access } => {
+            let client = connect(access, BACKUP_TIMEOUT)?.first_only();
+            let bytes = export::save(&client, &format!("{PATH}/{backup}/download"), output).await?;
+            let saved = local(json!({"file": output.display().to_string(), "bytes": bytes}));
+            show(access, &saved, |_| format!("{} written, {} bytes\n", output.display(), grouped(bytes)))
         }
         OnlineCommand::Verify { backup, access } => {
             let client = connect(access, BACKUP_TIMEOUT)?.patient().first_only();
@@ -114,7 +132,12 @@ fn local(body: Value) -> Answer {
 fn created_text(made: &Value) -> String {
     let deleted = list(made, "deleted").len();
     let old = if deleted == 0 { String::new() } else { format!("; old ones deleted: {deleted}") };
-    format!("backup {}: {} bytes, index {}{old}\n", text(made, "name"), text(made, "bytes"), text(made, "index"))
+    let lack = match made["missing_pictures"].as_u64() {
+        Some(0) => String::new(),
+        Some(count) => format!("it lacks {count} pictures that no node could supply\n"),
+        None => "it is not encrypted and has no pictures: set backup.key\n".to_owned(),
+    };
+    format!("backup {}: {} bytes, index {}{old}\n{lack}", text(made, "name"), text(made, "bytes"), text(made, "index"))
 }
 
 fn verified_text(found: &Value) -> String {
@@ -180,15 +203,6 @@ mod tests {
         let file = dir.path().join("notes.txt");
         std::fs::write(&file, "").unwrap();
         assert_eq!(why_not_writable(&file.join("daily")), Some(format!("{} is not a directory", file.display())));
-    }
-
-    #[test]
-    fn a_name_is_in_the_configured_directory_and_a_path_is_where_it_says() {
-        let found = |backup| locate(backup, Path::new("/var/backups")).unwrap();
-        assert_eq!(found("b-1"), (PathBuf::from("/var/backups"), "b-1".to_owned()));
-        assert_eq!(found("./b-1"), (PathBuf::from("."), "b-1".to_owned()));
-        assert_eq!(found("/mnt/x/b-1"), (PathBuf::from("/mnt/x"), "b-1".to_owned()));
-        assert!(locate("/", Path::new("x")).is_err());
     }
 
     #[test]

@@ -94,6 +94,7 @@ async fn serve(
     if output::print(&format!("{text}\n"))?.is_closed() {
         return Ok(());
     }
+    demo::backups::show(&admin).await;
     loop {
         let exited = fleet.next_exit().await;
         diagnostics::say(&farewell(&exited, places));
@@ -147,6 +148,7 @@ fn write_cluster(dir: &Path, shape: Shape) -> anyhow::Result<()> {
     plan.header = HEADER.to_owned();
     plan.changed = vec![("log", "format", "text".into()), ("notifications", "preview", true.into())];
     plan.changed.push(("webhooks", "private_networks", "allow".into()));
+    plan.changed.extend(init::local_backups()?);
     let mut drafts = plan.drafts(&Secrets::fresh()?)?;
     for draft in &mut drafts {
         draft.data_dir = format!("n{}", draft.node_id);
@@ -193,13 +195,13 @@ fn is_running(data_dir: &Path) -> bool {
 }
 
 /// Returns whether `agora dev` makes a file or directory of this name: `n1`, `n1.toml`, `n1.log`,
-/// `n1.log.old`, the mark, or the note of the demo.
+/// `n1.log.old`, the mark, the backups, or the note of the demo.
 fn is_ours(name: &str) -> bool {
     let of_node = name.strip_prefix('n').is_some_and(|rest| {
         let digits = rest.trim_start_matches(|c: char| c.is_ascii_digit());
         digits.len() < rest.len() && matches!(digits, "" | ".toml" | ".log" | ".log.old")
     });
-    of_node || name == MARK || name == "demo.json"
+    of_node || name == MARK || name == "demo.json" || name == "backups"
 }
 
 /// The line that `--json` prints.

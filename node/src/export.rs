@@ -101,7 +101,7 @@ fn path(args: &ExportArgs, format: ExportedFormat) -> anyhow::Result<String> {
 }
 
 /// Downloads a file under another name, and renames it when it is complete.
-async fn save(client: &Client, path: &str, target: &Path) -> anyhow::Result<u64> {
+pub async fn save(client: &Client, path: &str, target: &Path) -> anyhow::Result<u64> {
     let mut name = target.file_name().with_context(|| format!("{}: not a file name", target.display()))?.to_owned();
     name.push(".part");
     let part = target.with_file_name(name);

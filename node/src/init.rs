@@ -169,6 +169,16 @@ pub fn random_hex(bytes: usize) -> anyhow::Result<String> {
     Ok(raw.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
+/// Draws the key that encrypts backups.
+pub fn backup_key() -> anyhow::Result<Setting> {
+    Ok(("backup", "key", random_hex(32)?.into()))
+}
+
+/// Returns the settings for scheduled backups next to the files of nodes on one machine.
+pub fn local_backups() -> anyhow::Result<[Setting; 3]> {
+    Ok([backup_key()?, ("backup", "store", "directory".into()), ("backup", "dir", "backups".into())])
+}
+
 /// Writes one file per node into `dir`, or none if one of them exists. Returns their paths, in the
 /// order of the nodes.
 pub fn write_files(dir: &Path, drafts: &[Draft]) -> anyhow::Result<Vec<PathBuf>> {
@@ -241,6 +251,7 @@ pub fn run(args: &InitArgs) -> anyhow::Result<()> {
     plan.data_dir = args.data_dir.clone().or_else(|| (!args.hosts.is_empty()).then(|| "/var/lib/agora".to_owned()));
     let owner = Owner::fresh(&args.owner)?;
     plan.changed.extend(owner.settings());
+    plan.changed.push(backup_key()?);
     let mut drafts = plan.drafts(&Secrets::fresh()?)?;
     let certificates = if args.tls { add_tls(&args.dir, &mut drafts, &args.names)? } else { Vec::new() };
     // Each file is validated before it is written, so that its node can start.
@@ -283,6 +294,10 @@ fn next_steps(paths: &[PathBuf], drafts: &[Draft], args: &InitArgs, owner: &Owne
             args.dir.join(CA_KEY).display()
         );
     }
+    out.push_str(
+        "\ncopy backup.key from a file to where you keep passwords: no backup can be restored without it\n\
+         set backup.store in all files, so that the cluster backs itself up\n",
+    );
     let _ = writeln!(out, "\nstart each node{}:", if is_one_machine { "" } else { " on its host" });
     for path in paths {
         let _ = writeln!(out, "  agora start --config {}", path.display());

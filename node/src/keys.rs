@@ -50,7 +50,6 @@ pub fn keyring(config: &Config) -> anyhow::Result<Keyring> {
 }
 
 /// Gives a restored node the keys of its backup, a result of [`Keyring::export`].
-#[cfg_attr(not(test), expect(dead_code, reason = "backups do not contain keys"))]
 pub fn inherit(config: &Config, exported: &[u8]) -> anyhow::Result<()> {
     let path = config.data_dir.join(INHERITANCE);
     if path.exists() {

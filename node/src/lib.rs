@@ -11,6 +11,7 @@ mod admin;
 mod allocator;
 mod audit;
 mod backup;
+mod backup_texts;
 mod bench;
 mod certificate;
 mod cli;
@@ -24,6 +25,7 @@ mod import;
 mod init;
 mod keys;
 mod limits;
+mod local_copy;
 mod logs;
 mod media;
 mod neighbours;
@@ -72,7 +74,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),
         CliCommand::DemoData(args) => on_one_thread(demo::more::run(&args)),
         CliCommand::Backup(BackupCommand::Restore(args)) => restore::run(&args),
-        CliCommand::Backup(BackupCommand::Online(command)) => on_one_thread(backup::backup(&command)),
+        CliCommand::Backup(BackupCommand::Online(command)) => backup::run(&command),
         CliCommand::Recover(args) => recover::run(&args),
         CliCommand::Snapshot(command) => on_one_thread(backup::snapshot(&command)),
         CliCommand::Verify(args) => verify::run(&args),

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     cli::{RunArgs, StartArgs},
     config::Config,
-    init::{Plan, Secrets, write_new},
+    init::{Plan, Secrets, local_backups, write_new},
     output,
 };
 
@@ -34,6 +34,7 @@ pub fn configure(args: &RunArgs) -> anyhow::Result<StartArgs> {
         }
         plan.header = plan.header.replace("agora init", "agora run");
         plan.changed = vec![("log", "format", "text".into()), ("log", "level", "warn,openraft=error".into())];
+        plan.changed.extend(local_backups()?);
         let text = plan.drafts(&Secrets::fresh()?)?[0].render();
         Config::parse(&config, &text, &|_| None)?;
         std::fs::create_dir_all(&args.dir).with_context(|| format!("cannot create {}", args.dir.display()))?;

@@ -1,28 +1,39 @@
-//! The rows of a backup, unpacked into a temporary directory.
+//! Opens the backup that a command names, without a running node. It blocks, so it must not be called
+//! on a runtime.
 
-use std::{io::BufReader, path::Path, sync::Arc};
+use std::path::Path;
 
-use agora_storage::{
-    Disk, FileDisk, RowOptions, Rows,
-    backup::{BackupDirectory, BackupTarget},
-    snapshot::install_snapshot,
-};
+use agora_api::{BackupConfig, open_library};
+use agora_backup::{BackupSource, ScratchRows};
 use anyhow::Context;
-use tempfile::TempDir;
 
-use crate::{backup::locate, config::Config};
+use crate::config::{
+    Config,
+    backup::{KEY_VARIABLE, parse_key},
+};
 
-pub struct OpenedBackup {
-    pub rows: Arc<dyn Rows>,
-    _folder: TempDir,
+/// Without a configuration, there is no store, and only the environment can have a key.
+pub fn settings(config: Option<&Config>) -> anyhow::Result<BackupConfig> {
+    if let Some(config) = config {
+        return Ok(config.backup.clone());
+    }
+    let given = std::env::var(KEY_VARIABLE).ok().filter(|key| !key.is_empty());
+    let key = given.map(|key| parse_key(&key).with_context(|| format!("{KEY_VARIABLE} is not 64 random hex digits")));
+    Ok(BackupConfig { keys: key.transpose()?.into_iter().collect(), ..BackupConfig::default() })
 }
 
-/// `backup` is a name in the backup directory of `config`, or the path of a file.
-pub fn open(backup: &str, config: Option<&Config>) -> anyhow::Result<OpenedBackup> {
-    let (dir, name) = locate(backup, config.map_or(Path::new("."), |config| &config.backup.dir))?;
-    let mut input = BufReader::new(BackupDirectory::new(dir).open(&name)?);
-    let folder = TempDir::with_prefix("agora-backup-").context("cannot make a temporary directory: set TMPDIR")?;
-    let rows = FileDisk::new(folder.path(), RowOptions::default())?.create_rows(1)?;
-    install_snapshot(&mut input, rows.as_ref(), &mut |_| Ok(())).with_context(|| format!("backup {backup}"))?;
-    Ok(OpenedBackup { rows, _folder: folder })
+/// A backup with a slash is the path of a file. Any other is a name, or `latest`.
+pub fn source(backup: &str, config: Option<&Config>) -> anyhow::Result<BackupSource> {
+    let library = open_library(&settings(config)?);
+    let source = if backup.contains('/') { library.open_file(Path::new(backup)) } else { library.open(backup) };
+    source.with_context(|| format!("backup {backup}"))
+}
+
+/// Returns the rows of a backup, in a temporary directory.
+pub fn open(backup: &str, config: Option<&Config>) -> anyhow::Result<ScratchRows> {
+    let source = source(backup, config)?;
+    let dir = std::env::temp_dir().join(format!("agora-backup-{}", crate::init::random_hex(16)?));
+    let scratch = ScratchRows::create(&dir).context("cannot make a temporary directory: set TMPDIR")?;
+    source.replay(&*scratch.rows, &|| Ok(())).with_context(|| format!("backup {backup}"))?;
+    Ok(scratch)
 }

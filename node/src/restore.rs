@@ -1,4 +1,4 @@
-//! `agora backup restore`: creates a new cluster from a backup.
+//! `agora backup restore`: creates a new cluster from a backup, or from a point in time.
 //!
 //! The command runs once on each host, while the nodes are stopped. The first run prints a restore
 //! id for the other runs. From this id all of them derive the same new lineage
@@ -9,34 +9,74 @@
 //! The files of the previous node are moved aside and never deleted.
 
 use std::{
+    cell::Cell,
     fs,
-    io::{self, BufReader, Write},
+    io::{self, Write},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
+use agora_api::{open_library, plan_view};
 use agora_apply::FEATURE_LEVEL;
+use agora_backup::{ArchiveError, BackupSource, FileCounts, RenumberedRows, RestoreTarget};
 use agora_load::table::grouped;
 use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_of};
-use agora_storage::{
-    Disk, FileDisk, LogPosition, OpenedRows,
-    backup::{BackupDirectory, BackupTarget, Successor},
-    snapshot::{SnapshotStats, install_beginning, read_header},
-};
+use agora_storage::{Disk, FileDisk, LogPosition, OpenedRows, Rows, backup::Successor};
 use anyhow::{Context, bail, ensure};
 use serde_json::json;
 
-use crate::{backup, cli::RestoreArgs, config::Config, init, neighbours, on_one_thread, start};
+use crate::{
+    backup_texts::plan_text, cli::RestoreArgs, config::Config, init, keys, local_copy, media, neighbours,
+    on_one_thread, opened_backup, start,
+};
 
-/// Size of the reads from a backup, in bytes.
-const READ_BYTES: usize = 256 * 1024;
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Restores the backup on this host.
 pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     let config = Config::load(&args.config)?;
+    let source = source(args, &config)?;
+    if let Some(dir) = &args.into {
+        let restore = |copy: &Config| restore_node(args, copy, &source);
+        return local_copy::create(dir, args.http_port, &source.header().cluster, &config, restore);
+    }
+    if let Some(point) = source.point().filter(|_| args.to.is_some() && args.restore_id.is_none()) {
+        let plan = plan_view(point)?;
+        if !args.json {
+            say(&plan_text(&plan));
+        } else if !args.yes {
+            say(&format!("{plan}\n"));
+        }
+        ensure!(args.yes, "nothing was changed: stop all nodes, then run\n  {} --yes", command(args, &source));
+    }
+    restore_node(args, &config, &source)
+}
+
+fn source(args: &RestoreArgs, config: &Config) -> anyhow::Result<BackupSource> {
+    let (backup, Some(to)) = (args.backup.as_deref(), &args.to) else {
+        return opened_backup::source(args.backup.as_deref().unwrap_or_default(), Some(config));
+    };
+    let target = RestoreTarget::parse(to, now_ms()?);
+    let target = target.with_context(|| format!("--to is {to:?}: give {}", RestoreTarget::FORMS))?;
+    ensure!(!backup.is_some_and(|path| path.contains('/')), "a file has no archive of the log: omit it, or --to");
+    let library = open_library(&config.backup);
+    let backup = backup.map(|name| library.resolve(name)).transpose()?;
+    Ok(BackupSource::Point(Box::new(library.store()?.plan(backup.as_deref(), target)?)))
+}
+
+/// Returns a command that restores the same state on any host, at any time.
+fn command(args: &RestoreArgs, source: &BackupSource) -> String {
+    let state = match source.point().filter(|_| args.to.is_some()) {
+        Some(point) => format!("{} --to {}", point.backup.name, point.header.index),
+        None => args.backup.clone().unwrap_or_default(),
+    };
+    let pictures = if args.ignore_damaged_pictures { " --ignore-damaged-pictures" } else { "" };
+    format!("agora backup restore {state} --config {}{pictures}", args.config.display())
+}
+
+fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> anyhow::Result<()> {
     ensure!(
         config.own_member().is_some(),
         "node {} is not in cluster.members of {}: a restored cluster begins with these nodes, so write the same list, with this node in \
@@ -44,11 +84,7 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
         config.node_id,
         args.config.display()
     );
-    let (dir, name) = backup::locate(&args.backup, &config.backup.dir)?;
-    let target = BackupDirectory::new(&dir);
-    let context = || format!("backup {name} in {}", dir.display());
-    let mut input = BufReader::with_capacity(READ_BYTES, target.open(&name).with_context(context)?);
-    let header = read_header(&mut input).with_context(context)?;
+    let header = source.header();
     ensure!(
         header.cluster == config.cluster,
         "the backup is of cluster {:?}, the configuration names {:?}: check both",
@@ -60,55 +96,100 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
         level <= FEATURE_LEVEL,
         "the backup has feature level {level}, this release knows {FEATURE_LEVEL}: use the release that wrote it, or a later one"
     );
-    let members = neighbours::members(&config);
+    let members = neighbours::members(config);
     let restore = match args.restore_id {
-        Some(id) => Restore::another(id, &header, &members).map_err(anyhow::Error::msg)?,
-        None => Restore::first(now_ms()?, u64::from_str_radix(&init::random_hex(8)?, 16)?, &header, &members),
+        Some(id) => Restore::another(id, header, &members).map_err(anyhow::Error::msg)?,
+        None => Restore::first(now_ms()?, u64::from_str_radix(&init::random_hex(8)?, 16)?, header, &members),
     };
-    let home = open_home(&config)?;
+    let home = open_home(config)?;
     if lineage_of(&home) == Some(restore.lineage) {
         bail!("node {} was restored already: start it", config.node_id);
     }
     if !args.ignore_running {
-        refuse_old_nodes(&config, &stored_members(&home), restore.lineage)?;
+        refuse_old_nodes(config, &stored_members(&home), restore.lineage)?;
     }
-    let mut reported = Instant::now();
-    let mut progress = |stats: &SnapshotStats| {
-        if reported.elapsed() >= PROGRESS_INTERVAL {
-            reported = Instant::now();
-            eprintln!("{} MiB of the backup read", grouped(stats.stream_bytes >> 20));
-        }
-        Ok(())
-    };
-    let (stats, aside) = succeed(&home, &config, restore.lineage, restore.beginning.at, |disk| {
-        let rows = disk.create_rows(FOUNDED_GENERATION)?;
-        let stats = install_beginning(&header, &mut input, &restore.beginning, &*rows, &mut progress);
-        stats.with_context(context)
-    })?;
+    let build = |disk: &FileDisk| fill(args, config, source, &restore, disk);
+    let ((rows, digest, pictures), aside) = succeed(&home, config, restore.lineage, restore.beginning.at, build)?;
+    let (digest, missing) = (format!("{digest:032x}"), pictures.damaged + pictures.never_stored);
     if args.json {
-        let (lineage, id) = (format!("{:032x}", restore.lineage), restore.id.to_string());
-        let done = json!({"node": config.node_id, "lineage": lineage, "restore_id": id, "rows": stats.rows, "replaced": aside});
+        let done = json!({
+            "node": config.node_id, "lineage": format!("{:032x}", restore.lineage), "restore_id": restore.id.to_string(),
+            "rows": rows, "replaced": aside, "index": header.index, "digest": digest, "pictures": pictures.intact,
+            "missing_pictures": missing,
+        });
         say(&format!("{done}\n"));
         return Ok(());
     }
     let mut text = format!(
-        "node {} has the shop as of {}: {} rows\n{}",
+        "node {} has the shop as of {}: index {}, digest {digest}, {} pictures\n{}",
         config.node_id,
         time_text(header.created_ms),
-        grouped(stats.rows),
+        header.index,
+        grouped(pictures.intact),
         aside_text(aside.as_deref())
     );
-    if args.restore_id.is_none() && members.len() > 1 {
+    if missing > 0 {
+        text += &format!("the backup lacks {missing} pictures: keep the old nodes' pictures, or upload them again\n");
+    }
+    if let Some(dir) = &args.into {
+        let (file, port) = (dir.join(local_copy::FILE), args.http_port);
         text += &format!(
-            "on each other host, with its own configuration and the same backup:\n  agora backup restore {} --config {} --restore-id {}\n\
+            "start the copy, and open http://127.0.0.1:{port}/console/\n  agora start --config {}\n",
+            file.display()
+        );
+    } else if args.restore_id.is_none() && members.len() > 1 {
+        text += &format!(
+            "on each other host, with its own configuration and the same backup:\n  {} --restore-id {}\n\
              then start all nodes\n",
-            args.backup,
-            args.config.display(),
+            command(args, source),
             restore.id
         );
     }
     say(&text);
     Ok(())
+}
+
+/// Creates the rows of the new node, and adds its pictures to those that the node has. Returns the
+/// number of rows in the backup, the digest and the numbers of pictures.
+fn fill(
+    args: &RestoreArgs,
+    config: &Config,
+    source: &BackupSource,
+    restore: &Restore,
+    disk: &FileDisk,
+) -> anyhow::Result<(u64, u128, FileCounts)> {
+    let mut beginning = restore.beginning.clone();
+    let offset = beginning.at.index - 1 - source.header().index;
+    let rows = RenumberedRows { rows: disk.create_rows(FOUNDED_GENERATION)?, offset };
+    let reported = Cell::new(Instant::now());
+    let progress = || {
+        if reported.get().elapsed() >= PROGRESS_INTERVAL {
+            reported.set(Instant::now());
+            eprintln!("restoring: {} MiB of rows so far", grouped(rows.stats().disk_bytes >> 20));
+        }
+        Ok(())
+    };
+    let replayed = source.replay(&rows, &progress)?;
+    let (store, runtime) =
+        (media::settings(config)?.store, tokio::runtime::Builder::new_current_thread().enable_all().build()?);
+    let pictures = source.pictures(&rows, &replayed, &mut |hash, picture| {
+        progress()?;
+        runtime.block_on(store.write(&hash.to_hex(), picture.into())).map_err(ArchiveError::failed)
+    })?;
+    ensure!(
+        pictures.damaged == 0 || args.ignore_damaged_pictures,
+        "{} pictures of the backup are missing or altered: use an intact copy, or add --ignore-damaged-pictures",
+        pictures.damaged
+    );
+    let skipped_reigns = beginning.state.reign - source.header().state.reign;
+    beginning.state = replayed.state;
+    beginning.state.reign += skipped_reigns;
+    beginning.commit(&*rows.rows)?;
+    rows.sync()?;
+    if let Some(keyring) = source.keyring() {
+        keys::inherit(config, keyring)?;
+    }
+    Ok((replayed.rows, beginning.state.digest, pictures))
 }
 
 /// Prints a message. Errors are ignored, so that a closed output does not stop the command.

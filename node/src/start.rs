@@ -118,7 +118,7 @@ async fn node(
         pid = process::id(),
         "node started"
     );
-    let backup_dir = config.backup.dir.clone();
+    let backup_dir = config.backup.dir.clone().unwrap_or_default();
     // Not awaited: a file server that does not respond would block the start.
     tokio::task::spawn_blocking(move || {
         if let Some(reason) = backup::why_not_writable(&backup_dir) {
@@ -150,7 +150,7 @@ async fn serve(
         // A dropped sender means the same as a message.
         let _ = closed.await;
     };
-    let mut api = tokio::spawn(agora_api::serve(listener, state, Box::pin(closing)));
+    let mut api = tokio::spawn(agora_api::serve(listener, state.clone(), Box::pin(closing)));
     let why = tokio::select! {
         why = stop => why,
         reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
@@ -160,6 +160,7 @@ async fn serve(
     logs::stopping();
     let _ = close.send(());
     let quiet = timeout(QUIET_TIMEOUT, &mut api).await.is_ok();
+    agora_api::archive_before_stop(&state).await;
     let fatal_meanwhile = tokio::select! {
         () = shop.shutdown() => None,
         reason = shop.cluster().fatal() => Some(reason),
@@ -323,7 +324,8 @@ fn shop_config(config: &Config) -> ShopConfig {
         live_entities_max: config.shop.live_entities_max,
         hosts: config.shop.hosts,
         admission_max: config.shop.admission_max,
-        timer_tick_ms: config.shop.timer_tick_ms,
+        // In a copy, no order expires and nothing else becomes due.
+        timer_tick_ms: if config.backup.is_copy { u32::MAX.into() } else { config.shop.timer_tick_ms },
     }
 }
 
@@ -352,14 +354,14 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         header_timeout_ms: config.http.header_timeout_ms,
         idle_timeout_ms: config.http.idle_timeout_ms,
         connections_max: config.http.connections_max,
-        backups: backup::settings(config),
+        backups: config.backup.clone(),
         media: media::settings(config)?,
         reports_dir: Some(config.data_dir.join("reports")),
         report_file_rows: config.storage.report_file_rows,
         webhooks_reach_private_networks: config.webhooks_reach_private_networks,
         font_dirs: config.font_dirs.clone(),
         limits: config.limits.clone(),
-        services: config.services.clone(),
+        services: if config.backup.is_copy { Default::default() } else { config.services.clone() },
         notifications: config.notifications,
         ..ApiConfig::default()
     })

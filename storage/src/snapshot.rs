@@ -306,25 +306,6 @@ impl Beginning {
     }
 }
 
-/// Installs the rows of a snapshot in an empty row store, as the beginning of another lineage. The
-/// header must have been read from `input` already. After an error the rows must be discarded.
-pub fn install_beginning(
-    header: &SnapshotHeader,
-    input: &mut dyn Read,
-    beginning: &Beginning,
-    into: &dyn Rows,
-    progress: OnBlock<'_>,
-) -> Result<SnapshotStats> {
-    let replaced = beginning.rows();
-    let stats = read_rows(header, input, progress, &mut |mut rows| {
-        rows.retain(|(keyspace, key, _)| *keyspace != Keyspace::Meta || replaced.iter().all(|(name, _)| name != key));
-        if rows.is_empty() { Ok(()) } else { into.ingest(rows) }
-    })?;
-    into.ingest(replaced.into_iter().map(|(key, value)| (Keyspace::Meta, key.to_vec(), value)).collect())?;
-    into.ingest_finish(beginning.at.index)?;
-    Ok(stats)
-}
-
 /// Reads and checks a whole snapshot without storing anything.
 pub fn verify_snapshot(input: &mut dyn Read, progress: OnBlock<'_>) -> Result<(SnapshotHeader, SnapshotStats)> {
     let header = read_header(input)?;

@@ -34,7 +34,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const WRITE_TIMEOUT: Duration = Duration::from_secs(25);
 const RETRIES_MAX: usize = 2;
 /// The codes with which Aliyun OSS and Tencent COS reject a bucket in the path.
-pub(crate) const PATH_REFUSALS: [&str; 2] = ["SecondLevelDomainForbidden", "PathStyleDomainForbidden"];
+pub const PATH_REFUSALS: [&str; 2] = ["SecondLevelDomainForbidden", "PathStyleDomainForbidden"];
 
 /// Where a request names the bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,6 +78,16 @@ impl S3Settings {
         let url = self.endpoint.as_deref()?;
         let with_bucket = || url.trim_end_matches('/').replacen("://", &format!("://{}.", self.bucket), 1);
         Some(if self.addressing.is_in_host(Some(url)) { with_bucket() } else { url.to_owned() })
+    }
+
+    /// Returns a client for a store that the configuration names. It connects to nothing yet.
+    ///
+    /// # Errors
+    /// A message if the settings contradict each other.
+    pub fn client(&self) -> Result<AmazonS3, String> {
+        // Names below `localhost` mean this host (RFC 6761), which not every resolver knows.
+        let client = http_client().resolve(&format!("{}.localhost", self.bucket), ([127, 0, 0, 1], 0).into());
+        self.store(HttpClient::new(client.build().map_err(|error| error.to_string())?))
     }
 
     pub(crate) fn store(&self, client: HttpClient) -> Result<AmazonS3, String> {

@@ -6,11 +6,11 @@ use agora_connectors::OutboundClient;
 use agora_domain::shop::CertificateTerms;
 use agora_media::{
     download::DownloadRules,
+    s3::S3Settings,
     store::{MediaMemory, MediaStore},
     worker::PictureProgram,
 };
 use agora_raft::{Net, TcpNet};
-use agora_storage::backup::BackupTarget;
 
 use crate::{
     access::limits::LimitsConfig,
@@ -196,17 +196,55 @@ pub struct FirstOwner {
     pub password_hash: String,
 }
 
-/// The destination of backups, and the number that is kept.
+/// The destination of backups, and their keys.
 #[derive(Clone)]
 pub struct BackupConfig {
-    /// `None` means the node's own disk.
-    pub target: Option<Arc<dyn BackupTarget>>,
-    /// Number of this cluster's newest backups that are kept when another one is made.
+    /// `None` means the disk of a simulated node.
+    pub dir: Option<PathBuf>,
+    pub place: BackupPlace,
+    /// The first key encrypts, and all decrypt. Without any, a backup is a plain file with the rows.
+    pub keys: Vec<[u8; 32]>,
+    /// Number of this cluster's newest files that a node keeps when it has made another one.
     pub keep: usize,
+    /// Time within which a write reaches the archive, in milliseconds.
+    pub archive_interval_ms: u64,
+    /// Growth of the log after which it is archived earlier, in bytes.
+    pub archive_bytes: u64,
+    /// The directory into which a drill restores. It is removed afterwards.
+    pub drill_dir: PathBuf,
+    /// Free space that backups and drills leave on a disk, in bytes.
+    pub reserve_bytes: u64,
+    /// Whether this node is a restored copy that is only read, and runs no job.
+    pub is_copy: bool,
+}
+
+#[derive(Clone, Debug)]
+pub enum BackupPlace {
+    /// Single files in the directory of the node that was asked, without a schedule or an archive.
+    Node,
+    /// The directory, which all nodes share.
+    Directory,
+    Bucket(Box<S3Settings>),
 }
 
 impl Default for BackupConfig {
     fn default() -> Self {
-        Self { target: None, keep: 7 }
+        Self {
+            dir: None,
+            place: BackupPlace::Node,
+            keys: Vec::new(),
+            keep: 7,
+            archive_interval_ms: 60_000,
+            archive_bytes: u64::MAX,
+            drill_dir: PathBuf::new(),
+            reserve_bytes: 0,
+            is_copy: false,
+        }
+    }
+}
+
+impl std::fmt::Debug for BackupConfig {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("BackupConfig").field("dir", &self.dir).field("place", &self.place).finish_non_exhaustive()
     }
 }

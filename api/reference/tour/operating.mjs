@@ -44,6 +44,8 @@ export async function cluster(tour) {
   ids.id = String(last.id);
   await tour.readTheRest();
   await tour.call('verifyBackup');
+  await tour.call('setBackupSchedule', { keep_days: 60 });
+  await tour.call('runBackupDrill');
   await tour.call('deleteBackup');
   await tour.call('finishUpgrade');
   await tour.call('reloadKeys');

@@ -8,6 +8,7 @@ mod access;
 mod aftersales;
 mod agents;
 mod audit;
+mod backups;
 mod bad_input;
 mod books;
 mod bulk_changes;

@@ -89,7 +89,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ),
     ("raft", "Agreement. The defaults suit nodes in one region."),
     ("storage", "Rows on disk."),
-    ("backup", "Backups of the shop, made by `agora backup create`."),
+    ("backup", "Backups and the archive of the log, the same in all files. `agora backup schedule` sets their times."),
     (
         "media",
         "Pictures. With the store s3, all nodes share a bucket; bucket, endpoint, region, prefix and key are the same \
@@ -516,6 +516,21 @@ pub const KEYS: &[Key] = &[
     ),
     key(
         "backup",
+        "key",
+        Rule::OptionalSecret,
+        "64 hex digits that encrypt backups. Keep a copy elsewhere: nothing can be restored without it. Empty: \
+         backups are readable and have no pictures. Environment: AGORA_BACKUP_KEY.",
+    ),
+    key("backup", "old_keys", Rule::OptionalSecret, "Further keys that only decrypt, separated by spaces."),
+    key(
+        "backup",
+        "store",
+        Rule::Choice { default: "node", allowed: &["node", "directory", "s3"] },
+        "Where the cluster keeps scheduled backups and its log: in dir, which all nodes must share, or in a bucket. \
+         node: nowhere; a backup is made on request, as a file in dir.",
+    ),
+    key(
+        "backup",
         "dir",
         Rule::Text { default: "" },
         "Directory for backups, best on another disk. Relative to this file. Empty: snapshots in node.data_dir.",
@@ -527,8 +542,22 @@ pub const KEYS: &[Key] = &[
         1,
         BACKUPS_MAX as u64,
         "backups",
-        "Number of this cluster's newest backups that are kept when one more was made.",
+        "Number of this cluster's newest backups that are kept when one more was made, with the store node.",
     ),
+    key("backup", "bucket", Rule::Text { default: "" }, "Name of the bucket. It must exist."),
+    key("backup", "endpoint", Rule::Text { default: "" }, "Address of the object store. Empty: Amazon."),
+    key(
+        "backup",
+        "addressing",
+        Rule::Choice { default: "auto", allowed: &["auto", "path", "host"] },
+        "Whether requests name the bucket in the path or in the host, as for media.addressing.",
+    ),
+    key("backup", "region", Rule::Text { default: "us-east-1" }, "Region of the bucket."),
+    key("backup", "prefix", Rule::Text { default: "" }, "Folder in the bucket. Each cluster needs its own."),
+    key("backup", "key_id", Rule::Text { default: "" }, "Id of the key that may get, put, list and delete there."),
+    key("backup", "secret", Rule::OptionalSecret, "Secret of that key. Environment: AGORA_BACKUP_S3_SECRET."),
+    number("backup", "archive_interval_ms", 60_000, 500, HOUR_MS, "ms", "Time within which a write is archived."),
+    key("backup", "copy", Rule::Flag, "Set by `agora backup restore --into`: the node is only read and calls nobody."),
     key(
         "media",
         "store",

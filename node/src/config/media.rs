@@ -18,7 +18,7 @@ pub struct MediaSettings {
 
 pub fn media(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> Option<MediaSettings> {
     let is_s3 = reader.text("media", "store").map(|store| store == "s3");
-    let s3 = s3(reader, env, is_s3 == Some(true));
+    let s3 = s3(reader, "media", env(SECRET_VARIABLE), is_s3 == Some(true));
     let ports = ports(reader);
     let private_networks = reader.text("media", "private_networks").map(|choice| choice == "allow");
     let downloads = DownloadRules { ports: ports?, private_networks: private_networks? };
@@ -26,19 +26,20 @@ pub fn media(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>
 }
 
 /// Returns the settings of the object store. `None` within `Some` means that they are not needed.
-fn s3(
+pub fn s3(
     reader: &mut ConfigReader<'_>,
-    env: &dyn Fn(&str) -> Option<String>,
+    section: &str,
+    secret_of_environment: Option<String>,
     is_needed: bool,
 ) -> Option<Option<S3Settings>> {
     let [bucket, endpoint, region, prefix, key_id, addressing] =
-        ["bucket", "endpoint", "region", "prefix", "key_id", "addressing"].map(|name| reader.text("media", name));
-    let secret = match env(SECRET_VARIABLE) {
+        ["bucket", "endpoint", "region", "prefix", "key_id", "addressing"].map(|name| reader.text(section, name));
+    let secret = match secret_of_environment {
         Some(secret) => {
-            reader.skip("media", "secret");
+            reader.skip(section, "secret");
             Some(secret)
         }
-        None => reader.text("media", "secret"),
+        None => reader.text(section, "secret"),
     };
     let settings = S3Settings {
         bucket: bucket?,
@@ -64,12 +65,12 @@ fn s3(
     ];
     let mut is_complete = true;
     for (name, _) in needed.iter().filter(|(_, value)| value.trim().is_empty()) {
-        reader.problem(format!("media.{name} is empty: the store s3 needs it"));
+        reader.problem(format!("{section}.{name} is empty: the store s3 needs it"));
         is_complete = false;
     }
     let is_address = |text: &String| text.starts_with("https://") || text.starts_with("http://");
     if let Some(endpoint) = settings.endpoint.as_ref().filter(|endpoint| !is_address(endpoint)) {
-        reader.problem(format!("media.endpoint is {endpoint:?}: give an address such as https://s3.example.com"));
+        reader.problem(format!("{section}.endpoint is {endpoint:?}: give an address such as https://s3.example.com"));
         is_complete = false;
     }
     is_complete.then_some(Some(settings))

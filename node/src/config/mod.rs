@@ -6,6 +6,7 @@
 //! come from the environment, another file or a command.
 
 mod acme;
+pub mod backup;
 pub mod keys;
 mod level;
 mod limits;
@@ -24,7 +25,7 @@ use std::{
 };
 
 pub use acme::AcmeSettings;
-use agora_api::{FirstOwner, LimitsConfig, NotificationsConfig, ServiceUrls};
+use agora_api::{BackupConfig, FirstOwner, LimitsConfig, NotificationsConfig, ServiceUrls};
 use agora_domain::shop::GeneralSettings;
 pub use agora_load::address::{Address, BadAddress};
 pub use media::MediaSettings;
@@ -112,7 +113,7 @@ pub struct Config {
     pub limits: LimitsConfig,
     pub raft: RaftSettings,
     pub storage: StorageSettings,
-    pub backup: BackupSettings,
+    pub backup: BackupConfig,
     pub media: MediaSettings,
     pub webhooks_reach_private_networks: bool,
     /// Directories with fonts for papers: the configured one, then those of the system.
@@ -208,14 +209,6 @@ pub struct StorageSettings {
     pub journal_bytes_max: u64,
     /// Number of facts in memory at which they are written as files.
     pub report_file_rows: usize,
-}
-
-/// Section `[backup]`.
-#[derive(Clone, Debug)]
-pub struct BackupSettings {
-    pub dir: PathBuf,
-    /// Number of this cluster's newest backups that are kept.
-    pub keep: usize,
 }
 
 /// All problems of a configuration file.
@@ -365,7 +358,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let limits = limits::limits(reader);
     let raft = raft(reader);
     let storage = storage(reader);
-    let (backup_dir, backup_keep) = (reader.text("backup", "dir"), reader.size("backup", "keep"));
+    let backup = backup::backup(reader, env, folder, data_dir.as_deref(), raft.as_ref().map(|raft| raft.log_bytes_max));
     let media = media::media(reader, env);
     let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);
@@ -374,10 +367,10 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
-    let has_secrets =
-        keys::names("keys").any(|name| reader.holds_secret("keys", name)) || reader.holds_secret("media", "secret");
+    let has_secrets = keys::names("keys").any(|name| reader.holds_secret("keys", name))
+        || ["key", "old_keys", "secret"].iter().any(|name| reader.holds_secret("backup", name))
+        || reader.holds_secret("media", "secret");
     let data_dir = folder.join(data_dir?);
-    let backup_dir = backup_dir.map(|dir| if dir.is_empty() { data_dir.join("snapshots") } else { folder.join(dir) });
     Some(Config {
         path: path.to_owned(),
         node_id: node_id?,
@@ -399,7 +392,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         limits: limits?,
         raft: raft?,
         storage: storage?,
-        backup: BackupSettings { dir: backup_dir?, keep: backup_keep? },
+        backup: backup?,
         media: media?,
         webhooks_reach_private_networks: private_webhooks?,
         font_dirs: font_dirs?,

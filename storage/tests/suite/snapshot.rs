@@ -6,8 +6,8 @@ use agora_storage::{
     Batch, Disk, Error, FileDisk, Keyspace, LogPosition, MemDisk, MemRows, RowOptions, Rows, StateHeader,
     StoredMembership, codec, meta, scrub,
     snapshot::{
-        BLOCK_BYTES_MAX, Beginning, SNAPSHOT_FORMAT, SnapshotHeader, SnapshotStats, install_beginning,
-        install_snapshot, read_header, verify_snapshot, write_snapshot,
+        BLOCK_BYTES_MAX, Beginning, SNAPSHOT_FORMAT, SnapshotHeader, SnapshotStats, install_snapshot, read_header,
+        verify_snapshot, write_snapshot,
     },
 };
 
@@ -142,8 +142,8 @@ fn a_new_lineage_has_the_same_rows_at_another_position() {
     let state = fill(&source, 5, 300);
     let (header, stream) = snapshot(&source, state.clone());
     let beginning = Beginning {
-        at: LogPosition { index: 1 << 40, term: 8 },
-        membership: StoredMembership { at: Some(LogPosition { index: 1 << 40, term: 8 }), bytes: vec![2, 3] },
+        at: LogPosition { index: header.index + 1, term: 8 },
+        membership: StoredMembership { at: Some(LogPosition { index: header.index + 1, term: 8 }), bytes: vec![2, 3] },
         state: StateHeader { reign: 1 << 30, ..state },
     };
     let check = |rows: &dyn Rows, beginning: &Beginning| {
@@ -158,7 +158,8 @@ fn a_new_lineage_has_the_same_rows_at_another_position() {
     for target in [Arc::new(MemRows::new()) as Arc<dyn Rows>, disk.create_rows(1).unwrap()] {
         let mut input = stream.as_slice();
         assert_eq!(read_header(&mut input).unwrap(), header);
-        install_beginning(&header, &mut input, &beginning, &*target, &mut quiet).unwrap();
+        install_snapshot(&mut stream.as_slice(), &*target, &mut quiet).unwrap();
+        beginning.commit(&*target).unwrap();
         check(&*target, &beginning);
         // From there on they are rows like any other: a survivor's are given their beginning by a batch.
         let at = LogPosition { index: beginning.at.index + 1, term: 9 };

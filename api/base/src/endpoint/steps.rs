@@ -152,6 +152,12 @@ async fn run(
         let detail = format!("path and query have {uri_bytes} bytes, at most {} are allowed", api.config.uri_bytes_max);
         return Err(Problem::new(Code::UriTooLong, detail));
     }
+    if api.config.backups.is_copy && !is_open_in_copy(endpoint) {
+        return Err(Problem::new(
+            Code::Forbidden,
+            "this is a copy from a backup, which is only read: use the live shop",
+        ));
+    }
     let is_dry_run = endpoint.parse_query(&parts.uri)?.get("dry_run") == Some("true");
     let client = api.limits.client_address(&parts.headers, &parts.extensions);
     let address = client.filter(|_| caller.is_buyer());
@@ -203,6 +209,10 @@ async fn run(
         Some((schema, _)) => Box::pin(warnings::add(api, schema, reply, deadline)).await,
         None => Ok(reply),
     }
+}
+
+fn is_open_in_copy(endpoint: &Endpoint) -> bool {
+    endpoint.method == Method::GET || endpoint.path.starts_with("/api/v2/auth/") || endpoint.path.ends_with("/graphql")
 }
 
 /// Handles a request whose credential can be revoked, and which the leader may never see.

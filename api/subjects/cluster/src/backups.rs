@@ -1,8 +1,12 @@
 //! `/cluster/backups`: backups of the shop, made by the node that receives the request. Needs the
-//! administrator's key.
+//! administrator's key. `jobs` has the schedule and the archive, and `status` their endpoints.
 //!
 //! `/cluster/snapshots` is an older name for listing and creating backups, and keeps its shorter
 //! responses.
+
+mod jobs;
+mod state;
+mod status;
 
 use std::sync::Arc;
 
@@ -11,28 +15,37 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::body::{Nothing, parse_or_empty},
     response::{
+        download::download_file,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, hex, list, object, string, time},
+        schema::{about, boolean, count, hex, list, object, one_of, string, time, union},
         time::Time,
     },
 };
+use agora_backup::{ArchiveError, BackupCause, BackupSource, ListedBackup};
 use agora_domain::people::Permission;
 use agora_raft::BackupError;
-use agora_storage::backup::{BACKUPS_MAX, Backup, BackupTarget};
+use agora_storage::backup::{BACKUPS_MAX, Backup, BackupDirectory, BackupTarget};
 use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use self::state::{BackupTask, blocking, problem};
+pub use self::{
+    jobs::{archive_before_stop, start},
+    state::open_library,
+    status::{plan_view, write_metrics},
+};
+
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
+    let own = vec![
         Endpoint::get("/api/v2/cluster/backups", Access::Admin, "listBackups", backups)
             .needs(Permission::ClusterRead)
-            .about("Lists the backups in the backup directory of this node, newest last.")
+            .about("Lists the backups in the directory of this node and in the store of the cluster, newest last.")
             .gives("Backups"),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups", "createBackup", create)
             .needs(Permission::ClusterWrite)
-            .about("Creates a backup of the whole shop, then deletes the oldest backups of this cluster beyond `keep`.")
+            .about("Creates a backup of the whole shop, then deletes the oldest requested backups beyond `keep`.")
             .takes("NewBackup")
             .makes("Backup"),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups/{name}/verify", "verifyBackup", verify)
@@ -41,6 +54,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(parameter)
             .may_take("Nothing")
             .gives("BackupCheck"),
+        Endpoint::get("/api/v2/cluster/backups/{name}/download", Access::Admin, "downloadBackup", download)
+            .needs(Permission::ClusterWrite)
+            .about("Returns a backup with its pictures as one encrypted file.")
+            .describes(parameter)
+            .may_fail_with(&[Code::BackupRefused]),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", delete)
             .needs(Permission::ClusterWrite)
             .about("Deletes a backup.")
@@ -57,17 +75,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             .replaced_by("POST /api/v2/cluster/backups")
             .may_take("Nothing")
             .makes("Snapshot"),
-    ]
+    ];
+    [own, status::endpoints()].concat()
 }
 
 fn parameter(name: &str) -> Option<Value> {
-    (name == "name").then(|| about(string(), "The `name` of a backup on this node."))
+    (name == "name").then(|| about(string(), "The `name` of a backup."))
 }
 
 pub fn schemas() -> Value {
     let names = json!({"type": "array", "items": string()});
     let keep = json!({"type": "integer", "minimum": 1, "maximum": BACKUPS_MAX});
-    json!({
+    let own = json!({
         "NewBackup": object([("keep?", keep)]),
         "Backup": object([
             ("name", string()),
@@ -77,6 +96,10 @@ pub fn schemas() -> Value {
             ("created_at?", time()),
             ("lineage?", hex(32)),
             ("digest?", hex(32)),
+            ("key_id?", hex(16)),
+            ("cause?", one_of(&["REQUEST", "SCHEDULE", "REPAIR"])),
+            ("pictures?", count()),
+            ("missing_pictures?", count()),
             ("problem?", string()),
             ("deleted?", names),
         ]),
@@ -91,7 +114,8 @@ pub fn schemas() -> Value {
         ]),
         "Snapshot": object([("name", string()), ("index", count()), ("term", count()), ("bytes", count())]),
         "Snapshots": object([("data", list("Snapshot"))]),
-    })
+    });
+    union([own, status::schemas()])
 }
 
 /// A backup: the fields of its header, or the reason why the header cannot be read.
@@ -101,6 +125,8 @@ struct BackupView<'a> {
     bytes: u64,
     #[serde(flatten)]
     header: Option<HeaderView>,
+    #[serde(flatten)]
+    manifest: Option<ManifestView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,8 +142,22 @@ struct HeaderView {
     digest: String,
 }
 
-impl<'a> From<&'a Backup> for BackupView<'a> {
-    fn from(backup: &'a Backup) -> Self {
+#[derive(Serialize)]
+struct ManifestView {
+    key_id: String,
+    cause: BackupCause,
+    pictures: u64,
+    missing_pictures: u64,
+}
+
+impl<'a> From<&'a ListedBackup> for BackupView<'a> {
+    fn from(ListedBackup { backup, manifest }: &'a ListedBackup) -> Self {
+        let manifest = manifest.as_ref().map(|manifest| ManifestView {
+            key_id: format!("{:016x}", manifest.key_id),
+            cause: manifest.cause,
+            pictures: manifest.pictures,
+            missing_pictures: manifest.missing_pictures,
+        });
         let header = backup.header.as_ref().ok().map(|header| HeaderView {
             index: header.index,
             term: header.term,
@@ -126,13 +166,13 @@ impl<'a> From<&'a Backup> for BackupView<'a> {
             digest: format!("{:032x}", header.state.digest),
         });
         let problem = backup.header.as_ref().err().map(String::as_str);
-        Self { name: &backup.name, bytes: backup.bytes, header, problem, deleted: None }
+        Self { name: &backup.name, bytes: backup.bytes, header, manifest, problem, deleted: None }
     }
 }
 
 /// Returns backups in the format of `GET /cluster/backups`, for a command that reads a backup
 /// directory itself.
-pub fn backups_view(backups: &[Backup]) -> Value {
+pub fn backups_view(backups: &[ListedBackup]) -> Value {
     json!({"data": backups.iter().map(BackupView::from).collect::<Vec<_>>()})
 }
 
@@ -144,8 +184,8 @@ struct SnapshotView {
     bytes: u64,
 }
 
-impl From<&Backup> for SnapshotView {
-    fn from(backup: &Backup) -> Self {
+impl From<&ListedBackup> for SnapshotView {
+    fn from(ListedBackup { backup, .. }: &ListedBackup) -> Self {
         let (index, term) = backup.header.as_ref().map_or((0, 0), |header| (header.index, header.term));
         Self { name: backup.name.clone(), index, term, bytes: backup.bytes }
     }
@@ -157,16 +197,40 @@ struct NewBackup {
     keep: Option<u64>,
 }
 
-fn target(call: &Call) -> Arc<dyn BackupTarget> {
-    call.api.config.backups.target.clone().unwrap_or_else(|| call.api.shop.cluster().own_backups())
+/// Returns the target of a node without a key, whose backups are plain snapshots.
+fn plain_target(call: &Call) -> Option<Arc<dyn BackupTarget>> {
+    match &call.api.config.backups.dir {
+        _ if !call.api.config.backups.keys.is_empty() => None,
+        Some(dir) => Some(Arc::new(BackupDirectory::new(dir))),
+        None => Some(call.api.shop.cluster().own_backups()),
+    }
 }
 
-async fn listed(call: &Call) -> ApiResult<Vec<Backup>> {
-    call.api.shop.cluster().backups(target(call)).await.map_err(|error| refused(call, error))
+fn plain(backup: Backup) -> ListedBackup {
+    ListedBackup { backup, manifest: None }
 }
 
-async fn made(call: &Call, keep: usize) -> ApiResult<(Backup, Vec<String>)> {
-    call.api.shop.cluster().create_backup(target(call), keep).await.map_err(|error| refused(call, error))
+async fn listed(call: &Call) -> ApiResult<Vec<ListedBackup>> {
+    let Some(target) = plain_target(call) else {
+        return blocking(&call.api, BackupTask::Reading, |node| node.library().list()).await;
+    };
+    let backups = call.api.shop.cluster().backups(target).await.map_err(|error| refused(call, error))?;
+    Ok(backups.into_iter().map(plain).collect())
+}
+
+async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<String>)> {
+    let configured = call.api.config.backups.keep;
+    if let Some(target) = plain_target(call) {
+        let made = call.api.shop.cluster().create_backup(target, keep.unwrap_or(configured)).await;
+        return made.map(|(backup, deleted)| (plain(backup), deleted)).map_err(|error| refused(call, error));
+    }
+    blocking(&call.api, BackupTask::Writing, move |node| {
+        let made = node.back_up(BackupCause::Request)?;
+        // A store keeps backups by their age.
+        let keep = keep.or(node.library().store().is_err().then_some(configured));
+        Ok((made, keep.map_or(Ok(Vec::new()), |keep| node.library().keep_newest(node, keep))?))
+    })
+    .await
 }
 
 async fn backups(call: Call) -> ApiResult<Reply> {
@@ -176,8 +240,8 @@ async fn backups(call: Call) -> ApiResult<Reply> {
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let NewBackup { keep } = parse_or_empty(&call.body().await?)?;
     let keep = match keep.map(usize::try_from) {
-        None => call.api.config.backups.keep,
-        Some(Ok(keep)) if (1..=BACKUPS_MAX).contains(&keep) => keep,
+        None => None,
+        Some(Ok(keep)) if (1..=BACKUPS_MAX).contains(&keep) => Some(keep),
         Some(_) => {
             let message = format!("must be a whole number from 1 to {BACKUPS_MAX}");
             return Err(Problem::invalid(FieldError::body("/keep", "OUT_OF_RANGE", message)));
@@ -190,21 +254,54 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 async fn verify(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     let name = call.param("name").to_owned();
-    let view = match call.api.shop.cluster().verify_backup(target(&call), name.clone()).await {
-        Ok((header, stats)) => json!({
-            "name": name, "ok": true, "index": header.index, "rows": stats.rows,
+    let wanted = name.clone();
+    let found = match plain_target(&call) {
+        Some(target) => match call.api.shop.cluster().verify_backup(target, wanted).await {
+            Ok((header, stats)) => Ok((header, stats.rows)),
+            Err(BackupError::Damaged(what)) => Err(ArchiveError::Damaged(what)),
+            Err(error) => return Err(refused(&call, error)),
+        },
+        None => {
+            blocking(&call.api, BackupTask::Checking, move |node| {
+                let source = node.library().open(&wanted);
+                Ok(source.and_then(|source| Ok((source.header().clone(), source.verify(&|| node.pace())?))))
+            })
+            .await?
+        }
+    };
+    let view = match found {
+        Ok((header, rows)) => json!({
+            "name": name, "ok": true, "index": header.index, "rows": rows,
             "digest": format!("{:032x}", header.state.digest),
         }),
-        Err(BackupError::Damaged(problem)) => json!({"name": name, "ok": false, "problem": problem}),
-        Err(error) => return Err(refused(&call, error)),
+        Err(ArchiveError::Damaged(what) | ArchiveError::Refused(what)) => {
+            json!({"name": name, "ok": false, "problem": what})
+        }
+        Err(error) => return Err(problem(error)),
     };
     Ok(Reply::json(Success::Ok, &view))
 }
 
+async fn download(call: Call) -> ApiResult<Reply> {
+    let name = call.param("name").to_owned();
+    let source = blocking(&call.api, BackupTask::Reading, move |node| node.library().open(&name)).await?;
+    let BackupSource::Point(point) = source else {
+        let detail =
+            "this backup is not encrypted, and would show all customers: copy it on the node, or make a new one";
+        return Err(Problem::new(Code::BackupRefused, detail));
+    };
+    let (rows, file_name) = (call.api.shop.read_local()?, format!("{}.agora", point.backup.name));
+    download_file(&call, rows, file_name, "application/octet-stream", move |_, mut out| point.export(&mut out)).await
+}
+
 async fn delete(call: Call) -> ApiResult<Reply> {
     let name = call.param("name").to_owned();
-    let deleted = call.api.shop.cluster().delete_backup(target(&call), name).await;
-    deleted.map_err(|error| refused(&call, error))?;
+    match plain_target(&call) {
+        Some(target) => {
+            call.api.shop.cluster().delete_backup(target, name).await.map_err(|error| refused(&call, error))?
+        }
+        None => blocking(&call.api, BackupTask::Reading, move |node| node.library().delete(node, &name)).await?,
+    }
     backups(call).await
 }
 
@@ -217,7 +314,7 @@ async fn snapshots(call: Call) -> ApiResult<Reply> {
 async fn create_snapshot(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     // Clients of this route expect that earlier snapshots are kept.
-    let (backup, _) = made(&call, BACKUPS_MAX).await?;
+    let (backup, _) = made(&call, Some(usize::MAX)).await?;
     Ok(Reply::json(Success::Created, &SnapshotView::from(&backup)))
 }
 

@@ -31,11 +31,13 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn start(api: &ApiState) {
+    backups::start(api);
     keys::start(api);
     acme::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    backups::write_metrics(api, page);
     keys::write_metrics(api, page);
     acme::write_metrics(api, page);
 }

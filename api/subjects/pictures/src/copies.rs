@@ -10,6 +10,7 @@ use agora_api_base::{
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
+use agora_domain::media::MediaFile;
 use agora_media::{picture::WIDTHS, worker::NotScaled};
 use blake3::Hash;
 use bytes::Bytes;
@@ -110,6 +111,21 @@ async fn scale(api: &ApiState, wanted: &NamedPicture, width: u32) -> ApiResult<B
     let thumbnail = WIDTHS.iter().zip(scaled.thumbnails).find(|(made, _)| **made == width);
     let (_, thumbnail) = thumbnail.ok_or_else(|| Problem::new(Code::Internal, format!("no thumbnail has {width}")))?;
     Ok(thumbnail.into())
+}
+
+/// Returns all bytes of a picture that this node's rows name, or `None` if no member has it.
+///
+/// # Errors
+/// The store has failed, or a member that may have it does not respond.
+pub async fn original(api: &ApiState, hash: Hash) -> ApiResult<Option<Bytes>> {
+    let file = api.shop.read_local()?.document_by_code::<MediaFile>(&hash.to_hex())?;
+    let Some(file) = file else { return Ok(None) };
+    match picture(api, NamedPicture { hash, index: file.index }).await {
+        Ok((_, Some(bytes))) => Ok(Some(bytes)),
+        Ok((_, None)) => whole(api, &hash).await.map(Some).map_err(store_problem),
+        Err(problem) if problem.code == Code::NotFound => Ok(None),
+        Err(problem) => Err(problem),
+    }
 }
 
 async fn whole(api: &ApiState, hash: &Hash) -> io::Result<Bytes> {

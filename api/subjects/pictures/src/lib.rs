@@ -22,7 +22,7 @@ mod unused;
 
 use agora_api_base::subject::{Chapter, Subject};
 
-pub use self::routes::router;
+pub use self::{copies::original, routes::router};
 
 pub const SUBJECT: Subject =
     Subject { chapter: CHAPTER, start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };

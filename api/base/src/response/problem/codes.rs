@@ -120,6 +120,7 @@ pub enum Code {
     UpgradeBlocked,
     /// A step of a change of keys is not safe yet.
     KeyChangeBlocked,
+    BackupRefused,
     /// The request needs an e-mail, and the shop cannot send any.
     MailUnavailable,
     /// The link of an e-mail has expired, was used, or is none.
@@ -161,7 +162,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 84] = [
+    pub const ALL: [Self; 85] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -226,6 +227,7 @@ impl Code {
         Self::ConfigChangeInProgress,
         Self::UpgradeBlocked,
         Self::KeyChangeBlocked,
+        Self::BackupRefused,
         Self::MailUnavailable,
         Self::LinkExpired,
         Self::SignInUnavailable,
@@ -373,6 +375,7 @@ impl Code {
             }
             Self::UpgradeBlocked => (409, "UPGRADE_BLOCKED", "The upgrade cannot be finished yet", "升级尚不能完成"),
             Self::KeyChangeBlocked => (409, "KEY_CHANGE_BLOCKED", "The keys cannot be changed yet", "密钥尚不能更换"),
+            Self::BackupRefused => (409, "BACKUP_REFUSED", "The backups cannot be used for this", "备份无法用于此操作"),
             Self::MailUnavailable => (409, "MAIL_UNAVAILABLE", "The shop cannot send e-mail", "店铺无法发送电子邮件"),
             Self::LinkExpired => (410, "LINK_EXPIRED", "The link has expired or was used", "链接已过期或已被使用"),
             Self::SignInUnavailable => {

@@ -1,0 +1,116 @@
+//! A store in a bucket. It needs only the four plain requests that every S3 server has.
+
+use std::{error::Error as _, iter::successors, sync::LazyLock, time::Duration};
+
+use agora_media::s3::{PATH_REFUSALS, S3Settings};
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use object_store::{Error, ObjectStore, ObjectStoreExt, PutPayload, aws::AmazonS3, path::Path};
+use tokio::runtime::{Builder, Runtime};
+
+use crate::{
+    error::{ArchiveError, Result},
+    store::{BackupStore, OBJECT_BYTES_MAX, StoredObject},
+};
+
+/// Maximum time for a request without a body.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// The slowest transfer that still finishes in time, in bytes per second.
+const RATE_MIN: u64 = 100_000;
+/// Pauses before a part of a backup is sent again, so that a short outage does not discard the others.
+const PART_PAUSES_S: [u64; 3] = [1, 4, 15];
+
+/// Transfers have their own thread, so that they delay no request of the shop.
+static RUNTIME: LazyLock<std::io::Result<Runtime>> =
+    LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("agora-bucket").enable_all().build());
+
+pub struct BucketStore {
+    client: std::result::Result<AmazonS3, String>,
+    /// Empty, or with a final slash.
+    prefix: String,
+}
+
+impl BucketStore {
+    /// Connects to nothing yet. Settings that cannot work fail each call.
+    pub fn new(settings: &S3Settings) -> Self {
+        let folders = settings.prefix.split('/').filter(|folder| !folder.is_empty());
+        Self { client: settings.client(), prefix: folders.flat_map(|folder| [folder, "/"]).collect() }
+    }
+
+    fn locate(&self, name: &str) -> Result<(&AmazonS3, Path)> {
+        let path = Path::parse(format!("{}{name}", self.prefix)).map_err(ArchiveError::failed)?;
+        Ok((self.client.as_ref().map_err(ArchiveError::failed)?, path))
+    }
+}
+
+/// Runs a request that transfers `bytes`. `None` means that there is no such object.
+fn call<T>(bytes: u64, request: impl Future<Output = object_store::Result<T>>) -> Result<Option<T>> {
+    let time = TIMEOUT + Duration::from_secs(bytes / RATE_MIN);
+    let runtime = RUNTIME.as_ref().map_err(ArchiveError::failed)?;
+    match runtime.block_on(async { tokio::time::timeout(time, request).await }) {
+        Ok(Ok(result)) => Ok(Some(result)),
+        Ok(Err(error @ Error::NotFound { .. })) if !error.to_string().contains("NoSuchBucket") => Ok(None),
+        Ok(Err(error)) => Err(explain(&error)),
+        Err(_) => Err(ArchiveError::Failed(format!(
+            "the backup store has not answered within {} s: check that it runs, backup.endpoint and the firewall",
+            time.as_secs()
+        ))),
+    }
+}
+
+fn explain(error: &Error) -> ArchiveError {
+    let cause = successors(error.source(), |&cause| cause.source()).last();
+    let cause = cause.map_or_else(|| error.to_string(), ToString::to_string);
+    let advice = if PATH_REFUSALS.iter().any(|code| cause.contains(code)) {
+        "wants the bucket in the host name: set backup.addressing to host"
+    } else if cause.contains("NoSuchBucket") {
+        "has no such bucket: create it, or correct backup.bucket"
+    } else if cause.contains("403 Forbidden") || cause.contains("401 Unauthorized") {
+        "denies access: check backup.key_id and backup.secret, and that they may get, put, list and delete"
+    } else {
+        "fails: check that it runs, and backup.endpoint and backup.region"
+    };
+    ArchiveError::Failed(format!("the backup store {advice} ({cause:.300})"))
+}
+
+fn no_bucket() -> ArchiveError {
+    ArchiveError::failed("the backup store has no such bucket: check backup.bucket and backup.addressing")
+}
+
+impl BackupStore for BucketStore {
+    fn get(&self, name: &str) -> Result<Option<Vec<u8>>> {
+        let (client, path) = self.locate(name)?;
+        let Some(found) = call(0, client.get(&path))? else { return Ok(None) };
+        if found.meta.size > OBJECT_BYTES_MAX {
+            return Err(ArchiveError::damaged(format_args!("{name} is larger than any part of a backup")));
+        }
+        Ok(call(found.meta.size, found.bytes())?.map(Vec::from))
+    }
+
+    fn put(&self, name: &str, bytes: Vec<u8>) -> Result<()> {
+        let ((client, path), bytes) = (self.locate(name)?, Bytes::from(bytes));
+        let mut pauses = PART_PAUSES_S.into_iter().filter(|_| name.starts_with("rows/"));
+        loop {
+            match (call(bytes.len() as u64, client.put(&path, PutPayload::from_bytes(bytes.clone()))), pauses.next()) {
+                (Err(_), Some(seconds)) => std::thread::sleep(Duration::from_secs(seconds)),
+                (result, _) => return result?.map(drop).ok_or_else(no_bucket),
+            }
+        }
+    }
+
+    fn list(&self, folder: &str) -> Result<Vec<StoredObject>> {
+        let (client, path) = self.locate(folder)?;
+        let (mut objects, mut found) = (client.list(Some(&path)), Vec::new());
+        while let Some(object) = call(0, objects.try_next())?.ok_or_else(no_bucket)? {
+            let (bytes, written_ms) = (object.size, object.last_modified.timestamp_millis());
+            let name = object.location.as_ref().strip_prefix(&self.prefix);
+            found.extend(name.map(|name| StoredObject { name: name.to_owned(), bytes, written_ms }));
+        }
+        Ok(found)
+    }
+
+    fn delete(&self, name: &str) -> Result<()> {
+        let (client, path) = self.locate(name)?;
+        call(0, client.delete(&path)).map(drop)
+    }
+}

@@ -1,0 +1,98 @@
+//! The object that says which cluster writes to a store, and how far its log is archived.
+//!
+//! It is renewed even while nothing is sold. So a restore can distinguish an idle shop from a lost end
+//! of the archive, and a restored shop a dead predecessor from a running one.
+
+use agora_actors::ReadView;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    error::{ArchiveError, Result},
+    live::{LiveShop, founded_ms},
+    repository::{ListedBackup, Repository},
+};
+
+pub const HEAD: &str = "state/head";
+
+/// The end of one lineage's archive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ArchiveEnd {
+    pub lineage: u128,
+    pub index: u64,
+    /// Everything that was applied by this time is archived.
+    pub time_ms: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ArchiveHead {
+    pub end: ArchiveEnd,
+    /// The index after which the archive has no gap.
+    pub(crate) since: u64,
+    /// The lineages that wrote here before, oldest first.
+    pub(crate) earlier: Vec<ArchiveEnd>,
+    pub(crate) founded_ms: Option<i64>,
+    /// Time of the last archived event. It differs in a cluster that runs on old copies of its disks.
+    pub(crate) event_ms: Option<i64>,
+    /// Time until which the writer counts as running.
+    pub(crate) alive_until_ms: i64,
+    /// Pictures of archived entries that are not stored yet, as hex digits.
+    pub(crate) pending: Vec<String>,
+}
+
+impl ArchiveHead {
+    /// Whether the archive continues from this backup to its end.
+    pub fn continues(&self, listed: &ListedBackup) -> bool {
+        let header = listed.backup.header.as_ref();
+        header.is_ok_and(|header| header.lineage == self.end.lineage && header.index >= self.since)
+    }
+
+    pub(crate) fn ends(&self) -> Vec<ArchiveEnd> {
+        self.earlier.iter().copied().chain([self.end]).collect()
+    }
+}
+
+pub fn foreign() -> ArchiveError {
+    let advice = "the backup store belongs to another cluster: give this one its own backup.prefix or backup.dir; to \
+                  continue that shop here, stop the nodes and run `agora backup restore --to latest`";
+    ArchiveError::Refused(advice.to_owned())
+}
+
+pub fn predecessor() -> ArchiveError {
+    let advice = "another cluster of this shop has written to the backup store lately: if it has stopped, this one \
+                  takes over within two archive intervals";
+    ArchiveError::Refused(advice.to_owned())
+}
+
+impl Repository {
+    pub fn head(&self) -> Result<Option<ArchiveHead>> {
+        self.state(HEAD)
+    }
+
+    /// Returns the head, which may be that of another lineage. Refuses the store of another shop.
+    pub(crate) fn head_of_shop(&self, shop: &dyn LiveShop) -> Result<Option<ArchiveHead>> {
+        let head = self.head()?;
+        let view = ReadView::of(&*shop.rows())?;
+        if let Some(head) = head.as_ref().filter(|head| head.end.lineage == shop.lineage())
+            && head.end.index <= view.index()
+            && head.event_ms != view.time_at(head.end.index)?
+        {
+            return Err(foreign());
+        }
+        let stored = match &head {
+            Some(head) => head.founded_ms,
+            None => match self.backups()?.last() {
+                Some(newest) => self.manifest(&newest.backup.name)?.founded_ms,
+                None => None,
+            },
+        };
+        if stored.is_some() && stored != founded_ms(&*shop.rows())? { Err(foreign()) } else { Ok(head) }
+    }
+
+    /// Refuses unless this cluster may change the store.
+    pub(crate) fn require_owner(&self, shop: &dyn LiveShop) -> Result<()> {
+        match self.head_of_shop(shop)? {
+            Some(head) if head.end.lineage != shop.lineage() => Err(predecessor()),
+            _ => Ok(()),
+        }
+    }
+}

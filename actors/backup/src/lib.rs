@@ -1,0 +1,55 @@
+//! Encrypted backups of the whole shop, the archive of its log, and the way back from both. Every
+//! function blocks, and none knows an endpoint.
+//!
+//! A store holds objects of a few megabytes, each written whole or not at all:
+//!
+//! ```text
+//! backups/{name}                        the manifest, written last: without it, there is no backup
+//! rows/{name}/{part}                    the snapshot stream, in parts
+//! rows/{name}/files                     the hashes of its pictures
+//! files/{xx}/{keyed hash}               one picture, shared by all backups with that key
+//! log/{lineage}/{first}-{last}-{time}   applied entries, each with the digest after it
+//! state/{head, schedule, drills}        who writes here and how far; when; the last drills
+//! ```
+//!
+//! Reading order: `store`, `seal` and `repository` (objects), `full` (a backup), `segment`, `head` and
+//! `archiver` (the log), `plan` and `replay` (a point in time), `retention`, `drill`, `library`.
+
+mod archiver;
+mod bucket;
+mod bundle;
+mod directory;
+mod drill;
+mod error;
+mod full;
+mod head;
+mod library;
+mod live;
+mod plan;
+mod renumbered;
+mod replay;
+mod repository;
+mod retention;
+mod schedule;
+mod seal;
+mod segment;
+mod store;
+#[cfg(test)]
+mod tests;
+
+pub use self::{
+    archiver::Archiver,
+    bucket::BucketStore,
+    directory::DirectoryStore,
+    drill::{DrillRecord, DrillReport, ScratchRows},
+    error::{ArchiveError, Result},
+    head::ArchiveHead,
+    library::BackupLibrary,
+    live::{LiveShop, Pace},
+    plan::{LostWrites, RestorePoint, RestoreTarget},
+    renumbered::RenumberedRows,
+    replay::{BackupSource, FileCounts},
+    repository::{BackupCause, ListedBackup, Repository},
+    schedule::BackupSchedule,
+    store::BackupStore,
+};

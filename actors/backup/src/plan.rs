@@ -1,0 +1,219 @@
+//! Finds the backup and the segments that lead to a point in time, and counts what comes after it.
+
+use std::time::{Duration, Instant};
+
+use agora_domain::Change;
+use agora_storage::snapshot::SnapshotHeader;
+use jiff::{SignedDuration, Timestamp};
+use serde::Serialize;
+
+use crate::{
+    error::{ArchiveError, Result},
+    head::ArchiveEnd,
+    repository::{Manifest, Repository},
+    segment::{SegmentName, time_of, transactions},
+};
+
+/// Maximum time for counting lost writes. A month of the log can be many gigabytes.
+const COUNT_TIME_MAX: Duration = Duration::from_secs(8);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestoreTarget {
+    Latest,
+    Index(u64),
+    /// Includes the entries of this millisecond.
+    Time(i64),
+}
+
+impl RestoreTarget {
+    pub const FORMS: &str = "`latest`, a log index, `10m ago`, or a time with its zone such as 2026-03-01T14:05+08:00";
+
+    /// A time without a zone is not accepted: hosts, shops and people are often in different ones.
+    pub fn parse(text: &str, now_ms: i64) -> Option<Self> {
+        let text = text.trim();
+        if text.eq_ignore_ascii_case("latest") {
+            return Some(Self::Latest);
+        }
+        if let Some(age) = text.parse::<SignedDuration>().ok().filter(SignedDuration::is_negative) {
+            return Some(Self::Time(now_ms.checked_add(age.as_millis().try_into().ok()?)?));
+        }
+        // Indexes are displayed in groups of digits.
+        let index = text.replace([' ', ',', '#'], "").parse().ok().map(Self::Index);
+        index.or_else(|| Some(Self::Time(text.parse::<Timestamp>().ok()?.as_millisecond())))
+    }
+}
+
+/// A state that can be restored.
+pub struct RestorePoint {
+    pub(crate) repository: Repository,
+    pub backup: Manifest,
+    pub(crate) segments: Vec<SegmentName>,
+    /// The header of the backup, with the position and the time of the last entry that is replayed.
+    pub header: SnapshotHeader,
+    /// The digest that the shop had at this point, if it was recorded.
+    pub digest: Option<u128>,
+    pub(crate) keyring: Vec<u8>,
+}
+
+/// The archived writes after a point.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct LostWrites {
+    pub writes: u64,
+    pub orders: u64,
+    pub payments: u64,
+    /// False if there may be more: the archive has a gap, or is too long to be read.
+    pub is_complete: bool,
+    #[serde(skip)]
+    pub archived_ms: Option<i64>,
+}
+
+fn time_text(ms: i64) -> String {
+    Timestamp::from_millisecond(ms).map_or_else(|_| format!("{ms} ms"), |time| time.to_string())
+}
+
+fn refused<T>(message: String) -> Result<T> {
+    Err(ArchiveError::Refused(message))
+}
+
+impl Repository {
+    pub(crate) fn point_of(&self, backup: Manifest) -> RestorePoint {
+        let (header, keyring) = (backup.header.clone(), backup.keyring.clone());
+        let digest = Some(header.state.digest);
+        RestorePoint { repository: self.clone(), backup, segments: Vec::new(), header, digest, keyring }
+    }
+
+    /// Plans the way to `target` from the backup `from`, or from the newest one before it.
+    pub fn plan(&self, from: Option<&str>, target: RestoreTarget) -> Result<RestorePoint> {
+        let ends = self.head()?.map(|head| head.ends()).unwrap_or_default();
+        let mut point = self.point_of(self.base(from, target, &ends)?);
+        let SnapshotHeader { lineage, index: mut reached, created_ms: mut reached_ms, .. } = point.header;
+        let segments = self.segments(lineage, reached)?;
+        let is_reached = |index: u64, time_ms: i64| match target {
+            RestoreTarget::Latest => false,
+            RestoreTarget::Index(wanted) => index >= wanted,
+            RestoreTarget::Time(wanted_ms) => time_ms > wanted_ms,
+        };
+        for segment in &segments {
+            if is_reached(reached, reached_ms) || segment.first > reached + 1 {
+                break;
+            }
+            if segment.last > reached {
+                (reached, reached_ms) = (segment.last, segment.last_ms.max(reached_ms));
+                point.segments.push(*segment);
+            }
+        }
+        if !is_reached(reached, reached_ms) && target != RestoreTarget::Time(point.header.created_ms) {
+            let end = ends.iter().find(|end| end.lineage == lineage);
+            if end.is_some_and(|end| end.index > reached) || segments.iter().any(|segment| segment.last > reached) {
+                return Err(ArchiveError::Damaged(format!(
+                    "the archive has a gap after index {reached}, of {}: restore with --to {reached}, or choose a \
+                     point from the next backup on",
+                    time_text(reached_ms)
+                )));
+            }
+            let end_ms = end.map_or(reached_ms, |end| end.time_ms.max(reached_ms));
+            if target != RestoreTarget::Latest && !is_reached(reached, end_ms + 1) {
+                let time = time_text(end_ms);
+                return refused(format!("the archive ends at index {reached}, at {time}: restore with --to {reached}"));
+            }
+        }
+        point.stop_at(target)?;
+        Ok(point)
+    }
+
+    fn base(&self, from: Option<&str>, target: RestoreTarget, ends: &[ArchiveEnd]) -> Result<Manifest> {
+        let mut backups: Vec<Manifest> = match from {
+            Some(name) => vec![self.manifest(name)?],
+            None => self.backups()?.into_iter().filter_map(|listed| listed.manifest).collect(),
+        };
+        let Some(oldest) = backups.first().map(|oldest| oldest.header.clone()) else {
+            let problem = self.backups()?.pop().and_then(|newest| newest.backup.header.err());
+            let empty = "the store has no backup: check backup.store, and its bucket and prefix or its dir";
+            return refused(problem.unwrap_or_else(|| empty.to_owned()));
+        };
+        // The last lineage must not be skipped silently because its backup is lost.
+        let last = ends.last().filter(|_| from.is_none() && target == RestoreTarget::Latest);
+        if let (Some(last), Some(newest)) = (last, backups.last())
+            && newest.header.lineage != last.lineage
+        {
+            return refused(format!(
+                "the shop has no readable backup since it was last restored: return to the state before with `agora \
+                 backup restore {} --to latest`",
+                newest.name
+            ));
+        }
+        backups.retain(|backup| match target {
+            RestoreTarget::Latest => true,
+            RestoreTarget::Index(index) => backup.header.index <= index,
+            RestoreTarget::Time(time_ms) => backup.header.created_ms <= time_ms,
+        });
+        backups.pop().ok_or_else(|| {
+            let (index, time) = (oldest.index, time_text(oldest.created_ms));
+            let which = if from.is_some() { "this" } else { "the oldest" };
+            ArchiveError::Refused(format!(
+                "that point is before {which} backup, of {time} at index {index}: choose this point or a later one"
+            ))
+        })
+    }
+}
+
+impl RestorePoint {
+    /// Finds the last entry up to the target, and drops the segments after it.
+    fn stop_at(&mut self, target: RestoreTarget) -> Result<()> {
+        while let Some(name) = self.segments.last() {
+            let segment = self.repository.segment(name)?;
+            let wanted = segment.entries.iter().take_while(|entry| match target {
+                RestoreTarget::Latest => true,
+                RestoreTarget::Index(index) => entry.index <= index,
+                RestoreTarget::Time(time_ms) => time_of(entry).is_none_or(|entry_ms| entry_ms <= time_ms),
+            });
+            let wanted: Vec<_> = wanted.filter(|entry| entry.index > self.backup.header.index).collect();
+            if let Some(last) = wanted.last() {
+                let before = self.segments.iter().rev().skip(1).map(|earlier| earlier.last_ms);
+                let times = before.chain(wanted.iter().rev().find_map(|entry| time_of(entry)));
+                self.header.created_ms = times.fold(self.header.created_ms, i64::max);
+                (self.header.index, self.header.term, self.digest) = (last.index, last.term, last.digest);
+                self.keyring = segment.keyring;
+                break;
+            }
+            self.segments.pop();
+        }
+        Ok(())
+    }
+
+    /// Counts the writes after this point, also those of later lineages.
+    pub fn lost(&self) -> Result<LostWrites> {
+        let ends = self.repository.head()?.map(|head| head.ends()).unwrap_or_default();
+        let archived_ms = ends.last().map(|end| end.time_ms);
+        let later = ends.iter().skip_while(|end| end.lineage != self.header.lineage).skip(1);
+        let mut lost = LostWrites { is_complete: true, archived_ms, ..LostWrites::default() };
+        let (own, begun) = ((self.header.lineage, self.header.index), Instant::now());
+        for (lineage, mut counted) in [own].into_iter().chain(later.map(|end| (end.lineage, 0))) {
+            for name in self.repository.segments(lineage, counted)? {
+                // Damage after the point is a reason to restore, and must not prevent it.
+                let segment = (begun.elapsed() < COUNT_TIME_MAX).then(|| self.repository.segment(&name).ok()).flatten();
+                lost.is_complete &= segment.is_some() && name.first <= counted + 1;
+                for entry in segment.iter().flat_map(|segment| &segment.entries).filter(|entry| entry.index > counted) {
+                    let found = transactions(entry);
+                    lost.is_complete &= found.is_ok();
+                    found.iter().flatten().for_each(|transaction| lost.count(&transaction.changes));
+                }
+                counted = counted.max(name.last);
+            }
+            lost.is_complete &= ends.iter().any(|end| end.lineage == lineage && end.index <= counted);
+        }
+        Ok(lost)
+    }
+}
+
+impl LostWrites {
+    fn count(&mut self, changes: &[Change]) {
+        self.writes += u64::from(!changes.is_empty());
+        for change in changes {
+            if let Change::Order(_, event) = change {
+                self.orders += u64::from(event.is_placement());
+                self.payments += u64::from(event.is_payment());
+            }
+        }
+    }
+}

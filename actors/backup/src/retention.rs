@@ -1,0 +1,94 @@
+//! Deletes what no point within the retention needs.
+//!
+//! The newest readable backup before the retention stays, because its first hours are replayed from
+//! that one. So the last good backup is never deleted, however old it is. Any error ends the work: an
+//! object that cannot be read must not look as if it needed nothing.
+
+use std::collections::BTreeSet;
+
+use agora_domain::time::DAY_MS;
+
+use crate::{
+    directory::UNFINISHED,
+    drill::DRILLS,
+    error::Result,
+    live::{LiveShop, Pace},
+    repository::{ListedBackup, Repository, time_in_name},
+    schedule::SCHEDULE,
+    seal::unseal,
+    segment::SegmentName,
+    store::StoredObject,
+};
+
+/// Allowance for a backup in progress and for the clock of the store.
+const GRACE_MS: i64 = DAY_MS;
+
+fn begun_ms(listed: &ListedBackup) -> i64 {
+    time_in_name(&listed.backup.name).unwrap_or(i64::MAX)
+}
+
+impl Repository {
+    pub fn prune(&self, shop: &dyn LiveShop, pace: Pace<'_>) -> Result<()> {
+        self.require_owner(shop)?;
+        self.reseal_state()?;
+        let (now_ms, drills, backups) = (shop.now_ms(), self.drills()?, self.backups()?);
+        let from_ms = now_ms - self.schedule()?.keep_days * DAY_MS;
+        let base = backups.iter().rfind(|one| one.backup.header.as_ref().is_ok_and(|one| one.created_ms <= from_ms));
+        let mut from_ms = base.map_or(from_ms - GRACE_MS, begun_ms);
+        // While newer backups are known to be damaged, the last proven one stays.
+        if drills.last.is_some_and(|drill| drill.is_damaged) {
+            from_ms = from_ms.min(drills.last_good.and_then(|drill| time_in_name(&drill.backup)).unwrap_or(0));
+        }
+        let has_readable = backups.iter().any(|one| one.manifest.is_some());
+        let (kept, expired): (Vec<&ListedBackup>, Vec<_>) =
+            backups.iter().partition(|one| !has_readable || begun_ms(one) >= from_ms);
+        expired.iter().try_for_each(|old| self.delete(&old.backup.name))?;
+        let sweep = |folder: &str, is_unused: &dyn Fn(&StoredObject) -> bool| -> Result<()> {
+            let objects = self.store.list(folder)?;
+            objects
+                .iter()
+                .filter(|one| is_unused(one))
+                .try_for_each(|one| pace().and_then(|()| self.store.delete(&one.name)))
+        };
+        sweep(UNFINISHED, &|file| file.name.contains("/.tmp") && file.written_ms < now_ms - GRACE_MS)?;
+        sweep("rows", &|part| {
+            let name = part.name.split('/').nth(1).unwrap_or_default();
+            time_in_name(name).is_some_and(|time_ms| time_ms < now_ms - 2 * GRACE_MS)
+                && kept.iter().all(|one| one.backup.name != name)
+        })?;
+        let manifests: Option<Vec<_>> = kept.iter().map(|one| one.manifest.as_ref()).collect();
+        let (Some(manifests), Some(oldest)) = (manifests, kept.first()) else { return Ok(()) };
+        // The archive's pictures are in no list. Each was written after the backup that precedes it.
+        let unused_before_ms = begun_ms(oldest) - GRACE_MS;
+        sweep("log", &|object| {
+            let Some(segment) = SegmentName::parse(&object.name) else { return false };
+            let own = manifests.iter().filter(|one| one.header.lineage == segment.lineage);
+            own.map(|one| one.header.index).min().map_or(object.written_ms < unused_before_ms, |at| segment.last <= at)
+        })?;
+        let mut needed = BTreeSet::new();
+        for manifest in manifests {
+            pace()?;
+            needed.extend(self.files_of(manifest)?.into_iter().map(|(_, name)| name));
+        }
+        sweep("files", &|file| {
+            is_picture(&file.name) && file.written_ms < unused_before_ms && !needed.contains(&file.name)
+        })
+    }
+
+    /// Encrypts the objects that never expire with the present key, so that older keys can be removed.
+    fn reseal_state(&self) -> Result<()> {
+        for name in [SCHEDULE, DRILLS] {
+            let present = self.keys.get(..1).unwrap_or_default();
+            if self.store.get(name)?.is_some_and(|object| unseal(present, name, object).is_err()) {
+                self.put(name, &self.require(name)?)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A bucket may have a folder `files` of its owner.
+fn is_picture(name: &str) -> bool {
+    let parts = name.split('/').skip(1);
+    parts.clone().map(str::len).eq([2, 38]) && parts.flat_map(str::bytes).all(|byte| byte.is_ascii_hexdigit())
+}

@@ -1,0 +1,82 @@
+//! When backups and drills are due. The schedule is in the store and not in the rows, so that a
+//! restore cannot bring back a shorter retention.
+
+use agora_domain::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    drill::DrillRecord,
+    error::Result,
+    head::ArchiveHead,
+    live::LiveShop,
+    repository::{BackupCause, ListedBackup, Repository},
+};
+
+pub const SCHEDULE: &str = "state/schedule";
+/// Time between the first backup and the first drill.
+const FIRST_DRILL_MS: i64 = 10 * MINUTE_MS;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct BackupSchedule {
+    pub every_hours: i64,
+    /// The hour of the shop's day from which the intervals are counted.
+    pub hour: i64,
+    pub keep_days: i64,
+    /// 0 means only on request.
+    pub drill_every_days: i64,
+}
+
+impl Default for BackupSchedule {
+    fn default() -> Self {
+        Self { every_hours: 24, hour: 2, keep_days: 30, drill_every_days: 30 }
+    }
+}
+
+impl BackupSchedule {
+    /// Returns the first scheduled time after `time_ms`, in a zone that is `offset_ms` ahead of UTC.
+    pub fn next_ms(&self, time_ms: i64, offset_ms: i64) -> i64 {
+        let interval_ms = self.every_hours.max(1) * HOUR_MS;
+        time_ms + interval_ms - (time_ms + offset_ms - self.hour * HOUR_MS).rem_euclid(interval_ms)
+    }
+
+    /// A drill that has failed is repeated with the next backup, but not at once with its own repair.
+    pub fn is_drill_due(&self, drills: &DrillRecord, backup_ms: i64, now_ms: i64) -> bool {
+        self.drill_every_days > 0
+            && drills.last.as_ref().map_or(now_ms >= backup_ms + FIRST_DRILL_MS, |last| {
+                match last.problems.is_empty() {
+                    true => now_ms >= last.finished_ms + self.drill_every_days * DAY_MS,
+                    false => backup_ms > last.finished_ms && now_ms >= last.finished_ms + HOUR_MS,
+                }
+            })
+    }
+}
+
+impl Repository {
+    pub fn schedule(&self) -> Result<BackupSchedule> {
+        Ok(self.state(SCHEDULE)?.unwrap_or_default())
+    }
+
+    pub fn set_schedule(&self, shop: &dyn LiveShop, schedule: BackupSchedule) -> Result<()> {
+        self.require_owner(shop)?;
+        self.put_json(SCHEDULE, &schedule)
+    }
+
+    /// Returns why a backup is needed whatever the schedule says: the archive continues from none, the
+    /// key has changed, or a drill has found damage.
+    pub fn urgent_backup(
+        &self,
+        head: &ArchiveHead,
+        backups: &[ListedBackup],
+        drills: &DrillRecord,
+    ) -> Option<BackupCause> {
+        let mut usable = backups.iter().filter(|one| head.continues(one)).filter_map(|one| one.manifest.as_ref());
+        if let Some(drill) = drills.last.as_ref().filter(|drill| drill.is_damaged)
+            && !usable.clone().any(|one| one.cause == BackupCause::Repair && one.header.created_ms >= drill.finished_ms)
+        {
+            return Some(BackupCause::Repair);
+        }
+        let key_id = self.keys.first().map(|key| key.id());
+        (!usable.any(|one| Some(one.key_id) == key_id)).then_some(BackupCause::Schedule)
+    }
+}

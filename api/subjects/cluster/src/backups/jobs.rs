@@ -1,0 +1,171 @@
+//! The leader's jobs: the archive of the log, and the schedule of backups, drills and their retention.
+//! They find their work in the store, and write nothing to the log.
+
+use std::{sync::Arc, time::Duration};
+
+use agora_actors::{BoxFuture, JobResult};
+use agora_api_base::state::ApiState;
+use agora_backup::{BackupCause, BackupSchedule};
+use agora_domain::time::DAY_MS;
+use agora_raft::DIGESTS_MAX;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh};
+
+/// Interval at which the growth of the log is checked.
+const TICK: Duration = Duration::from_millis(250);
+/// Maximum pause after a round of the archive has failed.
+const ARCHIVE_PAUSE_MAX: Duration = Duration::from_secs(5);
+/// Maximum pause after other work has failed. It doubles up to this.
+const PAUSE_MAX: Duration = Duration::from_secs(30 * 60);
+/// Maximum time by which the last round delays the stop of a node.
+const STOP_TIMEOUT: Duration = Duration::from_secs(3);
+/// The name under which the leader reports its failures.
+pub const SERVICE: &str = "backups";
+
+pub fn start(api: &ApiState) {
+    if api.config.backups.dir.is_none() {
+        return;
+    }
+    let state = api.clone();
+    api.shop.start_node_job("backup status", move || watch(state.clone()));
+    if api.part::<NodeBackups>().library.store().is_ok() {
+        let failures = Arc::clone(&api.part::<NodeBackups>().failures);
+        api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*failures.lock()).ok()));
+        let state = api.clone();
+        api.shop.start_job("log archive", move |_| archive(state.clone()));
+        let state = api.clone();
+        api.shop.start_job("backups", move |_| follow_schedule(state.clone()));
+    }
+}
+
+fn interval(api: &ApiState) -> Duration {
+    Duration::from_millis(api.config.backups.archive_interval_ms)
+}
+
+/// Keeps the metrics of every node current.
+async fn watch(api: ApiState) -> JobResult {
+    loop {
+        refresh(&api).await;
+        sleep(interval(&api)).await;
+    }
+}
+
+/// Forgets the failures of a node that no longer leads.
+struct Leading<'a>(&'a NodeBackups);
+
+impl Drop for Leading<'_> {
+    fn drop(&mut self) {
+        self.0.failures.lock().retain(|work, _| work == "store");
+    }
+}
+
+/// Returns whether pictures are left.
+fn round(node: &BackupWorker) -> agora_backup::Result<bool> {
+    let backups = node.api.part::<NodeBackups>();
+    let mut archiver = backups.archiver.lock();
+    let head = archiver.round(node.library().store()?, node)?;
+    backups.overview.lock().head = Some(head);
+    backups.archived.notify_one();
+    Ok(archiver.has_more)
+}
+
+async fn archive(api: ApiState) -> JobResult {
+    let (leading, raft) = (Leading(api.part()), api.shop.cluster());
+    loop {
+        // The last quarter of the interval is for the upload.
+        let due = Instant::now() + interval(&api) * 3 / 4;
+        let due_bytes = raft.counters().log_bytes_written.get().saturating_add(api.config.backups.archive_bytes);
+        let due_index = raft.applied_index() + DIGESTS_MAX as u64 / 2;
+        let is_due = || {
+            Instant::now() >= due
+                || raft.counters().log_bytes_written.get() >= due_bytes
+                || raft.applied_index() >= due_index
+        };
+        let Some(has_more) = leading.0.note("archive", blocking(&api, BackupTask::Archiving, round).await) else {
+            sleep(ARCHIVE_PAUSE_MAX.min(interval(&api))).await;
+            continue;
+        };
+        while !has_more && !is_due() {
+            sleep(TICK).await;
+        }
+    }
+}
+
+/// Archives the last writes of a leader, so that a cluster that was stopped in order loses none.
+pub fn archive_before_stop(api: &ApiState) -> BoxFuture<'_, ()> {
+    Box::pin(async move {
+        if api.part::<NodeBackups>().library.store().is_ok() && api.leader() == Some(api.node) {
+            // After a failure, the next leader continues.
+            let _ = timeout(STOP_TIMEOUT, blocking(api, BackupTask::Archiving, round)).await;
+        }
+    })
+}
+
+async fn follow_schedule(api: ApiState) -> JobResult {
+    let (backups, mut scheduler) = (api.part::<NodeBackups>(), BackupScheduler::default());
+    loop {
+        // A round may have claimed the store or found a gap. Without one, the retention must still run.
+        let _ = timeout(interval(&api), backups.archived.notified()).await;
+        if let Some(overview) = refresh(&api).await {
+            scheduler.step(&api, &overview).await;
+        }
+        sleep(interval(&api) / 4).await;
+    }
+}
+
+#[derive(Default)]
+struct BackupScheduler {
+    backup: RetryPause,
+    retention: RetryPause,
+    drill: RetryPause,
+    /// The schedule, the last backup and the day for which the retention has run.
+    pruned: Option<(BackupSchedule, Option<i64>, i64)>,
+}
+
+/// The end and the length of the pause after a failure.
+#[derive(Default)]
+struct RetryPause(Option<(Instant, Duration)>);
+
+impl RetryPause {
+    /// Runs work that is due, unless it has failed lately. Returns whether it was done.
+    async fn run(
+        &mut self,
+        api: &ApiState,
+        (name, task): (&str, BackupTask),
+        work: Option<impl FnOnce(&BackupWorker) -> agora_backup::Result<()> + Send + 'static>,
+    ) -> bool {
+        let result = match work {
+            None => Ok(false),
+            Some(_) if self.0.is_some_and(|(end, _)| Instant::now() < end) => return false,
+            Some(work) => blocking(api, task, work).await.map(|()| true),
+        };
+        let pause = self.0.map_or(interval(api), |(_, pause)| pause * 2).min(PAUSE_MAX);
+        self.0 = result.is_err().then(|| (Instant::now() + pause, pause));
+        api.part::<NodeBackups>().note(name, result).unwrap_or(false)
+    }
+}
+
+impl BackupScheduler {
+    async fn step(&mut self, api: &ApiState, overview: &BackupOverview) {
+        let store = api.part::<NodeBackups>().library.store();
+        let (Ok(store), Some(head), Some(schedule)) = (store, overview.own_head(api), overview.schedule) else {
+            return;
+        };
+        let (now_ms, last_ms) = (api.shop.wall_ms(), overview.last_backup_ms(api));
+        let scheduled = overview.next_backup_ms(api).filter(|due_ms| now_ms >= *due_ms).map(|_| BackupCause::Schedule);
+        let cause = store.urgent_backup(head, &overview.backups, &overview.drills).or(scheduled);
+        let back_up = cause.map(|cause| move |node: &BackupWorker| node.back_up(cause).map(drop));
+        if self.backup.run(api, ("backup", BackupTask::Writing), back_up).await {
+            return;
+        }
+        let state = Some((schedule, last_ms, now_ms / DAY_MS));
+        let prune = |node: &BackupWorker| node.library().store()?.prune(node, &|| node.pace());
+        if self.retention.run(api, ("retention", BackupTask::Writing), (self.pruned != state).then_some(prune)).await {
+            self.pruned = state;
+        }
+        let is_due = last_ms.is_some_and(|last_ms| schedule.is_drill_due(&overview.drills, last_ms, now_ms));
+        let drill = |node: &BackupWorker| node.drill().map(drop);
+        self.drill.run(api, ("drill", BackupTask::Checking), is_due.then_some(drill)).await;
+    }
+}

@@ -1,0 +1,60 @@
+//! The schedule, the status, a drill and the plan of a restore, as the commands print them.
+
+use serde_json::Value;
+
+use crate::output::{list, text};
+
+pub fn schedule_text(schedule: &Value) -> String {
+    let [hours, hour, keep, drill] =
+        ["every_hours", "hour", "keep_days", "drill_every_days"].map(|name| text(schedule, name));
+    let drill = if drill == "0" { "drills only on request".to_owned() } else { format!("a drill every {drill} days") };
+    format!("a backup every {hours} hours from {hour}:00, kept for {keep} days; {drill}")
+}
+
+pub fn drill_text(drill: &Value) -> String {
+    let [backup, index, rows, pictures] = ["backup", "index", "rows", "pictures"].map(|name| text(drill, name));
+    let seconds = drill["duration_ms"].as_f64().unwrap_or(0.0) / 1_000.0;
+    if drill["ok"] == true {
+        return format!(
+            "{backup} was restored to index {index} and checked in {seconds:.1} s: {rows} rows, {pictures} pictures\n\
+             digest, audit chain, stock, ledger and pictures are correct\n"
+        );
+    }
+    let problems: Vec<_> = list(drill, "problems").iter().filter_map(Value::as_str).collect();
+    format!("{backup} has failed its drill after {seconds:.1} s:\n  {}\n", problems.join("\n  "))
+}
+
+pub fn status_text(status: &Value) -> String {
+    let [store, key, last, next, from, until] =
+        ["store", "key_id", "last_backup_at", "next_backup_at", "restorable_from", "archived_at"]
+            .map(|name| text(status, name));
+    let schedule = match &status["schedule"] {
+        Value::Null if store == "node" => "none: set backup.store".to_owned(),
+        Value::Null => "-".to_owned(),
+        schedule => schedule_text(schedule),
+    };
+    let mut out = format!(
+        "store         {store}\nkey           {key}\nschedule      {schedule}\nlast backup   {last}\n\
+         next backup   {next}\nrestorable    {from} to {until}\ngood drill    {}\n",
+        text(&status["last_good_drill"], "finished_at")
+    );
+    if status["last_drill"]["ok"] == false {
+        out += &drill_text(&status["last_drill"]);
+    }
+    for failure in list(status, "failures") {
+        out += &format!("{} fails: {}\n", text(failure, "work"), text(failure, "problem"));
+    }
+    out
+}
+
+pub fn plan_text(plan: &Value) -> String {
+    let [backup, time, archived] = ["backup", "time", "archived_at"].map(|name| text(plan, name));
+    let [writes, orders, payments] = ["writes", "orders", "payments"].map(|name| text(&plan["lost"], name));
+    let bound = if plan["lost"]["is_complete"] == true { "" } else { "at least " };
+    format!(
+        "restores   index {}, of {time}, from {backup}\n\
+         loses      {bound}{writes} archived writes, with {orders} orders and {payments} payments,\n           \
+         and anything after the end of the archive, {archived}\n",
+        plan["index"]
+    )
+}

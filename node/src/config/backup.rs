@@ -1,0 +1,80 @@
+//! The section `[backup]` of the configuration.
+
+use std::{collections::BTreeSet, path::Path};
+
+use agora_api::{BackupConfig, BackupPlace};
+
+use super::{KEY_DISTINCT_MIN, from_hex, media::s3, reader::ConfigReader};
+
+pub const KEY_VARIABLE: &str = "AGORA_BACKUP_KEY";
+const SECRET_VARIABLE: &str = "AGORA_BACKUP_S3_SECRET";
+/// Maximum growth of the log between two rounds of the archive, in bytes.
+const ARCHIVE_BYTES_MAX: u64 = 4 << 20;
+/// Free space that backups and drills leave for the shop, in bytes.
+const RESERVE_BYTES: u64 = 1 << 30;
+
+pub fn backup(
+    reader: &mut ConfigReader<'_>,
+    env: &dyn Fn(&str) -> Option<String>,
+    folder: &Path,
+    data_dir: Option<&str>,
+    log_bytes_max: Option<u64>,
+) -> Option<BackupConfig> {
+    let (store, dir) = (reader.text("backup", "store"), reader.text("backup", "dir"));
+    let bucket = s3(reader, "backup", env(SECRET_VARIABLE), store.as_deref() == Some("s3"));
+    let keys = keys(reader, env, store.as_deref().is_some_and(|store| store != "node"));
+    let (keep, is_copy) = (reader.size("backup", "keep"), reader.flag("backup", "copy"));
+    let archive_interval_ms = reader.number("backup", "archive_interval_ms")?;
+    let (dir, data_dir) = (dir?, folder.join(data_dir?));
+    let place = match bucket? {
+        Some(bucket) => BackupPlace::Bucket(Box::new(bucket)),
+        None if store.as_deref()? == "node" => BackupPlace::Node,
+        None if dir.is_empty() => {
+            reader.problem("backup.dir is empty: the store directory needs one that all nodes share");
+            return None;
+        }
+        None => BackupPlace::Directory,
+    };
+    if !matches!(place, BackupPlace::Bucket(_)) && !reader.text("backup", "bucket")?.is_empty() {
+        reader.warning("backup.bucket is not used: set backup.store to s3");
+    }
+    Some(BackupConfig {
+        dir: Some(if dir.is_empty() { data_dir.join("snapshots") } else { folder.join(dir) }),
+        place,
+        keys: keys?,
+        keep: keep?,
+        archive_interval_ms,
+        archive_bytes: ARCHIVE_BYTES_MAX.min(log_bytes_max? / 8),
+        drill_dir: data_dir.join("drill"),
+        reserve_bytes: RESERVE_BYTES,
+        is_copy: is_copy?,
+    })
+}
+
+/// Reads 64 random hex digits, also as an editor has saved them.
+pub fn parse_key(text: &str) -> Option<[u8; 32]> {
+    let key = from_hex(text.trim_start_matches('\u{feff}').trim())?;
+    (key.iter().collect::<BTreeSet<_>>().len() >= KEY_DISTINCT_MIN).then_some(key)
+}
+
+fn keys(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>, is_needed: bool) -> Option<Vec<[u8; 32]>> {
+    let (from, key) = match env(KEY_VARIABLE) {
+        Some(key) => (KEY_VARIABLE, Some(key)),
+        None => ("backup.key", reader.text("backup", "key")),
+    };
+    let (old, key) = (reader.text("backup", "old_keys")?, key?);
+    if key.is_empty() && old.is_empty() && !is_needed {
+        return Some(Vec::new());
+    }
+    let old = old.split_whitespace().map(|key| ("a key in backup.old_keys", key));
+    let read = |(from, text): (&str, &str)| {
+        let key = parse_key(text);
+        if key.is_none() {
+            reader.problem(format!(
+                "{from} is not 64 random hex digits: give the key of your backups, or make one with `openssl rand -hex 32`"
+            ));
+        }
+        key
+    };
+    [(from, key.as_str())].into_iter().chain(old).map(read).collect()
+}
