@@ -6,14 +6,14 @@ import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may } from '../lib/session.js';
 import { html, useRef, useState } from '../lib/ui.js';
-import { Badge, Icon, Time } from '../components/basic.js';
+import { Badge, Icon } from '../components/basic.js';
 import { Index } from '../components/log-entry.js';
 import { Chart } from '../components/chart.js';
 import { useWrite } from '../components/edit.js';
 import { Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
-import { Banner, Fault, Loading, Reason } from '../components/state.js';
+import { Banner, Loading, Reason } from '../components/state.js';
 
 /** @typedef {import('../types').Member} Member */
 /** @typedef {import('../types').ClusterStatus} Status */
@@ -99,7 +99,6 @@ export default function Cluster() {
         <//>
         <${Upgrade} />
       </div>
-      <${Backups} />
       ${adding && html`<${Add} onClose=${() => setAdding(false)} />`}
     <//>
   `;
@@ -325,92 +324,6 @@ function Upgrade() {
         `}
         <${Reason} of=${problem} />
       </div>
-    <//>
-  `;
-}
-
-/** Backups are made and kept by the node that serves this page. */
-function Backups() {
-  const { data, error } = useResource('/cluster/backups');
-  const [removing, setRemoving] = useState('');
-  const making = useWrite(() => {});
-  const checking = useWrite(() => {});
-  const removal = useWrite(() => setRemoving(''));
-  /** @param {string} backup */
-  const verify = backup =>
-    checking.run(async () => {
-      const result = await send('POST', `/cluster/backups/${encodeURIComponent(backup)}/verify`);
-      if (!result.ok) throw new Error(result.problem);
-    }, t('The backup is complete and can be restored.'));
-  return html`
-    <${Card}
-      title=${t('Backups')}
-      note=${t('on the node that serves this page')}
-      end=${
-        may('cluster:write') && html`
-          <button
-            type="button"
-            class="btn"
-            data-size="s"
-            disabled=${making.busy}
-            aria-busy=${making.busy}
-            onClick=${() => making.run(() => send('POST', '/cluster/backups', {}), t('Backup created'))}>
-            <${Icon} name="hard-drive" size="s" />
-            ${t('Back up now')}
-          </button>
-        `
-      }
-      flush>
-      ${error ? html`<${Fault} error=${error} />` : !data && html`<${Loading} rows=${2} />`}
-      ${data?.data.length === 0 && html`
-        <p class="card-part small dim">
-          ${t('No backups on this node yet.')}
-          ${!may('cluster:write') && ` ${t('Only cluster administrators can make backups and change nodes.')}`}
-        </p>
-      `}
-      ${data?.data.map((/** @type {import('../types').Backup} */ backup) => html`
-        <div class="card-part line" data-gap="l" key=${backup.name}>
-          <${Icon} name="database" />
-          <span class="two-lines">
-            <b class="strong">${backup.created_at ? html`<${Time} at=${backup.created_at} exact />` : backup.name}</b>
-            <small class=${backup.problem ? 'bad' : 'faint'}>
-              ${backup.problem ?? html`
-                ${number(backup.bytes / 1e6, { maximumFractionDigits: 1 })} MB · <${Index} of=${backup.index ?? 0} />
-              `}
-            </small>
-          </span>
-          ${may('cluster:write') && html`
-            <span class="end btn-row">
-              <button type="button" class="btn" data-size="s" disabled=${checking.busy} onClick=${() => verify(backup.name)}>
-                ${t('Verify')}
-              </button>
-              <button
-                type="button"
-                class="btn"
-                data-kind="quiet"
-                data-size="s"
-                data-shape="square"
-                aria-label=${t('Delete {name}', { name: backup.name })}
-                title=${t('Delete')}
-                onClick=${() => setRemoving(backup.name)}>
-                <${Icon} name="trash-2" size="s" />
-              </button>
-            </span>
-          `}
-        </div>
-      `)}
-      <${Reason} of=${making.problem ?? checking.problem} />
-      ${removing && html`
-        <${Confirm}
-          title=${t('Delete this backup?')}
-          verb=${t('Delete')}
-          busy=${removal.busy}
-          problem=${removal.problem}
-          onClose=${() => setRemoving('')}
-          onConfirm=${() => removal.run(() => send('DELETE', `/cluster/backups/${encodeURIComponent(removing)}`), t('Deleted'))}>
-          <p class="mono small">${removing}</p>
-        <//>
-      `}
     <//>
   `;
 }

@@ -529,6 +529,7 @@ const everyPage = () => [
   '/customers',
   `/customers/${shop.customer.id}`,
   '/cluster',
+  '/backups',
   '/changes',
   '/staff',
   '/settings',

@@ -486,7 +486,6 @@ export default {
 
   // Cluster
   '{n} entry|{n} entries': '{n} 条',
-  Backups: '备份',
   'Everything is working. If one node fails, the shop stays online.': '一切正常。任一节点故障，店铺照常营业。',
   'The shop is online, but one more failure would stop new orders and changes.': '店铺仍在营业，但再出一次故障就无法下单和修改。',
   'Add a node': '添加节点',
@@ -537,7 +536,6 @@ export default {
   'on the node that serves this page': '位于提供本页的节点',
   'Backup created': '备份已创建',
   'Back up now': '立即备份',
-  'No backups on this node yet.': '此节点上还没有备份。',
   Verify: '校验',
   'Delete {name}': '删除 {name}',
   'Delete this backup?': '删除此备份？',

@@ -1,0 +1,310 @@
+// Backups, the archive of the log and the drill. A restore needs stopped nodes, so this page only plans it.
+
+import { get, send, useResource } from '../lib/api.js';
+import { download } from '../lib/browser.js';
+import { ago, fromShopTime, fullTime, number, time, zone } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { may } from '../lib/session.js';
+import { html, useState } from '../lib/ui.js';
+import { Copy, Icon, Time } from '../components/basic.js';
+import { useWrite } from '../components/edit.js';
+import { Text } from '../components/fields.js';
+import { FormDialog } from '../components/dialog-form.js';
+import { Confirm, Item, Menu } from '../components/overlay.js';
+import { Card, Figure, Page, Pairs, UnloadedCard } from '../components/page.js';
+import { Banner, Fault, Loading, Reason } from '../components/state.js';
+
+/** @typedef {import('../types').BackupStatus} Status */
+/** @typedef {import('../types').BackupSchedule} Schedule */
+/** @typedef {import('../types').Backup} Backup */
+
+/** Number of backups that are shown at first. */
+const SHOWN = 40;
+
+/** Starts long work once: a retry would start it again. @param {string} path */
+const start = path => send('POST', path, {}, { retries: 0 });
+
+export default function Backups() {
+  const { data, error } = useResource('/cluster/backup-status');
+  const making = useWrite(() => {});
+  const drilling = useWrite(() => {});
+  if (error || !data)
+    return html`
+      <${Page} title=${t('Backups')}>
+        <${UnloadedCard} error=${error} rows=${6} />
+      <//>
+    `;
+  const status = /** @type {Status} */ (data);
+  const drill = status.last_good_drill;
+  const since = (/** @type {string | null | undefined} */ at) => (at ? ago(at) : '–');
+  const runDrill = () =>
+    drilling.run(
+      () => start('/cluster/backup-drills'),
+      result => (result.ok ? t('The drill has passed.') : t('The last drill has failed.')),
+    );
+  return html`
+    <${Page}
+      title=${t('Backups')}
+      call=${{ path: '/cluster/backup-status' }}
+      note=${!may('cluster:write') && t('Only cluster administrators can make backups and change nodes.')}
+      actions=${
+        may('cluster:write') && html`
+          <button type="button" class="btn" disabled=${drilling.busy} aria-busy=${drilling.busy} onClick=${runDrill}>
+            ${t('Run a drill')}
+          </button>
+          <button
+            type="button"
+            class="btn"
+            data-kind="main"
+            disabled=${making.busy}
+            aria-busy=${making.busy}
+            onClick=${() => making.run(() => start('/cluster/backups'), t('Backup created'))}>
+            <${Icon} name="hard-drive" size="s" />
+            ${t('Back up now')}
+          </button>
+        `
+      }>
+      <${Warnings} status=${status} />
+      <${Failure} of=${making.problem ?? drilling.problem} />
+      <div class="figures">
+        <${Figure}
+          name=${t('Last backup')}
+          value=${since(status.last_backup_at)}
+          note=${status.next_backup_at && t('Next: {time}', { time: time(status.next_backup_at) })}
+        />
+        <${Figure}
+          name=${t('Log archived')}
+          value=${since(status.archived_at)}
+          note=${status.restorable_from && t('Restorable from {time}', { time: time(status.restorable_from) })}
+        />
+        <${Figure}
+          name=${t('Last good drill')}
+          value=${since(drill?.finished_at)}
+          note=${drill && t('Restored and checked in {n} s', { n: Math.ceil(drill.duration_ms / 1000) })}
+        />
+      </div>
+      ${status.schedule && html`
+        <div class="beside">
+          <${Plan} />
+          <${ScheduleCard} schedule=${status.schedule} />
+        </div>
+      `}
+      <${List} isLocal=${status.store === 'node'} />
+    <//>
+  `;
+}
+
+/** Shows the server's own words, which have the next step. @param {{ of: any }} props */
+const Failure = ({ of }) =>
+  of?.body?.detail ? html`<${Banner} tone="bad" text=${of.body.title} detail=${of.body.detail} />` : html`<${Reason} of=${of} />`;
+
+/** @param {{ status: Status }} props */
+function Warnings({ status }) {
+  if (status.is_copy) return html`<${Banner} tone="warn" text=${t('This is a copy from a backup. It can only be read.')} />`;
+  const failing = {
+    store: t('The backups cannot be read.'),
+    archive: t('New orders are not being archived.'),
+    backup: t('The scheduled backup has failed.'),
+    retention: t('Old backups cannot be deleted.'),
+    drill: t('The drill cannot run.'),
+  };
+  return html`
+    ${!status.key_id && html`
+      <${Banner}
+        tone="warn"
+        text=${t('Backups are not encrypted and have no pictures.')}
+        detail=${t('Set {key} in the configuration of each node.', { key: 'backup.key' })}
+      />
+    `}
+    ${status.store === 'node' && html`
+      <${Banner}
+        tone="warn"
+        text=${t('The shop does not back itself up.')}
+        detail=${t('Set {key} in the configuration of each node.', { key: 'backup.store' })}
+      />
+    `}
+    ${status.failures.map(({ work, problem }) => html`
+      <${Banner} key=${work} tone="bad" text=${failing[work]} detail=${problem} />
+    `)}
+    ${status.last_drill?.ok === false && html`
+      <${Banner} tone="bad" text=${t('The last drill has failed.')} detail=${status.last_drill.problems.slice(0, 3).join(' · ')} />
+    `}
+  `;
+}
+
+/** @param {{ schedule: Schedule }} props */
+function ScheduleCard({ schedule }) {
+  const [editing, setEditing] = useState(false);
+  /** @type {[keyof Schedule, string][]} */
+  const fields = [
+    ['every_hours', t('Hours between backups')],
+    ['hour', t('Hour of the day')],
+    ['keep_days', t('Days to keep')],
+    ['drill_every_days', t('Days between drills')],
+  ];
+  /** An empty field keeps its value. @param {Record<string, string>} values */
+  const write = values =>
+    send('PUT', '/cluster/backup-schedule', Object.fromEntries(fields.map(([name]) => [name, parseFloat(values[name])])));
+  return html`
+    <${Card}
+      title=${t('Backup schedule')}
+      end=${
+        may('cluster:write') && html`
+          <button type="button" class="btn" data-size="s" onClick=${() => setEditing(true)}>
+            ${t('Edit')}
+          </button>
+        `
+      }>
+      <${Pairs} end of=${fields.map(([name, label]) => [label, name === 'hour' ? `${schedule.hour}:00` : number(schedule[name])])} />
+      ${editing && html`
+        <${FormDialog}
+          title=${t('Backup schedule')}
+          note=${t('Backups beyond the days to keep are deleted within minutes.')}
+          initial=${schedule}
+          write=${write}
+          onClose=${() => setEditing(false)}>
+          ${(/** @type {import('../components/form.js').Binder} */ field) =>
+            fields.map(([name, label]) => html`<${Text} key=${name} type="number" ...${field(name, label)} />`)
+          }
+        <//>
+      `}
+    <//>
+  `;
+}
+
+function Plan() {
+  const [wanted, setWanted] = useState('');
+  const [plan, setPlan] = useState(/** @type {import('../types').RestorePlan | null} */ (null));
+  const { busy, problem, run } = useWrite(() => {});
+  const find = async () => {
+    setPlan(null);
+    setPlan((await get('/cluster/restore-plan', { to: wanted ? new Date(fromShopTime(wanted)).toISOString() : 'latest' })).body);
+  };
+  const lost = (/** @type {number} */ count) => `${number(count)}${plan?.lost.is_complete ? '' : '+'}`;
+  const command = `agora backup restore ${plan?.backup} --to ${plan?.index} --config /etc/agora/node.toml`;
+  return html`
+    <${Card} title=${t('Return to an earlier time')}>
+      <div class="stack">
+        <${Text}
+          type="datetime-local"
+          label=${t('Point in time')}
+          value=${wanted}
+          onInput=${setWanted}
+          help=${t('In {zone}. Leave it empty for the latest state.', { zone: zone.value })}
+        />
+        <div>
+          <button type="button" class="btn" disabled=${busy} aria-busy=${busy} onClick=${() => run(find)}>
+            ${t('Show what would be lost')}
+          </button>
+        </div>
+        <${Failure} of=${problem} />
+        ${plan && html`
+          <${Pairs}
+            end
+            of=${[
+              [t('Restored state'), fullTime(plan.time)],
+              [t('Orders lost'), lost(plan.lost.orders)],
+              [t('Payments lost'), lost(plan.lost.payments)],
+              [t('All changes lost'), lost(plan.lost.writes)],
+            ]}
+          />
+          <p class="small dim">
+            ${t('Changes that are not archived yet are lost too. The operator restores with this command:')}
+          </p>
+          <div class="line">
+            <span class="mono small">${command}</span>
+            <${Copy} text=${command} />
+          </div>
+        `}
+      </div>
+    <//>
+  `;
+}
+
+/** @param {{ isLocal: boolean }} props */
+function List({ isLocal }) {
+  const { data, error } = useResource('/cluster/backups');
+  const [shown, setShown] = useState(SHOWN);
+  const backups = /** @type {Backup[]} */ ([...(data?.data ?? [])].reverse());
+  return html`
+    <${Card} title=${t('All backups')} note=${isLocal && t('on the node that serves this page')} flush>
+      ${error ? html`<${Fault} error=${error} />` : !data && html`<${Loading} rows=${2} />`}
+      ${data?.data.length === 0 && html`<p class="card-part small dim">${t('No backups yet.')}</p>`}
+      ${backups.slice(0, shown).map(backup => html`
+        <${Row} key=${backup.name} backup=${backup} />
+      `)}
+      ${backups.length > shown && html`
+        <div class="card-part">
+          <button type="button" class="btn" onClick=${() => setShown(shown * 2)}>
+            ${t('Show more')}
+          </button>
+        </div>
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ backup: Backup }} props */
+function Row({ backup }) {
+  const [removing, setRemoving] = useState(false);
+  const reading = useWrite(() => {});
+  const removal = useWrite(() => setRemoving(false));
+  const path = `/cluster/backups/${encodeURIComponent(backup.name)}`;
+  const verify = async () => {
+    const result = await start(`${path}/verify`);
+    if (!result.ok) throw new Error(result.problem);
+  };
+  const save = async () => download((await get(`${path}/download`)).body, `${backup.name}.agora`);
+  const facts = [
+    `${number(backup.bytes / 1e6, { maximumSignificantDigits: 3 })} MB`,
+    backup.key_id ? t('{n} picture|{n} pictures', { n: backup.pictures ?? 0 }) : t('not encrypted'),
+    backup.missing_pictures && t('{n} picture missing|{n} pictures missing', { n: backup.missing_pictures }),
+    backup.name,
+  ];
+  return html`
+    <div class="card-part line" data-gap="l" aria-busy=${reading.busy}>
+      <${Icon} name="database" />
+      <span class="two-lines">
+        <b class="strong">${backup.created_at ? html`<${Time} at=${backup.created_at} exact />` : backup.name}</b>
+        <small class=${backup.problem || backup.missing_pictures ? 'bad' : 'faint'}>
+          ${backup.problem ?? facts.filter(Boolean).join(' · ')}
+        </small>
+      </span>
+      ${may('cluster:write') && html`
+        <span class="end">
+          <${Menu}
+            kind="quiet"
+            size="s"
+            shape="square"
+            title=${t('Actions for {name}', { name: backup.name })}
+            label=${html`<${Icon} name="ellipsis" />`}>
+            <${Item}
+              icon="shield-check"
+              disabled=${reading.busy}
+              onClick=${() => reading.run(verify, t('The backup is complete and can be restored.'))}>
+              ${t('Verify')}
+            <//>
+            <${Item} icon="download" disabled=${reading.busy || !backup.key_id} onClick=${() => reading.run(save)}>
+              ${t('Download')}
+            <//>
+            <${Item} icon="trash-2" tone="bad" onClick=${() => setRemoving(true)}>
+              ${t('Delete')}
+            <//>
+          <//>
+        </span>
+      `}
+    </div>
+    <${Failure} of=${reading.problem} />
+    ${removing && html`
+      <${Confirm}
+        title=${t('Delete this backup?')}
+        verb=${t('Delete')}
+        busy=${removal.busy}
+        problem=${removal.problem}
+        onClose=${() => setRemoving(false)}
+        onConfirm=${() => removal.run(() => send('DELETE', path), t('Deleted'))}>
+        <p class="mono small">${backup.name}</p>
+      <//>
+    `}
+  `;
+}

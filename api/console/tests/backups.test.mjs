@@ -1,0 +1,36 @@
+// An administrator changes the schedule, makes and downloads a backup, and plans a restore.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { assertAccessible, open, page, signIn, visit } from './browser.mjs';
+import { fill, press, see } from './buyer.mjs';
+import { api, run, signInApi } from './shop.mjs';
+
+test('an administrator schedules, makes and downloads a backup, and plans a restore', async () => {
+  await signInApi();
+  const email = `backups-${run}@example.com`;
+  const { password } = await api('POST', '/staff', { email, name: 'Admin', role: 'CLUSTER_ADMIN' });
+  await visit({ bypassCSP: true, reducedMotion: 'reduce' });
+  await signIn(email, password);
+  await open('/backups');
+  await press('Edit');
+  await fill('Days to keep', '45');
+  await press('Save');
+  await see('Saved');
+  assert.equal((await api('GET', '/cluster/backup-schedule')).keep_days, 45);
+
+  await press('Back up now');
+  await page.getByText('Backup created').waitFor({ timeout: 60_000 });
+  await press('Show what would be lost');
+  await page.getByText(/^agora backup restore backup-\S+ --to \d+/).waitFor({ timeout: 60_000 });
+  await assertAccessible('the backups');
+
+  await page
+    .getByRole('button', { name: /^Actions for backup-/ })
+    .first()
+    .click();
+  const [file] = await Promise.all([page.waitForEvent('download'), page.getByText('Download', { exact: true }).first().click()]);
+  const bytes = readFileSync(await file.path());
+  assert.ok(bytes.indexOf('AGORABAK') === 0 && !bytes.includes('example.com'));
+});
