@@ -96,6 +96,8 @@ pub fn router(state: ApiState) -> axum::Router {
 pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
     let state = without_jobs(shop, config);
     if state.config.backups.is_copy {
+        // Without the earlier keys, only stored secrets are unreadable.
+        let _ = state.shop.read_local().map(|view| state.config.keyring.follow(&view));
         return state;
     }
     for subject in SUBJECTS {

@@ -257,6 +257,8 @@ impl LiveShop for BackupWorker {
     }
 
     fn keyring(&self) -> Vec<u8> {
+        // The rows may be ahead of the keyring's job, which also reports errors.
+        let _ = self.api.shop.read_local().map(|view| self.api.config.keyring.follow(&view));
         self.api.config.keyring.export()
     }
 }
