@@ -371,6 +371,7 @@ async fn the_stock_check_finds_a_stock_that_contradicts_its_movements_and_delive
     assert_eq!(found, json!(expected));
     let first = &pick(&check["diffs"], &["agent_id", "sku_code", "repairable"])[0];
     assert_eq!(first, &json!([stall.agent.id, "TEA", false]));
+    stall.bench.end_with_differences(3);
 }
 
 #[tokio::test(flavor = "multi_thread")]

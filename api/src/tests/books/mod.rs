@@ -26,6 +26,12 @@ impl Drop for Bench {
 }
 
 impl Bench {
+    /// Ends a test that has damaged the books on purpose.
+    pub(super) fn end_with_differences(self, count: u64) {
+        assert_eq!(self.state.shop.read_local().unwrap().check_books().unwrap().difference_count, count);
+        std::mem::forget(self);
+    }
+
     pub(super) fn assert_books_agree(&self) {
         // Some tests stop the shop or break its disk.
         let Ok(view) = ReadView::of(self.state.shop.cluster().rows().as_ref()) else { return };
