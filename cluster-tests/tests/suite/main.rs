@@ -10,6 +10,7 @@ mod documents;
 mod group_commit;
 mod idempotency;
 mod invoices;
+mod keys;
 mod large_state;
 mod leader_killed;
 mod life_of_an_order;
