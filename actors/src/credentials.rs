@@ -5,7 +5,7 @@ use agora_domain::{
     buyers::{Customer, CustomerSession, CustomerStatus},
     document::DocumentBody,
     id::PrefixedId,
-    people::{Credential, Session, SessionDocument, SessionStatus, Staff},
+    people::{Credential, Session, SessionDocument, SessionStatus, Staff, StaffSettings},
 };
 use agora_storage::{Error, Result};
 
@@ -16,7 +16,9 @@ pub(crate) fn is_valid(credential: Credential, load: &dyn Fn(Uid) -> Result<Opti
         Credential::Key(id) => load(id)?.is_some(),
         Credential::StaffSession { id, .. } | Credential::ScopedSession { id, .. } => {
             let Some(session) = content::<Session>(load(id)?)? else { return Ok(false) };
+            let settings = content::<StaffSettings>(load(StaffSettings::KIND.only_id())?)?.unwrap_or_default();
             content::<Staff>(load(session.staff_id.uid())?)?
+                .filter(|staff| settings.admits(staff))
                 .is_some_and(|staff| session.end(&staff).is_none() && Credential::of_staff(id, &staff) == credential)
         }
         Credential::CustomerSession(id) => {

@@ -10,6 +10,7 @@ mod demo;
 mod export;
 mod import;
 mod keys;
+mod owner;
 mod upgrade;
 mod webhooks;
 
@@ -25,6 +26,7 @@ pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
 pub use self::keys::KeysCommand;
+pub use self::owner::{OwnerCommand, ResetPasswordArgs};
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
 
@@ -63,6 +65,9 @@ pub enum CliCommand {
     /// Receive the events of a shop on this machine, to develop a receiver of webhooks
     #[command(subcommand)]
     Webhooks(WebhooksCommand),
+    /// Let an owner who cannot sign in into the console again
+    #[command(subcommand)]
+    Owner(OwnerCommand),
     /// Add invented customers and orders to a running demo shop
     DemoData(DemoDataArgs),
     /// Back up the shop, and make a new cluster from a backup

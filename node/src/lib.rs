@@ -32,6 +32,7 @@ mod neighbours;
 mod new_shop;
 mod opened_backup;
 mod output;
+mod owner;
 mod recover;
 mod restore;
 mod signals;
@@ -72,6 +73,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),
+        CliCommand::Owner(cli::OwnerCommand::ResetPassword(args)) => on_one_thread(owner::reset_password(&args)),
         CliCommand::DemoData(args) => on_one_thread(demo::more::run(&args)),
         CliCommand::Backup(BackupCommand::Restore(args)) => restore::run(&args),
         CliCommand::Backup(BackupCommand::Online(command)) => backup::run(&command),

@@ -17,6 +17,7 @@ mod formats;
 mod keys;
 mod messages;
 mod mock;
+mod oidc;
 mod outlet;
 mod provider;
 mod rsa;
@@ -41,6 +42,7 @@ pub use messages::{
     WechatCodeFailure, WechatUser, sms_number,
 };
 pub use mock::{MockCallback, MockCharge, MockProvider};
+pub use oidc::{OidcClient, OidcUser, OidcVisit};
 pub use outlet::{OutletError, OutletFault};
 pub use provider::{
     DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderTransfer,

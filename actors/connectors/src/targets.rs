@@ -135,6 +135,12 @@ impl TargetClient {
         Ok(self.proxy_for(&url).await?.unwrap_or(&self.client).post(url))
     }
 
+    /// Begins a `GET`. One to a public server with HTTPS takes the proxy, if there is one.
+    pub(crate) async fn get(&self, address: &str) -> Result<RequestBuilder, String> {
+        let url = self.rules.check_url(address)?;
+        Ok(self.proxy_for(&url).await?.unwrap_or(&self.client).get(url))
+    }
+
     async fn proxy_for(&self, url: &Url) -> Result<Option<&Client>, String> {
         let Some(proxied) = self.proxied.as_ref().filter(|_| url.scheme() == "https") else { return Ok(None) };
         let addresses = self.rules.addresses_of(url.host_str().unwrap_or_default(), 0).await?;

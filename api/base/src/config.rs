@@ -41,7 +41,7 @@ pub struct ApiConfig {
     pub keyring: Keyring,
     /// `None` if the keys of the configuration cannot change while the node runs.
     pub read_keys: Option<ReadKeys>,
-    /// The member of staff who can sign in while the shop has none.
+    /// The owner who is created at the first use of the printed password.
     pub first_owner: Option<FirstOwner>,
     /// Origins of pages that may use the API from a browser, such as `https://shop.example`.
     pub cors_origins: Vec<String>,

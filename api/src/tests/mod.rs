@@ -80,6 +80,7 @@ mod setup;
 mod sign_in;
 mod sinks;
 mod sockets;
+mod staff_sign_in;
 mod stock_and_skus;
 mod stock_control;
 mod stock_locations;

@@ -241,11 +241,17 @@ async fn resources(bench: &ProviderBench) -> Samples {
     samples.ids.insert("pva_".to_owned(), bench.account_id.clone());
     let plain = ["skus", "accounts", "categories", "locations", "products", "price-lists", "staff", "carts"];
     let rules = ["shipping-templates", "shipping-methods", "promotions", "coupons/batches", "flash-sales", "redirects"];
-    for path in plain.into_iter().chain(rules).chain(["pages"]).map(|path| format!("/api/v2/{path}")) {
+    for path in
+        plain.into_iter().chain(rules).chain(["pages", "identity-providers"]).map(|path| format!("/api/v2/{path}"))
+    {
         let schema = &bench.document["paths"][&path]["post"]["requestBody"]["content"]["application/json"]["schema"];
         let mut body = samples.value(&inlined(bench.document, schema), "");
         if path.ends_with("promotions") {
             body = json!({"code": "FIVE", "type": "FIXED", "off_minor": 5, "needs_coupon": true});
+        }
+        if path.ends_with("identity-providers") {
+            // The bench refuses private addresses, so no sign-in connects to it.
+            body["issuer"] = "https://localhost".into();
         }
         let id = text(&bench.write(post(&path, body)).await.expect(201)["id"]);
         samples.ids.insert(id[..4].to_owned(), id);

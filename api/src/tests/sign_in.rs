@@ -130,7 +130,7 @@ async fn a_session_needs_json_and_a_cookie_of_this_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_owner_in_the_configuration_signs_in_until_there_is_staff() {
+async fn the_owner_in_the_configuration_signs_in_until_the_password_changes() {
     let owner = |email: &str, password: &str| FirstOwner {
         email: email.to_owned(),
         password_hash: crate::hash_password(password, &[7; 16]).unwrap(),

@@ -282,7 +282,7 @@ pub const KEYS: &[Key] = &[
         "owner",
         "email",
         Rule::Text { default: "" },
-        "E-mail address of the first owner. It is only used while the shop has no staff.",
+        "E-mail address of the first owner. It is only used until that owner signs in.",
     ),
     key(
         "owner",

@@ -106,7 +106,7 @@ pub struct Config {
     pub next_keys: NextKeys,
     pub tls: TlsSettings,
     pub acme: AcmeSettings,
-    /// Who can sign in while the shop has no staff.
+    /// The owner who is created at the first use of the printed password.
     pub first_owner: Option<FirstOwner>,
     pub shop: ShopSettings,
     /// Number of requests that clients may send.

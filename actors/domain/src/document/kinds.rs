@@ -33,7 +33,7 @@ use crate::{
     media::MediaFile,
     messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate, RestockRequest},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
-    people::{ApiKey, Session, Staff},
+    people::{ApiKey, IdentityProvider, SecondFactor, Session, Staff, StaffSettings},
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
@@ -124,6 +124,9 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<ShippingReport>(),
     DocumentRules::of::<SignInSettings>(),
     DocumentRules::of::<SmsCount>(),
+    DocumentRules::of::<SecondFactor>(),
+    DocumentRules::of::<IdentityProvider>(),
+    DocumentRules::of::<StaffSettings>(),
     DocumentRules::of::<PayoutGuard>(),
     DocumentRules::of::<BalanceAdjustment>(),
     DocumentRules::of::<ShopLook>(),

@@ -3,22 +3,28 @@
 mod actor;
 mod api_key;
 mod audit_topic;
+mod identity_provider;
 mod own_account;
 mod permission;
 mod report_scope;
 mod role;
+mod second_factor;
 mod session;
 mod staff;
+mod staff_settings;
 
 pub use self::{
     actor::{Actor, BadActor, Credential, Origin, Requester},
     api_key::ApiKey,
     audit_topic::AuditTopic,
+    identity_provider::IdentityProvider,
     permission::{Permission, Permissions},
     report_scope::ReportScope,
     role::Role,
+    second_factor::{FactorProof, SecondFactor, SecondFactorAction},
     session::{
         REFRESH_AGAIN_MS, SESSION_MS, Session, SessionAction, SessionDocument, SessionEnd, SessionState, SessionStatus,
     },
-    staff::{EMAIL_CHARS_MAX, Staff, StaffAction, StaffStatus, email_key},
+    staff::{EMAIL_CHARS_MAX, Staff, StaffAction, StaffIdentity, StaffStatus, email_key},
+    staff_settings::StaffSettings,
 };

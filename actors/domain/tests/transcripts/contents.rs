@@ -25,7 +25,7 @@ use agora_domain::{
     media::MediaFile,
     messages::{MessageRecipient, Notification, NotificationChannel, NotificationTemplate, RestockRequest},
     payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
-    people::{ApiKey, Session, Staff},
+    people::{ApiKey, IdentityProvider, SecondFactor, Session, Staff, StaffSettings},
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
@@ -108,6 +108,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"email":"ada@example.com","name":"Ada","role":"OWNER","status":"ACTIVE","password_hash":"$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA","sign_in_epoch":0}"#,
             r#"{"email":"bob@example.com","name":"Bob","role":"SUPPORT","status":"ACTIVE","password_hash":"","sign_in_epoch":0,"account_id":"acc_01m7vzb9ad0000000100000007"}"#,
             r#"{"email":"bob@example.com","name":"Bob","role":"SUPPORT","status":"ACTIVE","password_hash":"","sign_in_epoch":0,"needs_password":true}"#,
+            r#"{"email":"bob@example.com","name":"Bob","role":"OWNER","status":"ACTIVE","password_hash":"","sign_in_epoch":1,"has_second_factor":true,"identities":[{"issuer":"https://id.example","subject":"7"}],"is_first_owner":true}"#,
             r#"{"email":"eve@example.com","name":"Eve","role":"ANALYST","status":"ACTIVE","password_hash":"","sign_in_epoch":0,"report_scope":{"category_ids":["cat_01m7vzb9ad0000000100000005"],"regions":["CN-ZJ"],"agent_ids":["agt_01m7vzb9ad0000000100000008"]}}"#,
         ]),
         check::<ApiKey>(&[
@@ -116,6 +117,13 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"name":"App","permissions":["orders:read"],"expires_at":null,"created_by":null,"hint":"7Qf2","secret_hash":"00","account_id":"acc_01m7vzb9ad0000000100000007"}"#,
             r#"{"name":"BI","permissions":["reports:read"],"expires_at":null,"created_by":null,"hint":"7Qf2","secret_hash":"00","report_scope":{"regions":["DE"]}}"#,
         ]),
+        check::<SecondFactor>(&[
+            r#"{"staff_id":"stf_01m7vzb9ad0000000100000005","encrypted_seed":"AAAA","recovery_hashes":["ab"],"used_step":7,"failures":5,"paused_until_ms":9}"#,
+        ]),
+        check::<IdentityProvider>(&[
+            r#"{"name":"Office","issuer":"https://id.example","client_id":"shop","encrypted_secret":"AAAA"}"#,
+        ]),
+        check::<StaffSettings>(&[r#"{"require_second_factor":true}"#]),
         check::<Session>(&[
             r#"{"staff_id":"stf_01m7vzb9ad0000000100000005","status":"ACTIVE","sign_in_epoch":0,"generation":1,"refreshed_at":"2026-11-10T16:00:00.000Z","expires_at":"2026-12-10T16:00:00.000Z","client":"Firefox"}"#,
         ]),

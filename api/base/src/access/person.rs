@@ -5,7 +5,7 @@ use agora_domain::{
     AccountId, Uid,
     buyers::{Customer, CustomerAction, CustomerSession, CustomerStatus},
     document::DocumentBody,
-    people::{Actor, Session, SessionDocument, SessionStatus, Staff, StaffAction, StaffStatus},
+    people::{Actor, Session, SessionDocument, SessionStatus, Staff, StaffAction, StaffSettings, StaffStatus},
 };
 
 use crate::{
@@ -31,8 +31,14 @@ pub trait Person: DocumentBody {
     /// Returns `None` if the person may not sign in with a password.
     fn valid_password_hash(&self) -> Option<&str>;
 
-    fn may_sign_in(&self) -> bool {
-        self.valid_password_hash().is_some()
+    fn may_sign_in(&self) -> bool;
+
+    /// Whether the person lacks a second factor that the shop requires.
+    ///
+    /// # Errors
+    /// 500 when the settings cannot be read.
+    fn lacks_second_factor(&self, _view: &ReadView) -> ApiResult<bool> {
+        Ok(false)
     }
 
     fn sign_in_epoch(&self) -> u32;
@@ -53,6 +59,15 @@ impl Person for Staff {
 
     fn valid_password_hash(&self) -> Option<&str> {
         (self.status == StaffStatus::Active && !self.needs_password).then_some(&self.password_hash)
+    }
+
+    /// An invited member needs no password to sign in at an identity provider.
+    fn may_sign_in(&self) -> bool {
+        self.status == StaffStatus::Active
+    }
+
+    fn lacks_second_factor(&self, view: &ReadView) -> ApiResult<bool> {
+        Ok(!staff_settings(view)?.admits(self))
     }
 
     fn sign_in_epoch(&self) -> u32 {
@@ -95,6 +110,9 @@ pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)
     let (id, state) = session.into_parts();
     let person: P = view.content(id)?.ok_or_else(session_ended)?;
     let is_current = state.status == SessionStatus::Active && state.sign_in_epoch == person.sign_in_epoch();
+    if person.lacks_second_factor(view)? {
+        return Err(unauthenticated("the shop requires a second factor: sign in again to set it up"));
+    }
     if is_current && person.may_sign_in() { Ok((id, person)) } else { Err(session_ended()) }
 }
 
@@ -122,6 +140,12 @@ fn was_issued_by<S: SessionDocument>(view: &ReadView, token: RefreshToken, index
     // Two tabs may send the same token, and an older one must still reveal that it was copied.
     let then = view.content_written_at::<S>(token.session, token.index.min(index))?;
     Ok(then.is_some_and(|session| session.into_parts().1.generation == token.generation))
+}
+
+/// # Errors
+/// 500 when the settings cannot be read.
+pub fn staff_settings(view: &ReadView) -> ApiResult<StaffSettings> {
+    Ok(view.content(StaffSettings::KIND.only_id())?.unwrap_or_default())
 }
 
 pub fn session_ended() -> Box<Problem> {

@@ -106,6 +106,7 @@ const WITHOUT_SALES: &str = "\
     getSignInSettings getStockSettings getTaxSettings getTradeSettings getVisitSettings exportPrices exportProducts \
     exportRedirects listFiles listUnusedFiles getFile queryGraphqlInUrl queryGraphql listImports getImport \
     getFailedRows listImportProblems previewMarkdown getMe listMyInbox readMyInbox countMyInbox changePassword \
+    getMySignIn setUpSecondFactor replaceRecoveryCodes removeSecondFactor linkProviderAccount unlinkProviderAccounts \
     listPages listPageOutlines getPage listPriceLists getPriceList resolvePrice listProducts getProduct \
     getProductAnnotation listRedirects getRedirect getTasks search searchProducts getSettings getSetup \
     getSetupChecklist getShopPreview getSetupProposal listShippingMethods getShippingMethod listShippingTemplates \

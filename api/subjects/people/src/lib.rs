@@ -8,18 +8,22 @@ mod customer_actions;
 mod customer_email;
 mod customer_notes;
 mod customers;
+mod first_owner;
 mod identities;
 mod invitations;
 mod mails;
 mod new_customers;
 pub mod new_shop;
+mod oidc;
 mod password_links;
 pub mod passwords;
 mod report_scopes;
+mod second_factor;
 mod session_steps;
 mod sessions;
 mod sign_in;
 mod staff;
+mod staff_secrets;
 mod wallet_credits;
 mod wallets;
 mod wrong_passwords;
@@ -50,6 +54,7 @@ const CHAPTER: Chapter = Chapter {
         ("me", "Own data", "What belongs to the person who has signed in."),
         ("api-keys", "API keys", "Keys of programs, each with only the permissions that it needs."),
         ("staff", "Staff", "The people who may use the console."),
+        ("identity-providers", "Identity providers", "The servers at which staff sign in by OpenID Connect."),
         ("roles", "Roles", "The permissions of each role."),
         ("sessions", "Sessions", "Where staff are signed in."),
     ],
@@ -71,6 +76,9 @@ fn endpoints() -> Vec<Endpoint> {
         password_links::endpoints(),
         invitations::endpoints(),
         staff::endpoints(),
+        second_factor::routes::endpoints(),
+        oidc::providers::endpoints(),
+        oidc::visits::endpoints(),
         sessions::endpoints(),
         api_keys::endpoints(),
     ]
@@ -94,6 +102,9 @@ fn schemas() -> Value {
         password_links::schemas(),
         invitations::schemas(),
         staff::schemas(),
+        second_factor::routes::schemas(),
+        oidc::providers::schemas(),
+        oidc::visits::schemas(),
         sessions::schemas(),
         api_keys::schemas(),
     ]);

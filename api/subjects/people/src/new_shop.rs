@@ -33,9 +33,11 @@ use serde_json::{Value, json};
 use tokio::{sync::Mutex, time::Instant};
 
 use crate::{
+    first_owner::{create_first_owner, owner},
     passwords::Passwords,
+    second_factor::demand_code,
     session_steps::begin,
-    sign_in::{create_first_owner, owner, password},
+    sign_in::password,
 };
 
 /// Makes a second use of the link wait until the first has created its owner.
@@ -46,7 +48,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::sign_in("/api/v2/auth/first-owner", "createFirstOwner", claim)
             .about("Creates the owner of a shop without staff, with the link that `agora run` prints, and signs in.")
             .takes("NewFirstOwner")
-            .may_fail_with(&[Code::LinkExpired])
+            .may_fail_with(&[Code::LinkExpired, Code::MfaRequired])
             .gives("SignedIn"),
     ]
 }
@@ -102,8 +104,9 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
         return Err(Problem::new(Code::LinkExpired, detail));
     }
     let hash = call.api.part::<Passwords>().hash(password, call.api.new_trace().to_be_bytes()).await?;
-    let staff = owner(&email, hash);
+    let staff = owner(&call, &email, hash);
     call.act_as(Actor::Shop);
     let id = create_first_owner(&call, &staff).await?;
+    demand_code(&call, id, &staff, None)?;
     begin(&mut call, id, staff, Success::Ok).await
 }

@@ -32,6 +32,7 @@ use crate::{
     buyers::email_address::MailLink,
     mails::{Mails, accepted_mail, action_on, busy_account},
     passwords::Passwords,
+    second_factor::demand_code,
     session_steps::{DescribedPerson, begin},
     sign_in::password,
 };
@@ -57,6 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about(
                 "Sets a member's password with the link of a reset or an invitation, and signs in. Other sessions end.",
             )
+            .may_fail_with(&[Code::LinkExpired, Code::MfaRequired])
             .gives("SignedIn"),
         request(Endpoint::sign_in(
             "/api/v2/auth/customer/password-reset",
@@ -119,6 +121,11 @@ trait ResettablePerson: DescribedPerson + LinkHolder {
 
     /// Whether the password may be that of a stranger to the address.
     fn is_unproven(&self) -> bool;
+
+    /// Fails with a challenge if the link is not enough to set the password.
+    fn check_second_factor(&self, _call: &Call, _id: Uid, _password_hash: &str) -> ApiResult<()> {
+        Ok(())
+    }
 }
 
 impl ResettablePerson for Staff {
@@ -145,6 +152,10 @@ impl ResettablePerson for Staff {
 
     fn is_unproven(&self) -> bool {
         false
+    }
+
+    fn check_second_factor(&self, call: &Call, id: Uid, password_hash: &str) -> ApiResult<()> {
+        demand_code(call, id, self, Some(StaffAction::SetPassword { password_hash: password_hash.to_owned() }))
     }
 }
 
@@ -254,6 +265,7 @@ async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
         call.act_as(P::actor(document.id));
         let salt = call.api.new_trace().to_be_bytes();
         let hash = call.api.part::<Passwords>().hash(password.clone(), salt).await?;
+        person.check_second_factor(&call, document.id, &hash)?;
         let requests = person.set_password_by_link(&call.api.shop.read_local()?, &document, hash)?;
         attempts += 1;
         match call.write_once(Command::Documents(requests)).await {

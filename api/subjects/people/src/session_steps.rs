@@ -49,7 +49,7 @@ const SESSIONS_MAX: usize = 100;
 /// Maximum length of the description that a browser gives of itself, in characters.
 const CLIENT_CHARS_MAX: usize = 200;
 /// Maximum age of a session that stands in for a password, in milliseconds.
-const RECENT_MS: i64 = 10 * 60_000;
+pub const RECENT_MS: i64 = 10 * 60_000;
 
 /// A person as the response to signing in describes them.
 pub trait DescribedPerson: Person {
@@ -60,7 +60,7 @@ pub trait DescribedPerson: Person {
     fn describe(self, id: Uid, call: &Call, view: &ReadView) -> ApiResult<Self::View>;
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Credentials {
     pub email: String,
@@ -79,6 +79,8 @@ struct SignedInView<V> {
     access_token: String,
     /// Seconds for which the access token is valid.
     expires_in: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    recovery_codes: Vec<String>,
     #[serde(flatten)]
     person: V,
 }
@@ -153,6 +155,20 @@ fn wrong_credentials() -> Box<Problem> {
 /// # Errors
 /// Every error of the shop.
 pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P, success: Success) -> ApiResult<Reply> {
+    begin_with_codes(call, id, person, success, Vec::new()).await
+}
+
+/// Begins a session, and shows the recovery codes of a new second factor.
+///
+/// # Errors
+/// Every error of the shop.
+pub async fn begin_with_codes<P: DescribedPerson>(
+    call: &mut Call,
+    id: Uid,
+    person: P,
+    success: Success,
+    recovery_codes: Vec<String>,
+) -> ApiResult<Reply> {
     call.act_as(P::actor(id));
     let now = Timestamp::from_s(now_s());
     let client = call.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
@@ -166,7 +182,8 @@ pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P, succ
     };
     end_oldest::<P::Session>(call, id).await?;
     let create = DocumentOperation::Create(json_text(&P::Session::new(id, state)));
-    continued(call, &write_unkeyed::<P::Session>(call, None, None, create).await?, person, success).await
+    continued(call, &write_unkeyed::<P::Session>(call, None, None, create).await?, person, success, recovery_codes)
+        .await
 }
 
 /// Ends the oldest session of a person who has as many as possible.
@@ -186,6 +203,7 @@ async fn continued<P: DescribedPerson>(
     written: &Written,
     person: P,
     success: Success,
+    recovery_codes: Vec<String>,
 ) -> ApiResult<Reply> {
     let document = written_document(written)?;
     let (id, state) = document.read::<P::Session>()?.into_parts();
@@ -202,7 +220,8 @@ async fn continued<P: DescribedPerson>(
     let name = browser_cookie(P::AUDIENCE);
     let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
     let person = person.describe(id, call, &view)?;
-    let body = SignedInView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S, person };
+    let body =
+        SignedInView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S, recovery_codes, person };
     let cookie = cookie(call, P::AUDIENCE, &keys.refresh_text(refresh), SESSION_MS / 1_000);
     Ok(Reply::json(success, &body).written(written.index, false).cookie(cookie).cookie(browser))
 }
@@ -256,7 +275,7 @@ pub async fn refresh<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
     let operation = DocumentOperation::Perform(json_text(&action));
     let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, operation).await;
     let written = written.map_err(|problem| if problem.code == Code::NotFound { session_ended() } else { problem })?;
-    continued(&call, &written, person, Success::Ok).await
+    continued(&call, &written, person, Success::Ok, Vec::new()).await
 }
 
 pub async fn sign_out<P: Person>(mut call: Call) -> ApiResult<Reply> {
@@ -332,7 +351,7 @@ pub async fn confirm_customer(call: &Call, current_password: Option<String>) -> 
 ///
 /// # Errors
 /// 400 if it is wrong, 429 after several wrong ones.
-async fn check_current_password<P: Person>(call: &Call, id: Uid, person: &P, password: String) -> ApiResult<()> {
+pub async fn check_current_password<P: Person>(call: &Call, id: Uid, person: &P, password: String) -> ApiResult<()> {
     let account = account_mark(call, person.code().unwrap_or_default(), Some(person));
     let attempt = PasswordAttempt { account, source: PasswordSource::Session };
     if has_password(call, attempt, Some(id), Some(person), password).await? {

@@ -3,8 +3,7 @@
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read, person::session_ended},
-    documents::{json_text, write_unkeyed},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint},
     request::check::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
     response::{
         problem::{ApiResult, Code, Success},
@@ -15,22 +14,24 @@ use agora_api_base::{
 };
 use agora_domain::{
     Uid,
-    document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
-    people::{Actor, Permission, ReportScope, Role, Staff, StaffStatus, email_key},
+    document::{DocumentBody, DocumentId},
+    people::{Permission, ReportScope, Role, Staff},
 };
 use http::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::session_steps::{
-    Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere,
+use crate::{
+    first_owner::verify_staff,
+    second_factor::demand_code,
+    session_steps::{Credentials, DescribedPerson, begin, change_password, refresh, sign_out, sign_out_everywhere},
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/login", "signIn", sign_in)
             .about("Signs in a member of staff. After several wrong passwords, the next attempt has to wait.")
-            .takes("Credentials")
+            .takes("Credentials").may_fail_with(&[Code::MfaRequired])
             .gives("SignedIn"),
         Endpoint::sign_in("/api/v2/auth/refresh", "refreshSession", refresh::<Staff>)
             .about("Returns a new access token for the session in the cookie.")
@@ -71,6 +72,7 @@ pub fn schemas() -> Value {
         "SignedIn": object([
             ("access_token", string()),
             ("expires_in", count()),
+            ("recovery_codes?", json!({"type": "array", "items": string()})),
             ("staff", staff.clone()),
             ("permissions", permissions.clone()),
             ("report_scope?", of("ReportScope")),
@@ -142,52 +144,7 @@ async fn me(call: Call) -> ApiResult<Reply> {
 
 async fn sign_in(mut call: Call) -> ApiResult<Reply> {
     let given = Credentials::receive(&mut call).await?;
-    let email = given.email.clone();
-    let (id, staff) = given.verify(&call, &email, |view| first_owner(&call, view, &email)).await?;
-    let id = match id {
-        Some(id) => id,
-        None => {
-            // The password is that of the configuration.
-            call.act_as(Actor::Shop);
-            create_first_owner(&call, &staff).await?
-        }
-    };
+    let (id, staff) = verify_staff(&mut call, given).await?;
+    demand_code(&call, id, &staff, None)?;
     begin(&mut call, id, staff, Success::Ok).await
-}
-
-/// Returns the owner in the configuration, if the shop has no staff yet.
-fn first_owner(call: &Call, view: &ReadView, email: &str) -> ApiResult<Option<Staff>> {
-    let Some(given) = call.api.config.first_owner.as_ref().filter(|owner| email_key(&owner.email) == email) else {
-        return Ok(None);
-    };
-    let has_staff = !view.documents::<Staff>(ListKey::ALL, None, 1)?.items.is_empty();
-    Ok((!has_staff).then(|| owner(email, given.password_hash.clone())))
-}
-
-pub fn owner(email: &str, password_hash: String) -> Staff {
-    Staff {
-        email: email.to_owned(),
-        name: email.split('@').next().unwrap_or(email).to_owned(),
-        role: Role::Owner,
-        status: StaffStatus::Active,
-        password_hash,
-        sign_in_epoch: 0,
-        account_id: None,
-        needs_password: false,
-        report_scope: None,
-    }
-}
-
-pub async fn create_first_owner(call: &Call, owner: &Staff) -> ApiResult<Uid> {
-    let operation = DocumentOperation::Create(json_text(owner));
-    match write_unkeyed::<Staff>(call, None, None, operation).await {
-        Ok(written) => Ok(written_document(&written)?.id),
-        // Another request has created the same owner at the same time.
-        Err(problem) if problem.code == Code::DuplicateExternalId => {
-            let view = read(&call.api, Consistency::Linearizable, None).await?;
-            let document = view.document_by_code::<Staff>(&owner.email)?;
-            document.map(|document| document.id).ok_or(problem)
-        }
-        Err(problem) => Err(problem),
-    }
 }

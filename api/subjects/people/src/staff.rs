@@ -41,6 +41,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
+    first_owner,
     mails::{Mails, accepted_mail, cannot_invite},
     report_scopes::{ReportScopeBody, check_scoped_role, replacement},
     session_steps::salted_hash,
@@ -125,6 +126,8 @@ pub fn schemas() -> Value {
         // Present if the member is restricted to the data of one account.
         ("account_id?", id(AccountId::PREFIX)),
         ("needs_password?", boolean()),
+        ("has_second_factor?", boolean()),
+        ("identities?", list("StaffIdentity")),
         ("report_scope?", of("ReportScope")),
     ]));
     let mut with_password = staff.clone();
@@ -256,6 +259,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         };
         (None, generated, salted_hash(&call, password).await?)
     };
+    let is_first_owner = first_owner::is_configured(&call, &email);
     let staff = Staff {
         email,
         name,
@@ -266,6 +270,9 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         account_id,
         needs_password: given.invite,
         report_scope,
+        has_second_factor: false,
+        identities: Vec::new(),
+        is_first_owner,
     };
     let operation = DocumentOperation::Create(json_text(&staff));
     let request = DocumentRequest { kind: Staff::KIND.number, id: None, if_version: None, operation };
@@ -323,7 +330,7 @@ async fn below(call: &Call, id: DocumentId<Staff>) -> ApiResult<Staff> {
 /// Checks that the client may give somebody this role, or change somebody who has it. A member of staff who may change staff may
 /// appoint everybody, also administrators of the cluster. A program cannot, because its key may be
 /// in many hands: it only gives what it has.
-fn check_role(call: &Call, role: Role) -> ApiResult<()> {
+pub fn check_role(call: &Call, role: Role) -> ApiResult<()> {
     let is_staff = matches!(call.principal(), Principal::Staff(_));
     if is_staff || call.caller.permissions.include(role.permissions()) {
         return Ok(());

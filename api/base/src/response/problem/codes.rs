@@ -45,6 +45,8 @@ pub enum Code {
     Forbidden,
     /// The bearer key may only use the data of one account, and the endpoint has data of others.
     RowScope,
+    /// Signing in continues with a one-time password.
+    MfaRequired,
     /// The object or the path does not exist.
     NotFound,
     /// The path exists, but does not support the method.
@@ -162,7 +164,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 85] = [
+    pub const ALL: [Self; 86] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -173,6 +175,7 @@ impl Code {
         Self::TokenExpired,
         Self::Forbidden,
         Self::RowScope,
+        Self::MfaRequired,
         Self::NotFound,
         Self::MethodNotAllowed,
         Self::RequestTimeout,
@@ -269,6 +272,7 @@ impl Code {
             Self::RowScope => {
                 (403, "ROW_SCOPE", "The bearer key may only use the data of one customer", "只能访问一位客户的数据")
             }
+            Self::MfaRequired => (403, "MFA_REQUIRED", "A one-time password is required", "需要动态验证码"),
             Self::NotFound => (404, "NOT_FOUND", "Not found", "未找到"),
             Self::MethodNotAllowed => (405, "METHOD_NOT_ALLOWED", "Method not allowed", "不支持的请求方法"),
             Self::RequestTimeout => (408, "REQUEST_TIMEOUT", "The body did not arrive in time", "请求超时"),

@@ -135,6 +135,10 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             ("tries", about(count(), "The number of tries of that code.")),
             ("is_used", about(boolean(), "Whether the right code was entered.")),
         ],
+        "second_factor" => vec![
+            ("staff_id", id("stf_")),
+            ("failures", about(count(), "The number of wrong codes since the last right one.")),
+        ],
         "sms_count" => vec![
             ("day_ms", about(integer(), "The beginning of the shop's day, in Unix milliseconds.")),
             ("sent", about(count(), "The number of codes for signing in on that day.")),

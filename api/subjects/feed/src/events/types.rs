@@ -28,6 +28,7 @@ const BOOKKEEPING: &[&str] = &[
     "customer_session",
     "sms_challenge",
     "sms_count",
+    "second_factor",
     "cart",
     "queue_place",
     "page_link",

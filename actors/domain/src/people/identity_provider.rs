@@ -1,0 +1,38 @@
+//! A server at which staff sign in by OIDC.
+
+use serde::{Deserialize, Serialize};
+
+use super::{audit_topic::AuditTopic, permission::Permission};
+use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct IdentityProvider {
+    pub name: String,
+    /// Never changes, so that the secret reaches no other server.
+    pub issuer: String,
+    pub client_id: String,
+    pub encrypted_secret: String,
+}
+
+impl IdentityProvider {
+    /// Maximum number of providers of a shop, and of linked accounts of a member.
+    pub const COUNT_MAX: usize = 10;
+}
+
+impl DocumentBody for IdentityProvider {
+    const KIND: DocumentKind = DocumentKind {
+        number: 106,
+        name: "identity_provider",
+        id_prefix: "idp_",
+        event_prefix: "people.identity_provider",
+        event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::StaffRead,
+        audit_topic: AuditTopic::Access,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    const SECRETS: &'static [&'static str] = &["encrypted_secret"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_secret"];
+    type Action = NoAction;
+}

@@ -1,0 +1,253 @@
+//! `/auth/oidc` and `/me/oidc`: a member's way to a provider and back.
+//!
+//! The provider returns to the console, which sends the code here. All state is in a sealed cookie, so
+//! any node can continue. A provider never creates staff, and never replaces the second factor.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::{
+        auth::{Access, unauthenticated},
+        identity::read,
+        person::Person,
+    },
+    documents::{find, path_id},
+    endpoint::{Call, Endpoint},
+    request::body::parse,
+    response::{
+        problem::{ApiResult, Code, Details, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{about, body, id, object, or_null, string},
+    },
+    shared::settings::settings_in,
+};
+use agora_connectors::{OidcClient, OidcVisit};
+use agora_domain::{
+    Document,
+    document::{DocumentBody, DocumentId},
+    id::PrefixedId,
+    people::{Actor, IdentityProvider, Staff, StaffAction, StaffIdentity},
+};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::providers::{self, IdentityNetwork};
+use crate::{
+    second_factor::{confirm_member, demand_code, perform_on},
+    session_steps::{begin, cookie_value, named_cookie},
+    staff_secrets::{STEP_S, decrypt, open_step, random, seal_step, step_expired},
+};
+
+const PURPOSE: &str = "identity provider";
+const COOKIE: (&str, &str) = ("agora_oidc", "/api/v2/auth/oidc");
+/// Maximum time for all calls to the provider that one request makes.
+const PROVIDER_TIMEOUT: Duration = Duration::from_secs(8);
+const START_ERRORS: &[Code] = &[Code::NotFound, Code::SignInUnavailable, Code::ProviderError];
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/auth/oidc/providers", Access::Public, "listSignInProviders", offered)
+            .about("Returns the providers at which staff can sign in.")
+            .gives("SignInProviders"),
+        Endpoint::get("/api/v2/auth/oidc/start", Access::SignIn, "startSignInAtProvider", start)
+            .about("Returns the provider's page that leads back to the console with a code, and sets a cookie.")
+            .reads(&["provider_id"])
+            .describes(|name| (name == "provider_id").then(|| about(provider_id(), "Default: the only provider.")))
+            .may_fail_with(START_ERRORS)
+            .gives("OidcPage"),
+        Endpoint::sign_in("/api/v2/auth/oidc/callback", "signInByProvider", callback)
+            .about("Signs in a member of staff with the provider's code and the cookie.")
+            .takes("OidcCallback")
+            .may_fail_with(&[Code::MfaRequired, Code::LinkExpired, Code::SignInUnavailable, Code::ProviderError])
+            .gives("SignedIn"),
+        Endpoint::sign_in("/api/v2/me/oidc/{identity_provider_id}/link", "linkProviderAccount", link)
+            .requires(Access::Staff)
+            .about("Starts a sign-in that links the account at the provider to this member, whatever its address.")
+            .takes("StaffConfirmation")
+            .may_fail_with(START_ERRORS)
+            .gives("OidcPage"),
+        Endpoint::sign_in("/api/v2/me/oidc/unlink", "unlinkProviderAccounts", unlink)
+            .requires(Access::Staff)
+            .about("Unlinks this member's accounts at all providers. All other sessions end.")
+            .takes("StaffConfirmation")
+            .may_fail_with(&[Code::InvalidTransition])
+            .gives("SignedIn"),
+    ]
+}
+
+fn provider_id() -> Value {
+    id(IdentityProvider::KIND.id_prefix)
+}
+
+pub fn schemas() -> Value {
+    let providers = json!({"type": "array", "items": object([("id", provider_id()), ("name", string())])});
+    json!({
+        "SignInProviders": object([("data", providers), ("redirect_uri", or_null(string()))]),
+        "OidcPage": object([("url", string())]),
+        "OidcCallback": body([("code", string()), ("state", string()), ("iss?", string())]),
+        "StaffIdentity": object([("issuer", string()), ("subject", string())]),
+    })
+}
+
+/// A member who has asked for a link, with the `sign_in_epoch` of that moment.
+type LinkingMember = Option<(DocumentId<Staff>, u32)>;
+
+#[derive(Serialize, Deserialize)]
+struct VisitCookie {
+    provider_id: DocumentId<IdentityProvider>,
+    visit: OidcVisit,
+    linking: LinkingMember,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OidcCallback {
+    code: String,
+    state: String,
+    iss: Option<String>,
+}
+
+fn redirect_uri(call: &Call, view: &ReadView) -> ApiResult<Option<String>> {
+    Ok(settings_in(view, &call.api.shop)?.public_url.map(|origin| format!("{origin}/console/")))
+}
+
+/// Some browsers withhold strict cookies from a page to which another site has led.
+fn cookie(call: &Call, text: &str, max_age_s: i64) -> String {
+    named_cookie(call, COOKIE, text, max_age_s).replace("SameSite=Strict", "SameSite=Lax")
+}
+
+async fn at_provider<T>(calls: impl Future<Output = Result<T, String>>) -> ApiResult<T> {
+    let result = tokio::time::timeout(PROVIDER_TIMEOUT, calls).await;
+    let result = result.unwrap_or_else(|_| Err("the provider has not responded in time: try again later".to_owned()));
+    result.map_err(|detail| Problem::new(Code::ProviderError, detail))
+}
+
+async fn offered(call: Call) -> ApiResult<Reply> {
+    let view = read(&call.api, Consistency::Local, None).await?;
+    let mut data = Vec::new();
+    for document in providers::all(&view)? {
+        let name = document.read::<IdentityProvider>()?.name;
+        data.push(json!({"id": DocumentId::<IdentityProvider>::from(document.id), "name": name}));
+    }
+    let body = json!({"data": data, "redirect_uri": redirect_uri(&call, &view)?});
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+async fn start(call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let named =
+        call.query()?.read("provider_id", "the id of a provider", |text| DocumentId::parse_prefixed(text).ok())?;
+    let provider_id = match (named, providers::all(&call.api.shop.read_local()?)?.as_slice()) {
+        (Some(id), _) => id,
+        (None, [only]) => only.id.into(),
+        (None, _) => return Err(Problem::invalid(FieldError::parameter("provider_id", "REQUIRED", "is required"))),
+    };
+    lead_to(&call, provider_id, None).await
+}
+
+async fn link(mut call: Call) -> ApiResult<Reply> {
+    let provider_id = path_id(&call)?;
+    let (member, staff) = confirm_member(&mut call).await?;
+    lead_to(&call, provider_id, Some((member.id.into(), staff.sign_in_epoch))).await
+}
+
+async fn unlink(mut call: Call) -> ApiResult<Reply> {
+    let (member, staff) = confirm_member(&mut call).await?;
+    if staff.identities.is_empty() {
+        return Err(Problem::new(Code::InvalidTransition, "you have no linked account"));
+    }
+    let (id, staff) = (member.id, perform_on(&call, member, Some(StaffAction::Unlink)).await?);
+    begin(&mut call, id, staff, Success::Ok).await
+}
+
+async fn lead_to(call: &Call, provider_id: DocumentId<IdentityProvider>, linking: LinkingMember) -> ApiResult<Reply> {
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let provider: IdentityProvider = find(&view, provider_id)?.read()?;
+    let no_address = || Problem::new(Code::SignInUnavailable, "the shop has no address: set `public_url` first");
+    let redirect_uri = redirect_uri(call, &view)?.ok_or_else(no_address)?;
+    drop(view);
+    let text = || random::<32>().map(|bytes| URL_SAFE_NO_PAD.encode(bytes));
+    let visit = OidcVisit { redirect_uri, state: text()?, nonce: text()?, verifier: text()? };
+    let client = OidcClient::discover(&call.api.part::<IdentityNetwork>().0, &provider.issuer, &provider.client_id);
+    let url = at_provider(async { client.await?.page(&visit) }).await?;
+    let sealed = seal_step(&call.api, PURPOSE, &VisitCookie { provider_id, visit, linking });
+    Ok(Reply::json(Success::Ok, &json!({"url": url})).cookie(cookie(call, &sealed, STEP_S)))
+}
+
+async fn callback(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let given: OidcCallback = parse(&call.body().await?)?;
+    let state: VisitCookie = open_step(&call.api, PURPOSE, cookie_value(&call, COOKIE.0).unwrap_or_default())?;
+    let asked_at = std::time::Instant::now();
+    let (identity, email) = identify(&call, &state, given).await?;
+    // A slow provider must not use up the time of the writes.
+    call.deadline += asked_at.elapsed();
+    let member =
+        member_with(&read(&call.api, Consistency::Linearizable, None).await?, &identity, email, state.linking)?;
+    let (id, staff) = (member.id, member.read::<Staff>()?);
+    if !staff.may_sign_in() {
+        return Err(unknown_member());
+    }
+    let link = (!staff.identities.contains(&identity)).then_some(StaffAction::Link(identity));
+    // A member who links an account has just given a code.
+    if state.linking.is_none() || !staff.has_second_factor {
+        demand_code(&call, id, &staff, link.clone())?;
+    }
+    call.act_as(Actor::Staff(id));
+    let staff = perform_on(&call, member, link).await?;
+    Ok(begin(&mut call, id, staff, Success::Ok).await?.cookie(cookie(&call, "", 0)))
+}
+
+/// Returns the account at the provider, and its e-mail address if that is verified.
+async fn identify(call: &Call, state: &VisitCookie, given: OidcCallback) -> ApiResult<(StaffIdentity, Option<String>)> {
+    let provider = read(&call.api, Consistency::Linearizable, None).await?.content(state.provider_id.uid())?;
+    let IdentityProvider { issuer, client_id, encrypted_secret, .. } = provider.ok_or_else(step_expired)?;
+    let http = &call.api.part::<IdentityNetwork>().0;
+    let is_other = |named: String| OidcClient::read_issuer(http, &named).as_ref() != Ok(&issuer);
+    if given.state != state.visit.state || given.iss.is_some_and(is_other) {
+        return Err(step_expired());
+    }
+    let detail = "the provider's secret was stored under another key of the nodes: an owner must enter it again";
+    let secret = decrypt(&call.api, &encrypted_secret).ok_or_else(|| Problem::new(Code::SignInUnavailable, detail))?;
+    let (client, now_s) = (OidcClient::discover(http, &issuer, &client_id), call.api.shop.wall_ms() / 1_000);
+    let user = at_provider(async { client.await?.user(&secret, &state.visit, &given.code, now_s).await }).await?;
+    Ok((StaffIdentity { issuer, subject: user.subject }, user.verified_email))
+}
+
+fn member_with(
+    view: &ReadView,
+    identity: &StaffIdentity,
+    email: Option<String>,
+    linking: LinkingMember,
+) -> ApiResult<Document> {
+    let linked = view.documents::<Staff>(identity.list_key(), None, 1)?.items.pop();
+    if let Some((id, epoch)) = linking {
+        if linked.is_some_and(|other| other.id != id.uid()) {
+            return Err(refusal("LINKED_ELSEWHERE", "another member of staff signs in with this account"));
+        }
+        let member = find(view, id)?;
+        return if member.read::<Staff>()?.sign_in_epoch == epoch { Ok(member) } else { Err(step_expired()) };
+    }
+    if let Some(member) = linked {
+        return Ok(member);
+    }
+    let unlinked = |detail| refusal("NOT_LINKED", detail);
+    let email = email.ok_or_else(|| unlinked("the provider has verified no address: sign in, and link the account"))?;
+    // Unicode's lower case would turn other addresses, such as one with a Kelvin sign, into a member's.
+    let member = view.document_by_code::<Staff>(&email.to_ascii_lowercase())?.ok_or_else(unknown_member)?;
+    // The provider may have given the address to another person.
+    if member.read::<Staff>()?.identities.iter().any(|other| other.issuer == identity.issuer) {
+        return Err(unlinked("the member has another account at this provider: sign in, and link this one"));
+    }
+    Ok(member)
+}
+
+fn unknown_member() -> Box<Problem> {
+    refusal("NO_MEMBER", "this account belongs to no active member of staff: ask an owner")
+}
+
+fn refusal(reason: &str, detail: &'static str) -> Box<Problem> {
+    unauthenticated(detail).with(Details::Coded(json!({"reason": reason})))
+}

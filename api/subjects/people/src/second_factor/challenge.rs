@@ -1,0 +1,117 @@
+//! The second step of signing in.
+//!
+//! A password, a link or a provider gives a member with a second factor only a sealed challenge, and
+//! changes nothing. A challenge with a new seed sets a second factor up. So no session is half valid,
+//! and an abandoned setup leaves the earlier app working.
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::{identity::read, person::Person},
+    endpoint::Call,
+    request::body::parse,
+    response::{
+        problem::{ApiResult, Code, Details, Problem, Success},
+        reply::Reply,
+    },
+    shared::settings::settings_in,
+};
+use agora_domain::{
+    Uid,
+    document::DocumentId,
+    people::{Actor, SecondFactor, Staff, StaffAction},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::{
+    codes::{new_recovery_codes, new_seed, seed_uri, step_of},
+    steps::{perform_on, set_factor, use_code, write_member, wrong_code},
+};
+use crate::{
+    session_steps::begin_with_codes,
+    staff_secrets::{encrypt, open_step, seal_step, step_expired},
+};
+
+const PURPOSE: &str = "second factor";
+
+#[derive(Serialize, Deserialize)]
+struct FactorChallenge {
+    staff_id: DocumentId<Staff>,
+    email: String,
+    sign_in_epoch: u32,
+    new_seed: Option<String>,
+    /// The effect of the first step.
+    pending: Option<StaffAction>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SecondStep {
+    challenge: String,
+    code: String,
+}
+
+/// Returns a challenge, and what an app needs if it has a new seed.
+pub fn challenge(
+    call: &Call,
+    id: Uid,
+    staff: &Staff,
+    new_seed: Option<String>,
+    pending: Option<StaffAction>,
+) -> ApiResult<Value> {
+    let mut body = json!({});
+    if let Some(seed) = &new_seed {
+        let shop = settings_in(&call.api.shop.read_local()?, &call.api.shop)?.name;
+        body = json!({"secret": seed, "uri": seed_uri(seed, shop.as_deref().unwrap_or("Agora"), &staff.email)});
+    }
+    let (email, sign_in_epoch) = (staff.email.clone(), staff.sign_in_epoch);
+    let state = FactorChallenge { staff_id: id.into(), email, sign_in_epoch, new_seed, pending };
+    body["challenge"] = seal_step(&call.api, PURPOSE, &state).into();
+    Ok(body)
+}
+
+/// Must follow every first step of signing in. `pending` is performed after the code.
+///
+/// # Errors
+/// 403 with a challenge, if the member has a second factor or needs one.
+pub fn demand_code(call: &Call, id: Uid, staff: &Staff, pending: Option<StaffAction>) -> ApiResult<()> {
+    let is_lacking = staff.lacks_second_factor(&call.api.shop.read_local()?)?;
+    if !staff.has_second_factor && !is_lacking {
+        return Ok(());
+    }
+    let details = challenge(call, id, staff, is_lacking.then(new_seed).transpose()?, pending)?;
+    let detail = "send `details.challenge` with a one-time password to /api/v2/auth/mfa/verify";
+    Err(Problem::new(Code::MfaRequired, detail).with(Details::Coded(details)))
+}
+
+pub async fn verify(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let given: SecondStep = parse(&call.body().await?)?;
+    let state: FactorChallenge = open_step(&call.api, PURPOSE, &given.challenge)?;
+    let member = read(&call.api, Consistency::Linearizable, None).await?.document(state.staff_id)?;
+    let mut member = member.ok_or_else(step_expired)?;
+    let (id, staff) = (member.id, member.read::<Staff>()?);
+    if !staff.may_sign_in() || staff.sign_in_epoch != state.sign_in_epoch || staff.email != state.email {
+        return Err(step_expired());
+    }
+    call.act_as(Actor::Staff(id));
+    let recovery_codes = if let Some(seed) = state.new_seed {
+        let used_step = step_of(&seed, &given.code, call.api.shop.wall_ms()).ok_or_else(wrong_code)?;
+        let (codes, recovery_hashes) = new_recovery_codes(id)?;
+        let factor = SecondFactor {
+            staff_id: state.staff_id,
+            encrypted_seed: encrypt(&call.api, &seed),
+            recovery_hashes,
+            used_step,
+            failures: 0,
+            paused_until_ms: 0,
+        };
+        member = write_member(&call, set_factor(&call, &member, Some(&factor))?).await?;
+        codes
+    } else {
+        use_code(&call, id, &given.code).await?;
+        Vec::new()
+    };
+    let staff = perform_on(&call, member, state.pending).await?;
+    begin_with_codes(&mut call, id, staff, Success::Ok, recovery_codes).await
+}

@@ -1,0 +1,11 @@
+//! One-time passwords and recovery codes of staff.
+
+mod challenge;
+mod codes;
+pub mod routes;
+mod steps;
+
+pub use self::{
+    challenge::demand_code,
+    steps::{confirm_member, perform_on},
+};

@@ -1,0 +1,175 @@
+//! `/auth/mfa`, `/me/mfa`, the reset of a colleague's second factor, and `/config/staff`.
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::{
+        auth::{Access, Principal},
+        identity::read,
+        person::staff_settings,
+    },
+    documents::{
+        find,
+        forms::{
+            form::{FieldType, required},
+            reader::Form,
+            replace,
+        },
+        json_text, path_id, show_written, write_unkeyed,
+    },
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse_or_empty},
+        headers::Reading,
+    },
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, count, list, object, string, union},
+    },
+};
+use agora_domain::{
+    Uid,
+    document::{DocumentBody, DocumentOperation},
+    id::PrefixedId,
+    people::{Permission, Role, SecondFactor, SecondFactorAction, Staff, StaffSettings},
+};
+use http::Method;
+use serde_json::{Value, json};
+
+use super::{
+    challenge::{challenge, verify},
+    codes::{new_recovery_codes, new_seed},
+    steps::{confirm_member, factor_of, set_factor, write_member},
+};
+use crate::{session_steps::begin, staff::check_role};
+
+const SETTINGS: &str = "/api/v2/config/staff";
+static FORM: Form<StaffSettings> =
+    Form::new(|| vec![required("require_second_factor", FieldType::Flag)], |settings, _| Ok(settings));
+
+pub fn endpoints() -> Vec<Endpoint> {
+    // A code works once, so an idempotency key could not make these repeatable.
+    let confirmed = |endpoint: Endpoint| {
+        endpoint.requires(Access::Staff).takes("StaffConfirmation").may_fail_with(&[Code::InvalidTransition])
+    };
+    vec![
+        Endpoint::sign_in("/api/v2/auth/mfa/verify", "verifySecondFactor", verify)
+            .about("Signs in with a challenge and a code. After a setup, all other sessions end.")
+            .takes("SecondStep")
+            .may_fail_with(&[Code::LinkExpired, Code::SignInUnavailable])
+            .gives("SignedIn"),
+        Endpoint::get("/api/v2/me/sign-in", Access::Staff, "getMySignIn", own_state)
+            .about("Returns the ways in which this member of staff signs in.")
+            .gives("MySignIn"),
+        confirmed(Endpoint::sign_in("/api/v2/me/mfa/setup", "setUpSecondFactor", set_up))
+            .about("Returns a new secret for an app. Nothing changes until its first code is verified.")
+            .gives("SecondFactorSetup"),
+        confirmed(Endpoint::sign_in("/api/v2/me/mfa/recovery-codes", "replaceRecoveryCodes", replace_codes))
+            .about("Replaces all recovery codes. The response contains the new ones, once.")
+            .gives("RecoveryCodes"),
+        confirmed(Endpoint::sign_in("/api/v2/me/mfa/remove", "removeSecondFactor", remove))
+            .about("Removes the own second factor, unless the shop requires one. All other sessions end.")
+            .gives("SignedIn"),
+        Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/reset-mfa", "resetSecondFactor", reset)
+            .needs(Permission::StaffWrite)
+            .about("Removes the second factor of another member, and ends that member's sessions.")
+            .may_take("Nothing")
+            .gives("Staff"),
+        Endpoint::get(SETTINGS, Access::Shop, "getStaffSettings", read_settings)
+            .needs(Permission::StaffRead)
+            .about("Returns whether staff need a second factor.")
+            .gives("StaffSettings"),
+        Endpoint::write(Method::PUT, SETTINGS, "setStaffSettings", put_settings)
+            .needs(Permission::StaffWrite)
+            .about("Sets whether staff need a second factor. A key needs all permissions of an owner.")
+            .versioned()
+            .takes("NewStaffSettings")
+            .may_fail_with(&[Code::InvalidTransition])
+            .gives("StaffSettings"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let own = json!({
+        "SecondStep": body([("challenge", string()), ("code", string())]),
+        "StaffConfirmation": body([("current_password?", string()), ("code?", string())]),
+        "SecondFactorSetup": object([("challenge", string()), ("secret", string()), ("uri", string())]),
+        "RecoveryCodes": object([("recovery_codes", json!({"type": "array", "items": string()}))]),
+        "MySignIn": object([
+            ("has_password", boolean()),
+            ("has_second_factor", boolean()),
+            ("require_second_factor", boolean()),
+            ("recovery_codes_left", count()),
+            ("identities", list("StaffIdentity")),
+        ]),
+    });
+    union([own, replace::schemas::<StaffSettings>("StaffSettings", &(FORM.fields)())])
+}
+
+async fn own_state(call: Call) -> ApiResult<Reply> {
+    let (id, view) = (call.caller.person()?, call.view(Reading::One).await?);
+    let staff: Staff = find::<Staff>(&view, id.into())?.read()?;
+    let body = json!({
+        "has_password": !staff.needs_password,
+        "has_second_factor": staff.has_second_factor,
+        "require_second_factor": staff_settings(&view)?.require_second_factor,
+        "recovery_codes_left": factor_of(&view, id)?.map_or(0, |(_, factor)| factor.recovery_hashes.len()),
+        "identities": staff.identities,
+    });
+    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+/// Returns the id of the caller's second factor.
+fn own_factor(call: &Call) -> ApiResult<Uid> {
+    let factor = factor_of(&call.api.shop.read_local()?, call.caller.person()?)?;
+    Ok(factor.ok_or_else(|| Problem::new(Code::InvalidTransition, "you have no second factor: set it up first"))?.0)
+}
+
+async fn set_up(mut call: Call) -> ApiResult<Reply> {
+    let (member, staff) = confirm_member(&mut call).await?;
+    Ok(Reply::json(Success::Ok, &challenge(&call, member.id, &staff, Some(new_seed()?), None)?))
+}
+
+async fn replace_codes(mut call: Call) -> ApiResult<Reply> {
+    let (member, _) = confirm_member(&mut call).await?;
+    let (codes, hashes) = new_recovery_codes(member.id)?;
+    let operation = DocumentOperation::Perform(json_text(&SecondFactorAction::ReplaceRecoveryCodes { hashes }));
+    let written = write_unkeyed::<SecondFactor>(&call, Some(own_factor(&call)?), None, operation).await?;
+    Ok(Reply::json(Success::Ok, &json!({"recovery_codes": codes})).written(written.index, false))
+}
+
+async fn remove(mut call: Call) -> ApiResult<Reply> {
+    if staff_settings(&read(&call.api, Consistency::Linearizable, None).await?)?.require_second_factor {
+        return Err(Problem::new(Code::InvalidTransition, "the shop requires a second factor: replace it instead"));
+    }
+    let (member, _) = confirm_member(&mut call).await?;
+    own_factor(&call)?;
+    let member = write_member(&call, set_factor(&call, &member, None)?).await?;
+    begin::<Staff>(&mut call, member.id, member.read()?, Success::Ok).await
+}
+
+async fn reset(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Staff>(&call)?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    if call.principal() == Principal::Staff(id.uid()) {
+        let detail = "nobody can reset their own second factor: use a recovery code, or ask another owner";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    let member = find(&read(&call.api, Consistency::Linearizable, None).await?, id)?;
+    check_role(&call, member.read::<Staff>()?.role)?;
+    let key = call.key_of_content(id.to_string().as_bytes())?;
+    let written = call.write_under(key, set_factor(&call, &member, None)?).await?;
+    show_written::<Staff>(&written, written_document(&written)?, Success::Ok)
+}
+
+async fn read_settings(call: Call) -> ApiResult<Reply> {
+    replace::show_stored::<StaffSettings>(&call.view(Reading::One).await?, StaffSettings::KIND.only_id(), json!({}))
+}
+
+async fn put_settings(call: Call) -> ApiResult<Reply> {
+    check_role(&call, Role::Owner)?;
+    // The requirement would end the session of the owner who sets it.
+    let own = if let Principal::Staff(_) = call.principal() { own_factor(&call).map(drop) } else { Ok(()) };
+    let accept = move |new: &StaffSettings| if new.require_second_factor { own.clone() } else { Ok(()) };
+    replace::put(&FORM, call, StaffSettings::KIND.only_id(), accept).await
+}

@@ -1,0 +1,129 @@
+//! The checks and writes that the endpoints of second factors share.
+
+use std::time::Duration;
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::{
+        identity::read,
+        person::{person_of, session_ended},
+    },
+    documents::{find, json_text, write_unkeyed},
+    endpoint::{Call, written_document},
+    request::body::parse,
+    response::problem::{ApiResult, Code, FieldError, Problem},
+};
+use agora_domain::{
+    AUDIT_LEVEL, Command, Document, Uid,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    people::{Credential, FactorProof, SecondFactor, SecondFactorAction, Session, Staff, StaffAction},
+};
+use serde::Deserialize;
+
+use super::codes::{recovery_hash, step_of};
+use crate::{
+    mails::{action_on, busy_account},
+    session_steps::{RECENT_MS, check_current_password},
+    staff_secrets::{decrypt, step_expired},
+};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StaffConfirmation {
+    current_password: Option<String>,
+    code: Option<String>,
+}
+
+pub fn factor_of(view: &ReadView, staff: Uid) -> ApiResult<Option<(Uid, SecondFactor)>> {
+    Ok(view.latest(SecondFactor::of(staff))?)
+}
+
+pub fn wrong_code() -> Box<Problem> {
+    let message = "is wrong or was already used: wait for the next code, and check the phone's clock";
+    Problem::invalid(FieldError::body("/code", "INVALID", message))
+}
+
+fn paused(for_ms: i64) -> Box<Problem> {
+    let detail = "too many wrong codes: wait, or use a recovery code";
+    Problem::new(Code::RateLimited, detail).after(Duration::from_millis(for_ms.unsigned_abs()))
+}
+
+/// Uses up a one-time password or a recovery code. It must follow a linearizable read.
+///
+/// # Errors
+/// 400 if it is wrong or used, 429 after several such codes.
+pub async fn use_code(call: &Call, staff: Uid, typed: &str) -> ApiResult<()> {
+    let (id, factor) = factor_of(&call.api.shop.read_local()?, staff)?.ok_or_else(step_expired)?;
+    let (now_ms, hash) = (call.api.shop.wall_ms(), recovery_hash(staff, typed));
+    let is_recovery = factor.recovery_hashes.contains(&hash);
+    if !is_recovery && factor.is_paused(&FactorProof::Nothing, now_ms) {
+        return Err(paused(factor.paused_until_ms - now_ms));
+    }
+    let proof = if is_recovery {
+        FactorProof::RecoveryHash(hash)
+    } else {
+        let detail = "the app was set up under another key of the nodes: use a recovery code";
+        let seed =
+            decrypt(&call.api, &factor.encrypted_seed).ok_or_else(|| Problem::new(Code::SignInUnavailable, detail))?;
+        step_of(&seed, typed, now_ms).map_or(FactorProof::Nothing, FactorProof::Step)
+    };
+    let operation = DocumentOperation::Perform(json_text(&SecondFactorAction::Try { proof, now_ms }));
+    match write_unkeyed::<SecondFactor>(call, Some(id), None, operation).await {
+        Ok(written) if written_document(&written)?.read::<SecondFactor>()?.failures == 0 => Ok(()),
+        Ok(_) => Err(wrong_code()),
+        // The pause has begun since the read. The next request learns its length.
+        Err(problem) if problem.code == Code::InvalidTransition => Err(paused(1_000)),
+        Err(problem) if problem.code == Code::NotFound => Err(step_expired()),
+        Err(problem) => Err(problem),
+    }
+}
+
+/// Precedes every change of the ways in which a member signs in, for which an access token is not
+/// enough. It takes a code. A member without a second factor gives the password, or has just signed in.
+///
+/// # Errors
+/// 400 for a missing or wrong proof, 429 after several wrong ones.
+pub async fn confirm_member(call: &mut Call) -> ApiResult<(Document, Staff)> {
+    let given: StaffConfirmation = parse(&call.body().await?)?;
+    call.require_level(AUDIT_LEVEL)?;
+    let (Credential::StaffSession { id: session, .. } | Credential::ScopedSession { id: session, .. }) =
+        call.caller.credential
+    else {
+        return Err(session_ended());
+    };
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let (id, staff) = person_of::<Staff>(&view, session)?;
+    let (member, began_ms) = (find::<Staff>(&view, id.into())?, find::<Session>(&view, session.into())?.created_ms);
+    drop(view);
+    let missing = |field: &str| Problem::invalid(FieldError::body(field, "REQUIRED", "is required"));
+    if staff.has_second_factor {
+        use_code(call, id, &given.code.ok_or_else(|| missing("/code"))?).await?;
+    } else if let Some(password) = given.current_password {
+        check_current_password(call, id, &staff, password).await?;
+    } else if call.api.shop.wall_ms() - began_ms > RECENT_MS {
+        return Err(missing("/current_password"));
+    }
+    Ok((member, staff))
+}
+
+/// Returns the command that adds, replaces or removes a second factor, and ends the member's sessions.
+pub fn set_factor(call: &Call, member: &Document, new: Option<&SecondFactor>) -> ApiResult<Command> {
+    let action = if new.is_some() { StaffAction::AddSecondFactor } else { StaffAction::RemoveSecondFactor };
+    let request = |id, operation| DocumentRequest { kind: SecondFactor::KIND.number, id, if_version: None, operation };
+    let old = factor_of(&call.api.shop.read_local()?, member.id)?;
+    let mut requests = vec![action_on::<Staff>(member, &action)];
+    requests.extend(old.map(|(id, _)| request(Some(id), DocumentOperation::Remove)));
+    requests.extend(new.map(|new| request(None, DocumentOperation::Create(json_text(new)))));
+    Ok(Command::Documents(requests))
+}
+
+/// Submits a command whose first request changes a member, and returns that member.
+pub async fn write_member(call: &Call, command: Command) -> ApiResult<Document> {
+    written_document(&call.write_once(command).await.map_err(busy_account)?).cloned()
+}
+
+/// Performs an action, if there is one, on the version of a member that was checked.
+pub async fn perform_on(call: &Call, member: Document, action: Option<StaffAction>) -> ApiResult<Staff> {
+    let Some(action) = action else { return Ok(member.read()?) };
+    Ok(write_member(call, Command::Document(action_on::<Staff>(&member, &action))).await?.read()?)
+}
