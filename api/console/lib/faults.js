@@ -107,6 +107,11 @@ const messages = [
   [/^must be an e-mail address/, () => t('Enter an e-mail address such as {example}', { example: 'ada@example.com' })],
   [/^cannot be combined with a password$/, () => t('Choose either an invitation or a password')],
   [/^is the current address$/, () => t('This is the current address')],
+  [/^is wrong or was already used: wait/, () => t('This code is wrong or was already used. Wait for the next one.')],
+  [
+    /^the address (of a provider must|must not contain \?)/,
+    () => t('Enter the issuer URL from your provider, beginning with https://'),
+  ],
   [/^is not the current password$/, () => t('This is not your current password')],
   [/^is not an account\b/, () => t('There is no such customer')],
   [/^must be host:port$/, () => t('Enter an address and a port, such as {example}', { example: '10.0.0.4:7081' })],

@@ -13,6 +13,9 @@ import { signal } from './ui.js';
 /** `undefined` before the first answer of the server, `null` if nobody is signed in. */
 export const session = signal(/** @type {Session | null | undefined} */ (undefined));
 
+/** The second step of a sign-in, while it waits for a code. */
+export const challenge = signal(/** @type {{ challenge: string, secret?: string } | null} */ (null));
+
 let token = '';
 /** @param {Record<string, string>} headers */
 export const authorize = headers => void (token && (headers.Authorization = `Bearer ${token}`));
@@ -28,13 +31,15 @@ export const maySeeInvoiceCounter = () => may('settings:read') && !session.value
  * @param {string} path @param {object} [body]
  * @returns {Promise<{ status: number, body: any, headers: Headers }>}
  */
-async function ask(path, body = {}) {
+export async function ask(path, body = {}) {
   const reply = await fetch(`/api/v2/auth/${path}`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json', 'Accept-Language': lang.value },
     body: JSON.stringify(body),
   });
-  return { status: reply.status, body: await reply.json().catch(() => ({})), headers: reply.headers };
+  const answer = await reply.json().catch(() => ({}));
+  if (answer.code === 'MFA_REQUIRED') challenge.value = answer.details;
+  return { status: reply.status, body: answer, headers: reply.headers };
 }
 
 /** Says whether this browser may have a session, so that a first visit does not ask for one in vain. */

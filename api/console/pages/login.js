@@ -1,4 +1,4 @@
-import { heard } from '../lib/api.js';
+import { heard, useResource } from '../lib/api.js';
 import { lang, languages, setLang, t } from '../lib/i18n.js';
 import { route } from '../lib/router.js';
 import { checkPasswordLink, createOwner, requestReset, setPasswordByLink, signIn } from '../lib/session.js';
@@ -24,9 +24,9 @@ const PASSWORD_CHARS_MIN = 10;
 
 /**
  * `task` returns the server's reply if it fails.
- * @param {{ title: string, note: string, verb: string, task: () => ReturnType<typeof signIn>, footer: any, children: any }} props
+ * @param {{ title: string, note: string, verb: string, task: () => ReturnType<typeof signIn>, footer: any, others?: any, children: any }} props
  */
-function Step({ title, note, verb, task, footer, children }) {
+export function Step({ title, note, verb, task, footer, others, children }) {
   const [problem, setProblem] = useState('');
   const [busy, setBusy] = useState(false);
   useEffect(() => {
@@ -40,7 +40,7 @@ function Step({ title, note, verb, task, footer, children }) {
     setBusy(true);
     try {
       const reply = await task();
-      if (reply) setProblem(reason(reply));
+      if (reply && reply.body.code !== 'MFA_REQUIRED') setProblem(reason(reply));
     } catch {
       setProblem(t('Can’t reach the server'));
     } finally {
@@ -59,6 +59,7 @@ function Step({ title, note, verb, task, footer, children }) {
       <button class="btn" data-kind="main" data-size="l" aria-busy=${busy} disabled=${busy}>
         ${verb}
       </button>
+      ${others}
       <p class="small">${footer}</p>
     </form>
   `;
@@ -100,6 +101,7 @@ function Steps({ onShop }) {
     return html`
       <${Step}
         key="sign-in"
+        others=${html`<${Providers} />`}
         title=${t('Sign in')}
         note=${t('to manage your shop')}
         verb=${t('Sign in')}
@@ -161,7 +163,21 @@ function Steps({ onShop }) {
   `;
 }
 
-export default function Login() {
+function Providers() {
+  /** @type {import('../types').SignInProviders | undefined} */
+  const offered = useResource('/auth/oidc/providers').data;
+  return (
+    offered?.redirect_uri &&
+    offered.data.map(({ id, name }) => html`
+      <a class="btn" data-size="l" href=${`${offered.redirect_uri}?provider=${id}${location.hash}`}>
+        ${t('Sign in with {name}', { name })}
+      </a>
+    `)
+  );
+}
+
+/** @param {{ content?: any }} props */
+export default function Login({ content: Content = Steps }) {
   const [shop, setShop] = useState('');
   return html`
     <main class="login">
@@ -173,7 +189,7 @@ export default function Login() {
             <small class="cut">${shop !== 'Agora' && shop}</small>
           </span>
         </span>
-        <${Steps} onShop=${setShop} />
+        <${Content} onShop=${setShop} />
         <footer class="line small faint">
           <span>${wantsTechnical() && heard.value.node && t('Served by node {n}', { n: heard.value.node })}</span>
           <span class="end">

@@ -9,6 +9,7 @@ import { useWrite } from '../components/edit.js';
 import { Text } from '../components/fields.js';
 import { Card, Page, Pairs } from '../components/page.js';
 import { Reason } from '../components/state.js';
+import { OwnSignIn } from './me/sign-in.js';
 import { roleName } from './staff.js';
 
 export default function Me() {
@@ -86,6 +87,7 @@ export default function Me() {
           </div>
         <//>
       </div>
+      <${OwnSignIn} />
     <//>
   `;
 }

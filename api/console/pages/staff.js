@@ -6,6 +6,7 @@ import { comma, t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
 import { Badge, Icon, Time } from '../components/basic.js';
+import { FormDialog } from '../components/dialog-form.js';
 import { tidy, useWrite } from '../components/edit.js';
 import { Check, Select, Text } from '../components/fields.js';
 import { ActionDialog, Confirm, Item, Menu } from '../components/overlay.js';
@@ -56,6 +57,7 @@ function People({ onSecret }) {
   const { data, error } = useList('/staff');
   const [editing, setEditing] = useState(/** @type {Staff | 'new' | null} */ (null));
   const [changed, setChanged] = useState(/** @type {ChangedStaff | null} */ (null));
+  const [lost, setLost] = useState(/** @type {Staff | null} */ (null));
   const { problem, run } = useWrite(() => {});
   /** @param {Staff} one */
   const reset = one =>
@@ -95,11 +97,12 @@ function People({ onSecret }) {
           <span class="two-lines">
             <b class="strong">${one.name}</b>
             <small class="faint">${one.email}</small>
+            ${one.has_second_factor && html`<small class="faint">${t('Two-step sign-in')}</small>`}
             ${one.report_scope && html`<${ScopeLine} of=${one.report_scope} />`}
           </span>
           <span class="end line">
             ${one.status === 'DISABLED' && html`<${Badge} of="DISABLED" />`}
-            ${one.needs_password && html`<${Badge} tone="warn">${t('Invited')}<//>`}
+            ${one.needs_password && !one.identities && html`<${Badge} tone="warn">${t('Invited')}<//>`}
             <${Badge}>${roleName(one.role)}<//>
             ${may('staff:write') && html`
               <${Menu}
@@ -121,6 +124,11 @@ function People({ onSecret }) {
                 <${Item} icon="key-round" onClick=${() => reset(one)}>
                   ${t('Set a new password')}
                 <//>
+                ${one.has_second_factor && one.id !== session.value?.staff.id && html`
+                  <${Item} icon="shield-check" onClick=${() => setLost(one)}>
+                    ${t('Reset two-step sign-in')}
+                  <//>
+                `}
                 ${may('customers:read') && html`
                   <${Item} icon="users" onClick=${() => showResets(one)}>
                     ${t('Known customer passwords')}
@@ -140,6 +148,21 @@ function People({ onSecret }) {
         </div>
       `)}
       <${Reason} of=${problem} />
+      ${lost && html`
+        <${FormDialog}
+          title=${t('Reset two-step sign-in')}
+          verb=${t('Reset')}
+          write=${() => send('POST', `/staff/${lost.id}/reset-mfa`, {})}
+          onClose=${() => setLost(null)}>
+          ${() => html`
+            <p>
+              ${t('{name} is signed out, and the password alone works again. Make sure that it is really {name} who asks.', {
+                name: lost.name,
+              })}
+            </p>
+          `}
+        <//>
+      `}
       ${editing && html`
         <${EditPerson}
           old=${editing === 'new' ? undefined : editing}

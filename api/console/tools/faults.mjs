@@ -50,6 +50,7 @@ const elsewhere = {
   'check.rs': [/^must be one of/],
   'checks.rs': [/^must have only ASCII/, /^cannot exist/],
   'fields.rs': [/^must be (a text|an object) or null$/, /^must have at most 7 keys$/, /^keys must have/],
+  'id_token.rs': [/^is /],
   'invite_codes.rs': [/^is not a valid invite code/],
   'options.rs': [/^is only for (alipay|wechat)/, /^must be 3, 6 or 12/],
   'order_lines.rs': [/^must be the number of an order/],

@@ -136,6 +136,7 @@ export default {
   'Own data': '本人数据',
   'API keys': 'API 密钥',
   Staff: '员工',
+  'Identity providers': '身份提供方',
   Roles: '角色',
   Sessions: '会话',
   Agents: '代理',

@@ -223,6 +223,7 @@ export default {
   'The shop is closed to visitors': '店铺未对外开放',
   'variant low in stock|variants low in stock': '规格库存不足',
   'New order': '新建订单',
+  'Sign in with {name}': '通过 {name} 登录',
   'Sign in': '登录',
   'to manage your shop': '管理您的店铺',
   Password: '密码',

@@ -3,8 +3,11 @@
 import { t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 
+/** @type {Record<string, string>} */
+const NEEDS = { '/settings/locations': 'stock:read', '/settings/staff-sign-in': 'staff:read' };
+
 /** The pages that the person may open. */
-export const sections = () => all().filter(([path]) => path !== '/settings/locations' || may('stock:read'));
+export const sections = () => all().filter(([path]) => !NEEDS[path] || may(NEEDS[path]));
 
 /** @returns {[path: string, label: string, words: string][]} */
 const all = () => [
@@ -23,6 +26,7 @@ const all = () => [
   ['/settings/aftersales', t('After-sales'), t('returns, return address, exchanges')],
   ['/settings/trade', t('Discount rules'), t('maximum discount, free orders, minimum spend')],
   ['/settings/sign-in', t('Customer sign-in'), t('WeChat, mini program, SMS')],
+  ['/settings/staff-sign-in', t('Staff sign-in'), t('two-step, 2FA, single sign-on, SSO, OpenID Connect')],
   ['/settings/levels', t('Customer levels'), t('members, VIP')],
   ['/settings/visits', t('Visitor counting'), t('analytics, statistics, privacy, cookies')],
 ];
