@@ -16,10 +16,11 @@
 //! Log time leaps when a clock is corrected or after the machine was suspended. Orders placed
 //! before the leap then look older than they are. [`Leaps`] compensates for this, so that each of
 //! them can still be paid during its full lifetime. All other work is due at a fixed time, so it
-//! follows log time as it is.
+//! follows log time as it is. The time for which all nodes were stopped is no leap, see [`Start`].
 
 use std::{sync::Arc, time::Duration};
 
+use agora_raft::Status;
 use futures_util::future::join;
 
 use crate::{
@@ -31,6 +32,24 @@ use crate::{
 /// monotonic clock between two scans. Smaller differences are normal, because log time follows the
 /// clocks of the voters.
 const LEAP_MS_MIN: i64 = 1_000;
+/// Time within which a follower applies the first entry of a leader that it reaches.
+const JOIN_TIME: Duration = Duration::from_secs(2);
+
+/// The time after a restart in which log time is still that of the entries from before the stop.
+struct Start {
+    is_over: bool,
+    /// The term of the leader that this node follows, and the monotonic time since which it does.
+    following: Option<(u64, Duration)>,
+}
+
+impl Start {
+    fn observe(&mut self, status: &Status, now: Duration) {
+        let follows = status.reaches_leader() && status.leader != Some(status.node);
+        let since = self.following.filter(|(term, _)| *term == status.term).map_or(now, |(_, since)| since);
+        self.following = follows.then_some((status.term, since));
+        self.is_over |= status.reign.is_some() || follows && now >= since + JOIN_TIME;
+    }
+}
 
 /// Leaps of log time, detected by comparing it with the monotonic clock. Every node detects them,
 /// because a clock correction often causes a change of leader as well. A node that lagged mistakes
@@ -78,6 +97,8 @@ async fn run_in_turn(leader: &Leader, works: &[DueWork]) {
     let mut reigns = node.journal().reign_watch();
     let tick = Duration::from_millis(node.config.timer_tick_ms.max(1));
     let mut leaps = Leaps::default();
+    let is_new = node.raft.status().incarnation <= 1 && node.journal().log_time_ms() == 0;
+    let mut start = Start { is_over: is_new, following: None };
     let mut queues: Vec<DueQueue> = works.iter().copied().map(DueQueue::new).collect();
     // The longest one since the start, because a new setting does not apply to existing orders.
     let mut order_ttl = Duration::ZERO;
@@ -86,6 +107,10 @@ async fn run_in_turn(leader: &Leader, works: &[DueWork]) {
         tokio::select! {
             () = tokio::time::sleep(tick) => {}
             _ = stopping.wait_for(|stop| *stop) => return,
+        }
+        if !start.is_over {
+            start.observe(&node.raft.status(), node.now());
+            leaps = Leaps::default();
         }
         let due_ms = leaps.due_ms(node.journal().log_time_ms(), node.now(), order_ttl);
         let Some(reign) = node.journal().reign().map(|reign| reign.number) else { continue };
