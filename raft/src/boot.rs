@@ -45,7 +45,7 @@ use crate::transport::network::Network;
 use crate::transport::server::Server;
 use crate::types::{MembershipRecord, log_id};
 use crate::world::{NetListener, World};
-use crate::{address_sync, first_start, journal, observer};
+use crate::{address_sync, disk_watch, first_start, journal, observer, ping};
 
 /// Pause between two rounds of requests for a snapshot.
 const PULL_PAUSE: Duration = Duration::from_millis(200);
@@ -153,7 +153,13 @@ pub(crate) async fn boot<A: Apply>(
     let who = Arc::new(Who::new(directory.identity.clone()));
     let seen = Arc::new(SeenSoFar { apply: OnceLock::new(), pulse: pulse.clone() });
     let is_first_member = matches!(boot, Boot::Create { .. });
-    let gate = Arc::new(NodeGate { who: who.clone(), log: log.clone(), seen: seen.clone(), is_first_member });
+    let gate = Arc::new(NodeGate {
+        who: who.clone(),
+        log: log.clone(),
+        seen: seen.clone(),
+        is_first_member,
+        fatal: fatal.clone(),
+    });
     let keys = PeerKeys::default();
     keys.set([config.peer_secret].into_iter().chain(config.next_peer_secret));
     let links = Arc::new(Links::new(world.clone(), keys.clone(), gate.clone(), counters.clone(), addresses));
@@ -272,7 +278,12 @@ pub(crate) async fn boot<A: Apply>(
         counters,
     });
     tasks.spawn(server.run(listener));
-    tasks.spawn(journal_gate.pump(raft.clone()));
+    let (node, pump) = (core.clone(), journal_gate.pump(raft.clone()));
+    tasks.spawn(async move {
+        if ping::is_still_the_shop(&node).await {
+            pump.await;
+        }
+    });
     tasks.spawn(barriers.run(raft.clone()));
     tasks.spawn(committed.run(move || committed_now(raft.clone())));
     tasks.spawn(observer::run(core.clone()));
@@ -281,7 +292,7 @@ pub(crate) async fn boot<A: Apply>(
     tasks.spawn(supervisor::ping_peers(core.clone()));
     tasks.spawn(address_sync::keep(core.clone()));
     tasks.spawn(supervisor::judge_peers(core.clone()));
-    tasks.spawn(supervisor::watch_disk_space(core.clone()));
+    tasks.spawn(disk_watch::run(core.clone()));
     tasks.spawn(supervisor::ping_calls(core.clone()));
     tasks.spawn(supervisor::checkpoints(core.clone()));
     tasks.spawn(supervisor::keep_house(core.clone()));

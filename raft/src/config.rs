@@ -106,6 +106,10 @@ pub struct RaftConfig {
     pub snapshot_log_bytes: u64,
     /// Time after which the rows are synced anyway, in milliseconds, if anything was applied.
     pub snapshot_age_ms: u64,
+    /// Free bytes below which the disk counts as full; 0 turns the disk guard off.
+    pub free_bytes_min: u64,
+    /// Free bytes below which the node warns. At least twice `free_bytes_min` is used.
+    pub free_bytes_warning: u64,
 
     /// Number of entries after which a checkpoint is proposed.
     pub checkpoint_entries: u64,
@@ -151,6 +155,8 @@ impl Default for RaftConfig {
             log_cache_bytes_max: 32 * 1024 * 1024,
             snapshot_log_bytes: 64 * 1024 * 1024,
             snapshot_age_ms: 60_000,
+            free_bytes_min: 256 * 1024 * 1024,
+            free_bytes_warning: 2 * 1024 * 1024 * 1024,
             checkpoint_entries: 10_000,
             checkpoint_ms: 1_000,
             stall_hand_over_ms: 500,

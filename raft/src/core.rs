@@ -184,6 +184,7 @@ impl Core {
                 .map(|(id, addr)| seen.member_status(*id, &self.links.addresses.in_use(*id, addr), voters.contains(id)))
                 .collect()
         };
+        let disks = self.pulse.disks.read().clone();
         Status {
             node: own.node,
             cluster: self.who.cluster().to_owned(),
@@ -202,7 +203,8 @@ impl Core {
             health_detail,
             refused: self.who.refused(),
             clock_trusted: self.pulse.clock_trusted(),
-            disk_free_bytes: self.pulse.disk_free_bytes(),
+            disk_free_bytes: disks.reports.get(&own.node).map(|report| report.free_bytes),
+            disks,
             changing_members: observed.members.configs.len() > 1 || !observed.members_committed,
             members,
         }

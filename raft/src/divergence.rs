@@ -5,7 +5,7 @@
 //! differs from it stops. Without a majority, the nodes cannot tell which one is right, and all of
 //! them stop accepting writes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::status::CheckpointReport;
 
@@ -22,8 +22,21 @@ pub(crate) enum Verdict {
     Undecided(String),
 }
 
+/// Compares the checkpoints of `node` with those of the other members. For a voter, learners only
+/// break a tie among the voters, so a faulty standby cannot stop the shop.
+pub(crate) fn compare_as_member(
+    node: u64,
+    voters: &BTreeSet<u64>,
+    own: &[CheckpointReport],
+    others: &[(u64, Vec<CheckpointReport>)],
+) -> Verdict {
+    let voting: Vec<_> = others.iter().filter(|(id, _)| voters.contains(id)).cloned().collect();
+    let verdict = compare(own, &voting);
+    if voters.contains(&node) && !matches!(verdict, Verdict::Undecided(_)) { verdict } else { compare(own, others) }
+}
+
 /// Compares this node's checkpoints with those of the others.
-pub(crate) fn compare(own: &[CheckpointReport], others: &[(u64, Vec<CheckpointReport>)]) -> Verdict {
+fn compare(own: &[CheckpointReport], others: &[(u64, Vec<CheckpointReport>)]) -> Verdict {
     let mut worst = Verdict::Equal;
     for ours in own {
         let mut votes: BTreeMap<(u128, [u8; 32]), usize> = BTreeMap::new();
@@ -79,6 +92,17 @@ mod tests {
         let (right, wrong) = (vec![at(5, 1)], vec![at(5, 2)]);
         assert!(matches!(compare(&wrong, &[(2, right.clone()), (3, right.clone())]), Verdict::WeDiffer(_)));
         assert!(matches!(compare(&right, &[(2, right.clone()), (3, wrong)]), Verdict::OthersDiffer(_)));
+    }
+
+    #[test]
+    fn a_learner_stops_no_voter_but_breaks_a_tie() {
+        let (right, wrong, voters) = (vec![at(5, 1)], vec![at(5, 2)], BTreeSet::from([1, 2]));
+        assert_eq!(compare_as_member(1, &voters, &right, &[(4, wrong.clone())]), Verdict::Equal);
+        assert!(matches!(compare_as_member(4, &voters, &wrong, &[(1, right.clone())]), Verdict::Undecided(_)));
+        assert!(matches!(
+            compare_as_member(1, &voters, &wrong, &[(2, right.clone()), (4, right)]),
+            Verdict::WeDiffer(_)
+        ));
     }
 
     #[test]

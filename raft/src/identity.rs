@@ -8,6 +8,8 @@ use agora_storage::meta::LogPosition;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::error::Fatal;
+use crate::fencing::{FENCED, succeeds};
 use crate::log_store::LogHandle;
 use crate::transport::Lane;
 use crate::transport::hello::{Hello, PeerGate};
@@ -89,6 +91,7 @@ pub(crate) struct NodeGate {
     pub(crate) seen: Arc<dyn PeerFacts>,
     /// Whether this node is a founding member of its cluster.
     pub(crate) is_first_member: bool,
+    pub(crate) fatal: Fatal,
 }
 
 impl PeerGate for NodeGate {
@@ -114,6 +117,9 @@ impl PeerGate for NodeGate {
                 "node {} belongs to cluster {:?}, this one to {:?}",
                 hello.node, hello.cluster, own.cluster
             ));
+        }
+        if succeeds(own.lineage, own.node, hello.lineage) {
+            return Err(FENCED.to_owned());
         }
         if hello.node == own.node {
             return Err(format!("another node also uses id {}: give each node its own id", own.node));
@@ -154,6 +160,9 @@ impl PeerGate for NodeGate {
     }
 
     fn refused_by(&self, node: u64, reason: &str) {
+        if reason == FENCED {
+            self.fatal.report(FENCED);
+        }
         *self.who.refused.lock() = Some((Instant::now(), format!("refused by node {node}: {reason}")));
     }
 }
@@ -176,7 +185,6 @@ mod tests {
 
     use super::*;
     use crate::counters::Counters;
-    use crate::error::Fatal;
     use crate::world::{Exec, World};
 
     struct Alone;
@@ -195,7 +203,13 @@ mod tests {
         let Opened::Ready { log, identity, .. } = opened else { panic!("a new directory has its rows") };
         let (counters, fatal) = (Arc::new(Counters::default()), Fatal::new());
         let log = LogHandle::open(log, world.exec, world.clock.clone(), 4096, counters, fatal).unwrap();
-        NodeGate { who: Arc::new(Who::new(identity)), log, seen: Arc::new(Alone), is_first_member: false }
+        NodeGate {
+            who: Arc::new(Who::new(identity)),
+            log,
+            seen: Arc::new(Alone),
+            is_first_member: false,
+            fatal: Fatal::new(),
+        }
     }
 
     /// The other node has a longer log and a later term, and no node remembers an earlier state of

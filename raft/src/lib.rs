@@ -39,10 +39,13 @@ mod committed;
 mod config;
 mod core;
 mod counters;
+mod disk_space;
+mod disk_watch;
 mod divergence;
 #[cfg(test)]
 mod engine_suite;
 mod error;
+mod fencing;
 mod first_start;
 mod founding;
 mod hand_over;
@@ -76,9 +79,11 @@ pub use crate::apply::{Applied, Apply, ApplyError, Committed, Payload, StateDige
 pub use crate::backup::BackupError;
 pub use crate::config::{Boot, Member, RaftConfig};
 pub use crate::counters::{Counter, Counters, HISTOGRAM_BOUNDS_US, Histogram};
+pub use crate::disk_space::{DiskReport, DiskState, Disks};
 pub use crate::error::{
     BarrierError, CallError, Fatal, LAG_UNKNOWN, Lost, MembershipError, Refused, StartError, Timeout,
 };
+pub use crate::fencing::{FENCED, promoted_lineage};
 pub use crate::founding::{FOUNDED_GENERATION, found_node, founding_members};
 pub use crate::journal::{Journal, Pending, Placed, Reign};
 pub use crate::lineage::{Restore, RestoreId, log_end, lost_seconds, read_log, survivor, voters_of};

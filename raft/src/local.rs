@@ -5,6 +5,7 @@ use std::sync::Arc;
 use openraft::storage::{Snapshot, SnapshotMeta};
 
 use crate::core::Core;
+use crate::disk_space::DiskReport;
 use crate::error::MembershipError;
 use crate::membership;
 use crate::snapshot::{Prepared, SnapshotHandle, serve};
@@ -36,6 +37,14 @@ impl Local for LocalNode {
 
     fn reached(&self) -> Vec<u64> {
         self.core.reach.lock().reached(self.core.pulse.now_ms())
+    }
+
+    fn disk(&self) -> Option<DiskReport> {
+        self.core.pulse.disks.read().reports.get(&self.core.who.node()).copied()
+    }
+
+    fn is_paused(&self) -> bool {
+        self.core.pulse.disks.read().is_paused
     }
 
     fn was_removed(&self, node: u64) -> bool {

@@ -19,6 +19,7 @@ use crate::boot;
 use crate::config::{Boot, Member, RaftConfig};
 use crate::core::Core;
 use crate::counters::Counters;
+use crate::disk_space::DiskState;
 use crate::error::{CallError, Fatal, MembershipError, StartError, Timeout};
 use crate::hand_over::hand_over;
 use crate::journal::Journal;
@@ -121,6 +122,16 @@ impl<A: Apply> RaftNode<A> {
     /// members, and a few times per second.
     pub fn status_watch(&self) -> watch::Receiver<Arc<Status>> {
         self.core().status.subscribe()
+    }
+
+    /// Whether new writes must be refused, because no majority has disk space for them.
+    pub fn is_disk_guarded(&self) -> bool {
+        self.core().pulse.disk_guarded()
+    }
+
+    /// Whether this node must store no new files of its own.
+    pub fn is_disk_full(&self) -> bool {
+        self.core().pulse.disks.read().state(self.node_id()) >= DiskState::Full
     }
 
     /// Returns the leader that this node knows, which may be this node.

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use openraft::raft::AppendEntriesRequest;
 
 use crate::core::Core;
@@ -23,6 +24,17 @@ pub(crate) async fn ping(core: &Core, peer: u64) -> bool {
         core.reach.lock().failed(peer, core.pulse.now_ms(), why.to_string());
     }
     answered.is_ok()
+}
+
+/// Waits until this node knows its members, and pings each learner once. Returns false if one of them
+/// was promoted while this node was stopped, see [`crate::fencing`].
+pub(crate) async fn is_still_the_shop(core: &Core) -> bool {
+    let mut status = core.status.subscribe();
+    let known = status.wait_for(|status| !status.members.is_empty()).await.map(|status| status.clone());
+    let Ok(status) = known else { return false };
+    let learners = status.members.iter().filter(|member| member.role == Role::Learner && member.id != status.node);
+    join_all(learners.map(|learner| ping(core, learner.id))).await;
+    core.fatal.get().is_none()
 }
 
 async fn try_ping(core: &Core, peer: u64) -> Result<(), LinkError> {

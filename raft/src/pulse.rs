@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use parking_lot::RwLock;
 
 use crate::clock::{Clocks, Comparison};
+use crate::disk_space::Disks;
 use crate::status::{Health, Role};
 use crate::types::MembershipRecord;
 use crate::world::Clock;
@@ -15,8 +16,6 @@ use agora_storage::meta::LogPosition;
 
 /// Value of `quorum_at_ms` without a response from a majority.
 const NEVER: u64 = u64::MAX;
-/// Value of `disk_free_bytes` if the free space is not known.
-const UNKNOWN: u64 = u64::MAX;
 
 /// The engine's last reported state.
 #[derive(Clone, Debug, Default)]
@@ -49,7 +48,9 @@ pub(crate) struct Pulse {
     stalled: AtomicBool,
     damaged: AtomicBool,
     stopping: AtomicBool,
-    disk_free_bytes: AtomicU64,
+    /// Copy of [`Disks::is_guarded`], which every write reads.
+    disk_guarded: AtomicBool,
+    pub(crate) disks: RwLock<Disks>,
     diverged: RwLock<Option<String>>,
     pub(crate) clocks: Clocks,
     pub(crate) observed: RwLock<Observed>,
@@ -69,7 +70,8 @@ impl Pulse {
             stalled: AtomicBool::new(false),
             damaged: AtomicBool::new(false),
             stopping: AtomicBool::new(false),
-            disk_free_bytes: AtomicU64::new(UNKNOWN),
+            disk_guarded: AtomicBool::new(false),
+            disks: RwLock::default(),
             diverged: RwLock::default(),
             clocks: Clocks::default(),
             observed: RwLock::default(),
@@ -157,12 +159,12 @@ impl Pulse {
         self.stopping.load(Ordering::Acquire)
     }
 
-    pub(crate) fn set_disk_free_bytes(&self, bytes: Option<u64>) {
-        self.disk_free_bytes.store(bytes.unwrap_or(UNKNOWN), Ordering::Relaxed);
+    pub(crate) fn swap_disk_guarded(&self, on: bool) -> bool {
+        self.disk_guarded.swap(on, Ordering::Relaxed)
     }
 
-    pub(crate) fn disk_free_bytes(&self) -> Option<u64> {
-        Some(self.disk_free_bytes.load(Ordering::Relaxed)).filter(|bytes| *bytes != UNKNOWN)
+    pub(crate) fn disk_guarded(&self) -> bool {
+        self.disk_guarded.load(Ordering::Relaxed)
     }
 
     pub(crate) fn set_damaged(&self, on: bool) {

@@ -3,6 +3,7 @@
 use agora_storage::meta::LogPosition;
 use serde::{Deserialize, Serialize};
 
+use crate::disk_space::Disks;
 use crate::reach::LOST_MS;
 
 /// A node's role in the cluster.
@@ -149,6 +150,7 @@ pub struct Status {
     pub clock_trusted: bool,
     /// Free space in bytes where the data directory is; `None` if unknown.
     pub disk_free_bytes: Option<u64>,
+    pub disks: Disks,
     /// Whether a membership change is in progress.
     pub changing_members: bool,
     /// All members, by id.

@@ -15,7 +15,7 @@ use futures_util::future::{join, join_all};
 use futures_util::stream::FuturesUnordered;
 
 use crate::core::Core;
-use crate::divergence::{Verdict, compare};
+use crate::divergence::{Verdict, compare_as_member};
 use crate::hand_over::hand_over;
 use crate::membership::{Joint, reconcile};
 use crate::ping::{ping, request_reached};
@@ -25,7 +25,6 @@ use crate::transport::Lane;
 use crate::transport::frame::Body;
 use crate::transport::link::after;
 use crate::transport::wire::kind;
-use crate::world::Exec;
 
 /// Interval between two checks of the threads' progress.
 const STALL_INTERVAL: Duration = Duration::from_millis(50);
@@ -37,8 +36,6 @@ const CALLS_PING_TIMEOUT: Duration = Duration::from_millis(5_000);
 /// The members report such a leader only after `LOST_MS`; this covers reports that are not from the
 /// same moment.
 const MISPLACED_MS: u64 = 500;
-/// Interval between two measurements of the free disk space.
-const DISK_SPACE_INTERVAL: Duration = Duration::from_secs(5);
 /// Interval between two checks of the log's size and of the time since the last sync of the rows.
 const HOUSE_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum size of the log while peers need it to catch up, as a multiple of `log_bytes_max`.
@@ -316,20 +313,6 @@ fn log_changes(core: &Core, logged: &mut Logged) {
     }
 }
 
-/// Measures the free disk space for the metrics. This runs on a separate thread, because a disk
-/// that hangs must not block Raft.
-pub(crate) async fn watch_disk_space(core: Arc<Core>) {
-    loop {
-        let disk = core.world.disk.clone();
-        let free_bytes = match core.world.exec {
-            Exec::Inline => disk.free_bytes(),
-            Exec::Threads => tokio::task::spawn_blocking(move || disk.free_bytes()).await.ok().flatten(),
-        };
-        core.pulse.set_disk_free_bytes(free_bytes);
-        tokio::time::sleep(DISK_SPACE_INTERVAL).await;
-    }
-}
-
 /// Closes calls connections whose other end no longer responds.
 pub(crate) async fn ping_calls(core: Arc<Core>) {
     loop {
@@ -348,7 +331,8 @@ pub(crate) async fn ping_calls(core: Arc<Core>) {
 fn judge_states(core: &Core, undecided_since: &mut Option<u64>) {
     let own = core.checkpoints();
     let heard: Vec<_> = core.heard.lock().iter().map(|(node, report)| (*node, report.checkpoints.clone())).collect();
-    let verdict = compare(&own, &heard);
+    let voters = core.pulse.observed.read().members.configs.iter().flatten().copied().collect();
+    let verdict = compare_as_member(core.who.node(), &voters, &own, &heard);
     if !matches!(verdict, Verdict::Undecided(_)) {
         *undecided_since = None;
     }

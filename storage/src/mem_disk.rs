@@ -52,6 +52,7 @@ struct MemGenerations {
     /// Generations whose rows are damaged.
     spoiled: BTreeSet<u64>,
     snapshots: BTreeMap<String, Arc<[u8]>>,
+    free_bytes: Option<u64>,
     faults: Arc<Faults>,
 }
 
@@ -95,6 +96,11 @@ impl MemDisk {
         for shared in inner.generations.values() {
             shared.kill_losing(|unsynced| random.next() % (unsynced + 1));
         }
+    }
+
+    /// Sets the free space that the disk reports. It does not limit writes.
+    pub fn set_free_bytes(&self, bytes: u64) {
+        self.inner.lock().free_bytes = Some(bytes);
     }
 
     /// Activates a fault, until [`MemDisk::mend`].
@@ -152,6 +158,7 @@ impl MemDisk {
         let inner = self.inner.lock();
         MemDisk {
             inner: Arc::new(Mutex::new(MemGenerations {
+                free_bytes: inner.free_bytes,
                 log: Arc::new(inner.log.fork()),
                 generations: inner
                     .generations
@@ -297,6 +304,10 @@ impl Disk for MemDisk {
     fn snapshot_remove(&self, name: &str) -> Result<()> {
         self.inner.lock().snapshots.remove(name);
         Ok(())
+    }
+
+    fn free_bytes(&self) -> Option<u64> {
+        self.inner.lock().free_bytes
     }
 
     fn usage(&self) -> DiskUsage {

@@ -27,6 +27,7 @@ use super::wire::{
 };
 use super::{APPENDS_IN_FLIGHT_MAX, Lane, WRITE_TIMEOUT};
 use crate::counters::Counters;
+use crate::disk_space::DiskReport;
 use crate::machine::EngineMachine;
 use crate::peer_service::PeerService;
 use crate::status::NodeReport;
@@ -55,6 +56,9 @@ pub(crate) trait Local: Send + Sync + 'static {
     fn heard(&self, report: NodeReport);
     /// Returns the members that this node reaches.
     fn reached(&self) -> Vec<u64>;
+    fn disk(&self) -> Option<DiskReport>;
+    /// Whether this node has no disk space for entries and snapshots.
+    fn is_paused(&self) -> bool;
     /// Whether a node was a member and was removed.
     fn was_removed(&self, node: u64) -> bool;
     /// Records that a peer has voted in this term.
@@ -168,6 +172,7 @@ impl Server {
                     Err(_) => Ok(()),
                 }
             }
+            Lane::Snapshot if self.local.is_paused() => Ok(()),
             Lane::Snapshot => {
                 self.local.serve_snapshot(stream, from).await;
                 Ok(())
@@ -229,6 +234,7 @@ impl Server {
                 Ok((kind::PONG, wire::encode(&Ping { report: self.local.report() })))
             }
             kind::REACH => Ok((kind::REACHED, wire::encode(&Reached { nodes: self.local.reached() }))),
+            kind::DISK => Ok((kind::DISK_REPORT, wire::encode(&self.local.disk()))),
             kind::BARRIER => {
                 let barrier: Barrier = wire::decode(&body).map_err(|e| text(&e))?;
                 let index = self.local.read_index(barrier).await;
@@ -267,6 +273,9 @@ impl Server {
             tokio::select! {
                 frame = reader.next() => {
                     let Some(frame) = frame? else { return Ok(()) };
+                    if self.local.is_paused() {
+                        return Err(io::ErrorKind::StorageFull.into());
+                    }
                     if frame.kind != kind::APPEND {
                         return Err(io::Error::other(format!("unknown request {} of node {from} on the append lane", frame.kind)));
                     }

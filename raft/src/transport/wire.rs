@@ -52,6 +52,9 @@ pub(crate) mod kind {
     /// Releases up to `2149cbb` respond to it with [`FAILED`].
     pub(crate) const REACH: u8 = 22;
     pub(crate) const REACHED: u8 = 23;
+    /// Releases up to 0.7 respond to it with [`FAILED`].
+    pub(crate) const DISK: u8 = 24;
+    pub(crate) const DISK_REPORT: u8 = 25;
     /// Replaces any response: the reason of a failure, in UTF-8.
     pub(crate) const FAILED: u8 = 255;
 }
