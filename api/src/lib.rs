@@ -39,6 +39,7 @@ pub use agora_api_base::{
 };
 pub use agora_api_cluster::audit_chain::chain_view;
 pub use agora_api_cluster::backups::{archive_before_stop, backups_view, open_library, plan_view};
+pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_people::{
     new_shop::prepare_new_shop,
     passwords::{hash_password, is_password_hash},

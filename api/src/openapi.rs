@@ -153,6 +153,9 @@ fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
         let name = if endpoint.is_keyed && is_stored(status) { "Refused" } else { "Problem" };
         responses.insert(status.to_string(), response_reference(name));
     }
+    if endpoint.needs_disk_space() {
+        responses.insert("507".to_owned(), response_reference("Problem"));
+    }
     responses.insert("default".to_owned(), response_reference("Problem"));
     responses.into()
 }

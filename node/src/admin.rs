@@ -205,7 +205,20 @@ fn status_text(status: &Value) -> String {
         None if answering < needed => "NO QUORUM".to_owned(),
         None => "no leader".to_owned(),
     };
-    format!("{}{leader} · {ok} of {all} voters ok, {needed} needed\n", table::render(&COLUMNS, &rows))
+    let disks = disks_text(status);
+    format!("{}{disks}{leader} · {ok} of {all} voters ok, {needed} needed\n", table::render(&COLUMNS, &rows))
+}
+
+/// Returns a line for each member that is short of disk space.
+fn disks_text(status: &Value) -> String {
+    let line = |member: &Value| {
+        let state = member["disk"]["state"].as_str().filter(|state| *state != "ok")?;
+        let free_mib = table::grouped(member["disk"]["free_bytes"].as_u64()? >> 20);
+        Some(format!("disk of {}: {state}, {free_mib} MiB free\n", node_name(member)))
+    };
+    let guard =
+        if status["disk_guard"] == true { "DISK GUARD: new writes are refused until space is freed\n" } else { "" };
+    list(status, "members").iter().filter_map(line).collect::<String>() + guard
 }
 
 /// Numbers of voters in a status.
@@ -256,7 +269,9 @@ fn added_text(id: u64, answer: &Value) -> String {
     let is_it = |member: &&Value| member.get("id").and_then(Value::as_u64) == Some(id);
     match list(answer, "members").iter().find(is_it).map(|member| text(member, "role")) {
         Some(role) if role != "learner" => format!("node {id} is a voter already; nothing was changed\n"),
-        _ => format!("node {id} is a learner; when it has caught up: agora cluster promote {id}\n"),
+        _ => format!(
+            "node {id} is a learner; unless it is a standby, give it a vote when it has caught up: agora cluster promote {id}\n"
+        ),
     }
 }
 

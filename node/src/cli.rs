@@ -11,6 +11,7 @@ mod export;
 mod import;
 mod keys;
 mod owner;
+mod standby;
 mod upgrade;
 mod webhooks;
 
@@ -27,6 +28,7 @@ pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
 pub use self::keys::KeysCommand;
 pub use self::owner::{OwnerCommand, ResetPasswordArgs};
+pub use self::standby::{PromoteArgs, StandbyCommand};
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
 
@@ -73,6 +75,9 @@ pub enum CliCommand {
     /// Back up the shop, and make a new cluster from a backup
     #[command(subcommand)]
     Backup(BackupCommand),
+    /// Make a standby the shop after the first region is lost
+    #[command(subcommand)]
+    Standby(StandbyCommand),
     /// Last resort: turn one surviving node into a new cluster after a majority is lost permanently
     Recover(RecoverArgs),
     /// Older name of `agora backup create` and `agora backup list`

@@ -20,6 +20,7 @@ mod demo;
 mod dev;
 mod diagnostics;
 mod export;
+mod fence;
 mod fleet;
 mod import;
 mod init;
@@ -36,6 +37,7 @@ mod owner;
 mod recover;
 mod restore;
 mod signals;
+mod standby;
 mod start;
 mod tls;
 mod upgrade;
@@ -46,7 +48,7 @@ use std::{ffi::OsString, future::Future, process::ExitCode};
 
 use anyhow::Context;
 use clap::Parser;
-use cli::{BackupCommand, BenchCommand, Cli, CliCommand};
+use cli::{BackupCommand, BenchCommand, Cli, CliCommand, StandbyCommand};
 use tokio::task::LocalSet;
 
 /// Exit code for a configuration that is not valid, `EX_CONFIG` of sysexits.
@@ -64,7 +66,7 @@ pub fn main() -> ExitCode {
 pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
     let done = match Cli::parse_from(words).command {
         CliCommand::Run(args) => new_shop::configure(&args).and_then(|node| start::run(&node)),
-        CliCommand::Start(args) => start::run(&args),
+        CliCommand::Start(args) => standby::finish_promotion(&args).and_then(|()| start::run(&args)),
         CliCommand::Init(args) => init::run(&args),
         CliCommand::Certificate(args) => certificate::run(&args),
         CliCommand::Dev(args) => on_one_thread(dev::run(&args)),
@@ -77,6 +79,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::DemoData(args) => on_one_thread(demo::more::run(&args)),
         CliCommand::Backup(BackupCommand::Restore(args)) => restore::run(&args),
         CliCommand::Backup(BackupCommand::Online(command)) => backup::run(&command),
+        CliCommand::Standby(StandbyCommand::Promote(args)) => on_one_thread(standby::promote(&args)),
         CliCommand::Recover(args) => recover::run(&args),
         CliCommand::Snapshot(command) => on_one_thread(backup::snapshot(&command)),
         CliCommand::Verify(args) => verify::run(&args),

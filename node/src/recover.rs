@@ -9,12 +9,15 @@
 //! The new cluster has one voter. More nodes are added as in any cluster, with ids that were never
 //! used.
 
+use std::{path::PathBuf, sync::Arc};
+
 use agora_apply::{ApplyFailure, Machine};
 use agora_load::table::grouped;
 use agora_raft::{FOUNDED_GENERATION, Member, Payload, log_end, read_log, survivor, voters_of};
 use agora_storage::{
     Disk, FileDisk, Keyspace, LogPosition, LogStore, OpenedRows, Rows, StateHeader, codec,
     entry::{EntryKind, EntryReader},
+    log::Identity,
     meta, twin,
 };
 use anyhow::{Context, bail, ensure};
@@ -54,42 +57,62 @@ pub fn run(args: &RecoverArgs) -> anyhow::Result<()> {
         identity.node,
         identity.cluster
     );
-    let rows = match home.open_rows(identity.generation, identity.synced_index)? {
-        OpenedRows::Ready(rows) => rows,
-        OpenedRows::Lost { reason } => bail!("the rows in {place} cannot be used ({reason}): restore a backup instead"),
-    };
+    let rows = open_rows(&home, &identity)?;
     let found = look(&log, &*rows)?;
     let stored = voters_of(&log, &*rows)?;
     let voters = voters(&config, &stored);
+    let own = voters.iter().find(|voter| voter.id == config.node_id).with_context(|| {
+        format!("node {} is not a voter: recover a voter, or start it and run `agora standby promote`", config.node_id)
+    })?;
     refuse_majority(&config, &voters, &stored, &found)?;
     say(&describe(&config, &voters, &found));
     if !args.yes {
         bail!("nothing was changed: make sure that no other node can come back, then repeat the command with --yes");
     }
     drop(rows);
-    let own = voters.iter().find(|voter| voter.id == config.node_id);
-    let own =
-        own.with_context(|| format!("node {} is not a voter: recover a voter, or restore a backup", config.node_id))?;
     let lineage = u128::from_str_radix(&init::random_hex(16)?, 16)?.max(1);
-    let at = LogPosition { index: found.end.index + 1, term: found.end.term + 1 };
-    let ((), aside) = succeed(&home, &config, lineage, at, |disk| {
-        copy_rows(&home, identity.generation, disk)?;
-        let OpenedRows::Ready(rows) = disk.open_rows(FOUNDED_GENERATION, identity.synced_index)? else {
-            bail!("the copy of the rows cannot be used");
-        };
-        replay(&log, &*rows)?;
-        let beginning = survivor(&*rows, now_ms()?, own)?;
-        ensure!(beginning.at == at, "the new cluster would begin at {:?}, expected {at:?}", beginning.at);
-        beginning.commit(&*rows)?;
-        rows.sync()?;
-        Ok(())
-    })?;
+    let aside = continue_alone(&config, &home, &log, &identity, own, lineage)?;
     say(&format!(
         "node {} is now a cluster of one: start it, then add nodes with new ids (`agora cluster add`)\n{}",
         own.id,
         aside_text(aside.as_deref())
     ));
     Ok(())
+}
+
+fn open_rows(home: &FileDisk, identity: &Identity) -> anyhow::Result<Arc<dyn Rows>> {
+    let place = home.dir().display();
+    match home.open_rows(identity.generation, identity.synced_index)? {
+        OpenedRows::Ready(rows) => Ok(rows),
+        OpenedRows::Lost { reason } => bail!("the rows in {place} cannot be used ({reason}): restore a backup instead"),
+    }
+}
+
+/// Replaces a stopped node with the only voter of a new lineage, which has its whole log applied.
+/// Returns the directory with the old files.
+pub fn continue_alone(
+    config: &Config,
+    home: &FileDisk,
+    log: &LogStore,
+    identity: &Identity,
+    own: &Member,
+    lineage: u128,
+) -> anyhow::Result<Option<PathBuf>> {
+    let found = look(log, &*open_rows(home, identity)?)?;
+    let at = LogPosition { index: found.end.index + 1, term: found.end.term + 1 };
+    let ((), aside) = succeed(home, config, lineage, at, |disk| {
+        copy_rows(home, identity.generation, disk)?;
+        let OpenedRows::Ready(rows) = disk.open_rows(FOUNDED_GENERATION, identity.synced_index)? else {
+            bail!("the copy of the rows cannot be used");
+        };
+        replay(log, &*rows)?;
+        let beginning = survivor(&*rows, now_ms()?, own)?;
+        ensure!(beginning.at == at, "the new cluster would begin at {:?}, expected {at:?}", beginning.at);
+        beginning.commit(&*rows)?;
+        rows.sync()?;
+        Ok(())
+    })?;
+    Ok(aside)
 }
 
 /// Copies the rows. The copy shares the sorted files with the original, so a full disk does not

@@ -17,7 +17,7 @@ use std::{
 
 use agora_actors::{Shop, ShopConfig};
 use agora_api::{ApiConfig, Https};
-use agora_raft::{Boot, Member, RaftConfig, World};
+use agora_raft::{Boot, FENCED, Member, RaftConfig, World};
 use agora_storage::{disk::FileDisk, rows::RowOptions};
 use anyhow::{Context, anyhow};
 use tokio::{
@@ -30,7 +30,7 @@ use crate::{
     allocator, backup,
     cli::StartArgs,
     config::{Address, Config, ConfigError},
-    diagnostics, keys,
+    diagnostics, fence, keys,
     limits::OpenFiles,
     logs, media, new_shop,
     signals::{Signal, Signals},
@@ -51,6 +51,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 pub fn run(args: &StartArgs) -> anyhow::Result<()> {
     let mut config = Config::load(&args.config)?;
     let tls = NodeTls::load(&config.tls).map_err(|problems| ConfigError::new(&args.config, problems))?;
+    fence::check(&config)?;
     logs::start(&config);
     abort_on_panic();
     for warning in &config.warnings {
@@ -146,6 +147,7 @@ async fn serve(
     if greets {
         new_shop::greet(config, &state).await?;
     }
+    let mut promotion = agora_api::watch_promotion(&state);
     let closing = async move {
         // A dropped sender means the same as a message.
         let _ = closed.await;
@@ -153,6 +155,7 @@ async fn serve(
     let mut api = tokio::spawn(agora_api::serve(listener, state.clone(), Box::pin(closing)));
     let why = tokio::select! {
         why = stop => why,
+        Ok(()) = promotion.changed() => "this standby is being promoted",
         reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
         ended = &mut api => return Err(fatal(config, &format!("the HTTP server ended by itself: {ended:?}"))),
     };
@@ -172,11 +175,15 @@ async fn serve(
         tracing::warn!("some requests did not finish in time; closing their connections");
     }
     tracing::info!("stopped");
-    Ok(())
+    let promoted = promotion.borrow().clone();
+    promoted.map_or(Ok(()), |own| fence::restart_promoted(config, &own))
 }
 
 /// Returns the error for a fatal `reason`, with advice for the operator.
 fn fatal(config: &Config, reason: &str) -> anyhow::Error {
+    if reason == FENCED {
+        return fence::set(config);
+    }
     anyhow!(
         "node {} must stop: {reason} (if starting it again does not help, remove it from the cluster and add a new one)",
         config.node_id
@@ -313,6 +320,8 @@ fn raft_config(config: &Config) -> RaftConfig {
         entries_in_flight_max: config.raft.entries_in_flight_max,
         log_bytes_max: config.raft.log_bytes_max,
         snapshot_log_bytes: config.raft.snapshot_log_bytes,
+        free_bytes_min: config.storage.free_bytes_min,
+        free_bytes_warning: config.storage.free_bytes_warning,
         ..RaftConfig::default()
     }
 }

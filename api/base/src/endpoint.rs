@@ -5,6 +5,7 @@
 //! over all routes are built from the same table, so they always agree on which routes exist.
 
 mod call;
+pub mod disk_guard;
 mod inner;
 mod key_change;
 mod steps;

@@ -78,5 +78,10 @@ export async function cluster(tour) {
   ids.id = '4';
   tour.describe('addMember', { body, response: withNew('learner') });
   tour.describe('promoteMember', { response: { ...withNew('follower'), voters: 4, voters_reached: 4, quorum: 3 } });
+  const { lineage, last_log_index } = status;
+  tour.describe('promoteStandby', {
+    body: { confirm: true },
+    response: { node: 4, lineage, last_log_index, last_entry_at: new Date().toISOString(), started: true },
+  });
   tour.describe('removeMember', { response: status });
 }

@@ -19,6 +19,7 @@ mod console;
 mod coupons;
 mod descriptions;
 mod discounts;
+mod disk_guard;
 mod documents;
 mod downloads;
 mod events;

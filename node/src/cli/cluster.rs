@@ -20,7 +20,7 @@ pub enum ClusterCommand {
         #[command(flatten)]
         access: ClusterAccess,
     },
-    /// Add a node as a learner: it catches up and does not vote yet
+    /// Add a node as a learner: it catches up, and is a standby without a vote until it is promoted
     Add {
         /// Id of the new node, which must never have been used in this cluster
         #[arg(value_name = "ID")]

@@ -506,6 +506,25 @@ pub const KEYS: &[Key] = &[
     ),
     number(
         "storage",
+        "free_bytes_min",
+        256 * MIB,
+        0,
+        1024 * GIB,
+        "bytes",
+        "Free space below which this node's disk counts as full. Without a majority that has room, new writes get \
+         507. 0 turns this off.",
+    ),
+    number(
+        "storage",
+        "free_bytes_warning",
+        2 * GIB,
+        0,
+        1024 * GIB,
+        "bytes",
+        "Free space below which the log, the metrics and the console warn. At least twice free_bytes_min is used.",
+    ),
+    number(
+        "storage",
         "report_file_rows",
         100_000,
         100,

@@ -207,6 +207,8 @@ pub struct StorageSettings {
     pub memtable_bytes: u64,
     /// Size of the journals above which memtables are flushed to delete them.
     pub journal_bytes_max: u64,
+    pub free_bytes_min: u64,
+    pub free_bytes_warning: u64,
     /// Number of facts in memory at which they are written as files.
     pub report_file_rows: usize,
 }
@@ -700,11 +702,15 @@ fn storage(reader: &mut ConfigReader<'_>) -> Option<StorageSettings> {
     let cache_bytes = reader.number("storage", "cache_bytes");
     let memtable_bytes = reader.number("storage", "memtable_bytes");
     let journal_bytes_max = reader.number("storage", "journal_bytes_max");
+    let free_bytes_min = reader.number("storage", "free_bytes_min");
+    let free_bytes_warning = reader.number("storage", "free_bytes_warning");
     let report_file_rows = reader.size("storage", "report_file_rows");
     Some(StorageSettings {
         cache_bytes: cache_bytes?,
         memtable_bytes: memtable_bytes?,
         journal_bytes_max: journal_bytes_max?,
+        free_bytes_min: free_bytes_min?,
+        free_bytes_warning: free_bytes_warning?,
         report_file_rows: report_file_rows?,
     })
 }

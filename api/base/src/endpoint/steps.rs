@@ -19,7 +19,7 @@ use http::Method;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::{Call, Endpoint};
+use super::{Call, Endpoint, disk_guard};
 use crate::{
     access::{
         auth::{Access, Caller, Principal, key_hash},
@@ -169,6 +169,10 @@ async fn run(
         let key = headers::idempotency_key(&parts.headers)?;
         let hash = || key_hash(caller.principal, endpoint.method.as_str(), endpoint.path, key);
         api.shop.admit(hash)?;
+        // A file takes space before its write is submitted.
+        if endpoint.takes_file && (api.shop.cluster().is_disk_guarded() || api.shop.cluster().is_disk_full()) {
+            disk_guard::admit_replay(api, vec![hash()]).await?;
+        }
     }
     let params = if endpoint.path.contains('{') { path_params(&mut parts).await? } else { Vec::new() };
     let call = Call {

@@ -23,7 +23,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::people::Permission;
-use agora_raft::{CheckpointReport, MemberStatus, Status};
+use agora_raft::{CheckpointReport, DiskReport, MemberStatus, Status};
 use http::Method;
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
@@ -97,6 +97,7 @@ pub fn schemas() -> Value {
             ("feature_level", count()),
             ("health", string()),
             ("failure?", string()),
+            ("disk?", object([("free_bytes", count()), ("state", one_of(&["ok", "low", "full", "exhausted"]))])),
             ("digest", maybe_text),
             ("checkpoint", json!({"oneOf": [checkpoint, {"type": "null"}]})),
             ("heard_ms", maybe_count()),
@@ -118,6 +119,7 @@ pub fn schemas() -> Value {
             ("health", string()),
             ("health_detail?", string()),
             ("unlisted_proxy?", string()),
+            ("disk_guard", boolean()),
             ("clock_trusted", boolean()),
             ("changing_members", boolean()),
             ("voters", count()),
@@ -208,6 +210,7 @@ struct StatusView<'a> {
     /// A proxy in front of this node that is missing in `limits.proxies`.
     #[serde(skip_serializing_if = "Option::is_none")]
     unlisted_proxy: Option<std::net::IpAddr>,
+    disk_guard: bool,
     clock_trusted: bool,
     changing_members: bool,
     voters: usize,
@@ -233,6 +236,8 @@ struct MemberView<'a> {
     /// The reason why this node cannot reach the member.
     #[serde(skip_serializing_if = "str::is_empty")]
     failure: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disk: Option<DiskReport>,
     /// Digest of the last checkpoint. It is also part of `checkpoint`, and repeated here to compare
     /// members at a glance.
     digest: Option<String>,
@@ -254,8 +259,8 @@ impl From<&CheckpointReport> for CheckpointView {
     }
 }
 
-impl<'a> From<&'a MemberStatus> for MemberView<'a> {
-    fn from(member: &'a MemberStatus) -> Self {
+impl<'a> MemberView<'a> {
+    fn new(member: &'a MemberStatus, status: &Status) -> Self {
         let checkpoint = member.checkpoint.as_ref().map(CheckpointView::from);
         Self {
             id: member.id,
@@ -271,6 +276,7 @@ impl<'a> From<&'a MemberStatus> for MemberView<'a> {
             feature_level: member.feature_level,
             health: health_word(member.health),
             failure: &member.failure,
+            disk: status.disks.reports.get(&member.id).copied(),
             digest: checkpoint.as_ref().map(|checkpoint| checkpoint.digest.clone()),
             checkpoint,
             heard_ms: member.heard_ms,
@@ -296,12 +302,13 @@ impl<'a> From<&'a Status> for StatusView<'a> {
             health: health_word(status.health),
             health_detail: &status.health_detail,
             unlisted_proxy: None,
+            disk_guard: status.disks.is_guarded,
             clock_trusted: status.clock_trusted,
             changing_members: status.changing_members,
             voters: status.voters().count(),
             voters_reached: status.voters_reached(),
             quorum: status.quorum(),
-            members: status.members.iter().map(MemberView::from).collect(),
+            members: status.members.iter().map(|member| MemberView::new(member, status)).collect(),
         }
     }
 }
@@ -323,7 +330,7 @@ async fn members(call: Call) -> ApiResult<Reply> {
         members: Vec<MemberView<'a>>,
     }
     let status = call.api.status();
-    let members = status.members.iter().map(MemberView::from).collect();
+    let members = status.members.iter().map(|member| MemberView::new(member, &status)).collect();
     Ok(Reply::json(Success::Ok, &View { leader: status.leader, members }))
 }
 
@@ -339,7 +346,7 @@ async fn member(call: Call) -> ApiResult<Reply> {
     let status = call.api.status();
     let member = status.members.iter().find(|member| member.id == id);
     let member = member.ok_or_else(|| Problem::not_found("member", id.to_string()))?;
-    Ok(Reply::json(Success::Ok, &MemberView::from(member)))
+    Ok(Reply::json(Success::Ok, &MemberView::new(member, &status)))
 }
 
 async fn add(mut call: Call) -> ApiResult<Reply> {

@@ -16,7 +16,7 @@ use agora_api_base::{
         schema::{boolean, count, maybe_count, object, one_of, string},
     },
 };
-use agora_raft::{Health, Role, Status};
+use agora_raft::{DiskState, Health, Role, Status};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -117,6 +117,12 @@ fn why_not_ready(status: &Status, serves_from: Option<u64>) -> (Code, Vec<String
     if status.members.iter().all(|member| member.id != status.node) {
         reasons.push("not a member of the cluster".to_owned());
     }
+    // While writes are refused, full nodes stay ready: a load balancer would otherwise drop all of
+    // them, and with them reads and payments.
+    let disks = &status.disks;
+    if disks.is_paused || disks.state(status.node) >= DiskState::Full && !disks.is_guarded {
+        reasons.push("the disk of this node is full: free or add space".to_owned());
+    }
     if let Some(needed) = serves_from {
         reasons.push(format!("the data is being rebuilt up to index {needed}"));
     }
@@ -179,7 +185,10 @@ pub fn role_word(role: Role) -> &'static str {
 
 async fn health(call: Call) -> ApiResult<Reply> {
     let status = call.api.status();
-    let (_, reasons) = readiness(&call, &status);
+    let (_, mut reasons) = readiness(&call, &status);
+    if status.disks.is_guarded {
+        reasons.push("no majority has disk space, so new writes are refused".to_owned());
+    }
     let mut body = json!({
         "status": if reasons.is_empty() { "ok" } else { "degraded" },
         "node": status.node,

@@ -7,6 +7,8 @@ pub mod backups;
 mod cluster;
 pub mod health;
 mod keys;
+mod member_metrics;
+pub mod standby;
 mod upgrade;
 
 use agora_api_base::{
@@ -37,6 +39,7 @@ fn start(api: &ApiState) {
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    member_metrics::write(api, page);
     backups::write_metrics(api, page);
     keys::write_metrics(api, page);
     acme::write_metrics(api, page);
@@ -51,6 +54,7 @@ fn endpoints() -> Vec<Endpoint> {
         backups::endpoints(),
         upgrade::endpoints(),
         keys::endpoints(),
+        standby::endpoints(),
         health::endpoints(),
     ]
     .concat()
@@ -65,6 +69,7 @@ fn schemas() -> Value {
         backups::schemas(),
         upgrade::schemas(),
         keys::schemas(),
+        standby::schemas(),
         health::schemas(),
     ]);
     described(schemas, include_str!("descriptions.txt"))

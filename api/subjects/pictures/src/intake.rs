@@ -159,7 +159,8 @@ pub async fn store(
     if library(api).is_shared() {
         return Ok(stored);
     }
-    let others = others(api);
+    // An upload never waits for a standby, which copies the picture by itself.
+    let others: Vec<_> = others(api).into_iter().filter(|member| member.votes).collect();
     let picture = NamedPicture { hash, index: stored.document.index };
     let is_copied = tokio::time::timeout_at(deadline, offer(&others, &picture)).await.unwrap_or(false);
     if others.is_empty() || is_copied { Ok(stored) } else { Err(only_here()) }

@@ -8,7 +8,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_api_base::{https::Https, response::reply::X_NODE, state::ApiState};
 use agora_media::picture::PICTURE_BYTES_MAX;
-use agora_raft::{MemberStatus, Net, NetStream};
+use agora_raft::{DiskState, MemberStatus, Net, NetStream, Role, Status};
 use blake3::Hash;
 use bytes::Bytes;
 use http::{
@@ -48,6 +48,7 @@ pub enum Fetched {
 /// Another member of the cluster.
 pub struct OtherMember {
     id: u64,
+    pub votes: bool,
     /// Address for HTTP, `host:port`.
     address: String,
     /// `None` means plain HTTP.
@@ -65,13 +66,18 @@ impl OtherMember {
     }
 }
 
-/// Returns all other members. Those that respond come first.
+/// Returns the other members, without learners that do not respond. Voters that respond and have disk
+/// space come first.
 pub fn others(api: &ApiState) -> Vec<OtherMember> {
-    let mut members = api.status().members;
+    let Status { mut members, disks, .. } = api.status();
     members.retain(|member| member.id != api.node && !member.http_addr.is_empty());
-    members.sort_by_key(|member| !member.is_reached());
+    members.retain(|member| member.role != Role::Learner || member.is_reached());
+    members.sort_by_key(|member| {
+        (!member.is_reached(), member.role == Role::Learner, disks.state(member.id) >= DiskState::Full)
+    });
     let other = |member: MemberStatus| OtherMember {
         id: member.id,
+        votes: member.role != Role::Learner,
         address: member.http_addr,
         https: api.config.https.clone(),
         net: Arc::clone(&api.config.net),

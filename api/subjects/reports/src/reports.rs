@@ -6,7 +6,7 @@
 use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, disk_guard::disk_warning},
     request::{
         cursor::{now_ms, now_s},
         headers::Reading,
@@ -81,6 +81,7 @@ pub fn schemas() -> Value {
         "Tasks": object([
             ("to_ship?", count()),
             ("to_ship_since?", time()),
+            ("disk_space?", one_of(&["low", "full"])),
             ("unpaid?", count()),
             ("uncollected?", count()),
             ("on_hold?", count()),
@@ -148,6 +149,8 @@ struct TasksView {
     /// Time at which the oldest of them became ready to ship.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship_since: Option<Time>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disk_space: Option<&'static str>,
     /// Orders with the status CREATED or PAYING.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
@@ -267,6 +270,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let body = TasksView {
         to_ship,
         to_ship_since,
+        disk_space: disk_warning(&call.api),
         unpaid,
         uncollected,
         on_hold,

@@ -160,11 +160,13 @@ pub enum Code {
     Upgrading,
     /// The write was not confirmed in time. It may have been applied, or may still be.
     OutcomeUnknown,
+    /// Too little disk space is left for new writes.
+    DiskGuard,
 }
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 86] = [
+    pub const ALL: [Self; 87] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -251,6 +253,7 @@ impl Code {
         Self::Syncing,
         Self::Upgrading,
         Self::OutcomeUnknown,
+        Self::DiskGuard,
     ];
 
     /// Returns the HTTP status, the code, the English title and the Chinese message.
@@ -424,6 +427,12 @@ impl Code {
                 "The outcome is unknown; retry with the same key",
                 "结果未知，请用同一幂等键重试",
             ),
+            Self::DiskGuard => (
+                507,
+                "DISK_GUARD",
+                "The shop cannot save anything new at the moment; try again later",
+                "店铺暂时无法保存新内容，请稍后重试",
+            ),
         }
     }
 
@@ -471,6 +480,7 @@ impl Code {
                 | Self::ProviderError
                 | Self::ProviderUnavailable
                 | Self::OutcomeUnknown
+                | Self::DiskGuard
         )
     }
 }

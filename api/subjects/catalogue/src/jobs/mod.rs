@@ -5,6 +5,7 @@ use std::time::Duration;
 use agora_actors::{JobResult, WriteRequest};
 use agora_api_base::{
     documents::{json_text, own_writes::write_once},
+    endpoint::disk_guard::check_room,
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -42,6 +43,7 @@ async fn step(api: &ApiState) -> ApiResult<bool> {
         let Some(id) = first else { return Ok(false) };
         (id.uid(), view.creator_of(id.uid())?)
     };
+    check_room(api)?;
     // The audit trail attributes the changes to the person who has started them.
     let requester = origin.map_or(Requester::of(Actor::Shop), |origin| Requester {
         address: origin.address,

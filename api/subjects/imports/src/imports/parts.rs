@@ -5,6 +5,7 @@ use std::time::Duration;
 use agora_actors::{ReadView, WriteRequest};
 use agora_api_base::{
     documents::{json_text, own_writes::accepted},
+    endpoint::disk_guard::disk_full,
     request::fingerprint::truncated,
     response::problem::{ApiResult, Problem},
     state::ApiState,
@@ -76,6 +77,10 @@ pub async fn store_file(
         // The time at which the part expires differs when a request is repeated, so it is not part of
         // the fingerprint. The owner stands for the content.
         let key = KeyRef { hash: step_key(owner, "file", [number, 0]), fingerprint: owner.0 };
+        // One file can be larger than the space that the disk guard reserves.
+        if api.shop.cluster().is_disk_guarded() && api.shop.read_local()?.outcome(key.hash)?.is_none() {
+            return Err(disk_full(api));
+        }
         let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
         accepted(api.shop.submit(WriteRequest { key, trace, command, requester }, deadline).await?).map(|_| ())
     });

@@ -5,6 +5,7 @@ use std::time::Duration;
 use agora_actors::{ReadError, ReadView, WriteError, WriteRequest, Written};
 use agora_api_base::{
     documents::own_writes::write_once,
+    endpoint::disk_guard::check_room,
     request::fingerprint::fingerprint,
     response::problem::{ApiResult, Problem},
     state::ApiState,
@@ -169,6 +170,7 @@ impl ImportWriter {
         let requester = if is_progress { Requester::of(Actor::Timer) } else { self.requester };
         loop {
             self.check_leader()?;
+            check_room(&self.api).map_err(|problem| StoppedImport::Paused(problem.detail.into_owned()))?;
             let sent = Instant::now();
             let error = match self.admit(key.hash) {
                 Ok(()) => {

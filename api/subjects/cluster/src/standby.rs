@@ -1,0 +1,150 @@
+//! `/cluster/standby/promote`: makes the learner that receives the request the shop.
+//!
+//! This module only decides whether that is safe. The process then restarts as a new cluster.
+
+use std::time::Duration;
+
+use agora_api_base::{
+    config::ApiConfig,
+    endpoint::{Call, Endpoint},
+    parts::Part,
+    request::body::parse,
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, count, hex, object, time},
+        time::Time,
+    },
+    state::ApiState,
+};
+use agora_domain::people::Permission;
+use agora_raft::{Health, Member, MemberStatus, Role, Status};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::{sync::watch, task::JoinSet, time::timeout};
+
+/// Time for which no voter may have responded, in milliseconds.
+const SILENCE_MS: u64 = 5_000;
+/// Time within which the host of a voter must accept a connection to count as running.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::act(Method::POST, "/api/v2/cluster/standby/promote", "promoteStandby", promote)
+            .needs(Permission::ClusterWrite)
+            .about("Makes the standby that receives the request the shop. Rejected while a voter responds.")
+            .takes("NewStandbyPromotion")
+            .gives("StandbyPromotion"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "NewStandbyPromotion": body([("confirm", boolean()), ("ignore_open_ports?", boolean())]),
+        "StandbyPromotion": object([
+            ("node", count()),
+            ("lineage", hex(32)),
+            ("last_log_index", count()),
+            ("last_entry_at", time()),
+            ("started", boolean()),
+        ]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewStandbyPromotion {
+    confirm: bool,
+    #[serde(default)]
+    ignore_open_ports: bool,
+}
+
+struct PromotionSignal(watch::Sender<Option<Member>>);
+
+impl Part for PromotionSignal {
+    fn new(_: &ApiConfig) -> Self {
+        Self(watch::Sender::new(None))
+    }
+}
+
+/// Watches for a confirmed promotion. The value is this node, with its addresses as a member.
+pub fn watch_promotion(api: &ApiState) -> watch::Receiver<Option<Member>> {
+    api.part::<PromotionSignal>().0.subscribe()
+}
+
+async fn promote(mut call: Call) -> ApiResult<Reply> {
+    let request: NewStandbyPromotion = parse(&call.body().await?)?;
+    let api = &call.api;
+    let refused = |reason: String| Problem::new(Code::InvalidTransition, reason);
+    check_members(&api.status()).map_err(refused)?;
+    if !request.ignore_open_ports {
+        check_ports(api).await.map_err(refused)?;
+    }
+    // A voter may have returned meanwhile.
+    let status = api.status();
+    let own = check_members(&status).map_err(refused)?;
+    if request.confirm {
+        let own = Member { id: own.id, peer_addr: own.peer_addr.clone(), http_addr: own.http_addr.clone() };
+        api.part::<PromotionSignal>().0.send_replace(Some(own));
+    }
+    let view = json!({
+        "node": status.node,
+        "lineage": format!("{:032x}", status.lineage),
+        "last_log_index": status.last_log,
+        "last_entry_at": Time(api.shop.cluster().journal().log_time_ms()),
+        "started": request.confirm,
+    });
+    Ok(Reply::json(Success::Ok, &view))
+}
+
+/// Returns this node as a member, or the reason why it must not become the shop.
+fn check_members(status: &Status) -> Result<&MemberStatus, String> {
+    let node = status.node;
+    let Some(own) = status.members.iter().find(|member| member.id == node) else {
+        return Err(format!("node {node} has not received the shop yet: restore a backup instead"));
+    };
+    if own.role != Role::Learner {
+        return Err(format!("node {node} is a voter, not a standby: see `agora cluster status`"));
+    }
+    if matches!(status.health, Health::Diverged | Health::Damaged) {
+        return Err(format!(
+            "the data of node {node} is in doubt ({}): restore a backup instead",
+            status.health_detail
+        ));
+    }
+    if let Some(voter) = status.voters().find(|voter| voter.heard_ms.is_some_and(|age_ms| age_ms < SILENCE_MS)) {
+        return Err(format!(
+            "the first region is alive: node {} has responded in the last {} s; stop all its nodes and repeat this, \
+             or use `agora recover` on a survivor",
+            voter.id,
+            SILENCE_MS / 1_000
+        ));
+    }
+    if let Some(refusal) = &status.refused {
+        return Err(format!("the first region is alive, and this standby is {refusal}"));
+    }
+    match status.members.iter().find(|other| other.is_reached() && other.last_log > own.last_log) {
+        Some(other) => Err(format!("node {} has more of the log than node {node}: promote that one", other.id)),
+        None => Ok(own),
+    }
+}
+
+/// Finds a voter that runs although its handshake fails, such as after a change of keys or of a firewall.
+async fn check_ports(api: &ApiState) -> Result<(), String> {
+    let mut probes = JoinSet::new();
+    for voter in api.status().voters() {
+        for address in [voter.peer_addr.clone(), voter.http_addr.clone()] {
+            let (id, net) = (voter.id, api.config.net.clone());
+            probes.spawn(async move {
+                let is_open = matches!(timeout(CONNECT_TIMEOUT, net.connect(&address)).await, Ok(Ok(_)));
+                is_open.then_some((id, address))
+            });
+        }
+    }
+    let Some((id, address)) = probes.join_all().await.into_iter().flatten().min() else { return Ok(()) };
+    Err(format!(
+        "the first region may be alive: node {id} accepts connections at {address}; stop it, or if that is only a \
+         proxy, repeat this with --ignore-open-ports"
+    ))
+}
