@@ -61,7 +61,7 @@ export const states = {
   leader: ['Leader', 'info', 'full'],
   follower: ['Follower', '', 'full'],
   candidate: ['Candidate', 'warn', 'half'],
-  learner: ['Learner', '', 'half'],
+  learner: ['Standby', '', 'half'],
 };
 
 /** @param {{ of?: string, tone?: string, glyph?: keyof typeof glyphs, bare?: boolean, children?: any }} props */

@@ -40,7 +40,7 @@ export const Mark = () => html`
 
 /** @param {{ children: any }} props */
 export function Shell({ children }) {
-  const { data: tasks } = useResource(may('orders:read') && '/reports/tasks');
+  const { data: tasks } = useResource(may('settings:read') && '/reports/tasks');
   const unread = useResource('/me/inbox/unread').data?.unread;
   const unreadText = unread > 99 ? '99+' : unread;
   const open = places();
@@ -142,6 +142,7 @@ export function Shell({ children }) {
         </div>
       </header>
       <main tabindex="-1" onClick=${pass} onAuxClick=${pass}>
+        ${tasks?.disk_space && html`<${LoadedDiskWarning} key=${lang.value} isFull=${tasks.disk_space === 'full'} />`}
         ${children}
       </main>
       ${helpTopic.value !== null && html`<${LoadedManual} key=${lang.value} />`}
@@ -182,6 +183,12 @@ function useLoaded(load) {
 function LoadedManual() {
   const Manual = useLoaded(() => import('./manual.js'));
   return Manual && html`<${Manual} />`;
+}
+
+/** @param {object} props */
+function LoadedDiskWarning(props) {
+  const Warning = useLoaded(() => import('./disk-warning.js'));
+  return Warning && html`<${Warning} ...${props} />`;
 }
 
 /** @param {object} props */

@@ -179,8 +179,8 @@ export async function send(method, path, body, { version, retries = RETRIES_MAX 
         continue;
       }
       if (!isTemporary(error)) throw error;
-      // An upgrade takes longer than all retries.
-      if (attempt >= retries || (error instanceof Problem && error.code === 'UPGRADING')) {
+      // An upgrade or a full disk lasts longer than all retries.
+      if (attempt >= retries || (error instanceof Problem && (error.code === 'UPGRADING' || error.status === 507))) {
         keep(pending, write, sent, PENDING_MAX);
         throw error;
       }

@@ -19,6 +19,7 @@ import { Banner, Loading, Reason } from '../components/state.js';
 /** @typedef {import('../types').ClusterStatus} Status */
 
 const name = (/** @type {number | null} */ id) => t('Node {n}', { n: id ?? '?' });
+const isFull = (/** @type {Member} */ { disk }) => disk?.state === 'full' || disk?.state === 'exhausted';
 
 export default function Cluster() {
   const { data, error } = useResource('/cluster/status');
@@ -32,7 +33,8 @@ export default function Cluster() {
       <//>
     `;
   const status = /** @type {Status} */ (data);
-  const spare = status.voters_reached - status.quorum;
+  const full = status.members.filter(one => one.role !== 'learner' && one.health !== 'unreachable' && isFull(one));
+  const spare = status.voters_reached - full.length - status.quorum;
   const digests = status.members.map(member => member.checkpoint).filter(one => !!one);
   const checked = Math.min(...digests.map(one => one.index));
   const isSame = new Set(digests.filter(one => one.index === checked).map(one => one.digest)).size === 1;
@@ -41,11 +43,13 @@ export default function Cluster() {
       title=${t('Cluster')}
       call=${{ path: '/cluster/status' }}
       note=${
-        spare > 0
-          ? t('Everything is working. If one node fails, the shop stays online.')
-          : spare === 0
-            ? t('The shop is online, but one more failure would stop new orders and changes.')
-            : t('Too few nodes are reachable. Data can be read, but nothing can be changed.')
+        status.disk_guard
+          ? t('Too few nodes have disk space. Data can be read, and orders can be paid.')
+          : spare > 0
+            ? t('Everything is working. If one node fails, the shop stays online.')
+            : spare === 0
+              ? t('The shop is online, but one more failure would stop new orders and changes.')
+              : t('Too few nodes are reachable. Data can be read, but nothing can be changed.')
       }
       actions=${
         may('cluster:write') && html`
@@ -200,6 +204,13 @@ function Node({ member, status }) {
           ],
           [t('Applied'), html`<${Index} of=${member.applied_index} />`],
           [t('Lag'), member.lag ? t('{n} entry|{n} entries', { n: member.lag }) : t('none')],
+          member.disk && [
+            t('Free disk space'),
+            html`<span class=${member.disk.state === 'ok' ? undefined : 'bad strong'}>
+              ${number(member.disk.free_bytes / 1e9, { maximumFractionDigits: 2 })} GB
+              ${member.disk.state !== 'ok' && ` · ${isFull(member) ? t('disk full') : t('nearly full')}`}
+            </span>`,
+          ],
           member.checkpoint && [
             t('State hash'),
             html`<span class="mono tiny" title=${t('Log entry {n}', { n: member.checkpoint.index })}>
@@ -210,6 +221,12 @@ function Node({ member, status }) {
           [t('Version'), member.version],
         ]}
       />
+      ${member.role === 'learner' && html`
+        <p class="small dim">
+          ${t('No order waits for this copy. If all voting nodes are lost, run this on its host:')}${' '}
+          <code class="nowrap">agora standby promote</code>
+        </p>
+      `}
       <${Reason} of=${problem} />
       ${removing && html`<${Remove} member=${member} status=${status} onClose=${() => setRemoving(false)} />`}
     <//>

@@ -56,6 +56,8 @@ export function explain({ code, status, details, message, isTemporary }) {
       return t('Your own stock has too few of these items.');
     case 'REFUND_EXCEEDS_CAPTURED':
       return t('This is more than you paid for these items.');
+    case 'DISK_GUARD':
+      return t('The shop can’t take new orders or changes right now. Your cart is kept: please try again later.');
     case 'UPGRADING':
       return t('The shop is being updated. Please try again later.');
   }

@@ -525,6 +525,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in, or reset your password.':
     'Zu dieser E-Mail-Adresse gibt es bereits ein Konto. Bitte melden Sie sich an oder setzen Sie Ihr Passwort zurück.',
   'Please check what you have entered.': 'Bitte prüfen Sie Ihre Eingaben.',
+  'The shop can’t take new orders or changes right now. Your cart is kept: please try again later.':
+    'Der Shop kann gerade keine neuen Bestellungen oder Änderungen annehmen. Ihr Warenkorb bleibt erhalten: Bitte versuchen Sie es später erneut.',
   'The shop is being updated. Please try again later.':
     'Der Shop wird gerade aktualisiert. Bitte versuchen Sie es später erneut.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':

@@ -519,6 +519,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in, or reset your password.':
     'Ya hay una cuenta con este correo electrónico. Inicia sesión o restablece tu contraseña.',
   'Please check what you have entered.': 'Revisa los datos introducidos.',
+  'The shop can’t take new orders or changes right now. Your cart is kept: please try again later.':
+    'La tienda no puede aceptar pedidos ni cambios en este momento. Tu carrito se conserva: inténtalo más tarde.',
   'The shop is being updated. Please try again later.': 'La tienda se está actualizando. Inténtalo más tarde.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
     'Varios pedidos de uno de estos artículos hechos desde tu red no se pagaron. Inténtalo más tarde o contacta con la tienda.',

@@ -525,6 +525,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in, or reset your password.':
     'Un compte existe déjà avec cette adresse e-mail. Connectez-vous ou réinitialisez votre mot de passe.',
   'Please check what you have entered.': 'Veuillez vérifier votre saisie.',
+  'The shop can’t take new orders or changes right now. Your cart is kept: please try again later.':
+    'La boutique ne peut pas accepter de commandes ni de modifications pour le moment. Votre panier est conservé. Veuillez réessayer plus tard.',
   'The shop is being updated. Please try again later.': 'La boutique est en cours de mise à jour. Veuillez réessayer plus tard.',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
     'Plusieurs commandes de l’un de ces articles, passées depuis votre réseau, n’ont pas été réglées. Réessayez plus tard ou contactez la boutique.',

@@ -515,6 +515,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in, or reset your password.':
     'このメールアドレスのアカウントはすでにあります。ログインするか、パスワードを再設定してください。',
   'Please check what you have entered.': '入力内容をご確認ください。',
+  'The shop can’t take new orders or changes right now. Your cart is kept: please try again later.':
+    'ただいま新しいご注文や変更をお受けできません。カートの内容は保存されています。時間をおいてお試しください。',
   'The shop is being updated. Please try again later.': 'ただいまメンテナンス中です。時間をおいてお試しください。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
     'ご利用のネットワークから、いずれかの商品の未払いが複数回ありました。時間をおいてお試しいただくか、ショップにお問い合わせください。',

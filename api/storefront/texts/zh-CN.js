@@ -417,6 +417,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in, or reset your password.':
     '该邮箱已有账户。请登录，或重置密码。',
   'Please check what you have entered.': '请检查填写的内容。',
+  'The shop can’t take new orders or changes right now. Your cart is kept: please try again later.':
+    '商店暂时无法接受新订单或修改。购物车已保留，请稍后再试。',
   'The shop is being updated. Please try again later.': '商店正在升级，请稍后再试。',
   'Several orders for one of these items from your network were not paid. Please try later, or contact the shop.':
     '您所在的网络多次订购其中一件商品却未付款。请稍后再试，或联系商家。',

@@ -64,7 +64,7 @@ export default {
   Archived: '已归档',
   Leader: '主节点',
   Follower: '从节点',
-  Learner: '学习节点',
+  Standby: '备用节点',
   Copy: '复制',
   Copied: '已复制',
   'Log entry': '日志位置',

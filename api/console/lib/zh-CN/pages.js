@@ -496,6 +496,20 @@ export default {
   Applied: '已应用',
   Lag: '落后',
   'State hash': '状态指纹',
+  'Free disk space': '磁盘剩余空间',
+  'disk full': '磁盘已满',
+  'nearly full': '即将用尽',
+  'Show the nodes': '查看节点',
+  'Disk space is running low.': '磁盘空间即将用尽。',
+  'The disks are full, so the shop takes no new orders or changes.': '磁盘已满，店铺暂不接受新订单和修改。',
+  'Existing orders can still be paid. Ask whoever runs the servers to free space; the shop then resumes by itself.':
+    '已有订单仍可付款。请联系服务器管理员释放空间，之后店铺会自动恢复。',
+  'Ask whoever runs the servers to free space, before the shop has to refuse orders.':
+    '请联系服务器管理员释放空间，以免店铺无法接单。',
+  'Too few nodes have disk space. Data can be read, and orders can be paid.':
+    '磁盘空间充足的节点太少。数据仍可查看，订单仍可付款。',
+  'No order waits for this copy. If all voting nodes are lost, run this on its host:':
+    '下单无需等待此副本。如果所有投票节点都已丢失，请在其主机上运行：',
   'Remove {node} from the cluster?': '将 {node} 移出集群？',
   'Remove {node}': '移除 {node}',
   'Voting nodes': '投票节点',
