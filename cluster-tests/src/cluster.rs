@@ -69,9 +69,19 @@ impl Cluster {
 
     /// Waits for the test's [`Turn`], writes the configurations of `count` nodes and starts none.
     pub fn prepare(binary: &str, count: u64, overrides: Overrides) -> Cluster {
+        Cluster::prepare_on_disks(&NodeProgram::agora(binary), count, None, overrides)
+    }
+
+    /// Like [`Self::prepare`]. With `disk_bytes`, each node has a file system of its own, which needs root.
+    pub fn prepare_on_disks(
+        program: &NodeProgram,
+        count: u64,
+        disk_bytes: Option<u64>,
+        overrides: Overrides,
+    ) -> Cluster {
         let turn = Turn::busy();
         let dir = tempfile::Builder::new().prefix("agora-test-").tempdir().expect("a temporary directory");
-        let lab = Lab::new(&NodeProgram::agora(binary), dir.path(), count, None, overrides);
+        let lab = Lab::new(program, dir.path(), count, disk_bytes, overrides);
         Cluster { lab: lab.expect("the nodes' files"), dir: Some(dir), failed: AtomicBool::new(false), _turn: turn }
     }
 
@@ -271,6 +281,30 @@ impl Cluster {
             );
             tokio::time::sleep(POLL).await;
         }
+    }
+
+    /// Repeats a request to one node until its response meets a condition.
+    ///
+    /// # Panics
+    /// If that takes longer than [`SETTLE_TIMEOUT`].
+    pub async fn wait_answer(&self, id: u64, call: &Call, is_met: impl Fn(&Answer) -> bool) -> Answer {
+        let (client, deadline) = (self.client(), Instant::now() + SETTLE_TIMEOUT);
+        loop {
+            self.assert_running();
+            match client.send(id, call).await {
+                Reply::Answer(answer) if is_met(&answer) => return answer,
+                other => assert!(Instant::now() < deadline, "node {id} stays at {other:?}\n{}", self.all_tails()),
+            }
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    /// Starts a new node, and adds it without a vote through node `via`. The others connect to `peer`.
+    pub async fn add_learner(&self, via: u64, id: u64, peer: &str) {
+        self.start_node(id);
+        let body = serde_json::json!({"id": id, "peer": peer, "http": self.http(id)});
+        self.wait_answer(via, &Call::post("/cluster/members", body), |answer| answer.status == 200).await;
+        self.wait_ready().await;
     }
 
     /// Returns the leader that a node names, if it responds.

@@ -23,6 +23,8 @@ pub enum Command {
     CrashPoints(CrashPointArgs),
     /// Damage every kind of file of stopped nodes, field by field (needs root)
     Corruption(CorruptionArgs),
+    /// Fill the disks of a standby, a leader and a majority under load, and free them (needs root)
+    FullDisks(Program),
     /// List the scenarios: promises, attacks and the checkers that judge them
     Scenarios,
     /// Check a history that was kept, or that another program wrote in the same format

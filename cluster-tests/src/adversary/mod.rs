@@ -13,6 +13,7 @@
 mod cli;
 mod enough;
 mod figures;
+mod full_disks;
 mod real;
 mod simulated;
 mod verdict;
@@ -51,6 +52,9 @@ pub fn main() -> ExitCode {
         Command::Chaos(args) => real::chaos(&args),
         Command::Sim(args) => simulated::run(&args),
         Command::Corruption(args) => real::inside(|inside| async move { real::corruption(inside, &args).await }),
+        Command::FullDisks(args) => {
+            real::inside(|_| async move { Ok(tokio::spawn(full_disks::attack(real::program(&args)?)).await.is_ok()) })
+        }
         Command::Figures(args) => figures::publish(&args).map(|()| true),
         Command::CrashPoints(args) => real::inside(|inside| async move { real::crash_points(inside, &args).await }),
         Command::Scenarios => {

@@ -7,6 +7,7 @@ mod bench;
 mod command_line;
 mod consistency;
 mod documents;
+mod downtime;
 mod group_commit;
 mod idempotency;
 mod invoices;
@@ -25,6 +26,7 @@ mod races;
 mod released_data;
 mod restart;
 mod snapshot_memory;
+mod standby;
 mod upgrade;
 mod webhooks;
 

@@ -1,0 +1,177 @@
+//! Promise: a distant standby delays no write, becomes the shop only after the first region is lost,
+//! and fences the old nodes. With `--nocapture`, the test prints the latencies and the time until it sells.
+
+use std::{fs, time::Duration};
+
+use agora_cluster_tests::{
+    check::wait_equal_digests,
+    client::{Call, Client, Verdict},
+    cluster::{Cluster, SETTLE_TIMEOUT},
+    config::Overrides,
+    settings::{long, scaled},
+    shop::{create_account, order, stock, stocked_sku, text},
+    turn::Turn,
+};
+use http::Method;
+use serde_json::json;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{
+        TcpListener, TcpStream,
+        tcp::{OwnedReadHalf, OwnedWriteHalf},
+    },
+    sync::mpsc,
+    time::{Instant, sleep, sleep_until},
+};
+
+use crate::BINARY;
+
+const STANDBY: u64 = 4;
+/// Delay in each direction of the voters' connections to the standby.
+const DELAY: Duration = Duration::from_millis(100);
+const PICTURE: &[u8] = include_bytes!("../../../node/src/demo/pictures/icon.webp");
+
+/// Returns an address that leads to `target` with [`DELAY`].
+async fn distant(target: String) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    tokio::spawn(async move {
+        while let Ok((near, _)) = listener.accept().await {
+            let Ok(far) = TcpStream::connect(&target).await else { continue };
+            let (near, far) = (near.into_split(), far.into_split());
+            delay(near.0, far.1);
+            delay(far.0, near.1);
+        }
+    });
+    address
+}
+
+fn delay(mut from: OwnedReadHalf, mut to: OwnedWriteHalf) {
+    let (send, mut in_flight) = mpsc::channel(1_024);
+    tokio::spawn(async move {
+        let mut bytes = vec![0; 1 << 16];
+        while let Ok(count @ 1..) = from.read(&mut bytes).await
+            && send.send((Instant::now() + DELAY, bytes[..count].to_vec())).await.is_ok()
+        {}
+    });
+    tokio::spawn(async move {
+        to.as_ref().set_nodelay(true)?;
+        while let Some((due, bytes)) = in_flight.recv().await {
+            sleep_until(due).await;
+            to.write_all(&bytes).await?;
+        }
+        std::io::Result::Ok(())
+    });
+}
+
+/// Places orders one after the other, and returns their latencies in ascending order.
+async fn measure(name: &str, client: &Client, new_order: impl Fn() -> Call) -> Vec<Duration> {
+    let mut times = Vec::new();
+    for turn in 0..scaled(30, 5_000) {
+        let begun = Instant::now();
+        client.must(turn, &new_order(), 201).await;
+        times.push(begun.elapsed());
+    }
+    times.sort_unstable();
+    println!("orders {name}: p50 {:.2?}, p99 {:.2?}", times[times.len() / 2], times[times.len() * 99 / 100]);
+    times
+}
+
+/// Returns the output of `agora standby promote`, or its error.
+fn promote(cluster: &Cluster, node: u64, options: &[&str]) -> Result<String, String> {
+    let ended = cluster.command(node, &["standby", "promote"]).args(options).output().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    if ended.status.success() { Ok(text(ended.stdout)) } else { Err(text(ended.stderr)) }
+}
+
+#[track_caller]
+fn check_refused(cluster: &Cluster, node: u64, options: &[&str], reason: &str) {
+    let error = promote(cluster, node, options).unwrap_err();
+    assert!(error.contains(reason), "{error}");
+}
+
+/// Starts the old nodes, and offers them an order until each has exited.
+async fn check_fenced(cluster: &Cluster, order: &Call) {
+    let (client, deadline) = (cluster.client(), Instant::now() + SETTLE_TIMEOUT);
+    (1..=3).for_each(|node| cluster.start_node(node));
+    for node in 1..=3 {
+        while cluster.left(node).is_none() {
+            assert_ne!(client.send(node, order).await.verdict(), Verdict::Applied, "an old node sells");
+            assert!(Instant::now() < deadline, "{}", cluster.log_tail(node));
+            sleep(Duration::from_millis(10)).await;
+        }
+        assert!(cluster.log(node).lines().last().unwrap().contains("is fenced"), "{}", cluster.log_tail(node));
+    }
+}
+
+/// EnterpriseDB/repmgr #821: promoted beside a living primary. repmgr #42, ClusterLabs/PAF #180 and
+/// canonical/postgresql-operator #1152: an old primary accepted writes.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
+    let _turn = if long() { Turn::alone() } else { Turn::idle() };
+    let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
+    let voters = cluster.client();
+    let (sku, account) = (stocked_sku(&voters, "CUP", 100, 100_000).await.id, create_account(&voters, "Ada").await);
+    let new_order = || order(&account, &[(&sku, 1)]);
+    let without = measure("without a standby", &voters, new_order).await;
+    cluster.prepare_joiner(STANDBY);
+    cluster.add_learner(1, STANDBY, &distant(cluster.peer(STANDBY)).await).await;
+    let with = measure("with a standby 100 ms away", &voters, new_order).await;
+    assert!(with[0] < without[0] + DELAY, "every order has waited for the standby");
+
+    cluster.pause(STANDBY);
+    let upload = Call::keyed(Method::POST, "/files?name=icon.webp").bytes(PICTURE);
+    let hash = text(&voters.must(0, &upload, 201).await, "hash");
+    let last = new_order();
+    let placed = voters.must(0, &last, 201).await;
+    cluster.resume(STANDBY);
+    let (client, sold) = (cluster.client(), (without.len() + with.len() + 1) as u64);
+    assert_eq!(stock(&client, STANDBY, &sku, "linearizable").await.reserved, sold);
+    let picture = Call::get(&format!("/media/{hash}")).header("cache-control", "only-if-cached");
+    cluster.wait_answer(STANDBY, &picture, |answer| answer.status == 200).await;
+
+    check_refused(&cluster, 1, &["--yes"], "not a standby");
+    check_refused(&cluster, STANDBY, &["--yes", "--ignore-open-ports"], "the first region is alive");
+    cluster.kill_all(&[1, 2]);
+    cluster.pause(3);
+    let lost = Instant::now();
+    assert_eq!(stock(&client, STANDBY, &sku, "local").await.reserved, sold);
+    let probe = Call::post("/cluster/standby/promote", json!({"confirm": false, "ignore_open_ports": true}));
+    cluster.wait_answer(STANDBY, &probe, |answer| answer.status == 200).await;
+    check_refused(&cluster, STANDBY, &["--yes"], "node 3 accepts connections");
+    cluster.kill(3);
+    check_refused(&cluster, STANDBY, &[], "nothing was changed");
+    print!("{}", promote(&cluster, STANDBY, &["--yes"]).unwrap());
+    let first = client.ask(STANDBY, &new_order()).await.expect(201);
+    println!("the standby sells {:.1?} after the loss", lost.elapsed());
+    assert!(text(&first, "order_no") > text(&placed, "order_no"));
+    assert_eq!(client.ask(STANDBY, &last).await.expect(201)["order_no"], placed["order_no"]);
+    assert_eq!(client.ask(STANDBY, &picture).await.body, PICTURE);
+    check_refused(&cluster, STANDBY, &["--yes"], "not a standby");
+
+    check_fenced(&cluster, &new_order()).await;
+    cluster.kill(STANDBY);
+    check_fenced(&cluster, &new_order()).await;
+    cluster.start_node(STANDBY);
+    assert_eq!(cluster.wait_ready().await, STANDBY);
+    assert_eq!(stock(&client, STANDBY, &sku, "linearizable").await.reserved, sold + 1);
+    assert!(!fs::exists(cluster.data_dir(STANDBY).join("replaced-2")).unwrap(), "promoted twice");
+    if long() {
+        return_to_three_nodes(&cluster, &picture, &new_order()).await;
+    }
+}
+
+async fn return_to_three_nodes(cluster: &Cluster, picture: &Call, order: &Call) {
+    for node in 5..=7 {
+        cluster.prepare_joiner(node);
+        cluster.add_learner(STANDBY, node, &cluster.peer(node)).await;
+        cluster.wait_answer(node, picture, |answer| answer.status == 200).await;
+    }
+    let votes = (5..=7).map(|node| Call::post(&format!("/cluster/members/{node}/promote"), json!({})));
+    for change in votes.chain([Call::delete("/cluster/members/4")]) {
+        cluster.wait_answer(5, &change, |answer| answer.status == 200).await;
+    }
+    cluster.kill(STANDBY);
+    let placed = cluster.wait_answer(6, order, |answer| answer.status == 201).await;
+    wait_equal_digests(cluster, &cluster.client(), placed.index().unwrap()).await;
+}
