@@ -65,8 +65,10 @@ pub fn main() -> ExitCode {
 /// of the program.
 pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
     let done = match Cli::parse_from(words).command {
-        CliCommand::Run(args) => new_shop::configure(&args).and_then(|node| start::run(&node)),
-        CliCommand::Start(args) => standby::finish_promotion(&args).and_then(|()| start::run(&args)),
+        CliCommand::Run(args) => {
+            new_shop::configure(&args).and_then(|node| start::run(&node, standby::finish_promotion))
+        }
+        CliCommand::Start(args) => start::run(&args, standby::finish_promotion),
         CliCommand::Init(args) => init::run(&args),
         CliCommand::Certificate(args) => certificate::run(&args),
         CliCommand::Dev(args) => on_one_thread(dev::run(&args)),

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::{
     access::{TIMEOUT, resolve_admin},
-    cli::{PromoteArgs, StartArgs},
+    cli::PromoteArgs,
     config::Config,
     diagnostics, fence, init,
     output::{show, text},
@@ -66,18 +66,17 @@ async fn sells(client: &Client, old_lineage: &Value) -> bool {
 }
 
 /// Completes a stored promotion before the node starts.
-pub fn finish_promotion(args: &StartArgs) -> anyhow::Result<()> {
-    let config = Config::load(&args.config)?;
-    if fence::pending_promotion(&config).is_none() {
+pub fn finish_promotion(config: &Config) -> anyhow::Result<()> {
+    if fence::pending_promotion(config).is_none() {
         return Ok(());
     }
     // This completes an attempt that was interrupted while it moved the files.
-    let home = open_home(&config)?;
-    let Some(own) = fence::pending_promotion(&config) else { return Ok(()) };
+    let home = open_home(config)?;
+    let Some(own) = fence::pending_promotion(config) else { return Ok(()) };
     let log = home.open_log()?;
     let identity = log.identity()?.context("the standby has no log: restore a backup instead")?;
     let lineage = promoted_lineage(identity.lineage, own.id, u64::from_str_radix(&init::random_hex(8)?, 16)?);
-    let aside = recover::continue_alone(&config, &home, &log, &identity, &own, lineage)?;
+    let aside = recover::continue_alone(config, &home, &log, &identity, &own, lineage)?;
     diagnostics::say(format!("node {} was promoted; {}", own.id, aside_text(aside.as_deref())).trim_end());
     Ok(())
 }

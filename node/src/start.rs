@@ -47,11 +47,12 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time after which a node aborts after a panic, even if the report cannot be written.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Runs the node. Returns when it has stopped.
-pub fn run(args: &StartArgs) -> anyhow::Result<()> {
+/// Runs the node. Returns when it has stopped. `prepare` runs before the data directory is opened.
+pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let mut config = Config::load(&args.config)?;
     let tls = NodeTls::load(&config.tls).map_err(|problems| ConfigError::new(&args.config, problems))?;
     fence::check(&config)?;
+    prepare(&config)?;
     logs::start(&config);
     abort_on_panic();
     for warning in &config.warnings {
