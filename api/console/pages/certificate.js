@@ -5,7 +5,7 @@ import { time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
+import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
 
 const PATH = '/cluster/certificate';
@@ -15,7 +15,7 @@ const POLL_MS = 1_000;
 export default function CertificatePage() {
   const { data, error } = useResource(PATH);
   useRefreshEvery(data?.status === 'ORDERING' && POLL_MS);
-  if (!data) return html`<${UnloadedPage} error=${error} />`;
+  if (!data) return html`<${Page} width="narrow" title=${t('Certificate')}><${UnloadedCard} error=${error} /><//>`;
   const {
     status,
     issued,

@@ -30,6 +30,8 @@ test('the books of the shop agree, and a difference would be a task', async () =
 });
 
 test('the page of the certificate says how to turn it on', async () => {
+  await visit({ bypassCSP: true, reducedMotion: 'reduce' });
+  await signIn();
   await open('/certificate');
   await see('set acme.domains');
   await assertAccessible('the certificate');

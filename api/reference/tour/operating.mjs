@@ -70,6 +70,9 @@ export async function cluster(tour) {
   tour.describe('useKey', { body: { key_id: fresh }, response: used });
   tour.describe('retireKey', { body: { key_id: old }, response: withKeys('RETIRED', 'IN_USE', [fresh], null) });
   await tour.call('verifyAuditChain');
+  tour.describe('renewPublicCertificate', {
+    response: { ...(await tour.call('getPublicCertificate')), status: 'ORDERING', renewal_requested: true },
+  });
   await tour.call('correctAddress', { peer: last.peer, http: last.http });
   await tour.call('transferLeader', { to: next.id });
 

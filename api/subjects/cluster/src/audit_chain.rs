@@ -42,11 +42,13 @@ pub fn schemas() -> Value {
         ("index", about(count(), "Its log index.")),
         ("time", about(or_null(time()), "Its stored time; null if that is unreadable.")),
     ]);
+    let mut head = about(hex(64), "The hash of the chain after these entries.");
+    head["examples"] = json!(["3cde88d31c019e6040e7916d37fe281139c9553cea6e3a02a451fb25c1acedb9"]);
     json!({"AuditChainCheck": object([
         ("ok", about(boolean(), "Whether the whole chain is unchanged.")),
         ("as_of_index", count()),
         ("entries", about(count(), "The number of entries before the first changed one, or of all.")),
-        ("head", about(hex(64), "The hash of the chain after these entries.")),
+        ("head", head),
         ("first_changed", about(or_null(entry), "The first entry that was changed, or next to which entries are missing.")),
     ])})
 }
