@@ -20,7 +20,7 @@ use crate::{
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// Writes that continue, besides signing in, callbacks and cluster administration.
-pub const CONTINUING: [&str; 16] = [
+pub const CONTINUING: [&str; 19] = [
     // An order that cannot be paid would expire.
     "/api/payment/create",
     "/api/v2/payments",
@@ -36,7 +36,10 @@ pub const CONTINUING: [&str; 16] = [
     "/api/v2/files/delete-unused",
     "/api/v2/imports/{import_id}/cancel",
     "/api/v2/bulk-changes/{bulk_change_id}/cancel",
-    // Access can always be revoked.
+    // Staff can always get in, and access can always be revoked.
+    "/api/v2/me/mfa/setup",
+    "/api/v2/staff/{staff_id}/reset-mfa",
+    "/api/v2/staff/{staff_id}/reset-password",
     "/api/v2/me/password",
     "/api/v2/staff/{staff_id}",
     "/api/v2/sessions/{session_id}",
