@@ -108,7 +108,7 @@ function link(id) {
   return (
     place && html`
       <a href=${href(place[1])}>
-        ${place[0]} …${no.slice(-6)}
+        ${place[0]}
       </a>
     `
   );
