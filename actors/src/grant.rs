@@ -73,6 +73,8 @@ pub enum HostMessage<E: Entity> {
     Dropped { reign: u64, id: u128, grant: u64 },
     /// A log entry was applied.
     Applied(Arc<Feed>),
+    /// The row of an entity has lost personal data.
+    Rewritten { id: u128, state: Box<E> },
     /// This reign and all earlier ones are over, so their entities leave memory.
     Forget { reign: u64 },
 }

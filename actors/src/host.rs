@@ -117,6 +117,9 @@ impl<E: Hosted> Actor for Host<E> {
                 state.changed(&myself, reign, id, |live| live.dropped(grant));
             }
             HostMessage::Applied(feed) => state.applied(&myself, &feed),
+            HostMessage::Rewritten { id, state: rewritten } => {
+                state.changed(&myself, state.reign, id, |live| live.rewritten(*rewritten));
+            }
             HostMessage::Forget { reign } => {
                 if state.reign <= reign {
                     state.forget();

@@ -11,7 +11,7 @@ use std::sync::{
 
 use agora_domain::{
     Account, AccountEvent, Change, Claim, ClaimEvent, Document, DocumentEvent, Entity, Kind, Order, OrderEvent, Quota,
-    QuotaEvent, Sku, SkuEvent, shop::GeneralSettings,
+    QuotaEvent, Sku, SkuEvent, rewrite::RewrittenEntity, shop::GeneralSettings,
 };
 use ractor::{Actor, ActorRef};
 use tokio::sync::oneshot;
@@ -166,6 +166,10 @@ impl<E: Hosted> HostSet<E> {
         }
     }
 
+    fn rewritten(&self, id: u128, state: E) {
+        let _ = self.host(id).cast(HostMessage::Rewritten { id, state: Box::new(state) });
+    }
+
     fn forget(&self, reign: u64) {
         for host in &self.hosts {
             let _ = host.cast(HostMessage::Forget { reign });
@@ -257,6 +261,16 @@ impl Hosts {
     /// Returns the latest reign passed to [`Hosts::open`], or 0 if there was none.
     pub fn opened(&self) -> u64 {
         self.reign.load(Ordering::SeqCst)
+    }
+
+    /// Replaces an entity in memory. Must be called before [`Self::applied`] for the same entry.
+    pub(crate) fn rewritten(&self, entity: RewrittenEntity) {
+        match entity {
+            RewrittenEntity::Order(order, parts) => self.orders.rewritten(order.id.0.0, Order { parts, ..order }),
+            RewrittenEntity::Account(account) => self.accounts.rewritten(account.id.0.0, account),
+            RewrittenEntity::Document(document) => self.documents.rewritten(document.id.0, document),
+            RewrittenEntity::Claim(id, claim) => self.claims.rewritten(id.0.0, claim),
+        }
     }
 
     /// Sends the changes of an applied entry to the entities in memory. Apply calls this before any

@@ -64,7 +64,7 @@ impl Apply for ShopMachine {
                 self.machine.apply_for(rows, position, bytes, |header| header.node == node)
             }
         };
-        let EntryResult { results, changes, at, entry_reign, state } = result.map_err(stop)?;
+        let EntryResult { results, changes, rewritten, at, entry_reign, state } = result.map_err(stop)?;
         self.counters.applied(&results, &changes);
         self.settings.applied(&changes);
         self.lanes.applied(at, &changes);
@@ -90,6 +90,9 @@ impl Apply for ShopMachine {
         }
         self.hosts.watches.applied(&changes);
         self.stock.applied(&mut self.machine, rows, at.index, &changes).map_err(stop)?;
+        for entity in rewritten {
+            self.hosts.rewritten(entity);
+        }
         self.hosts.applied(Feed { reign: entry_reign, at, changes });
         let digest = StateDigest { chain_head: state.chain_head, digest: state.digest };
         Ok(Applied { outcomes: results, reign: state.reign, state: digest, ends_reign })

@@ -47,6 +47,7 @@ mod past;
 mod protections;
 mod reservations;
 mod restocks;
+mod rewrites;
 mod shared;
 mod shipping_manifest;
 mod translations;

@@ -74,10 +74,10 @@ pub struct Keyspaces<T> {
     pub index: T,
     /// `log index u64 ‖ n u32` → the change feed, see [`crate::key::feed`]. The row with `n` = 0
     /// describes the log entry. Each other row holds events of that entry; the first of them has
-    /// position `n`. Rows are inserted once and never changed.
+    /// position `n`. Rows are inserted once, and replaced only to remove personal data.
     pub feed: T,
     /// One keyspace per time bucket: `hash u128` → the outcome stored under one idempotency key,
-    /// see [`crate::key::outcome`]. Rows are inserted once and never changed; a bucket is dropped
+    /// see [`crate::key::outcome`]. Rows change only like those of the feed; a bucket is dropped
     /// as a whole. The map holds all buckets that exist.
     pub outcomes: std::collections::BTreeMap<u32, T>,
 }

@@ -1,9 +1,12 @@
 //! Verifies the audit chain: calculates the hash of each entry of the feed again, and compares it
 //! with the hash that the next entry has stored. The state header has that of the last entry.
+//!
+//! An entry that has lost personal data has another hash. It is valid only if a [`Redaction`] in a
+//! later entry attests that hash, and the chain continues with the head that is attested with it.
 
 use std::ops::Bound;
 
-use agora_domain::fact::EntryFact;
+use agora_domain::{Change, DocumentEvent, document::DocumentBody, fact::EntryFact, privacy::Redaction};
 use agora_storage::{Error, Keyspace, Result, StateHeader, codec, key, meta, rows::RowView};
 
 use crate::{feed, schema};
@@ -77,7 +80,8 @@ impl ChainCheck {
                 return Ok(Some(self.broken_at(this)));
             };
             let linked = EntryFact { prev_head: self.head, ..fact.clone() };
-            let head = feed::chain(&linked, entry.index, entry.rows.iter().map(Vec::as_slice));
+            let hash = feed::chain(&linked, entry.index, entry.rows.iter().map(Vec::as_slice));
+            let head = original_head(view, entry.index, hash)?;
             if fact.prev_head != self.head {
                 // If the chain continues from the calculated head, only this entry's copy of it
                 // was changed.
@@ -100,6 +104,28 @@ impl ChainCheck {
     fn broken_at(&self, entry: ChangedEntry) -> ChainReport {
         ChainReport { first_changed: Some(entry), ..self.confirmed.clone() }
     }
+}
+
+/// Returns the head that is attested for the entry `index` with the calculated `hash`, or else `hash`.
+pub(crate) fn original_head(view: &dyn RowView, index: u64, hash: [u8; 32]) -> Result<[u8; 32]> {
+    let attested_at =
+        view.get(Keyspace::Index, &schema::redacted(index))?.and_then(|row| schema::decode::<u64>(&row).ok());
+    // No entry may vouch for itself or for one that vouches for it.
+    let Some(attested_at) = attested_at.filter(|later| *later > index) else { return Ok(hash) };
+    let rows = read_entries(view, attested_at, 1)?.into_iter().flat_map(|entry| entry.rows);
+    let hash_text = blake3::Hash::from(hash).to_string();
+    for (_, fact) in rows.flat_map(|row| schema::decode_facts(&row, 1).unwrap_or_default()) {
+        if let Change::Document(_, event) = &fact.change
+            && let DocumentEvent::Written { kind, body, .. } = event.as_ref()
+            && *kind == Redaction::KIND.number
+            && let Ok(record) = Redaction::parse(body)
+            && let Some(entry) = record.entries.iter().find(|entry| entry.index == index && entry.hash == hash_text)
+            && let Ok(head) = blake3::Hash::from_hex(&entry.head)
+        {
+            return Ok(head.into());
+        }
+    }
+    Ok(hash)
 }
 
 struct FeedEntry {

@@ -17,6 +17,8 @@ mod indexes;
 mod ledger_history;
 pub mod machine;
 mod money;
+mod rewrite;
+pub mod rewrite_plan;
 pub mod schema;
 pub mod table;
 mod tables;

@@ -13,6 +13,7 @@ use agora_domain::{
     AUDIT_LEVEL, Answer, At, Change, Impossible, Sku, SkuId, StockLevel, Transaction,
     fact::EntryFact,
     people::Origin,
+    rewrite::{Rewrite, RewrittenEntity},
     transaction::{Outcome, OutcomeRow, StoredAnswer},
 };
 use agora_storage::{
@@ -28,6 +29,7 @@ use crate::{
     feed::{self, Facts},
     indexes::IndexChanges,
     money::{self, Postings},
+    rewrite,
     schema::{self, OUTCOME_BUCKETS_MAX},
     tables::Tables,
 };
@@ -96,6 +98,8 @@ pub struct EntryResult {
     pub results: Vec<TransactionResult>,
     /// Events that took effect, in order.
     pub changes: Vec<Change>,
+    /// Entities that were replaced without an event, before any of `changes` concerned them.
+    pub rewritten: Vec<RewrittenEntity>,
     /// Log index and time at which the events took effect.
     pub at: At,
     /// The epoch in which the entry was decided, 0 for entries without transactions.
@@ -116,6 +120,7 @@ struct Staged {
     outcomes: BTreeMap<u128, Range<usize>>,
     outcome_bytes: Vec<u8>,
     postings: Postings,
+    rewrite: Option<Box<Rewrite>>,
 }
 
 impl Staged {
@@ -289,6 +294,10 @@ impl Machine {
                     result.results.push(became);
                 }
                 self.write(&mut staged, &mut batch, at);
+                if let Some(rewrite) = staged.rewrite.take() {
+                    rewrite::write(rows, &rewrite, self.oldest_bucket(), &mut batch)?;
+                    result.rewritten = rewrite.entities;
+                }
                 self.staged = staged;
                 self.commit(rows, position, batch)?;
                 result.state = self.state.clone();
@@ -301,6 +310,7 @@ impl Machine {
         EntryResult {
             results: Vec::new(),
             changes: Vec::new(),
+            rewritten: Vec::new(),
             at: At { index: position.index, time_ms: self.state.log_time_ms },
             entry_reign: 0,
             state: self.state.clone(),
@@ -427,6 +437,10 @@ impl Machine {
                     self.state.feature_level,
                 )?;
                 staged.outcomes.extend(outcome);
+                if let Outcome::Rewritten(mut rewrite) = transaction.outcome {
+                    rewrite::replace_entities(rows, &mut rewrite, &mut self.tables, &mut staged.indexes)?;
+                    staged.rewrite = Some(rewrite);
+                }
                 changes.extend(transaction.changes);
                 Ok(TransactionResult::Applied(answer))
             }
@@ -460,6 +474,14 @@ impl Machine {
     ) -> Result<Result<(), Impossible>, ApplyFailure> {
         if let Err(impossible) = money::check(transaction) {
             return Ok(Err(impossible));
+        }
+        if let Outcome::Rewritten(rewrite) = &transaction.outcome {
+            if staged.rewrite.is_some() {
+                return Ok(Err(Impossible::because("two rewrites in one entry")));
+            }
+            if let Err(impossible) = rewrite::check(rows, rewrite)? {
+                return Ok(Err(impossible));
+            }
         }
         let first_sub = staged.events + 1;
         if let Some(origin) = origin {
@@ -536,7 +558,7 @@ impl Machine {
                 return Ok(Ok((Answer::Orders(shown), Some(StoredAnswer::Orders(items.clone())))));
             }
             Outcome::Refused(rejection) => Answer::Refused(rejection.clone()),
-            Outcome::None => Answer::None,
+            Outcome::None | Outcome::Rewritten(_) => Answer::None,
             Outcome::Document(id) => {
                 let Some(document) = self.tables.documents.get(rows, id.0)? else {
                     return missing(format!("document {id}"));

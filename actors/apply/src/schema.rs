@@ -63,6 +63,8 @@ const PERIOD_SUMS: u8 = 9;
 const SKUS_BY_LOCATION: u8 = 10;
 /// (list, value, log index, sub) → the lists of the audit trail, see [`crate::audit`].
 pub const AUDIT: u8 = 11;
+/// (log index) → the log index of the entry that has rewritten this entry of the feed last.
+pub const REDACTED: u8 = 12;
 /// Number of log entries in a period. The ledger at an earlier index is calculated from the postings
 /// of one period and the sums of all later ones.
 pub const PERIOD_ENTRIES: u64 = 16_384;
@@ -163,6 +165,11 @@ pub(crate) fn audit(list: u8, value: u128, index: u64, sub: u32) -> IndexKey {
     let mut prefix = [list; 17];
     prefix[1..].copy_from_slice(&value.to_be_bytes());
     IndexKey::new(AUDIT, &prefix, &key::feed(index, sub))
+}
+
+/// Key of [`REDACTED`].
+pub fn redacted(index: u64) -> IndexKey {
+    IndexKey::new(REDACTED, &index.to_be_bytes(), &[])
 }
 
 /// Parses a key made by [`timer`] or [`due`] into the time and the id.

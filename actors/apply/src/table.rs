@@ -208,6 +208,29 @@ impl<E: Entity> Table<E> {
         Ok(E::evolve(&mut slot.state, event, at).map(|()| (looked, slot.state.as_ref())))
     }
 
+    /// Replaces the state that has the same log index and that `fits`, and returns it. This cannot be
+    /// rolled back.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub(crate) fn rewrite(
+        &mut self,
+        rows: &dyn Rows,
+        id: u128,
+        state: E,
+        fits: fn(&E, &E) -> bool,
+    ) -> Result<Option<E>> {
+        let slot = self.slot(rows, id)?;
+        if !slot.state.as_ref().is_some_and(|old| old.index() == state.index() && fits(old, &state)) {
+            return Ok(None);
+        }
+        let old = slot.state.replace(state);
+        if !std::mem::replace(&mut slot.touched, true) {
+            self.touched.push(id);
+        }
+        Ok(old)
+    }
+
     /// Keeps the changes of the current transaction.
     #[inline]
     pub fn keep(&mut self) {

@@ -274,6 +274,14 @@ impl<E: Entity> Live<E> {
         Ok(())
     }
 
+    /// Replaces the committed state by its rewritten form, unless this copy is of another log index.
+    pub fn rewritten(&mut self, state: E) {
+        if self.committed.as_ref().is_some_and(|committed| committed.index() == state.index()) {
+            self.committed = Some(state);
+            self.refloor();
+        }
+    }
+
     /// Removes an applied event from its flight.
     ///
     /// Two requests may cause equal events, for example if the same delivery is booked twice. Among

@@ -16,6 +16,7 @@ use crate::{
     order::{Order, OrderEvent},
     quota::QuotaEvent,
     rejection::Rejection,
+    rewrite::Rewrite,
     sku::{LocationId, LocationStock, Sku, SkuEvent},
 };
 
@@ -78,6 +79,8 @@ pub enum Outcome {
     DocumentRemoved(Uid),
     /// The stock of these SKUs at one location, after the transaction.
     LocationStocks(LocationId, Vec<SkuId>),
+    /// The transaction also replaces these rows, and has no answer. Used from feature level 8.
+    Rewritten(Box<Rewrite>),
 }
 
 /// Everything that one request changes. From feature level 8, its [`crate::people::Origin`] follows

@@ -4,8 +4,9 @@ use agora_domain::{
     AccountEvent, AccountId, AccountKind, Change, Uid,
     agents::Agent,
     buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer, CustomerAction},
-    document::{DocumentBody, DocumentId},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
+    privacy::Redaction,
     purchase::{NamedAgent, Purchase},
     transaction::Outcome,
 };
@@ -14,7 +15,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::{failed, use_document},
-        documents::{create, perform, perform_on},
+        documents::{self, create, json_of, perform, perform_on},
         purchase::place,
     },
     read::ReadView,
@@ -46,6 +47,12 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
                 create(checkout, id, &identity.owned_by(account), &mut decided).await?;
             }
             Ok(decided)
+        }
+        BuyerRequest::Rewrite { version, record, rewrite } => {
+            let (kind, operation) = (Redaction::KIND, DocumentOperation::Put(json_of(&**record)?));
+            let put =
+                DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: Some(*version), operation };
+            Ok(Decided { outcome: Outcome::Rewritten(rewrite.clone()), ..documents::request(checkout, &put).await? })
         }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
         BuyerRequest::CheckOut { cart, version, purchase } => check_out(checkout, *cart, *version, purchase).await,

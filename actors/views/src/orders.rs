@@ -435,6 +435,14 @@ impl OrderTable {
         Ok(Some([before, after]))
     }
 
+    /// Takes the recipient and the tags from an order that has lost personal data.
+    pub(crate) fn replace_texts(&mut self, redacted: OrderEntry) {
+        let found = self.orders.binary_search_by_key(&redacted.id, |entry| entry.id).ok();
+        if let Some(entry) = found.and_then(|at| self.orders.get_mut(at)) {
+            (entry.recipient, entry.tags) = (redacted.recipient, redacted.tags);
+        }
+    }
+
     /// Returns an order, unless it is too old for the table.
     pub fn get(&self, id: OrderId) -> Option<&OrderEntry> {
         self.orders.binary_search_by_key(&id, |entry| entry.id).ok().and_then(|at| self.orders.get(at))

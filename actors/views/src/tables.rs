@@ -10,6 +10,7 @@ use agora_domain::{
     document::{DocumentBody, ListKey},
     id::PrefixedId,
     order::Part,
+    privacy::Redaction,
     shop::OrderNumbering,
 };
 use agora_storage::{Error, Result};
@@ -44,6 +45,7 @@ const CUSTOMERS: u16 = Customer::KIND.number;
 const CATEGORIES: u16 = Category::KIND.number;
 const NUMBERING: u16 = OrderNumbering::KIND.number;
 const TRANSLATIONS: u16 = Translation::KIND.number;
+const REDACTION: u16 = Redaction::KIND.number;
 /// Maximum number of customers, and of SKUs, that a search text for orders stands for.
 const TEXT_MATCHES_MAX: usize = 10_000;
 /// Number of descriptions that are passed together to the thread that indexes them.
@@ -145,6 +147,16 @@ impl ShopTables {
         Ok(())
     }
 
+    fn redact_orders(&mut self, record: &str, rows: &ReadView) -> Result<()> {
+        let ids = Redaction::parse(record).unwrap_or_default().order_ids;
+        for id in ids.iter().filter_map(|id| OrderId::parse_prefixed(id).ok()) {
+            if let Some(order) = rows.order(id)? {
+                self.orders.replace_texts(OrderEntry::from(&order));
+            }
+        }
+        Ok(())
+    }
+
     /// Adds an order to the figures of its customer if `sign` is 1, and removes it if it is -1.
     fn count_for_customer(&mut self, order: &OrderEntry, sign: i64) {
         let Some(customer) = self.customers.get_mut(order.account).filter(|_| !order.is_cancelled()) else { return };
@@ -224,6 +236,7 @@ impl FeedView for ShopTables {
                 _ => self.change_order(*id, event, item, rows)?,
             },
             Change::Document(id, event) => match event.as_ref() {
+                DocumentEvent::Written { kind: REDACTION, body, .. } => self.redact_orders(body, rows)?,
                 DocumentEvent::Written { kind, body, .. } => self.write_document(*kind, *id, body, item.index),
                 DocumentEvent::Removed { kind, .. } => match *kind {
                     PRODUCTS => self.products.delete(*id),

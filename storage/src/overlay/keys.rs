@@ -8,7 +8,7 @@
 //!
 //! Buckets that existed when the store was opened are read once in the background. Until this is
 //! finished, their keys are always looked up. Only Outcomes buckets have filters, because their
-//! rows are written once and removed only with the whole bucket.
+//! rows are removed only with the whole bucket.
 
 use std::{
     collections::BTreeMap,

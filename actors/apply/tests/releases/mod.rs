@@ -24,6 +24,7 @@ mod record_promotions;
 mod record_reversals;
 mod record_selling;
 mod record_visitors;
+mod rewrites;
 
 use std::{
     ops::Bound,
@@ -140,6 +141,7 @@ fn check_row((keyspace, row_key, value): &Row, variants: &mut Variants) {
         Keyspace::Entity if row_key[0] == Kind::Quota as u8 => check_entity::<Quota>(value, variants),
         Keyspace::Entity => check::<LedgerRow>(payload(value).1, variants),
         Keyspace::Index if value.is_empty() => {}
+        Keyspace::Index if row_key[0] == schema::REDACTED => check::<u64>(payload(value).1, variants),
         Keyspace::Index if row_key[0] == schema::AUDIT => check::<Before>(payload(value).1, variants),
         Keyspace::Index if (row_key[0], value[0]) == (schema::POSTINGS, 3) => {
             check::<(Vec<Posting>, Vec<Option<Actor>>)>(payload(value).1, variants);

@@ -327,6 +327,7 @@ pub fn record() -> Recording {
     record_visitors::record(&mut shop);
     record_corrections::record(&mut shop);
     record_reversals::record(&mut shop);
+    super::rewrites::record(&mut shop);
 
     let current = schema::load(&shop.rows, TEA.0.0).unwrap().unwrap();
     let refused = |rejection| transaction(Vec::new(), Vec::new(), Outcome::Refused(rejection));

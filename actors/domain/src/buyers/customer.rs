@@ -155,6 +155,8 @@ pub struct Customer {
     pub tags: Vec<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub erased_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -239,6 +241,10 @@ pub enum CustomerAction {
     },
     /// See [`Customer::completed`].
     Complete(Box<MovedCustomer>),
+    /// Removes all that describes the person, and closes the account for good.
+    Erase {
+        at: Timestamp,
+    },
     /// Only the flows of agents send this, because they keep the agent in step.
     SetAgents {
         agent_id: Option<DocumentId<Agent>>,
@@ -247,6 +253,9 @@ pub enum CustomerAction {
 }
 
 impl Customer {
+    /// Replaces the name of a person whose data is erased.
+    pub const ERASED_NAME: &str = "(erased)";
+
     /// The list of the active imported customers who have neither a password nor an invitation.
     pub const UNINVITED: ListKey = ListKey { list: BY_INVITATION, value: 0 };
 
@@ -290,6 +299,7 @@ impl Customer {
             accepts_sms_marketing: None,
             tags: Vec::new(),
             note: String::new(),
+            erased_at: None,
         }
     }
 
@@ -494,7 +504,7 @@ impl DocumentBody for Customer {
         name: "customer",
         id_prefix: "cus_",
         event_prefix: "buyers.customer",
-        event_verbs: &["created", "changed", "password_changed", "signed_out"],
+        event_verbs: &["created", "changed", "password_changed", "signed_out", "erased"],
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
@@ -532,6 +542,8 @@ impl DocumentBody for Customer {
             ("manage/name", AUDIT_LEVEL),
             ("manage/phone", AUDIT_LEVEL),
             ("set_email", AUDIT_LEVEL),
+            ("erase", AUDIT_LEVEL),
+            ("erased_at", AUDIT_LEVEL),
         ],
     };
     const SECRETS: &'static [&'static str] = &[
@@ -549,6 +561,24 @@ impl DocumentBody for Customer {
 
     fn perform(mut self, action: CustomerAction) -> Result<(Self, &'static str), CodedRefusal> {
         match action {
+            CustomerAction::SetAgents { agent_id, referrer_id } => self = Self { agent_id, referrer_id, ..self },
+            CustomerAction::Erase { at } => {
+                let erased = Self {
+                    registration: self.registration,
+                    name: Some(Self::ERASED_NAME.to_owned()),
+                    status: CustomerStatus::Disabled,
+                    agent_id: self.agent_id,
+                    referrer_id: self.referrer_id,
+                    sign_in_epoch: self.sign_in_epoch,
+                    erased_at: self.erased_at.or(Some(at)),
+                    ..Self::of_account(self.account_id)
+                };
+                return Ok((erased.signed_out(), "erased"));
+            }
+            _ if self.erased_at.is_some() => {
+                let detail = format!("{} was erased: create a new customer", self.account_id);
+                return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+            }
             CustomerAction::SetPassword { .. } if self.registration != Some(Registration::Registered) => {
                 let detail = format!("{} has not registered, so it has no password", self.account_id);
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
@@ -645,7 +675,6 @@ impl DocumentBody for Customer {
                 }
             }
             CustomerAction::Complete(moved) => self = self.completed(&moved),
-            CustomerAction::SetAgents { agent_id, referrer_id } => self = Self { agent_id, referrer_id, ..self },
             CustomerAction::RemoveAddress { id } => {
                 self.addresses.remove(self.position(&id)?);
             }

@@ -6,7 +6,9 @@ use super::{customer::PasswordReset, identity::ProvenIdentity, moved_customer::M
 use crate::{
     document::{AUDIT_LEVEL, SELLING_LEVEL},
     id::Uid,
+    privacy::Redaction,
     purchase::Purchase,
+    rewrite::Rewrite,
 };
 
 /// Sent between nodes: append only.
@@ -35,6 +37,8 @@ pub enum BuyerRequest {
     },
     /// Creates an account whose customer has these identities, and no e-mail address.
     SignUp { name: String, identities: Vec<ProvenIdentity> },
+    /// Removes personal data from rows that were read while the [`Redaction`] had `version`.
+    Rewrite { version: u64, record: Box<Redaction>, rewrite: Box<Rewrite> },
 }
 
 impl BuyerRequest {
@@ -42,7 +46,7 @@ impl BuyerRequest {
         match self {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
-            Self::MoveIn(_) | Self::Create { .. } | Self::SignUp { .. } => AUDIT_LEVEL,
+            Self::MoveIn(_) | Self::Create { .. } | Self::SignUp { .. } | Self::Rewrite { .. } => AUDIT_LEVEL,
         }
     }
 }

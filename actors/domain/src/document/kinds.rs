@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use super::{
-    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL, value_of},
+    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL, to_json, value_of},
     decide::{self, DocumentRefusal, NextBody},
     field_names::field_names,
-    lists::{DocumentList, DocumentReference},
+    lists::{DocumentList, DocumentReference, ListKey},
     request::{DocumentOperation, DocumentRequest},
     state::Document,
 };
@@ -37,6 +37,7 @@ use crate::{
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
+    privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
         CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace,
         Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
@@ -142,6 +143,9 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<OrderBilling>(),
     DocumentRules::of::<BulkChange>(),
     DocumentRules::of::<CustomerNote>(),
+    DocumentRules::of::<Redaction>(),
+    DocumentRules::of::<Erasure>(),
+    DocumentRules::of::<PrivacySettings>(),
     DocumentRules::of::<VisitCount>(),
     DocumentRules::of::<VisitSettings>(),
     DocumentRules::of::<SalesDrop>(),
@@ -160,10 +164,14 @@ pub struct DocumentRules {
     pub encrypted: &'static [&'static str],
     pub(super) decide: DecideDocument,
     links: fn(&str) -> Result<DocumentLinks, serde_json::Error>,
+    stored_form: fn(&str) -> Result<StoredForm, serde_json::Error>,
     referrers: fn(Uid) -> Vec<DocumentList>,
     initial: fn() -> Value,
     field_names: fn() -> Option<&'static [&'static str]>,
 }
+
+/// A content as it is stored, and its list keys.
+type StoredForm = (String, Vec<ListKey>);
 
 type DecideDocument = fn(Option<&Document>, Uid, i64, &DocumentRequest) -> Result<Option<NextBody>, DocumentRefusal>;
 
@@ -184,6 +192,7 @@ impl DocumentRules {
             encrypted: T::ENCRYPTED,
             decide: decide::decide::<T>,
             links: links::<T>,
+            stored_form: stored_form::<T>,
             referrers: T::referrers,
             initial: || value_of(T::initial().as_ref()),
             field_names: field_names::<T>,
@@ -201,6 +210,17 @@ impl DocumentRules {
     /// The content cannot be parsed.
     pub fn links(&self, body: &str) -> Result<DocumentLinks, serde_json::Error> {
         (self.links)(body)
+    }
+
+    /// Returns a content as it is stored, and its list keys in ascending order.
+    ///
+    /// # Errors
+    /// The content cannot be parsed.
+    pub fn stored_form(&self, body: &str) -> Result<StoredForm, serde_json::Error> {
+        let (body, mut keys) = (self.stored_form)(body)?;
+        keys.sort_unstable();
+        keys.dedup();
+        Ok((body, keys))
     }
 
     /// Returns the lists of all documents that refer to the document `id`.
@@ -251,6 +271,11 @@ fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
         None => given.get(name).is_some() || given.as_str() == Some(name),
     };
     kind.additions.iter().filter(|(name, _)| has(name)).map(|(_, level)| *level).fold(least, u32::max)
+}
+
+fn stored_form<T: DocumentBody>(body: &str) -> Result<StoredForm, serde_json::Error> {
+    let body = T::parse(body)?;
+    Ok((to_json(&body)?, body.list_keys()))
 }
 
 fn links<T: DocumentBody>(body: &str) -> Result<DocumentLinks, serde_json::Error> {

@@ -29,6 +29,7 @@ use agora_domain::{
     pricing::{
         Coupon, CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate, TaxSettings, TradeSettings,
     },
+    privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
         CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace,
         Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
@@ -138,6 +139,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","password_reset":{"by":"stf_01m7vzb9ad0000000100000006","at":"2026-11-10T16:00:00.000Z"}}"#,
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":null,"phone":"","status":"ACTIVE","level":null,"addresses":[],"addresses_added":0,"password_hash":"","sign_in_epoch":1,"code":"registered:ada@example.com","email_verified":true,"new_email":"ada@example.org","former_guests":[{"account_id":"acc_01m7vzb9ad0000000100000008","last_order_at":"2026-11-10T16:00:00.000Z"}],"invited_at":"2026-11-10T16:00:00.000Z"}"#,
             r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"REGISTERED","email":"ada@example.com","name":"Ada","phone":"","status":"ACTIVE","level":"GOLD","addresses":[{"id":"adr_1","address":{"name":"Ada","phone":"","country":"CN","region":"CN-33","city":"杭州","district":"","line1":"1","line2":"","postal_code":""}}],"addresses_added":1,"password_hash":"","sign_in_epoch":0,"code":"registered:ada@example.com","reset_by_program":true,"imported":{"number":"7001","customer_since":"2021-03-01T10:00:00.000Z"},"accepts_marketing":true,"accepts_sms_marketing":false,"tags":["VIP"],"note":"Calls first"}"#,
+            r#"{"account_id":"acc_01m7vzb9ad0000000100000007","registration":"GUEST","email":null,"name":"(erased)","phone":"","status":"DISABLED","level":null,"addresses":[],"addresses_added":0,"password_hash":null,"sign_in_epoch":1,"code":null,"erased_at":"2026-11-10T16:00:00.000Z"}"#,
         ]),
         check::<Cart>(&[
             r#"{"user_id":"acc_01m7vzb9ad0000000100000007","status":"OPEN","lines":[{"sku_id":"sku_01m7vzb9ad0000000100000006","quantity":2,"seen_price":{"amount_minor":900,"currency":"CNY"}}],"coupon_codes":["NEW50"],"destination":{"country":"CN","region":"CN-33"},"shipping_method_id":null,"email":null,"order_no":null,"expires_at":"2026-12-10T16:00:00.000Z"}"#,
@@ -327,6 +329,13 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<CustomerNote>(&[
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","text":"Call after six","author":"Ada"}"#,
         ]),
+        check::<Redaction>(&[
+            r#"{"entries":[{"index":7,"head":"ab","hash":"cd"}],"order_ids":["ord_01m7vzb9ad0000000100000006"]}"#,
+        ]),
+        check::<Erasure>(&[
+            r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","status":"COMPLETED","requested_by":"shop","last_order_at":null,"completed_at":"2026-11-10T16:00:00.000Z","invoice_year":2026}"#,
+        ]),
+        check::<PrivacySettings>(&[r#"{"invoice_years":10,"cart_days":30}"#]),
         check::<SmsChallenge>(&[
             r#"{"number_hash":"a","nonce":"b","sent_at":"2026-11-10T16:00:00.000Z","earlier":["2026-11-10T15:00:00.000Z"],"tries":1,"is_used":false}"#,
         ]),

@@ -4,6 +4,7 @@ use agora_domain::{
     Command,
     address::Address,
     aftersales::{AftersaleRequest, CaseCommand, CaseStep, RefundTerms},
+    buyers::BuyerRequest,
     feed_cursor::FeedCursor,
     order::{LineUnits, OrderAction, OrderCorrection, PaymentMethod, Removal},
 };
@@ -30,4 +31,5 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         .map(|correction| Command::OrderAction { order: ORDER, action: OrderAction::Correct(correction) })
         .chain([Command::Aftersale(Box::new(AftersaleRequest { by: "clerk".into(), is_manager: true, command }))])
         .chain([Command::Documents(vec![FeedCursor::new("notifier".into(), 7).put(Some(1))])])
+        .chain([Command::Buyer(BuyerRequest::Rewrite { version: 1, record: Box::default(), rewrite: Box::default() })])
 }

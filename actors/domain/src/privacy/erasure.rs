@@ -1,0 +1,65 @@
+//! The request to erase a customer's personal data, and its progress. It has only ids.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    id::{AccountId, as_text},
+    people::{AuditTopic, Permission},
+    time::Timestamp,
+};
+
+const BY_CUSTOMER: u8 = 1;
+const BY_NEXT_WORK: u8 = 2;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum ErasureStatus {
+    Running,
+    Completed,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Erasure {
+    #[serde(with = "as_text")]
+    pub customer_id: AccountId,
+    pub status: ErasureStatus,
+    pub requested_by: String,
+    /// Set for a guest's account that others have used since: only its orders up to then are erased.
+    pub last_order_at: Option<Timestamp>,
+    pub completed_at: Option<Timestamp>,
+    /// The year of the oldest invoice that still names the buyer.
+    pub invoice_year: Option<u32>,
+}
+
+impl Erasure {
+    pub fn of_customer(account: AccountId) -> ListKey {
+        ListKey { list: BY_CUSTOMER, value: account.0.0 }
+    }
+
+    /// Returns the key of the erasures whose oldest invoice is of a year. Running ones have year 0.
+    pub fn waiting_for(year: u32) -> ListKey {
+        ListKey { list: BY_NEXT_WORK, value: year.into() }
+    }
+}
+
+impl DocumentBody for Erasure {
+    const KIND: DocumentKind = DocumentKind {
+        number: 110,
+        name: "erasure",
+        id_prefix: "era_",
+        event_prefix: "buyers.erasure",
+        event_verbs: &["created", "changed"],
+        read_permission: Permission::CustomersRead,
+        audit_topic: AuditTopic::Customers,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        let year = if self.status == ErasureStatus::Running { Some(0) } else { self.invoice_year };
+        [ListKey::ALL, Self::of_customer(self.customer_id)].into_iter().chain(year.map(Self::waiting_for)).collect()
+    }
+}

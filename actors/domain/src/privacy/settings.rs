@@ -1,0 +1,51 @@
+//! How long the shop keeps personal data in invoices and carts.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    people::{AuditTopic, Permission},
+};
+
+/// There is always exactly one such document.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PrivacySettings {
+    /// Calendar years after that of its issue for which an invoice names an erased buyer. With 0, it
+    /// loses the buyer at once.
+    pub invoice_years: u32,
+    /// Days after a change of a cart at which that version loses its e-mail address.
+    pub cart_days: u32,
+}
+
+impl Default for PrivacySettings {
+    fn default() -> Self {
+        Self { invoice_years: 10, cart_days: 30 }
+    }
+}
+
+impl PrivacySettings {
+    /// Returns the earliest year whose invoices keep their buyer during `this_year`.
+    pub fn first_kept_year(&self, this_year: u32) -> u32 {
+        if self.invoice_years == 0 { u32::MAX } else { this_year.saturating_sub(self.invoice_years) }
+    }
+}
+
+impl DocumentBody for PrivacySettings {
+    const KIND: DocumentKind = DocumentKind {
+        number: 111,
+        name: "privacy_settings",
+        id_prefix: "pvs_",
+        event_prefix: "shop.privacy_settings",
+        event_verbs: &["changed"],
+        read_permission: Permission::SettingsRead,
+        audit_topic: AuditTopic::Settings,
+        level: AUDIT_LEVEL,
+        additions: &[],
+    };
+    type Action = NoAction;
+
+    fn initial() -> Option<Self> {
+        Some(Self::default())
+    }
+}
